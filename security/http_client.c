@@ -1,11 +1,15 @@
-/* The only user of libcurl. It calls the library through a table, as in curl.easy_init(). */
+/* The only user of libcurl. It calls the library through a table, as in curl.easy_init(). The
+ * headers and the library may be of different versions, each 7.74 or later. */
 #include "security/http_client.h"
 
 #define CURL_DISABLE_TYPECHECK
 #include <assert.h>
 #include <curl/curl.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "security/library.h"
 
@@ -20,6 +24,21 @@
 /* clang-format on */
 #define CURL_FIELD(name) __typeof__(curl_##name) *(name);
 #define CURL_PLACE(name) {"curl_" #name, offsetof(struct curl_table, name)},
+
+/* By their numbers in libcurl's ABI. Headers from 7.85 on deprecate the first, whose successor
+ * older libraries lack. Headers before 7.77 lack the second. */
+#define OPTION_PROTOCOLS ((CURLoption)(CURLOPTTYPE_LONG + 181))
+#define OPTION_CAINFO_BLOB ((CURLoption)(CURLOPTTYPE_BLOB + 309))
+
+#define SET(transfer, option, value)                                                               \
+    keep_failure(transfer, curl.easy_setopt((transfer)->handle, option, value))
+
+struct transfer {
+    CURL *handle;
+    CURLcode code; /* the first failure */
+    struct curl_slist *headers;
+    int trust_file; /* -1: none */
+};
 
 enum { LARGE_BUFFER_BYTES = 262144, MIN_BYTES_PER_SECOND = 1024 };
 
@@ -84,58 +103,121 @@ static CURL *take_handle(struct http_client *client)
     return handle != NULL ? handle : curl.easy_init();
 }
 
-static CURLcode configure(CURL *handle, struct http_client *client)
+static void keep_failure(struct transfer *transfer, CURLcode code)
 {
-    struct curl_blob trusted = {client->ca_pem.data, client->ca_pem.length, CURL_BLOB_COPY};
-    curl.easy_setopt(handle, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
-    curl.easy_setopt(handle, CURLOPT_PROXY, "");
-    curl.easy_setopt(handle, CURLOPT_USERAGENT, "ottla");
-    curl.easy_setopt(handle, CURLOPT_NOPROGRESS, (long)(client->is_cancelled == NULL));
-    curl.easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, on_progress);
-    curl.easy_setopt(handle, CURLOPT_XFERINFODATA, client);
-    curl.easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, (long)client->connect_ms);
-    curl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, (long)client->request_ms);
+    if (transfer->code == CURLE_OK) {
+        transfer->code = code;
+    }
+}
+
+static bool is_unsupported(CURLcode code)
+{
+    return code == CURLE_UNKNOWN_OPTION || code == CURLE_NOT_BUILT_IN;
+}
+
+/* Turns off a feature that the library may have been built without. */
+static void turn_off(struct transfer *transfer, CURLoption option, const char *value)
+{
+    CURLcode code = curl.easy_setopt(transfer->handle, option, value);
+    keep_failure(transfer, is_unsupported(code) ? CURLE_OK : code);
+}
+
+/* A library that takes no certificates from memory gets the path of a memfd. */
+static void set_trusted(struct transfer *transfer, struct buffer pem)
+{
+    struct curl_blob blob = {pem.data, pem.length, CURL_BLOB_COPY};
+    char path[sizeof "/proc/self/fd/-2147483648"];
+    CURLcode code = curl.easy_setopt(transfer->handle, OPTION_CAINFO_BLOB, &blob);
+    if (!is_unsupported(code)) {
+        keep_failure(transfer, code);
+        return;
+    }
+    transfer->trust_file = memfd_create("trusted", MFD_CLOEXEC);
+    if (transfer->trust_file < 0 ||
+        write(transfer->trust_file, pem.data, pem.length) != (ssize_t)pem.length) {
+        keep_failure(transfer, CURLE_SSL_CACERT_BADFILE);
+    }
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", transfer->trust_file);
+    SET(transfer, CURLOPT_CAINFO, path);
+}
+
+static void configure(struct transfer *transfer, struct http_client *client)
+{
+    SET(transfer, OPTION_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+    SET(transfer, CURLOPT_NOSIGNAL, 1L);
+    turn_off(transfer, CURLOPT_PROXY, "");
+    SET(transfer, CURLOPT_USERAGENT, "ottla");
+    SET(transfer, CURLOPT_NOPROGRESS, (long)(client->is_cancelled == NULL));
+    SET(transfer, CURLOPT_XFERINFOFUNCTION, on_progress);
+    SET(transfer, CURLOPT_XFERINFODATA, client);
+    SET(transfer, CURLOPT_CONNECTTIMEOUT_MS, (long)client->connect_ms);
+    SET(transfer, CURLOPT_TIMEOUT_MS, (long)client->request_ms);
     if (client->request_ms == 0) {
-        curl.easy_setopt(handle, CURLOPT_BUFFERSIZE, (long)LARGE_BUFFER_BYTES);
-        curl.easy_setopt(handle, CURLOPT_LOW_SPEED_LIMIT, (long)MIN_BYTES_PER_SECOND);
-        curl.easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, (long)(client->connect_ms + 999) / 1000);
+        SET(transfer, CURLOPT_BUFFERSIZE, (long)LARGE_BUFFER_BYTES);
+        SET(transfer, CURLOPT_LOW_SPEED_LIMIT, (long)MIN_BYTES_PER_SECOND);
+        SET(transfer, CURLOPT_LOW_SPEED_TIME, (long)(client->connect_ms + 999) / 1000);
     }
-    if (client->ca_file == NULL && trusted.len == 0) {
-        return CURLE_OK;
+    if (client->ca_file == NULL && client->ca_pem.length == 0) {
+        return;
     }
-    curl.easy_setopt(handle, CURLOPT_CAPATH, NULL);
-    return trusted.len > 0 ? curl.easy_setopt(handle, CURLOPT_CAINFO_BLOB, &trusted)
-                           : curl.easy_setopt(handle, CURLOPT_CAINFO, client->ca_file);
+    turn_off(transfer, CURLOPT_CAPATH, NULL);
+    if (client->ca_pem.length > 0) {
+        set_trusted(transfer, client->ca_pem);
+    } else {
+        SET(transfer, CURLOPT_CAINFO, client->ca_file);
+    }
+}
+
+static void add_header(struct transfer *transfer, const char *line)
+{
+    struct curl_slist *headers = curl.slist_append(transfer->headers, line);
+    if (headers == NULL) {
+        keep_failure(transfer, CURLE_OUT_OF_MEMORY);
+    } else {
+        transfer->headers = headers;
+    }
+}
+
+static void set_call(struct transfer *transfer, struct http_client_call *call)
+{
+    add_header(transfer, "Expect:");
+    for (const char *const *line = call->headers; *line != NULL; line++) {
+        add_header(transfer, *line);
+    }
+    SET(transfer, CURLOPT_URL, call->url);
+    SET(transfer, CURLOPT_CUSTOMREQUEST, call->method);
+    SET(transfer, CURLOPT_HTTPHEADER, transfer->headers);
+    if (call->token != NULL) {
+        SET(transfer, CURLOPT_XOAUTH2_BEARER, call->token);
+        SET(transfer, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    } else if (call->login != NULL) {
+        SET(transfer, CURLOPT_USERPWD, call->login);
+    }
+    SET(transfer, CURLOPT_WRITEFUNCTION, on_data);
+    SET(transfer, CURLOPT_WRITEDATA, call);
+    SET(transfer, CURLOPT_HEADERFUNCTION, on_header);
+    SET(transfer, CURLOPT_HEADERDATA, call);
+    if (call->body.data != NULL) {
+        SET(transfer, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->body.length);
+        SET(transfer, CURLOPT_POSTFIELDS, call->body.data);
+    }
 }
 
 static CURLcode perform(CURL *handle, struct http_client *client, struct http_client_call *call)
 {
-    struct curl_slist *headers = curl.slist_append(NULL, "Expect:");
-    for (const char *const *line = call->headers; *line != NULL; line++) {
-        headers = curl.slist_append(headers, *line);
+    struct transfer transfer = {handle, .trust_file = -1};
+    configure(&transfer, client);
+    set_call(&transfer, call);
+    if (transfer.code == CURLE_OK) {
+        transfer.code = curl.easy_perform(handle);
     }
-    curl.easy_setopt(handle, CURLOPT_URL, call->url);
-    curl.easy_setopt(handle, CURLOPT_CUSTOMREQUEST, call->method);
-    curl.easy_setopt(handle, CURLOPT_HTTPHEADER, headers);
-    curl.easy_setopt(handle, CURLOPT_USERPWD, call->login);
-    curl.easy_setopt(handle, CURLOPT_XOAUTH2_BEARER, call->token);
-    curl.easy_setopt(handle, CURLOPT_HTTPAUTH,
-                     call->token != NULL ? CURLAUTH_BEARER : CURLAUTH_BASIC);
-    curl.easy_setopt(handle, CURLOPT_WRITEFUNCTION, on_data);
-    curl.easy_setopt(handle, CURLOPT_WRITEDATA, call);
-    curl.easy_setopt(handle, CURLOPT_HEADERFUNCTION, on_header);
-    curl.easy_setopt(handle, CURLOPT_HEADERDATA, call);
-    if (call->body.data != NULL) {
-        curl.easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)call->body.length);
-        curl.easy_setopt(handle, CURLOPT_POSTFIELDS, call->body.data);
-    }
-    CURLcode code = configure(handle, client);
-    code = code == CURLE_OK ? curl.easy_perform(handle) : code;
     curl.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &call->status);
     curl.easy_reset(handle);
-    curl.slist_free_all(headers);
-    return code;
+    curl.slist_free_all(transfer.headers);
+    if (transfer.trust_file >= 0) {
+        close(transfer.trust_file);
+    }
+    return transfer.code;
 }
 
 enum status http_client_run(struct http_client *client, struct http_client_call *call)
@@ -156,6 +238,9 @@ enum status http_client_run(struct http_client *client, struct http_client_call 
     case CURLE_WRITE_ERROR:
         call->error = "the response is larger than expected";
         return STATUS_LIMIT;
+    case CURLE_UNKNOWN_OPTION:
+    case CURLE_NOT_BUILT_IN:
+    case CURLE_BAD_FUNCTION_ARGUMENT:
     case CURLE_URL_MALFORMAT:
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_CACERT_BADFILE:

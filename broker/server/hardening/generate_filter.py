@@ -38,6 +38,7 @@ ALLOWED = {
     "process": """getegid geteuid getgid getgroups getpid getppid getrandom getresgid getresuid
         getrlimit getrusage getuid prlimit64 sysinfo uname""",
     "Kerberos credential caches in the kernel's keyring": "add_key keyctl",
+    "a trust store for libcurl before 7.77, which reads it only by a path": "memfd_create",
 }
 
 # LeakSanitizer stops the threads from a helper process. Not in a build without it.
