@@ -167,7 +167,9 @@ static size_t join(const struct raft *raft, const struct raft_member *members, s
         uint8_t now = raft_configuration_flags(&raft->active, members[i].id);
         bool votes = (now & RAFT_VOTER) != 0;
         joint[i] = members[i];
-        joint[i].flags |= votes ? RAFT_OLD_VOTER : 0;
+        if (votes) {
+            joint[i].flags |= RAFT_OLD_VOTER;
+        }
         *changes = *changes || now != members[i].flags;
         *voters_change = *voters_change || votes != ((members[i].flags & RAFT_VOTER) != 0);
     }

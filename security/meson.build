@@ -1,8 +1,9 @@
 # TLS, key stores and SASL mechanisms, for the broker and the tools. OpenSSL, libcurl and Kerberos
 # are loaded at run time (library.h), so only their headers are used here.
 security_needs = [io_dep, jansson, pcre2, threads]
-foreach name : ['libssl', 'libcurl', 'krb5-gssapi']
-  security_needs += dependency(name).partial_dependency(compile_args: true, includes: true)
+foreach name, oldest : {'libssl': '>=3.0', 'libcurl': '>=7.74', 'krb5-gssapi': []}
+  found = dependency(name, version: oldest)
+  security_needs += found.partial_dependency(compile_args: true, includes: true)
 endforeach
 security_lib = static_library('security',
   'failure.c',

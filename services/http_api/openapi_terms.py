@@ -1,5 +1,7 @@
 """The terms in which openapi.py writes schemas, parameters and operations."""
 
+from __future__ import annotations
+
 from typing import Any
 
 Json = dict[str, Any]

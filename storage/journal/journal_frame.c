@@ -105,8 +105,12 @@ size_t journal_frame_add(struct journal_frame *frame, const struct journal_recor
     rest.length -= done_bytes;
     size_t apart = fits_apart(frame, rest);
     size_t part = apart > 0 ? apart : payload_that_fits(frame, rest.length);
-    header.flags |= part < rest.length ? JOURNAL_PIECE_MORE : 0;
-    header.flags |= done_bytes > 0 ? JOURNAL_PIECE_REST : 0;
+    if (part < rest.length) {
+        header.flags |= JOURNAL_PIECE_MORE;
+    }
+    if (done_bytes > 0) {
+        header.flags |= JOURNAL_PIECE_REST;
+    }
     struct view payload = part == 0 ? VIEW_EMPTY : (struct view){rest.data, part};
     if (apart > 0) {
         add_apart(frame, header, payload);

@@ -149,6 +149,7 @@ struct fault_subject fault_subject_of(struct request *request)
 struct fault_target *fault_subject_find(const struct fault_subject *subject, struct view topic,
                                         int32_t partition)
 {
-    return bsearch(&(struct fault_target){topic, partition}, subject->targets,
-                   subject->target_count, sizeof *subject->targets, compare_targets);
+    const struct fault_target key = {topic, partition};
+    return bsearch(&key, subject->targets, subject->target_count, sizeof *subject->targets,
+                   compare_targets);
 }
