@@ -21,7 +21,6 @@ from workspace import Failure, run
 
 TIMEOUT_S = 60
 MAX_BYTES = 32 << 20
-NPM_SETTINGS = "usr/share/nodejs/npm/lib/utils/config/definitions.js"
 
 
 class Library(NamedTuple):
@@ -46,9 +45,9 @@ def debian_default_registry() -> str:
         folder = Path(name)
         run(folder, "apt-get", "download", "npm")
         run(folder, "dpkg", "--extract", str(next(folder.glob("*.deb"))), ".")
-        settings = folder / NPM_SETTINGS
-        text = settings.read_text("utf-8") if settings.exists() else ""
-    found = re.search(r"define\('registry', \{\s*default: '([^']+)'", text)
+        # The file's place depends on npm's version.
+        text = "".join(path.read_text("utf-8") for path in folder.rglob("definitions.js"))
+    found = re.search(r"\('registry', \{\s*default: '([^']+)'", text)
     if found is None:
         raise Failure("the npm package names no default")
     return found[1]
