@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -18,6 +19,7 @@ from ottla import TOP
 ON = {"enabled": True}
 TLS = {"tls": {**ON, "secret": "certificate"}}
 SASL = {"sasl": {**ON, "secret": "passwords"}}
+BLANK = re.compile(r"\bnull\b|<nil>|<no value>|[:,] [\]},]|(: |=)$")
 MISTAKES = [
     ({"replica": 3}, "'replica'"),
     ({"replicaCount": 5, "replicas": 3}, "only one"),
@@ -124,6 +126,37 @@ def test_a_restore_reads_the_store_or_its_own_url():
     found = settings(render({**store, "restore": restore}))
     keys = ("url", "backup", "no.expiry", "accept.loss")
     assert [found["ottla.restore." + key] for key in keys] == ["s3://old", "name", "true", "false"]
+
+
+def paths_of(values, parent=()):
+    for key, value in values.items():
+        yield (*parent, key)
+        if isinstance(value, dict):
+            yield from paths_of(value, (*parent, key))
+
+
+def replaced(values, path, value):
+    inner = replaced(values.get(path[0], {}), path[1:], value) if path[1:] else value
+    return values | {path[0]: inner}
+
+
+@cases.tag("slow")
+def test_any_value_may_be_null():
+    """The result is that of the default, of false or of an empty value; or a named mistake."""
+    defaults = yaml.safe_load(Path(TOP, "packaging/helm/ottla/values.yaml").read_text())
+    features = dict.fromkeys(("external", "registry", "mqtt", "serviceMonitor", "restore"), ON)
+    values = {**TLS, **SASL, **features, "store": {"url": "s3://b"}, "topics": [{"name": "t"}]}
+    usual = template(values).stdout
+    for path in paths_of(defaults):
+        done = template(replaced(values, path, None))
+        if done.returncode != 0:
+            assert "execution error at" in done.stderr and path[0] in done.stderr, done.stderr
+        added = set(done.stdout.splitlines()) - set(usual.splitlines())
+        assert not [line for line in added if BLANK.search(line)], (path, added)
+    pod = render({"resources": None})["StatefulSet/my-ottla"]["spec"]["template"]["spec"]
+    assert pod["containers"][0]["resources"] == {}
+    for path in (("storage",), ("image",), ("upgrade",), ("spread",), ("clusterDomain",)):
+        assert template(replaced(values, path, None)).stdout == usual, path
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 # docs/kubernetes.md explains these. The names, clusterId, voters, storage and the protocol of the
-# internal listener cannot change after the installation.
+# internal listener cannot change after the installation. Any value may be null: a feature is then
+# off, a list or map such as resources is empty, and a value that is needed has its default.
 
 nameOverride: ""
 fullnameOverride: "" # the name of the Service and the StatefulSet, such as kafka

@@ -1,3 +1,4 @@
+{{- include "ottla.fillNulls" . -}}
 {{/* Rules between values, with clearer messages than a schema gives. */}}
 {{- $v := .Values }}
 {{- $name := include "ottla.name" . }}

@@ -1,3 +1,4 @@
+{{- include "ottla.fillNulls" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "ottla.metadata" (dict "root" .) | nindent 2 }}

@@ -1,3 +1,4 @@
+{{- include "ottla.fillNulls" . -}}
 {{- if and (gt (int (include "ottla.replicas" .)) 1) (dig "enabled" true (.Values.podDisruptionBudget | default dict)) }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget

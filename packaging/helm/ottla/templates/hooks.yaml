@@ -1,3 +1,4 @@
+{{- include "ottla.fillNulls" . -}}
 {{- $hooks := dict "pre-upgrade" "pre-upgrade" "pre-rollback" "pre-rollback" }}
 {{- $_ := set $hooks "provision" "post-install,post-upgrade,post-rollback" }}
 {{- $own := .Values.hooks | default dict }}

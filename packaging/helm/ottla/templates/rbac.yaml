@@ -1,3 +1,4 @@
+{{- include "ottla.fillNulls" . -}}
 {{- $name := include "ottla.name" . }}
 {{- $account := include "ottla.serviceAccount" . }}
 {{- if dig "create" true .Values.serviceAccount }}

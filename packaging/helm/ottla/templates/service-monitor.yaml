@@ -1,3 +1,4 @@
+{{- include "ottla.fillNulls" . -}}
 {{- if .Values.serviceMonitor.enabled }}
 {{- $protocol := (include "ottla.protocols" . | fromYaml).client }}
 apiVersion: monitoring.coreos.com/v1

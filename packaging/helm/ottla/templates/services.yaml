@@ -1,3 +1,4 @@
+{{- include "ottla.fillNulls" . -}}
 apiVersion: v1
 kind: Service
 metadata: {{- include "ottla.metadata" (dict "root" . "labels" (.Values.service).labels "annotations" (.Values.service).annotations) | nindent 2 }}

@@ -1,3 +1,4 @@
+{{- include "ottla.fillNulls" . -}}
 {{- $name := include "ottla.name" . }}
 {{- $selector := include "ottla.selector" . | fromYaml }}
 apiVersion: apps/v1
