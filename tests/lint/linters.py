@@ -1,6 +1,6 @@
 """The linters: which files each one reads, and its command line.
 
-clang-format, clang-tidy and shellcheck are Debian 12's; ruff and mypy are pinned in
+clang-format, clang-tidy and shellcheck are pinned here, and ruff and mypy in
 requirements.txt. Their settings are in the top directory, where editors find them too. ESLint and
 tsc check console/ as a whole, and are pinned and configured there.
 """
@@ -16,6 +16,7 @@ from pathlib import Path
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "..", "console")]
 
+import conda
 import tiers
 import toolchains
 import workspace
@@ -26,6 +27,8 @@ TIMEOUT_S = 600
 # The static analyzer takes most of the layer's time. Its own limit for a function is 225,000.
 SHORT_ANALYSIS = [f"--extra-arg={word}" for word in
                   ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")]
+CLANG = "clang-tools==14.0.6", "clang==14.0.6"  # the second has the compiler's own headers
+FROM_CONDA = {"clang-format": CLANG, "clang-tidy": CLANG, "shellcheck": ["shellcheck==0.9.0"]}
 NPM_SCRIPTS = {"eslint": "lint", "tsc": "typecheck"}
 
 
@@ -54,6 +57,11 @@ def python_tool(name):
 
 
 @functools.cache
+def conda_tool(name):
+    return os.path.join(conda.programs(*FROM_CONDA[name]), name)
+
+
+@functools.cache
 def compile_commands(build):
     with open(os.path.join(build, "compile_commands.json")) as file:
         return {os.path.realpath(os.path.join(entry["directory"], entry["file"])): entry["command"]
@@ -75,10 +83,10 @@ def compiler_arguments(path, build):
 
 def command(linter, path, build):
     if linter == "clang-format":
-        return ["clang-format-14", f"--style=file:{TOP}/.clang-format", "--dry-run", "--Werror",
+        return [conda_tool(linter), f"--style=file:{TOP}/.clang-format", "--dry-run", "--Werror",
                 path]
     if linter == "clang-tidy":
-        return ["clang-tidy-14", f"--config-file={TOP}/.clang-tidy", "--quiet", path,
+        return [conda_tool(linter), f"--config-file={TOP}/.clang-tidy", "--quiet", path,
                 *compiler_arguments(path, build)]
     if linter == "ruff":
         return [python_tool("ruff"), "check", f"--config={TOP}/ruff.toml", "--no-cache", "--quiet",
@@ -86,7 +94,7 @@ def command(linter, path, build):
     if linter == "mypy":
         return [python_tool("mypy"), f"--config-file={TOP}/mypy.ini", "--no-error-summary",
                 f"--cache-dir={build}/mypy-cache", path]
-    return ["shellcheck", "--format=gcc", path]
+    return [conda_tool(linter), "--format=gcc", path]
 
 
 def check(linter, path, build):

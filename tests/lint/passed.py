@@ -7,7 +7,6 @@ reads. It holds no absolute path, so all clones share the stamps. System headers
 import functools
 import hashlib
 import re
-import subprocess
 from pathlib import Path
 
 import linters
@@ -15,7 +14,7 @@ from kafka_peer import cache_dir
 from tree import tracked
 
 TOP = Path(__file__).resolve().parents[2]
-# The files with a linter's settings, and with its version unless it is Debian's.
+# The files with a linter's settings, and with its version unless linters.py pins it.
 SETTINGS = {
     "clang-format": [".clang-format"],
     "clang-tidy": [".clang-tidy"],
@@ -23,7 +22,6 @@ SETTINGS = {
     "mypy": ["mypy.ini", "tests/lint/requirements.txt"],
     "shellcheck": [".shellcheckrc"],
 }
-FROM_DEBIAN = ("clang-format", "clang-tidy", "shellcheck")
 
 
 @functools.cache
@@ -59,18 +57,12 @@ def shared_inputs(linter):
     return [TOP / name for name in SETTINGS[linter]] + imported
 
 
-@functools.cache
-def version(program):
-    done = subprocess.run(["dpkg-query", "-W", program], capture_output=True, text=True)
-    return done.stdout
-
-
 def stamp(linter, path, build):
     """The file that exists if this content has passed; None if an input is not known."""
     words, paths = [linter], []
     if linter not in linters.NPM_SCRIPTS:
-        program, *arguments = linters.command(linter, str(path), str(build))
-        words += [version(program) if linter in FROM_DEBIAN else "", *arguments]
+        _, *arguments = linters.command(linter, str(path), str(build))
+        words += [*linters.FROM_CONDA.get(linter, ()), *arguments]
         paths = [Path(path)]
     if linter == "clang-tidy":
         flags = linters.compile_commands(build).get(str(Path(path).resolve()), "")

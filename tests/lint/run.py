@@ -49,7 +49,9 @@ def lint(linter, name, build):
     sys.stdout.write(report)
     if stamp is not None and not report:
         stamp.touch()
-    note = f"run clang-format-14 -i {name}" if report and linter == "clang-format" else report
+    note = report
+    if report and linter == "clang-format":
+        note = f"run {linters.conda_tool(linter)} -i {name}"
     add_row(LAYER, test, "FAIL" if report else "PASS", time.monotonic() - start, note, report)
 
 
