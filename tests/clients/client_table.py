@@ -5,7 +5,6 @@ A client without results, as in the default tier, keeps its line.
 
 import difflib
 import re
-import subprocess
 from collections import defaultdict
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -48,12 +47,9 @@ PACKAGES = {
 def version(package, pins):
     if package == "kafka-clients":
         return kafka_peer.VERSION
-    if pins is None:  # Debian's packages
-        text = subprocess.run(["kcat", "-V"], capture_output=True, text=True, check=True).stdout
-        text = text.replace("Version", "kcat")
-    else:
-        text = (HERE / pins).read_text()
-    return re.search(re.escape(package) + r'[ =":v]+(\d+\.[\d.]+)', text)[1]
+    if pins is None:
+        return "the system's"
+    return re.search(re.escape(package) + r'[ =":v]+(\d+\.[\d.]+)', (HERE / pins).read_text())[1]
 
 
 def cell(verdicts, patterns):

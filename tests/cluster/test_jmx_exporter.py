@@ -16,6 +16,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import debian_packages
 import toolchains
 from client import Client, batch, wait_for
 from cluster import Cluster
@@ -305,7 +306,7 @@ def test_prometheus_stores_the_series():
         "static_configs": [{"targets": [f"127.0.0.1:{port}"]}],
     }
     config.write_text(json.dumps({"scrape_configs": [job]}))
-    program = toolchains.debian_program("prometheus", "usr/bin/prometheus")
+    program = debian_packages.program("usr/bin/prometheus", "prometheus")
     flags = [
         f"--config.file={config}",
         f"--web.listen-address=127.0.0.1:{web}",

@@ -23,6 +23,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 import cases
 import kafka_peer
 import conda
+import debian_packages
 import toolchains
 from client import wait_for
 from ottla import TOP
@@ -105,10 +106,8 @@ def import_base():
         return
     with tempfile.TemporaryDirectory() as folder:
         root = folder + "/base"
-        toolchains.run(["debootstrap", "--variant=minbase", "bookworm", root])
-        acquire = [line for line in run("apt-config", "dump", "Acquire").stdout.splitlines(True)
-                   if "Proxy" in line or "::Check-" in line]
-        write(root + "/etc/apt/apt.conf.d/90test", "".join(acquire) + APT_NO_CACHE)
+        debian_packages.bootstrap("bookworm", root)
+        write(root + "/etc/apt/apt.conf.d/90test", APT_NO_CACHE)
         write(root + "/etc/dpkg/dpkg.cfg.d/slim", DPKG_EXCLUDES)
         run("sh", "-c", "rm -rf var/cache/apt/archives/*.deb var/cache/apt/*.bin "
             "var/lib/apt/lists/* dev/* usr/share/doc/* usr/share/info/* usr/share/locale/* "

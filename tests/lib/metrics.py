@@ -1,10 +1,9 @@
 """The broker's HTTP listener, for tests: requests, a strict reader of /metrics, and promtool."""
 
 import http.client
-import platform
 import re
 
-import toolchains
+import debian_packages
 from ottla import free_port
 
 KEY = "ottla.http.listener"
@@ -74,6 +73,4 @@ class Scrape:
 
 
 def promtool():
-    has_own_package = platform.freedesktop_os_release().get("VERSION_CODENAME") == "trixie"
-    package = "promtool" if has_own_package else "prometheus"
-    return toolchains.debian_program(package, "usr/bin/promtool")
+    return debian_packages.program("usr/bin/promtool", "promtool", "prometheus")

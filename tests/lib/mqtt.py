@@ -10,8 +10,8 @@ import tempfile
 from pathlib import Path
 from types import SimpleNamespace
 
+import debian_packages
 import metrics
-import toolchains
 from client import wait_for
 from cluster import Cluster
 from leash import on_leash
@@ -325,12 +325,12 @@ def accepts(port):
 @contextlib.contextmanager
 def mosquitto(identity=None, settings=()):
     """Debian's broker, on all four transports if it has a certificate."""
-    program = toolchains.debian_program("mosquitto", "usr/sbin/mosquitto")
+    program = debian_packages.program("usr/sbin/mosquitto", "mosquitto")
     ports = {
         scheme: free_port() for scheme in (("tcp", "tls", "ws", "wss") if identity else ["tcp"])
     }
     lines = ["allow_anonymous true", f"user {getpass.getuser()}", "log_dest none"]
-    lines.append("set_tcp_nodelay true")
+    lines += ["set_tcp_nodelay true", "allow_duplicate_messages false"]  # 2.1 has another default
     for scheme, port in ports.items():
         lines += [f"listener {port} 127.0.0.1", "socket_domain ipv4"]
         lines += ["protocol websockets"] * scheme.startswith("ws")

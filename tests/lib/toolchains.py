@@ -108,22 +108,6 @@ def runtimes():
     return os.path.join(venv(os.path.join(TOP, "tests", "lib", "runtime-requirements.txt")), "bin")
 
 
-def debian_program(package, path):
-    """A program, unpacked into the cache: installing its package would start a server."""
-    with cached(os.path.basename(path), []) as (folder, new):
-        if new:
-            download = ["apt-get", "-qq", "download", package]
-            if subprocess.run(download, cwd=folder, capture_output=True, check=False).returncode:
-                # The system has no package lists; private ones need no root.
-                os.makedirs(f"{folder}/lists/partial")
-                private = ["-o", f"Dir::State::lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
-                run(["apt-get", "-qq", "update", *private])
-                run(download + private, cwd=folder)
-            unpack = "dpkg-deb --fsys-tarfile *.deb | tar x ./" + path
-            run(["sh", "-c", unpack + " && rm -rf *.deb lists"], cwd=folder)
-    return f"{folder}/{path}"
-
-
 def prepare():
     """Fetches what the chaos tests need in namespaces that reach no registry, if it can be had;
     whoever needs it hears why not."""
