@@ -18,6 +18,7 @@ from layer_table import BUILD, TESTS, UsageError
 RUNNERS = {
     **{name: TESTS / name / "run.py" for name in ("lint", "field", "clients", "suites", "oracle")},
     "kafka": TESTS / "kafka" / "run.py",
+    "systems": TESTS / "systems" / "run.py",
     "field-san": TESTS / "field" / "run.py",
     "planted": TESTS / "sim" / "mutants" / "run.py",
 }
@@ -127,7 +128,7 @@ def meson_tests(layer):
 def runner_tests(layer):
     for line in listed_by(RUNNERS[layer]):
         name, *labels = line.split("\t")
-        program = name.partition(":")[0] if layer in ("planted", "suites") else "run"
+        program = name.partition(":")[0] if layer in ("planted", "suites", "systems") else "run"
         yield Test(layer, name, "runner", program, RUNNERS[layer], labels=tuple(labels))
 
 

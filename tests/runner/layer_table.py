@@ -1,7 +1,6 @@
 """The tiers, and the layers with the fastest tier that runs each and the packages that it needs."""
 
 import os
-import platform
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -13,9 +12,7 @@ BUILD = Path(os.environ.get("OTTLA_BUILD") or TOP / "build").resolve()
 TIERS = ("quick", "default", "ci", "full", "nightly")
 
 KERBEROS = "krb5-kdc krb5-admin-server krb5-user python3-gssapi libsasl2-modules-gssapi-mit"
-CLIENTS = "librdkafka-dev libdlt2 libwrap0"
-if platform.freedesktop_os_release().get("VERSION_CODENAME") == "trixie":
-    CLIENTS += " libwebsockets19t64"  # for Mosquitto
+CLIENTS = "librdkafka-dev"
 CLANG = "clang libclang-rt-dev"
 PODMAN = "podman buildah runc netavark aardvark-dns iptables debootstrap systemd dpkg-dev"
 
@@ -29,7 +26,7 @@ class Layer:
 
 
 LAYERS = {
-    "lint": Layer("ci", "clang-tidy-14 clang-format-14 shellcheck", uses_java=False),
+    "lint": Layer("ci", uses_java=False),
     "unit": Layer("quick", uses_java=False),
     "smoke": Layer("quick"),
     "sanitize": Layer("ci", variant="sanitize", uses_java=False),
@@ -53,6 +50,7 @@ LAYERS = {
     "kafka": Layer("full", KERBEROS),
     "containers": Layer("full", f"{PODMAN} {KERBEROS}"),
     "release": Layer("full", f"{PODMAN} libc6-arm64-cross qemu-user-static rpm", uses_java=False),
+    "systems": Layer("ci", "debootstrap debian-archive-keyring", uses_java=False),
     "oracle": Layer("nightly", CLIENTS),
     "planted": Layer("nightly", CLIENTS, uses_java=False),
     "search": Layer("nightly", f"{CLIENTS} {CLANG}"),

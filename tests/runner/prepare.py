@@ -1,6 +1,8 @@
 """Installs and builds what the selected tests need, and no more."""
 
 import os
+import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -14,7 +16,8 @@ PACKAGES = (
     "mosquitto-clients ca-certificates check ccache"
 )
 JAVA = "default-jdk-headless maven libzookeeper-java"
-FOR_TESTS = ("-Dtests=true", "-Dwerror=true")
+# The versions of GCC with which the layer systems runs the tests.
+CHECKED_COMPILERS = re.compile(r"^gcc version (12|14|16)\.", re.M)
 SANITIZERS = {"sanitize": "address,undefined", "threads": "thread"}
 # The programs that a file of cases runs besides the broker.
 PROGRAMS = {
@@ -31,10 +34,18 @@ def shell(*words):
         sys.exit(1)
 
 
+def for_tests():
+    """Meson's options. Another compiler may have warnings that no test has seen."""
+    words = [*shlex.split(os.environ.get("CC") or "cc"), "-v"]
+    done = subprocess.run(words, capture_output=True, text=True, env=os.environ | {"LC_ALL": "C"})
+    werror = "true" if CHECKED_COMPILERS.search(done.stderr) else "false"
+    return "-Dtests=true", f"-Dwerror={werror}"
+
+
 def configure():
     bundler = [] if os.environ.get("OTTLA_CONSOLE") == "false" else ["esbuild"]
     shell("install_build_packages", *PACKAGES.split(), *bundler)
-    shell("build_product", BUILD, "build.ninja", "--buildtype=release", *FOR_TESTS)
+    shell("build_product", BUILD, "build.ninja", "--buildtype=release", *for_tests())
 
 
 def packages_of(tests):
@@ -64,7 +75,7 @@ def build(variant, targets):
     if variant:
         settings = ["--buildtype=debugoptimized", "-Db_lundef=false", "-Dconsole=false"]
         settings.append("-Db_sanitize=" + SANITIZERS[variant])
-        shell("build_broker", build_dir(variant), "build.ninja", *settings, *FOR_TESTS)
+        shell("build_broker", build_dir(variant), "build.ninja", *settings, *for_tests())
     shell("logged", "ninja", "-C", build_dir(variant), *sorted(targets))
 
 

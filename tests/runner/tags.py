@@ -26,6 +26,7 @@ TIER_OF = {
     "ci": "ci",  # too long for the default tier, or the sample of a slower layer
     "slow": "full",
     "realtime": "full",  # has an upper bound on elapsed time, and so runs alone
+    "nightly": "nightly",  # repeats a whole tier
 }
 
 
