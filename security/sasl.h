@@ -55,6 +55,8 @@ struct sasl_provider {
     struct sasl_exchange *(*begin)(struct sasl_provider *provider, const char *host);
     /* No exchange may be left. */
     void (*free)(struct sasl_provider *provider);
+    /* Makes the steps that wait for a remote service fail, now and later. May be null. */
+    void (*cancel)(struct sasl_provider *provider);
 };
 
 struct sasl_setting {

@@ -252,6 +252,21 @@ const struct listener_security *node_security_add_listener(struct node_security 
     return entry->dial.failure == NULL ? &entry->listener : NULL;
 }
 
+void node_security_cancel_logins(struct node_security *security)
+{
+    if (security == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&security->lock);
+    for (int i = 0; i < security->count; i++) {
+        struct sasl_provider *provider = security->entries[i]->dial.sasl;
+        if (provider != NULL && provider->cancel != NULL) {
+            provider->cancel(provider);
+        }
+    }
+    pthread_mutex_unlock(&security->lock);
+}
+
 void node_security_free(struct node_security *security)
 {
     if (security == NULL) {

@@ -50,6 +50,9 @@ const struct listener_security *node_security_add_http(struct node_security *sec
 const struct listener_security *node_security_add_listener(struct node_security *security,
                                                            const struct listener *like);
 
+/* Fails this node's logins that wait for an identity provider, now and later. Null is allowed. */
+void node_security_cancel_logins(struct node_security *security);
+
 /* Null is allowed. No connection may be left. */
 void node_security_free(struct node_security *security);
 

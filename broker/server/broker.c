@@ -541,6 +541,7 @@ void broker_stop(struct broker *broker)
     for (int i = 0; i < broker->shard_count; i++) {
         shard_join(&broker->shards[i]);
     }
+    node_security_cancel_logins(broker->security);
     atomic_store(&broker->closing, true);
     drain_shards(broker); /* shards that never ran still have their mail */
 }

@@ -1,5 +1,5 @@
-/* A token from the provider serves all logins for most of its lifetime, or until a server rejects
- * it. A file is read for each login. */
+/* A token from the provider serves all logins until it expires or a server rejects it, and a
+ * thread fetches the next one before then. A file is read for each login. */
 #include "security/oauth/client.h"
 
 #include <assert.h>
@@ -9,17 +9,19 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
 #include "security/jaas.h"
 #include "security/oauth/endpoint.h"
 #include "security/oauth/jwt.h"
+#include "security/refresher.h"
 #include "security/setting.h"
 
 #define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define TOKEN_LETTERS LETTERS "0123456789-._~+/="
 
-enum { REUSE_PERCENT = 80 };
+enum { REFRESH_PERCENT = 80, MIN_REFRESH_MS = 1000, RETRY_MS = 10000 };
 
 struct oauth_client {
     struct sasl_provider provider;
@@ -29,8 +31,9 @@ struct oauth_client {
     struct oauth_endpoint endpoint;
     struct buffer login; /* ends with a zero */
     struct buffer body;
-    pthread_mutex_t lock; /* held during a fetch */
+    struct refresher refresher;
     struct buffer token;
+    struct security_failure failure; /* of the last fetch; empty: it succeeded */
     atomic_llong reuse_until_ms;
 };
 
@@ -52,45 +55,74 @@ static bool store_token(struct oauth_client *client, struct view text,
     for (size_t i = 0; i < token.length; i++) {
         is_valid = is_valid && strchr(TOKEN_LETTERS, token.data[i]) != NULL;
     }
-    assert(client->token.length == 0);
     if (is_valid) {
+        client->token.length = 0;
         buffer_append(&client->token, token.data, token.length);
     }
     return is_valid || security_fail(failure, "%s: found no access token", client->endpoint.key);
 }
 
-/* An opaque token has no expiration time that can be read, and is not reused. */
-static void plan_reuse(struct oauth_client *client)
+/* 0 for an opaque token, which is therefore not reused. */
+static int64_t expiry_of(struct view token)
 {
     struct security_failure ignored;
     struct jwt jwt;
-    int64_t expires_ms;
-    int64_t now_ms = clock_wall_ms();
-    if (jwt_parse(buffer_view(&client->token), &jwt, &ignored) &&
-        jwt_time(&jwt, "exp", &expires_ms)) {
-        client->reuse_until_ms = now_ms + (expires_ms - now_ms) / 100 * REUSE_PERCENT;
-    }
+    int64_t expires_ms = 0;
+    bool is_known = jwt_parse(token, &jwt, &ignored) && jwt_time(&jwt, "exp", &expires_ms);
     jwt_free(&jwt);
+    return is_known ? expires_ms : 0;
 }
 
+static bool read_token_file(struct oauth_client *client, struct security_failure *failure)
+{
+    struct buffer content = {0};
+    bool is_read = oauth_endpoint_read(&client->endpoint, NULL, &content, failure) &&
+                   store_token(client, buffer_view(&content), failure);
+    buffer_free(&content);
+    return is_read;
+}
+
+/* Releases the lock during the request. */
 static bool fetch_token(struct oauth_client *client, struct security_failure *failure)
 {
     const struct oauth_form form = {(const char *)client->login.data, buffer_view(&client->body)};
     struct buffer content = {0};
+    pthread_mutex_unlock(&client->refresher.lock);
     bool is_fetched = oauth_endpoint_read(&client->endpoint, &form, &content, failure);
-    struct view text = buffer_view(&content);
-    if (is_fetched && client->endpoint.path != NULL) {
-        is_fetched = store_token(client, text, failure);
-    } else if (is_fetched) {
+    pthread_mutex_lock(&client->refresher.lock);
+    if (is_fetched) {
+        struct view text = buffer_view(&content);
         json_t *response = json_loadb((const char *)text.data, text.length, 0, NULL);
         const char *token = json_string_value(json_object_get(response, "access_token"));
         token = token != NULL ? token : json_string_value(json_object_get(response, "id_token"));
         is_fetched = store_token(client, view_text(token), failure);
         json_decref(response);
-        plan_reuse(client);
     }
     buffer_free(&content);
     return is_fetched;
+}
+
+/* Once the token has expired, only a login causes a fetch. */
+static uint64_t refresh(struct refresher *refresher)
+{
+    struct oauth_client *client = container_of(refresher, struct oauth_client, refresher);
+    struct security_failure failure;
+    bool is_fetched = fetch_token(client, &failure);
+    if (is_fetched) {
+        client->reuse_until_ms = expiry_of(buffer_view(&client->token));
+        failure.text[0] = '\0';
+    }
+    int64_t delay_ms = (client->reuse_until_ms - clock_wall_ms()) / 100 * REFRESH_PERCENT;
+    if (!is_fetched && delay_ms > 0 && !atomic_load(refresher->is_cancelled) &&
+        strcmp(failure.text, client->failure.text) != 0) {
+        log_warn("security", "Cannot refresh the OAuth token; keeping the previous one. %s",
+                 failure.text);
+    }
+    client->failure = failure;
+    if (delay_ms < MIN_REFRESH_MS) {
+        return REFRESH_ON_DEMAND;
+    }
+    return (uint64_t)(is_fetched || delay_ms < RETRY_MS ? delay_ms : RETRY_MS);
 }
 
 /* With the lock held. */
@@ -101,11 +133,15 @@ static bool renew_token(struct oauth_client *client, struct security_failure *fa
         assert(client->token.length > 0);
         return true;
     }
-    client->token.length = 0;
-    client->reuse_until_ms = 0;
-    if (client->claims == NULL) {
-        return fetch_token(client, failure);
+    if (client->endpoint.path != NULL) {
+        return read_token_file(client, failure);
     }
+    if (client->claims == NULL) {
+        return refresher_wait(&client->refresher, failure) &&
+               (client->failure.text[0] == '\0' ||
+                security_fail(failure, "%s", client->failure.text));
+    }
+    client->token.length = 0;
     /* Rounded down, and a second early: the server's default allows for no clock skew. */
     json_object_set_new(client->claims, "iat", json_integer(now_ms / 1000 - 1));
     json_object_set_new(client->claims, "exp",
@@ -135,7 +171,7 @@ static enum sasl_outcome send_token(struct sasl_exchange *exchange, struct view 
 {
     struct oauth_client *client = container_of(exchange, struct login, exchange)->client;
     assert(input.data == NULL && output->length == 0);
-    pthread_mutex_lock(&client->lock);
+    pthread_mutex_lock(&client->refresher.lock);
     struct security_failure failure;
     bool has_token = renew_token(client, &failure);
     if (has_token) {
@@ -148,7 +184,7 @@ static enum sasl_outcome send_token(struct sasl_exchange *exchange, struct view 
     } else {
         exchange->failure = failure;
     }
-    pthread_mutex_unlock(&client->lock);
+    pthread_mutex_unlock(&client->refresher.lock);
     exchange->step = take_verdict;
     exchange->may_block = false;
     return has_token ? SASL_CONTINUE : SASL_FAILED;
@@ -164,16 +200,21 @@ static struct sasl_exchange *begin(struct sasl_provider *provider, const char *h
     return &login->exchange;
 }
 
+static void cancel(struct sasl_provider *provider)
+{
+    refresher_cancel(&container_of(provider, struct oauth_client, provider)->refresher);
+}
+
 static void client_free(struct sasl_provider *provider)
 {
     struct oauth_client *client = container_of(provider, struct oauth_client, provider);
+    refresher_free(&client->refresher);
     buffer_free(&client->extensions);
     json_decref(client->claims);
     oauth_endpoint_free(&client->endpoint);
     buffer_free(&client->login);
     buffer_free(&client->body);
     buffer_free(&client->token);
-    pthread_mutex_destroy(&client->lock);
     free(client);
 }
 
@@ -327,8 +368,8 @@ struct sasl_provider *oauth_client_open(const struct sasl_settings *settings,
         return NULL;
     }
     struct oauth_client *client = memory_new_zero(1, sizeof *client);
-    client->provider = (struct sasl_provider){begin, client_free};
-    pthread_mutex_init(&client->lock, NULL);
+    client->provider = (struct sasl_provider){begin, client_free, cancel};
+    refresher_init(&client->refresher, refresh, &client->endpoint.is_cancelled);
     wants_none |= !wants_endpoint && (url.value == NULL ||
                                       jaas_option(settings->jaas, "unsecuredLoginStringClaim_sub"));
     if (wants_none ? open_unsecured(client, settings, failure)

@@ -4,15 +4,17 @@
 import functools
 import hmac
 import os
+import socket
 import sys
 import tempfile
 import time
+from contextlib import closing
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
 from certificates import Authority
-from client import NONE, Client, wait_for
+from client import NONE, Client, wait_for, wait_log
 from cluster import Cluster
 from identity_providers import (
     AUDIENCE,
@@ -201,6 +203,28 @@ def test_nodes_log_in_with_client_credentials():
         cluster.create_topic("t", partitions=1, replication=3)
         wait_for("a login", lambda: any('"user":"node"' in cluster[n].log() for n in cluster))
         assert not any(CLIENT_SECRET in cluster[node].log() for node in cluster)
+
+
+def test_the_stop_does_not_wait_for_a_token():
+    with socket.create_server(("127.0.0.1", 0)) as hung:
+        settings = {
+            "sasl.enabled.mechanisms": "OAUTHBEARER",
+            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+            "sasl.mechanism.controller.protocol": "OAUTHBEARER",
+            "sasl.oauthbearer.token.endpoint.url": f"http://127.0.0.1:{hung.getsockname()[1]}",
+            "sasl.oauthbearer.client.credentials.client.id": "node",
+            "sasl.oauthbearer.client.credentials.client.secret": CLIENT_SECRET,
+            "sasl.login.read.timeout.ms": 600000,
+        }
+        hung.settimeout(60)
+        with closing(Cluster(2, settings)) as cluster:
+            for node in cluster:
+                cluster[node].spawn()
+            with hung.accept()[0] as request:
+                assert request.recv(4, socket.MSG_WAITALL) == b"POST"
+                for node in cluster:
+                    wait_log(cluster[node], "Starting Ottla")
+                    cluster[node].stop()
 
 
 if __name__ == "__main__":

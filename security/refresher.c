@@ -1,0 +1,88 @@
+/* A fetch that is running serves all who begin to wait meanwhile. */
+#include "security/refresher.h"
+
+#include <assert.h>
+#include <signal.h>
+#include <time.h>
+
+#include "io/clock.h"
+#include "io/threads.h"
+
+enum { STACK_BYTES = 1024 * 1024 };
+
+void refresher_init(struct refresher *refresher, uint64_t (*fetch)(struct refresher *refresher),
+                    atomic_bool *is_cancelled)
+{
+    *refresher = (struct refresher){fetch, is_cancelled, PTHREAD_MUTEX_INITIALIZER,
+                                    PTHREAD_COND_INITIALIZER};
+}
+
+static void *run(void *context)
+{
+    struct refresher *refresher = context;
+    pthread_setname_np(pthread_self(), "refresher");
+    pthread_mutex_lock(&refresher->lock);
+    while (!atomic_load(refresher->is_cancelled)) {
+        uint64_t due_ms = refresher->due_ms;
+        if (due_ms == REFRESH_ON_DEMAND) {
+            pthread_cond_wait(&refresher->changed, &refresher->lock);
+        } else if (clock_monotonic_ms() < due_ms) {
+            const struct timespec due = {(time_t)(due_ms / 1000), (long)(due_ms % 1000) * 1000000};
+            pthread_cond_clockwait(&refresher->changed, &refresher->lock, CLOCK_MONOTONIC, &due);
+        } else {
+            uint64_t delay_ms = refresher->fetch(refresher);
+            refresher->due_ms =
+                delay_ms == REFRESH_ON_DEMAND ? delay_ms : clock_monotonic_ms() + delay_ms;
+            refresher->fetches++;
+            pthread_cond_broadcast(&refresher->changed);
+        }
+    }
+    pthread_cond_broadcast(&refresher->changed);
+    pthread_mutex_unlock(&refresher->lock);
+    return NULL;
+}
+
+/* The thread takes no signals. */
+static bool start(struct refresher *refresher)
+{
+    sigset_t all;
+    sigset_t before;
+    assert(!refresher->has_thread);
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    refresher->has_thread = thread_start(&refresher->thread, STACK_BYTES, run, refresher);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return refresher->has_thread;
+}
+
+bool refresher_wait(struct refresher *refresher, struct security_failure *failure)
+{
+    uint64_t fetches = refresher->fetches;
+    if (!refresher->has_thread && !start(refresher)) {
+        return security_fail(failure, "cannot start a thread");
+    }
+    refresher->due_ms = 0;
+    pthread_cond_broadcast(&refresher->changed);
+    while (refresher->fetches == fetches && !atomic_load(refresher->is_cancelled)) {
+        pthread_cond_wait(&refresher->changed, &refresher->lock);
+    }
+    return refresher->fetches != fetches || security_fail(failure, "the process is stopping");
+}
+
+void refresher_cancel(struct refresher *refresher)
+{
+    pthread_mutex_lock(&refresher->lock);
+    atomic_store(refresher->is_cancelled, true);
+    pthread_cond_broadcast(&refresher->changed);
+    pthread_mutex_unlock(&refresher->lock);
+}
+
+void refresher_free(struct refresher *refresher)
+{
+    refresher_cancel(refresher);
+    if (refresher->has_thread) {
+        pthread_join(refresher->thread, NULL);
+    }
+    pthread_cond_destroy(&refresher->changed);
+    pthread_mutex_destroy(&refresher->lock);
+}
