@@ -6,7 +6,10 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
+#include "base/list.h"
+#include "base/log.h"
 #include "base/view_split.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
@@ -16,8 +19,9 @@
 #include "io/file.h"
 #include "io/kept_files.h"
 
-/* AWS offers new credentials at least five minutes before the old ones expire. */
-enum { REFRESH_MS = 3 * 60 * 1000, RETRY_MS = 5000, RESPONSE_BYTES = 65536 };
+/* Credentials may also be revoked, so REFRESH_MS applies however late they expire. */
+enum { REFRESH_MS = 3 * 60 * 1000, RETRY_MS = 5000, MIN_REFRESH_MS = 1000 };
+enum { RESPONSE_BYTES = 65536, TIME_BYTES = 64 };
 
 #define ECS_AGENT_URL "http://169.254.170.2"
 
@@ -61,6 +65,18 @@ static enum status take(struct lookup *lookup, const char *key_id, const char *s
     copy(found->secret, sizeof found->secret, view_text(secret));
     copy(found->token, sizeof found->token, view_text(token));
     return key_id != NULL || secret != NULL ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+/* An RFC 3339 time in milliseconds, without its fraction. 0 if it is null or malformed. */
+static int64_t parse_expiration(const char *text)
+{
+    struct tm parts = {0};
+    struct tm zone = {0};
+    const char *rest = text != NULL ? strptime(text, "%Y-%m-%dT%H:%M:%S", &parts) : NULL;
+    if (rest == NULL || strptime(rest + strspn(rest, ".0123456789"), "%z", &zone) == NULL) {
+        return 0;
+    }
+    return ((int64_t)timegm(&parts) - zone.tm_gmtoff) * 1000;
 }
 
 static enum status from_keys(struct lookup *lookup)
@@ -127,6 +143,9 @@ static enum status from_web_identity(struct lookup *lookup)
     xml_find(xml, "/Credentials/AccessKeyId", found->key_id, sizeof found->key_id);
     xml_find(xml, "/Credentials/SecretAccessKey", found->secret, sizeof found->secret);
     xml_find(xml, "/Credentials/SessionToken", found->token, sizeof found->token);
+    char expiration[TIME_BYTES] = "";
+    xml_find(xml, "/Credentials/Expiration", expiration, sizeof expiration);
+    found->expires_ms = parse_expiration(expiration);
     return status;
 }
 
@@ -183,6 +202,8 @@ static enum status request_json(struct lookup *lookup, const char *url, const ch
     take(lookup, json_string_value(json_object_get(json, "AccessKeyId")),
          json_string_value(json_object_get(json, "SecretAccessKey")),
          json_string_value(json_object_get(json, "Token")));
+    lookup->found.expires_ms =
+        parse_expiration(json_string_value(json_object_get(json, "Expiration")));
     json_decref(json);
     return status;
 }
@@ -283,25 +304,63 @@ static enum status search(struct lookup *lookup)
                       "ottla.remote.s3.secret.access.key, or AWS's environment variables");
 }
 
+/* Half of the remaining lifetime, within bounds. Instance metadata keeps serving expired
+ * credentials during an outage, in which AWS accepts them. */
+static int64_t refresh_delay_ms(const struct aws_credentials *current, int64_t max_ms)
+{
+    int64_t half_ms = (current->expires_ms - clock_wall_ms()) / 2;
+    if (current->expires_ms == 0 || half_ms > max_ms) {
+        return max_ms;
+    }
+    if (half_ms < 0) {
+        return RETRY_MS;
+    }
+    return half_ms > MIN_REFRESH_MS ? half_ms : MIN_REFRESH_MS;
+}
+
+static uint64_t refresh(struct refresher *refresher)
+{
+    struct aws_credential_cache *cache =
+        container_of(refresher, struct aws_credential_cache, refresher);
+    struct lookup lookup = {cache};
+    pthread_mutex_unlock(&refresher->lock);
+    arena_init(&lookup.arena, SIZE_MAX / 2);
+    bool is_found = search(&lookup) == STATUS_OK;
+    buffer_free(&lookup.response);
+    arena_free(&lookup.arena);
+    if (!is_found && cache->current.source != NULL && !atomic_load(refresher->is_cancelled) &&
+        strcmp(lookup.error.text, cache->failure.text) != 0) {
+        log_warn("remote", "Cannot refresh the S3 credentials; keeping the previous ones: %s.",
+                 lookup.error.text);
+    }
+    pthread_mutex_lock(&refresher->lock);
+    if (is_found) {
+        cache->current = lookup.found;
+    }
+    cache->failure = lookup.error;
+    return (uint64_t)refresh_delay_ms(&cache->current, is_found ? REFRESH_MS : RETRY_MS);
+}
+
+void aws_credentials_init(struct aws_credential_cache *cache, const struct config *config,
+                          struct http_client *http, atomic_bool *is_cancelled)
+{
+    *cache = (struct aws_credential_cache){.config = config, .http = http};
+    refresher_init(&cache->refresher, refresh, is_cancelled);
+}
+
 enum status aws_credentials_get(struct aws_credential_cache *cache,
                                 struct aws_credentials *credentials, struct store_error *error)
 {
+    struct security_failure failure;
     assert(cache->config != NULL && cache->region != NULL);
-    pthread_mutex_lock(&cache->lock);
-    if (clock_monotonic_ms() >= cache->refresh_ms) {
-        struct lookup lookup = {cache};
-        arena_init(&lookup.arena, SIZE_MAX / 2);
-        bool is_found = search(&lookup) == STATUS_OK;
-        cache->current = is_found ? lookup.found : cache->current;
-        cache->failure = lookup.error;
-        cache->refresh_ms = clock_monotonic_ms() + (is_found ? REFRESH_MS : RETRY_MS);
-        buffer_free(&lookup.response);
-        arena_free(&lookup.arena);
-    }
+    pthread_mutex_lock(&cache->refresher.lock);
+    bool has_tried = cache->refresher.fetches > 0 || refresher_wait(&cache->refresher, &failure);
     *credentials = cache->current;
-    if (credentials->source == NULL) {
+    if (!has_tried) {
+        store_fail(error, STATUS_IO, "no credentials: %s", failure.text);
+    } else if (credentials->source == NULL) {
         *error = cache->failure;
     }
-    pthread_mutex_unlock(&cache->lock);
+    pthread_mutex_unlock(&cache->refresher.lock);
     return credentials->source != NULL ? STATUS_OK : STATUS_IO;
 }

@@ -5,26 +5,31 @@
 
 #include "broker/config/config.h"
 #include "broker/store/aws_http.h"
+#include "security/refresher.h"
 
 struct aws_credentials {
     char key_id[256];
     char secret[256];
     char token[8192];   /* empty: none */
     const char *source; /* static text */
+    int64_t expires_ms; /* on the wall clock; 0: not known */
 };
 
 struct aws_credential_cache {
-    pthread_mutex_t lock;
+    struct refresher refresher; /* refresher_free releases the cache */
     const struct config *config;
     struct http_client *http;
     const char *region;
     struct aws_credentials current; /* none while its source is null */
     struct store_error failure;
-    uint64_t refresh_ms;
 };
 
-/* The current credentials. They are read again every few minutes; if that fails, the old ones stay
- * in use. Blocks. */
+/* The caller then sets the region. `is_cancelled` is that of the client. */
+void aws_credentials_init(struct aws_credential_cache *cache, const struct config *config,
+                          struct http_client *http, atomic_bool *is_cancelled);
+
+/* The current credentials. Blocks only until the first attempt to read them has ended. A thread
+ * reads them again ahead of their expiry; if that fails, the old ones stay in use. */
 MUST_USE enum status aws_credentials_get(struct aws_credential_cache *cache,
                                          struct aws_credentials *credentials,
                                          struct store_error *error);

@@ -221,8 +221,8 @@ static enum status remove_object(struct object_store *store, const char *name,
 static void close_store(struct object_store *store)
 {
     struct s3_store *s3 = s3_of(store);
+    refresher_free(&s3->credentials.refresher);
     http_client_free(&s3->http);
-    pthread_mutex_destroy(&s3->credentials.lock);
     arena_free(&s3->arena);
     free(s3);
 }
@@ -327,8 +327,8 @@ struct object_store *s3_store_new(const struct config *config, const char *locat
     *s3 = (struct s3_store){
         .base = {put, get, list, remove_object, close_store},
         .http = {PTHREAD_MUTEX_INITIALIZER, .is_cancelled = &s3->base.is_cancelled,
-                 .connect_ms = config_int(config, CONFIG_OTTLA_REMOTE_TIMEOUT_MS)},
-        .credentials = {PTHREAD_MUTEX_INITIALIZER, config, &s3->http}};
+                 .connect_ms = config_int(config, CONFIG_OTTLA_REMOTE_TIMEOUT_MS)}};
+    aws_credentials_init(&s3->credentials, config, &s3->http, &s3->base.is_cancelled);
     arena_init(&s3->arena, SIZE_MAX / 2);
     const char *fault = configure(s3, location);
     if (fault == NULL && openssl_load(&failure) && http_client_load(&failure) &&
