@@ -30,14 +30,13 @@
 #define OPTION_PROTOCOLS ((CURLoption)(CURLOPTTYPE_LONG + 181))
 #define OPTION_CAINFO_BLOB ((CURLoption)(CURLOPTTYPE_BLOB + 309))
 
-#define SET(transfer, option, value)                                                               \
+#define SET(transfer, option, value) \
     keep_failure(transfer, curl.easy_setopt((transfer)->handle, option, value))
 
 struct transfer {
     CURL *handle;
     CURLcode code; /* the first failure */
     struct curl_slist *headers;
-    int trust_file; /* -1: none */
 };
 
 enum { LARGE_BUFFER_BYTES = 262144, MIN_BYTES_PER_SECOND = 1024 };
@@ -122,23 +121,61 @@ static void turn_off(struct transfer *transfer, CURLoption option, const char *v
     keep_failure(transfer, is_unsupported(code) ? CURLE_OK : code);
 }
 
-/* A library that takes no certificates from memory gets the path of a memfd. */
-static void set_trusted(struct transfer *transfer, struct buffer pem)
+/* All requests share one path, because libcurl reuses a connection only for the same one. */
+static bool open_trust_file(struct http_client *client)
 {
-    struct curl_blob blob = {pem.data, pem.length, CURL_BLOB_COPY};
-    char path[sizeof "/proc/self/fd/-2147483648"];
-    CURLcode code = curl.easy_setopt(transfer->handle, OPTION_CAINFO_BLOB, &blob);
+    struct view pem = client->tls.trusted;
+    pthread_mutex_lock(&client->lock);
+    int file = client->trust_path[0] == '\0' ? memfd_create("trusted", MFD_CLOEXEC) : -1;
+    if (file >= 0 && write(file, pem.data, pem.length) == (ssize_t)pem.length) {
+        client->trust_file = file;
+        (void)snprintf(client->trust_path, sizeof client->trust_path, "/proc/self/fd/%d", file);
+    } else if (file >= 0) {
+        close(file);
+    }
+    bool is_open = client->trust_path[0] != '\0';
+    pthread_mutex_unlock(&client->lock);
+    return is_open;
+}
+
+/* libcurl does not write to the bytes. */
+static CURLcode set_blob(struct transfer *transfer, CURLoption option, struct view bytes)
+{
+    struct curl_blob blob = {.len = bytes.length, .flags = CURL_BLOB_NOCOPY};
+    memcpy((void *)&blob.data, (const void *)&bytes.data, sizeof blob.data);
+    return curl.easy_setopt(transfer->handle, option, &blob);
+}
+
+/* A library that takes no certificates from memory gets the path of a memfd. */
+static void set_trusted(struct transfer *transfer, struct http_client *client)
+{
+    CURLcode code = set_blob(transfer, OPTION_CAINFO_BLOB, client->tls.trusted);
     if (!is_unsupported(code)) {
         keep_failure(transfer, code);
-        return;
-    }
-    transfer->trust_file = memfd_create("trusted", MFD_CLOEXEC);
-    if (transfer->trust_file < 0 ||
-        write(transfer->trust_file, pem.data, pem.length) != (ssize_t)pem.length) {
+    } else if (open_trust_file(client)) {
+        SET(transfer, CURLOPT_CAINFO, client->trust_path);
+    } else {
         keep_failure(transfer, CURLE_SSL_CACERT_BADFILE);
     }
-    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", transfer->trust_file);
-    SET(transfer, CURLOPT_CAINFO, path);
+}
+
+static void set_tls(struct transfer *transfer, struct http_client *client)
+{
+    const struct http_tls *tls = &client->tls;
+    if (tls->bundle != NULL) {
+        turn_off(transfer, CURLOPT_CAPATH, NULL);
+        SET(transfer, CURLOPT_CAINFO, tls->bundle);
+    } else if (tls->trusted.length > 0) {
+        turn_off(transfer, CURLOPT_CAPATH, NULL);
+        set_trusted(transfer, client);
+    }
+    if (tls->identity.length > 0) {
+        keep_failure(transfer, set_blob(transfer, CURLOPT_SSLCERT_BLOB, tls->identity));
+        keep_failure(transfer, set_blob(transfer, CURLOPT_SSLKEY_BLOB, tls->identity));
+    }
+    if (tls->skips_host_check) {
+        SET(transfer, CURLOPT_SSL_VERIFYHOST, 0L);
+    }
 }
 
 static void configure(struct transfer *transfer, struct http_client *client)
@@ -156,15 +193,6 @@ static void configure(struct transfer *transfer, struct http_client *client)
         SET(transfer, CURLOPT_BUFFERSIZE, (long)LARGE_BUFFER_BYTES);
         SET(transfer, CURLOPT_LOW_SPEED_LIMIT, (long)MIN_BYTES_PER_SECOND);
         SET(transfer, CURLOPT_LOW_SPEED_TIME, (long)(client->connect_ms + 999) / 1000);
-    }
-    if (client->ca_file == NULL && client->ca_pem.length == 0) {
-        return;
-    }
-    turn_off(transfer, CURLOPT_CAPATH, NULL);
-    if (client->ca_pem.length > 0) {
-        set_trusted(transfer, client->ca_pem);
-    } else {
-        SET(transfer, CURLOPT_CAINFO, client->ca_file);
     }
 }
 
@@ -205,8 +233,9 @@ static void set_call(struct transfer *transfer, struct http_client_call *call)
 
 static CURLcode perform(CURL *handle, struct http_client *client, struct http_client_call *call)
 {
-    struct transfer transfer = {handle, .trust_file = -1};
+    struct transfer transfer = {handle};
     configure(&transfer, client);
+    set_tls(&transfer, client);
     set_call(&transfer, call);
     if (transfer.code == CURLE_OK) {
         transfer.code = curl.easy_perform(handle);
@@ -214,9 +243,6 @@ static CURLcode perform(CURL *handle, struct http_client *client, struct http_cl
     curl.easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &call->status);
     curl.easy_reset(handle);
     curl.slist_free_all(transfer.headers);
-    if (transfer.trust_file >= 0) {
-        close(transfer.trust_file);
-    }
     return transfer.code;
 }
 
@@ -243,7 +269,10 @@ enum status http_client_run(struct http_client *client, struct http_client_call 
     case CURLE_BAD_FUNCTION_ARGUMENT:
     case CURLE_URL_MALFORMAT:
     case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CERTPROBLEM:
+        return STATUS_IO;
     case CURLE_SSL_CACERT_BADFILE:
+        call->error = client->tls.bundle != NULL ? client->tls.bundle_error : call->error;
         return STATUS_IO;
     default:
         return code == CURLE_OPERATION_TIMEDOUT ? STATUS_TIMEOUT : STATUS_BUSY;
@@ -254,6 +283,9 @@ void http_client_free(struct http_client *client)
 {
     while (client->idle.length > 0) {
         curl.easy_cleanup(take_handle(client));
+    }
+    if (client->trust_path[0] != '\0') {
+        close(client->trust_file);
     }
     buffer_free(&client->idle);
     pthread_mutex_destroy(&client->lock);

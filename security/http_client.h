@@ -8,7 +8,7 @@
 
 #include "base/buffer.h"
 #include "base/status.h"
-#include "security/failure.h"
+#include "security/http_tls.h"
 
 enum { HTTP_CALL_HEADERS = 12 };
 
@@ -17,10 +17,12 @@ struct http_client {
     pthread_mutex_t lock;
     struct buffer idle;              /* libcurl handles; at most one for each calling thread */
     const atomic_bool *is_cancelled; /* ends a request within a second; may be null */
-    const char *ca_file;             /* without this and `ca_pem`: the system's certificates */
-    struct buffer ca_pem;            /* borrowed */
+    struct http_tls tls;             /* its memory is borrowed */
     int64_t connect_ms;
     int64_t request_ms; /* 0, for large transfers: any time, but connect_ms without progress */
+    /* The path of a memfd with tls.trusted, once an old libcurl has needed one. */
+    char trust_path[sizeof "/proc/self/fd/-2147483648"];
+    int trust_file;
 };
 
 struct http_client_call {
@@ -34,7 +36,7 @@ struct http_client_call {
     struct buffer *response;
     long status; /* the results */
     bool has_etag;
-    const char *error; /* a constant text, after a failure */
+    const char *error; /* after a failure; lives as long as the client's `tls` */
 };
 
 /* Loads libcurl unless that is done; a request needs it. Safe from every thread. */

@@ -119,6 +119,7 @@
     F(PBEPARAM_it) \
     F(PBKDF2PARAM_free) \
     F(PBKDF2PARAM_it) \
+    F(PEM_write_bio_PrivateKey) \
     F(PEM_write_bio_X509) \
     F(PKCS12_SAFEBAG_free) \
     F(PKCS12_SAFEBAG_get0_attr) \
@@ -211,6 +212,7 @@
     F(X509_STORE_CTX_set_flags) \
     F(X509_STORE_CTX_set_verify_cb) \
     F(X509_STORE_add_cert) \
+    F(X509_STORE_get1_all_certs) \
     F(X509_VERIFY_PARAM_add0_policy) \
     F(X509_add_cert) \
     F(X509_check_private_key) \

@@ -13,7 +13,7 @@ config_lib = static_library('config', config_keys_h, config_keys_c,
   'environment.c', 'key_status.c', 'listener_keys.c', 'listeners.c', 'remote/remote_keys.c',
   'settings.c', 'store_keys.c', 'topic_config.c', 'topic_name.c', 'value.c',
   'syntax/address_limit.c', 'syntax/dir_path.c', 'syntax/duration.c', 'syntax/variable_text.c',
-  'syntax/mqtt_access.c',
+  'remote/http_tls_keys.c', 'syntax/mqtt_access.c',
   c_args: cc.get_supported_arguments('-Wno-string-conversion'), # clang, on assert(!"text")
   include_directories: root, dependencies: [base_dep, io_pure_dep, protocol_dep, security_dep])
 config_dep = declare_dependency(link_with: config_lib, include_directories: root,

@@ -17,6 +17,8 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/config/endpoint.h"
+#include "broker/config/remote/http_tls_keys.h"
+#include "broker/config/key_status.h"
 #include "broker/config/process_settings.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/http/api/exposure.h"
@@ -58,6 +60,7 @@ struct http_server {
     enum http_service kind; /* the only service of this port; the API has all routes beside it */
     struct jmx_agent agent; /* with the kind HTTP_SERVICE_NONE, the port is for it alone */
     struct detail_counters *details; /* the broker's, if this port shows them */
+    struct arena registry_tls;       /* of the registry's owner; for confluent.ssl.* */
 };
 
 /* A request on its way to a route. It is valid during the route's call. */
@@ -397,19 +400,39 @@ static enum status open_port(struct http_server *plan, int *socket_fd)
                : http_listen(plan->broker->config, has_tls, socket_fd);
 }
 
-/* All ports share one registry and one proxy. False if the proxy's settings are invalid. */
+/* Starts the arena, and leaves it empty after a failure. */
+static bool read_registry_tls(const struct config *config, struct arena *arena,
+                              struct http_tls *tls)
+{
+    const char *urls = config_string(config, CONFIG_CONFLUENT_SCHEMA_REGISTRY_URL);
+    const struct http_tls_keys keys = {"confluent.", .url_key = "confluent.schema.registry.url",
+                                       .has_https = urls != NULL && strcasestr(urls, "https://")};
+    struct security_failure failure;
+    arena_init(arena, SIZE_MAX / 2);
+    bool is_read = config_read_http_tls(config, keys, CONFIG_OTTLA_SCHEMA_REGISTRY_CA_LOCATION,
+                                        arena, tls, &failure);
+    if (!is_read) {
+        log_error("config", "%s.", failure.text);
+        arena_free(arena);
+    }
+    return is_read;
+}
+
+/* All ports share one registry and one proxy. False if the settings of either are invalid. */
 static bool open_services(struct http_server *plan)
 {
     const struct config *config = plan->broker->config;
     const struct http_api *const *apis = plan->services->apis;
-    struct service_settings settings = {
-        config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC),
-        config_text(config, CONFIG_CONFLUENT_SCHEMA_REGISTRY_URL),
-        config_text(config, CONFIG_CONFLUENT_BASIC_AUTH_USER_INFO),
-        config_text(config, CONFIG_CONFLUENT_BEARER_AUTH_TOKEN),
-        config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_CA_LOCATION),
-        config_text(config, CONFIG_OTTLA_REST_PROXY_PROPERTIES),
-        plan->budget_bytes};
+    struct service_settings settings = {config_text(config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC),
+                                        config_text(config, CONFIG_CONFLUENT_SCHEMA_REGISTRY_URL),
+                                        config_text(config, CONFIG_CONFLUENT_BASIC_AUTH_USER_INFO),
+                                        config_text(config, CONFIG_CONFLUENT_BEARER_AUTH_TOKEN),
+                                        .proxy_properties =
+                                            config_text(config, CONFIG_OTTLA_REST_PROXY_PROPERTIES),
+                                        .budget_bytes = plan->budget_bytes};
+    if (plan->next == NULL && !read_registry_tls(config, &plan->registry_tls, &settings.tls)) {
+        return false;
+    }
     plan->registry =
         plan->next != NULL ? plan->next->registry : apis[HTTP_SERVICE_REGISTRY]->open(&settings);
     plan->proxy = plan->next != NULL ? plan->next->proxy : NULL;
@@ -420,6 +443,7 @@ static bool open_services(struct http_server *plan)
     plan->proxy = apis[HTTP_SERVICE_PROXY]->open(&settings);
     if (plan->proxy == NULL && plan->next == NULL) {
         apis[HTTP_SERVICE_REGISTRY]->close(plan->registry);
+        arena_free(&plan->registry_tls);
     }
     return plan->proxy != NULL;
 }
@@ -438,6 +462,7 @@ static enum status add_server(struct http_server plan, struct http_server **list
     assert(status == STATUS_OK);
     if (!open_services(&plan)) {
         close(socket_fd);
+        jmx_exporter_free(plan.agent.exporter);
         http_gate_free(plan.gate);
         return STATUS_INVALID;
     }
@@ -532,6 +557,10 @@ enum status http_server_start(struct broker *broker, const struct http_services 
     int count = plan_ports((struct http_server){broker, api, budget_bytes}, plans);
     enum status status = count >= 0 ? STATUS_OK : STATUS_INVALID;
     *server = NULL;
+    if (count == 0) {
+        config_log_unused(broker->config, "confluent.ssl.",
+                          "Keys that have no effect without an HTTP listener");
+    }
     for (int i = 0; i < count; i++) {
         if (status == STATUS_OK) {
             status = add_server(plans[i], server);
@@ -547,6 +576,11 @@ enum status http_server_check(struct broker *broker, bool binds_ports)
     struct http_server plans[MAX_PORTS];
     int count = plan_ports((struct http_server){broker}, plans);
     enum status status = count >= 0 ? STATUS_OK : STATUS_INVALID;
+    struct arena arena = {0};
+    if (count > 0 && !read_registry_tls(broker->config, &arena, &(struct http_tls){0})) {
+        status = STATUS_INVALID;
+    }
+    arena_free(&arena);
     for (int i = 0; i < count && status == STATUS_OK; i++) {
         int socket_fd = -1;
         plans[i].next = i > 0 ? &plans[i - 1] : NULL;
@@ -611,6 +645,7 @@ void http_server_free(struct http_server *server)
     scraper_free(server->scraper);
     jmx_exporter_free(server->agent.exporter);
     free(server->details);
+    arena_free(&server->registry_tls);
     for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
         http_gateway_free(server->gateways[i]);
     }

@@ -348,6 +348,14 @@ void aws_credentials_init(struct aws_credential_cache *cache, const struct confi
     refresher_init(&cache->refresher, refresh, is_cancelled);
 }
 
+bool aws_credentials_may_use_https(const struct config *config)
+{
+    return aws_variable("AWS_WEB_IDENTITY_TOKEN_FILE", NULL) != NULL ||
+           http_tls_is_https(getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")) ||
+           http_tls_is_https(getenv("AWS_CONTAINER_SERVICE_ENDPOINT")) ||
+           http_tls_is_https(config_string(config, CONFIG_OTTLA_REMOTE_S3_METADATA_URL));
+}
+
 enum status aws_credentials_get(struct aws_credential_cache *cache,
                                 struct aws_credentials *credentials, struct store_error *error)
 {

@@ -28,6 +28,9 @@ struct aws_credential_cache {
 void aws_credentials_init(struct aws_credential_cache *cache, const struct config *config,
                           struct http_client *http, atomic_bool *is_cancelled);
 
+/* Whether a source is set that has, or may have, an https endpoint. */
+bool aws_credentials_may_use_https(const struct config *config);
+
 /* The current credentials. Blocks only until the first attempt to read them has ended. A thread
  * reads them again ahead of their expiry; if that fails, the old ones stay in use. */
 MUST_USE enum status aws_credentials_get(struct aws_credential_cache *cache,

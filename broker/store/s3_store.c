@@ -11,6 +11,7 @@
 
 #include "base/list.h"
 #include "base/memory.h"
+#include "broker/config/remote/http_tls_keys.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/store/s3_signature.h"
 #include "broker/store/xml.h"
@@ -306,8 +307,6 @@ static const char *configure(struct s3_store *s3, const char *location)
         ARENA_TEXT(&s3->arena, "%s%s", location, location[strlen(location) - 1] == '/' ? "" : "/");
     assert(length > 0 && folder[length] == '/');
     s3->prefix = folder + length + 1;
-    s3->http.ca_file =
-        setting(s3, CONFIG_OTTLA_REMOTE_S3_CA_LOCATION, aws_variable("AWS_CA_BUNDLE", NULL));
     s3->credentials.region =
         setting(s3, CONFIG_OTTLA_REMOTE_S3_REGION,
                 aws_variable("AWS_REGION", aws_variable("AWS_DEFAULT_REGION", "us-east-1")));
@@ -317,6 +316,23 @@ static const char *configure(struct s3_store *s3, const char *location)
     const char *fault = set_upload_options(s3);
     return fault != NULL ? fault
                          : set_endpoint(s3, ARENA_TEXT(&s3->arena, "%.*s", length, location));
+}
+
+/* For S3 and for the endpoints of credentials. */
+static bool read_tls(struct s3_store *s3, struct security_failure *failure)
+{
+    const struct config *config = s3->credentials.config;
+    struct http_tls *tls = &s3->http.tls;
+    const struct http_tls_keys keys = {"ottla.remote.s3.", .url_key = "ottla.remote.s3.endpoint",
+                                       .has_https = http_tls_is_https(s3->scheme) ||
+                                                    aws_credentials_may_use_https(config)};
+    const struct tls_setting bundle = {"AWS_CA_BUNDLE", aws_variable("AWS_CA_BUNDLE", NULL)};
+    bool is_read = config_read_http_tls(config, keys, CONFIG_OTTLA_REMOTE_S3_CA_LOCATION,
+                                        &s3->arena, tls, failure);
+    if (bundle.value != NULL && tls->bundle == NULL && tls->trusted.length == 0) {
+        http_tls_set_bundle(tls, bundle, &s3->arena);
+    }
+    return is_read;
 }
 
 struct object_store *s3_store_new(const struct config *config, const char *location,
@@ -332,7 +348,7 @@ struct object_store *s3_store_new(const struct config *config, const char *locat
     arena_init(&s3->arena, SIZE_MAX / 2);
     const char *fault = configure(s3, location);
     if (fault == NULL && openssl_load(&failure) && http_client_load(&failure) &&
-        xml_load(&failure)) {
+        xml_load(&failure) && read_tls(s3, &failure)) {
         return &s3->base;
     }
     store_fail(error, STATUS_INVALID, "%s", fault != NULL ? fault : failure.text);

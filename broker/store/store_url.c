@@ -10,6 +10,11 @@
 
 enum { DIRECTORY_URL_MAX_BYTES = 1024 };
 
+bool store_url_is_s3(const char *url)
+{
+    return url != NULL && strncmp(url, "s3://", strlen("s3://")) == 0;
+}
+
 struct object_store *store_url_open(const struct config *config, const char *key, const char *url)
 {
     struct store_error error = {
@@ -23,7 +28,7 @@ struct object_store *store_url_open(const struct config *config, const char *key
                    VIEW_PRINT(encryption));
     } else if (strncmp(url, "file:///", 8) == 0 && strlen(url) <= DIRECTORY_URL_MAX_BYTES) {
         store = directory_store_new(url + strlen("file://"));
-    } else if (strncmp(url, "s3://", 5) == 0) {
+    } else if (store_url_is_s3(url)) {
         store = s3_store_new(config, url + strlen("s3://"), &error);
     }
     if (store == NULL) {

@@ -30,9 +30,15 @@ static bool is_own(struct arena *arena, const char *url)
 static bool is_valid(struct arena *arena, struct strings settings)
 {
     struct props props = {0};
-    return settings.count == 0 ||
-           (props_parse_list(arena, strings_join(arena, settings, ","), &props) &&
-            rest_settings_read(arena, &props, "", &(struct rest_settings){0}) == NULL);
+    if (settings.count > 0 &&
+        !props_parse_list(arena, strings_join(arena, settings, ","), &props)) {
+        return false;
+    }
+    const char *error = rest_settings_read(arena, &props, "", &(struct rest_settings){0});
+    if (error != NULL) {
+        log_warn(PLAN_LOG, "A " PREFIX " variable is invalid: %s.", error);
+    }
+    return error == NULL;
 }
 
 void rest_proxy_take_variables(struct plan *plan)

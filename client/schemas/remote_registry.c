@@ -19,6 +19,28 @@ static const char *take_either(struct arena *arena, struct props *props, const c
     return prefixed != NULL ? prefixed : plain;
 }
 
+static void read_tls(struct arena *arena, struct props *props, struct remote_registry *registry)
+{
+    static const char bundle[] = "schema.registry.ssl.ca.location";
+    struct tls_setting *settings = ARRAY_NEW(arena, props->count + 1, struct tls_setting);
+    struct http_tls_keys keys = {"schema.registry.", settings,
+                                 .bundle = {bundle, props_take(props, bundle)},
+                                 .url_key = "schema.registry.url"};
+    struct security_failure failure;
+    EACH(url, registry->urls) {
+        keys.has_https |= http_tls_is_https(*url);
+    }
+    EACH(prop, *props) {
+        if (text_starts_with(prop->key, "schema.registry.ssl.") && !same_text(prop->key, bundle)) {
+            settings[keys.count++] = (struct tls_setting){prop->key, text_trim(arena, prop->value)};
+            prop->is_used = true;
+        }
+    }
+    if (!http_tls_read(&keys, arena, &registry->tls, &failure)) {
+        registry->error = text_format(arena, "%s", failure.text);
+    }
+}
+
 struct remote_registry remote_configure(struct arena *arena, struct props *props, const char *url,
                                         const char *default_url)
 {
@@ -28,10 +50,11 @@ struct remote_registry remote_configure(struct arena *arena, struct props *props
     for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
         url = choices[i] != NULL ? choices[i] : url;
     }
-    return (struct remote_registry){text_split(arena, url, ','),
-                                    take_either(arena, props, "basic.auth.user.info"),
-                                    take_either(arena, props, "bearer.auth.token"),
-                                    props_take(props, "schema.registry.ssl.ca.location")};
+    struct remote_registry registry = {text_split(arena, url, ','),
+                                       take_either(arena, props, "basic.auth.user.info"),
+                                       take_either(arena, props, "bearer.auth.token")};
+    read_tls(arena, props, &registry);
+    return registry;
 }
 
 const char *remote_quote(struct task *task, const char *text)
@@ -70,11 +93,14 @@ const struct doc *remote_call(struct task *task, const struct remote_registry *r
     if (registry->intercept != NULL) {
         return registry->intercept(task, registry->context, method, path, body);
     }
+    if (registry->error != NULL) {
+        task_fail(task, REMOTE_UNREACHABLE, "Cannot use the Schema Registry: %s", registry->error);
+    }
     for (int i = 0; i < registry->urls.count && http_client_load(&failure); i++) {
         struct transfer transfer = {0};
         const char *url = registry->urls.items[i];
         bool has_slash = *url != 0 && url[strlen(url) - 1] == '/';
-        struct http_client client = {PTHREAD_MUTEX_INITIALIZER, .ca_file = registry->trusted,
+        struct http_client client = {PTHREAD_MUTEX_INITIALIZER, .tls = registry->tls,
                                      .connect_ms = CONNECT_MS,
                                      .request_ms = timeout_of(registry, i)};
         struct http_client_call call = {

@@ -4,6 +4,7 @@
 
 #include "client/util/props.h"
 #include "schema/util/doc.h"
+#include "security/http_tls.h"
 
 struct payload;
 struct schema;
@@ -14,15 +15,16 @@ struct remote_registry {
     struct strings urls; /* tried in order */
     const char *login;   /* USER:PASSWORD, or null */
     const char *token;   /* or null */
-    const char *trusted; /* a PEM file; null: the system's certificates */
-    uint64_t end_ms;     /* no request lasts beyond this monotonic time; 0: no bound */
+    struct http_tls tls;
+    const char *error; /* of its settings, or null; every request fails with it */
+    uint64_t end_ms;   /* no request lasts beyond this monotonic time; 0: no bound */
     /* Makes each request in place of remote_call. May be null. */
     const struct doc *(*intercept)(struct task *task, void *context, const char *method,
                                    const char *path, const struct doc *body);
     void *context;
 };
 
-/* Takes schema.registry.url, unless `url` is given, and the properties of the login. */
+/* Takes schema.registry.url, unless `url` is given, and the properties of the login and of TLS. */
 struct remote_registry remote_configure(struct arena *arena, struct props *props, const char *url,
                                         const char *default_url);
 

@@ -372,6 +372,9 @@ struct sasl_provider *oauth_client_open(const struct sasl_settings *settings,
     refresher_init(&client->refresher, refresh, &client->endpoint.is_cancelled);
     wants_none |= !wants_endpoint && (url.value == NULL ||
                                       jaas_option(settings->jaas, "unsecuredLoginStringClaim_sub"));
+    if (wants_none) {
+        oauth_warn_without_endpoint(url, settings);
+    }
     if (wants_none ? open_unsecured(client, settings, failure)
                    : open_endpoint(client, url, settings, failure)) {
         return &client->provider;

@@ -14,11 +14,9 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/config_file.h"
-#include "io/file_whole.h"
-#include "io/kept_files.h"
 #include "security/http_client.h"
+#include "security/jaas.h"
 #include "security/setting.h"
-#include "security/stores/key_store.h"
 
 enum { DEFAULT_TIMEOUT_MS = 10000, PAUSE_SLICE_MS = 100 };
 
@@ -44,55 +42,32 @@ static char *path_of(const char *url)
     return path;
 }
 
-static void append_pem(const struct key_store *store, struct buffer *pem)
+static bool read_tls(struct oauth_endpoint *endpoint, const char *url_key,
+                     const struct sasl_settings *settings, struct security_failure *failure)
 {
-    assert(pem->length == 0);
-    BIO *memory = openssl.BIO_new(openssl.BIO_s_mem());
-    for (int i = 0; i < certificates_count(store->trusted) && memory != NULL; i++) {
-        openssl.PEM_write_bio_X509(memory, certificates_at(store->trusted, i));
+    const struct jaas_entry *jaas = settings->jaas;
+    size_t count = jaas != NULL ? jaas->option_count : 0;
+    struct tls_setting *options = memory_new_zero(count + 1, sizeof *options);
+    struct http_tls_keys keys = {"", options, .url_key = url_key,
+                                 .has_https = http_tls_is_https(endpoint->url)};
+    for (size_t i = 0; i < count; i++) {
+        const char *name = jaas->options[i].name;
+        if (has_prefix(name, "ssl.")) {
+            options[keys.count++] = (struct tls_setting){name, jaas_option(jaas, name)};
+        }
     }
-    char *text = NULL;
-    long length = openssl.BIO_ctrl(memory, BIO_CTRL_INFO, 0, (void *)&text);
-    if (length > 0) {
-        buffer_append(pem, text, (size_t)length);
-    }
-    openssl.BIO_free(memory);
+    bool is_read = http_tls_read(&keys, &endpoint->arena, &endpoint->tls, failure);
+    free(options);
+    return is_read ||
+           security_fail(failure, "%s: the option %s", settings->jaas_source, failure->text);
 }
 
-static bool read_trust(struct oauth_endpoint *endpoint, const struct sasl_settings *settings,
-                       struct security_failure *failure)
+void oauth_warn_without_endpoint(struct sasl_setting url, const struct sasl_settings *settings)
 {
-    struct sasl_setting file = setting_of_option(settings, "ssl.truststore.location");
-    struct sasl_setting text = setting_of_option(settings, "ssl.truststore.certificates");
-    if (setting_of_option(settings, "ssl.keystore.location").value != NULL ||
-        setting_of_option(settings, "ssl.keystore.key").value != NULL) {
-        return security_fail(failure,
-                             "%s: a client certificate for the identity provider (ssl.keystore.*) "
-                             "is not supported",
-                             settings->jaas_source);
-    }
-    if (file.value == NULL && text.value == NULL) {
-        return true;
-    }
-    const struct key_store_passwords passwords = {
-        setting_of_option(settings, "ssl.truststore.password").value, NULL, true};
-    struct key_store store = {0};
-    struct buffer bytes = {0};
-    bool is_read =
-        openssl_load(failure) &&
-        (file.value == NULL ||
-         file_read_whole(kept_files_path(file.value), KEY_STORE_MAX_BYTES, &bytes) == STATUS_OK ||
-         security_fail(failure, "cannot read %s", file.value)) &&
-        key_store_read(&store, file.value != NULL ? buffer_view(&bytes) : view_text(text.value),
-                       &passwords, failure);
-    if (is_read) {
-        append_pem(&store, &endpoint->trusted);
-        is_read = endpoint->trusted.length > 0 || security_fail(failure, "it has no certificate");
-    }
-    key_store_free(&store);
-    buffer_free(&bytes);
-    return is_read || security_fail(failure, "%s: the option %s: %s", settings->jaas_source,
-                                    file.value != NULL ? file.name : text.name, failure->text);
+    struct oauth_endpoint none = {0};
+    struct security_failure failure;
+    bool is_read = read_tls(&none, url.name, settings, &failure);
+    assert(is_read); /* it has read no store */
 }
 
 bool oauth_endpoint_open(struct oauth_endpoint *endpoint, struct sasl_setting url,
@@ -104,6 +79,10 @@ bool oauth_endpoint_open(struct oauth_endpoint *endpoint, struct sasl_setting ur
     endpoint->url = memory_copy_text(url.value);
     endpoint->connect_ms = endpoint->read_ms = endpoint->backoff_max_ms = DEFAULT_TIMEOUT_MS;
     endpoint->backoff_ms = 100;
+    arena_init(&endpoint->arena, SIZE_MAX / 2);
+    if (!read_tls(endpoint, url.name, settings, failure)) {
+        return false;
+    }
     if (has_prefix(url.value, "file:")) {
         endpoint->path = path_of(url.value);
         return true;
@@ -119,8 +98,7 @@ bool oauth_endpoint_open(struct oauth_endpoint *endpoint, struct sasl_setting ur
                           failure) &&
            setting_number(setting_of(settings, backoff_key), 0, &endpoint->backoff_ms, failure) &&
            setting_number(setting_of(settings, backoff_max_key), 0, &endpoint->backoff_max_ms,
-                          failure) &&
-           read_trust(endpoint, settings, failure);
+                          failure);
 }
 
 void oauth_endpoint_free(struct oauth_endpoint *endpoint)
@@ -128,7 +106,7 @@ void oauth_endpoint_free(struct oauth_endpoint *endpoint)
     free(endpoint->key);
     free(endpoint->url);
     free(endpoint->path);
-    buffer_free(&endpoint->trusted);
+    arena_free(&endpoint->arena);
 }
 
 /* Adds the error code of RFC 6749, section 5.2, if the response has one. */
@@ -147,7 +125,7 @@ static bool request_once(struct oauth_endpoint *endpoint, const struct oauth_for
                          struct security_failure *failure)
 {
     struct http_client client = {PTHREAD_MUTEX_INITIALIZER, .is_cancelled = &endpoint->is_cancelled,
-                                 .ca_pem = endpoint->trusted, .connect_ms = endpoint->connect_ms,
+                                 .tls = endpoint->tls, .connect_ms = endpoint->connect_ms,
                                  .request_ms = endpoint->connect_ms + endpoint->read_ms};
     struct http_client_call call = {"GET", endpoint->url, .max_bytes = ENDPOINT_MAX_BYTES,
                                     .response = content};

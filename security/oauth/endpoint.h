@@ -1,11 +1,12 @@
 /* A URL of an identity provider: http:, https: or file:. libcurl is loaded for the first two. As
- * in Kafka, the trust store for https: is in the login module's ssl.* options, and the proxy
- * variables of the environment are not used. */
+ * in Kafka, the stores for https: are in the login module's ssl.* options, and the proxy variables
+ * of the environment are not used. */
 #ifndef OTTLA_SECURITY_OAUTH_ENDPOINT_H
 #define OTTLA_SECURITY_OAUTH_ENDPOINT_H
 
 #include <stdatomic.h>
 
+#include "security/http_tls.h"
 #include "security/sasl.h"
 
 enum { ENDPOINT_MAX_BYTES = 1024 * 1024 };
@@ -13,8 +14,9 @@ enum { ENDPOINT_MAX_BYTES = 1024 * 1024 };
 struct oauth_endpoint {
     char *key; /* for messages, which never show the URL: it may have a password */
     char *url;
-    char *path;            /* of a file: URL, else null */
-    struct buffer trusted; /* PEM; empty: the system's certificates */
+    char *path; /* of a file: URL, else null */
+    struct http_tls tls;
+    struct arena arena; /* of `tls` */
     int64_t connect_ms;
     int64_t read_ms;
     int64_t backoff_ms;
@@ -35,6 +37,9 @@ MUST_USE bool oauth_endpoint_open(struct oauth_endpoint *endpoint, struct sasl_s
                                   const struct sasl_settings *settings,
                                   struct security_failure *failure);
 void oauth_endpoint_free(struct oauth_endpoint *endpoint);
+
+/* For unsigned tokens, which use no URL: warns of the login module's ssl.* options. */
+void oauth_warn_without_endpoint(struct sasl_setting url, const struct sasl_settings *settings);
 
 /* Sets the empty buffer to the content; `form` is null for a GET. Blocks, and retries after network
  * and server errors for up to backoff_max_ms. */

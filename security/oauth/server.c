@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "security/oauth/endpoint.h"
 #include "security/oauth/key_cache.h"
 #include "security/setting.h"
 
@@ -266,6 +267,9 @@ struct sasl_provider *oauth_server_open(const struct sasl_settings *settings,
     struct oauth_server *server = memory_new_zero(1, sizeof *server);
     server->provider = (struct sasl_provider){begin, server_free};
     bool is_signed = !wants_none && (wants_keys || is_broker_validator || url.value != NULL);
+    if (!is_signed) {
+        oauth_warn_without_endpoint(url, settings);
+    }
     if (is_signed ? open_signed(server, url, settings, failure)
                   : open_unsecured(server, settings, failure)) {
         return &server->provider;

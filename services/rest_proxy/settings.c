@@ -70,6 +70,7 @@ const char *rest_settings_read(struct arena *arena, struct props *props,
         .instance_timeout_ms = 300000,
         .registry = read_registry(arena, props, default_registry)};
     const char *errors[] = {
+        settings->registry.error,
         props_take_bool(arena, props, "api.v2.enable", &settings->has_v2),
         props_take_bool(arena, props, "api.v3.enable", &settings->has_v3),
         props_take_int(arena, props, "consumer.request.timeout.ms", 0, &settings->read_ms),

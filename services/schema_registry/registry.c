@@ -356,8 +356,7 @@ static void *open_in_broker(const struct service_settings *sources)
     if (sources->urls.length > 0) {
         settings->remote = (struct remote_registry){
             text_split(arena, text_of(arena, sources->urls), ','),
-            unless_empty(arena, sources->login), unless_empty(arena, sources->token),
-            unless_empty(arena, sources->trusted)};
+            unless_empty(arena, sources->login), unless_empty(arena, sources->token), sources->tls};
     }
     return registry;
 }

@@ -289,6 +289,10 @@ def settings_that_count(tree):
     # The mechanisms stand below the key table, and look their keys up by name.
     quoted = {name for source in product_files(tree) if source.folder == "security"
               for name in re.findall(r'"(sasl\.[a-z.]+)"[,)]', source.text)}
+    # The ssl.* keys of outgoing HTTP are read by their prefix.
+    text = "\n".join(source.text for source in product_files(tree))
+    quoted |= {prefix + name for prefix in re.findall(r'http_tls_keys \w+ = \{"([a-z0-9.]+)"', text)
+               for name in re.findall(r'= "(ssl\.[a-z.]+)",', text)}
 
     def is_read(prefix, name):
         return name in quoted or prefix + re.sub(r"[^A-Z0-9]", "_", name.upper()) in named

@@ -12,6 +12,7 @@
 #include "base/uuid.h"
 #include "broker/http/response.h"
 #include "broker/security/acl.h"
+#include "security/http_tls.h"
 
 struct dial_security;
 struct http_gateway;
@@ -106,7 +107,7 @@ struct service_settings {
     struct view urls; /* of another registry */
     struct view login;
     struct view token;
-    struct view trusted;
+    struct http_tls tls; /* its memory outlives the service */
 
     /* For the REST Proxy. */
     struct view proxy_properties; /* may be null */

@@ -131,6 +131,9 @@ enum status remote_node_open(struct broker *broker, uint64_t memory_bytes)
     if (status != STATUS_OK || (url == NULL && source == NULL)) {
         return status;
     }
+    if (!store_url_is_s3(url) && !store_url_is_s3(source)) {
+        config_log_unused(config, "ottla.remote.s3.", "Keys that have no effect without S3");
+    }
     struct remote_node *node = memory_new_zero(1, sizeof *node);
     int64_t cache_bytes = config_long(config, CONFIG_OTTLA_REMOTE_CACHE_BYTES);
     broker->remote = node;

@@ -74,6 +74,10 @@ def read_keys(root, rows):
         if row["scope"] in ("topic", "group") and enum_name(row) in read:
             names = re.split(r"[,*]", row["broker_synonyms"])
             read |= {enum_name({"scope": "broker", "name": name}) for name in names}
+    # The ssl.* keys of outgoing HTTP are read by their prefix.
+    for prefix in re.findall(r'http_tls_keys \w+ = {"([a-z0-9.]+)"', users):
+        names = re.findall(r'"(ssl\.[a-z.]+)"[,}]', by_name)
+        read |= {enum_name({"scope": "broker", "name": prefix + name}) for name in names}
     # The bounds of a group key count if the key does. So does the choice of the only assignor.
     rules = (root / "broker/config/group_keys.c").read_text()
     for key, *bounds in re.findall(r"{(CONFIG_\w+),\s+(\w+),\s+(\w+)}", rules):
