@@ -121,10 +121,10 @@ def produce(root, port, turn):
     return sent
 
 
-def consume(root, port):
-    """The records behind the offset that the group has committed."""
+def expect_next(root, port, records):
+    """They follow the offset that the group has committed. kcat 1.6 ignores -e in a group."""
     settings = ("-Xauto.offset.reset=earliest", "-Xcheck.crcs=true")
-    return kcat(root, port, "-G", "g", "-e", "-q", *settings, "t")
+    assert kcat(root, port, "-G", "g", "-c", len(records), "-q", *settings, "t") == records
 
 
 def check_console(output):
@@ -142,7 +142,7 @@ def main_job(system):
         for turn in ("first", "second"):
             with running(root, port, "--cluster", "3") as output:
                 unread += produce(root, port, turn)
-                assert consume(root, port) == unread
+                expect_next(root, port, unread)
                 unread = produce(root, port, "after-" + turn)
                 if system == "oldest":
                     assert "without the web console" in output, output
@@ -171,7 +171,7 @@ def released_program(system):
         broker.binary = str(program)
         with broker, checkout_in(system) as root:
             sent = produce(root, broker.port, "first")
-            assert consume(root, broker.port) == sent
+            expect_next(root, broker.port, sent)
         env = {key: text for key, text in os.environ.items() if key != "OTTLA_RESULTS_TSV"}
         for script in WITH_LIBRARIES:
             command = [sys.executable, Path(TOP, script)]
@@ -199,7 +199,7 @@ def readme(system):
         with running(root, port) as output:
             run_s = time.monotonic() - started
             sent = produce(root, port, "first")
-            assert consume(root, port) == sent
+            expect_next(root, port, sent)
             check_console(output)
         started = time.monotonic()
         done = subprocess.run(
