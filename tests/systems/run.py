@@ -31,6 +31,7 @@ from client import wait_for
 from kafka_peer import cache_dir
 from leash import on_leash
 from ottla import PORT_LOCKS, TOP, Broker, free_ports
+from root_commands import Root
 from tree import tracked
 
 LAYER = "systems"
@@ -195,7 +196,7 @@ def readme(system):
         roots.bootstrap(system, folder)
         copy_checkout(Path(folder, "src"))
         port, started = free_ports(1, 1), time.monotonic()
-        root = roots.Root(folder, {f"/tmp/{Path(PORT_LOCKS).name}": (PORT_LOCKS, "rw")})
+        root = Root(folder, {f"/tmp/{Path(PORT_LOCKS).name}": (PORT_LOCKS, "rw")})
         with running(root, port) as output:
             run_s = time.monotonic() - started
             sent = produce(root, port, "first")
