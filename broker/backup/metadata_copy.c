@@ -9,13 +9,11 @@
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
+#include "broker/controller/producer_ids.h"
 #include "broker/controller/topic_plan.h"
 #include "broker/metadata/record_table.h"
 #include "messages/ottla_records.h"
 #include "protocol/codec.h"
-
-/* Above the ids that the old cluster may have given out after the backup. */
-#define PRODUCER_ID_GAP ((int64_t)1 << 32)
 
 /* Above RAFT_MIN_TERM_MAX, which a wrong clock can reach, and with room for further elections. */
 enum { MAX_LEADER_EPOCH = 2100000000 };
@@ -178,9 +176,7 @@ bool metadata_restore_cluster(struct command *command, const struct backup_metad
         record_list_add(
             command->records, &cluster_record_type, 0,
             &(struct cluster_record){view_text(cluster_id), metadata->has_kafka_group_hash});
-        record_list_add(command->records, &producer_ids_record_type, 0,
-                        &(struct producer_ids_record){
-                            .next_producer_id = metadata->next_producer_id + PRODUCER_ID_GAP});
+        producer_ids_skip(command->records, metadata->next_producer_id);
     }
     return is_valid;
 }

@@ -6,6 +6,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "broker/controller/mirrors.h"
+#include "broker/controller/producer_ids.h"
 #include "broker/controller/topic_change.h"
 #include "broker/controller/topic_plan.h"
 #include "broker/metadata/format_level.h"
@@ -263,6 +264,9 @@ enum status controller_update_mirror(const struct controller *controller,
             next.losses_count = request->losses_count;
         }
         mirror_record_state(&next, next_states[mirror->state], records);
+        if (mirror->state == MIRROR_PROMOTING) {
+            producer_ids_skip(records, image_next_producer_id(controller->image));
+        }
     } else if (request->update == MIRROR_PIN_SOURCE && has_level) {
         pin_source(&update, *mirror);
     } else if ((request->update == MIRROR_SYNC_TOPIC || request->update == MIRROR_STOP_TOPIC ||

@@ -5,6 +5,7 @@
 
 #include "broker/config/topic_name.h"
 #include "broker/controller/command.h"
+#include "broker/controller/producer_ids.h"
 #include "broker/metadata/format_level.h"
 #include "io/random.h"
 #include "protocol/mirror.h"
@@ -138,7 +139,13 @@ struct refusal controller_alter_mirror(const struct controller *controller,
         return (struct refusal){KAFKA_UNSUPPORTED_VERSION, VIEW_LITERAL(MIRROR_NEEDS_LEVEL_7)};
     }
     if (view_is(request->operation, MIRROR_CREATE)) {
-        return create(image, request, arena, records);
+        struct refusal refusal = create(image, request, arena, records);
+        int64_t next_id = image_next_producer_id(controller->image);
+        /* A producer that starts before the promotion needs an id of its own too. */
+        if (refusal.error == KAFKA_NONE && !producer_id_is_before_gap(0, next_id)) {
+            producer_ids_skip(records, next_id);
+        }
+        return refusal;
     }
     const struct mirror_record *mirror = mirror_image_find(image, request->name);
     int state = target_state(request->operation);

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "broker/config/topic_name.h"
+#include "broker/controller/producer_ids.h"
 #include "broker/data_dir.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/image.h"
@@ -202,9 +203,8 @@ static bool add_cluster(struct build *build)
     record_list_add(
         records, &cluster_record_type, 0,
         &(struct cluster_record){view_text(catalog->cluster_id), .has_kafka_group_hash = true});
-    record_list_add(
-        records, &producer_ids_record_type, 0,
-        &(struct producer_ids_record){build->node_id, -1, catalog->metadata.next_producer_id});
+    /* After an undo, Kafka goes on with its own next id. */
+    producer_ids_skip(records, catalog->metadata.next_producer_id);
     security_image_snapshot(&catalog->metadata.security, records);
     return settings_add_others(catalog, records);
 }

@@ -15,9 +15,6 @@
 
 enum { DEFAULT_TIMEOUT_MS = 18000, RETRY_MS = 200 };
 
-/* Above the ids that Kafka may have given to producers that have not written yet. */
-#define FIRST_UNUSED_PRODUCER_ID ((int64_t)1 << 32)
-
 struct connection {
     struct zookeeper *session;
     int32_t timeout_ms;
@@ -166,7 +163,6 @@ static bool read_folders(struct catalog *catalog)
             kafka_metadata_apply(&catalog->metadata, &partition_record_type, &partition);
         assert(is_applied);
     }
-    catalog->metadata.next_producer_id = FIRST_UNUSED_PRODUCER_ID;
     log_warn(TAKEOVER_LOG,
              "ZooKeeper is not read: topics get unlimited retention and no compaction, "
              "and there are no dynamic broker configs, ACLs, SCRAM users or quotas.");

@@ -9,6 +9,7 @@
 #include "broker/node.h"
 #include "broker/request/authorize.h"
 #include "broker/controller/controller.h"
+#include "broker/controller/producer_ids.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/replica/replicas.h"
 #include "messages/allocate_producer_ids.h"
@@ -92,9 +93,17 @@ static void ask(struct shard *shard, struct producer_ids *ids)
                             &ids->body);
 }
 
+static void drop_block_before_gap(const struct shard *shard, struct producer_ids *ids)
+{
+    if (producer_id_is_before_gap(ids->next, shard->replicas->cluster->next_producer_id)) {
+        ids->next = ids->end;
+    }
+}
+
 void producer_ids_take(struct shard *shard, struct producer_ids *ids,
                        struct producer_id_wait *wait)
 {
+    drop_block_before_gap(shard, ids);
     if (ids->next < shard->replicas->inherited_producer_ids) {
         ids->next = ids->end; /* a recreated topic counts this block among its past producers */
     }
@@ -107,6 +116,7 @@ void producer_ids_take(struct shard *shard, struct producer_ids *ids,
 
 int64_t producer_ids_poll(struct shard *shard, struct producer_ids *ids)
 {
+    drop_block_before_gap(shard, ids);
     if (ids->next < ids->end) {
         return ids->next++;
     }

@@ -3,6 +3,7 @@
 #include "broker/replica/producers/past_producers.h"
 
 #include "broker/controller/controller.h"
+#include "broker/controller/producer_ids.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
@@ -88,12 +89,14 @@ bool past_producers_is_foreign(const struct partition *partition, int64_t produc
 
 bool past_producers_has(const struct partition *partition, int64_t producer_id)
 {
-    bool is_only_broker = partition->group->shard->replicas->cluster->broker_count == 1;
+    const struct cluster_image *cluster = partition->group->shard->replicas->cluster;
+    bool is_only_broker = cluster->broker_count == 1;
     for (const struct partition *log = partition; log != NULL; log = log->next_log) {
         if (id_ranges_has(&log->past_producers, producer_id)) {
             return true;
         }
     }
     return producer_id >= FIRST_UNTRACKED_ID ||
+           producer_id_is_before_gap(producer_id, cluster->next_producer_id) ||
            (is_only_broker && past_producers_is_foreign(partition, producer_id));
 }
