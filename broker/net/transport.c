@@ -11,6 +11,7 @@
 #include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -310,6 +311,12 @@ enum transport_input transport_peek(const struct transport *transport)
         return TRANSPORT_NO_INPUT;
     }
     return got > 0 ? TRANSPORT_HAS_BYTES : TRANSPORT_ENDED;
+}
+
+bool transport_is_closed_by_peer(const struct transport *transport)
+{
+    struct pollfd watched = {.fd = transport->fd, .events = POLLRDHUP};
+    return poll(&watched, 1, 0) > 0;
 }
 
 /* One full record if there is that much, gathered from small pieces. */

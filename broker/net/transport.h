@@ -83,6 +83,9 @@ ssize_t transport_read(struct transport *transport, const struct iovec *parts, i
 /* The state of the input, without consuming it. */
 enum transport_input transport_peek(const struct transport *transport);
 
+/* Whether the other side has ended its stream, also if bytes before that end are still unread. */
+bool transport_is_closed_by_peer(const struct transport *transport);
+
 /* Writes and drains the front of `out`, file ranges (never with TLS) with sendfile. Returns the
  * number of bytes. If that is not positive, errno says why: EAGAIN for a full buffer, 0 for a file
  * that is short. */

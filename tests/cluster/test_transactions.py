@@ -3,6 +3,7 @@
 
 import contextlib
 import os
+import socket
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -251,6 +252,27 @@ def test_a_deleted_topic_does_not_hold_a_transaction():
         assert producer.end(commit=True) == NONE
         wait_state(cluster, "CompleteCommit")
         assert read_committed(cluster, "kept") == ([b"k"], True)
+
+
+def test_an_abandoned_end_does_not_end_the_next_transaction():
+    """Version 1. The broker is paused so that it gets the request together with the close."""
+    with started(1) as cluster:
+        cluster.create_topic("t", partitions=2)
+        producer = Producer(cluster, version=1)
+        with cluster.connect() as earlier:
+            assert producer.send("t", 0, b"aborted") == NONE
+            assert producer.end(commit=False) == NONE  # the retry, which overtakes the request
+            assert producer.send("t", 0, b"first") == NONE
+            cluster.pause(1)
+            earlier.send("EndTxn", 3, transactionalId="app", committed=False, **producer.identity)
+            earlier.socket.shutdown(socket.SHUT_WR)
+            cluster.resume(1)
+            response = earlier.socket.recv(100)
+        assert producer.send("t", 1, b"second") == NONE
+        assert producer.end(commit=True) == NONE
+        wait_state(cluster, "CompleteCommit")
+        found = [read_committed(cluster, "t", partition) for partition in (0, 1)]
+        assert (found, response) == ([([b"first"], True), ([b"second"], True)], b""), found
 
 
 def test_transactional_ids_are_bounded_and_expire():

@@ -7,6 +7,8 @@
 #include "broker/api/transactions/calls.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/net/connection.h"
+#include "broker/net/transport.h"
 #include "broker/node.h"
 #include "broker/request/authorize.h"
 #include "messages/add_offsets_to_txn.h"
@@ -106,10 +108,23 @@ static void respond_to_end(struct request *request)
     request_answer(request, request->home, &response);
 }
 
+/* A client closes the connection when it gives up a request. */
+static bool is_abandoned(const struct request *request)
+{
+    const struct connection *connection = request->connection;
+    return connection != NULL &&
+           (connection->closed || transport_is_closed_by_peer(connection->transport));
+}
+
 void end_txn_handle(struct request *request)
 {
     const struct end_txn_request *message = request->message;
     bool raises_epoch = request->api_version >= END_RAISES_EPOCH_VERSION;
+    /* In version 1 it could end the next transaction, if the client's retry has overtaken it. */
+    if (!raises_epoch && is_abandoned(request)) {
+        request_finish_silently(request, request->home, true);
+        return;
+    }
     *begin_one(request, respond_to_end) =
         (struct transaction_request){.operation = TRANSACTION_END,
                                      .id = message->transactional_id,

@@ -213,6 +213,11 @@ enum transport_input transport_peek(const struct transport *transport)
     return transport->wire != NULL ? TRANSPORT_NO_INPUT : TRANSPORT_ENDED;
 }
 
+bool transport_is_closed_by_peer(const struct transport *transport)
+{
+    return transport->wire == NULL;
+}
+
 int transport_write(struct transport *transport, struct evbuffer *out, bool has_file_ranges)
 {
     (void)has_file_ranges;
