@@ -12,6 +12,7 @@
 #include "protocol/codec_fields.h"
 
 enum { NUMBER_TEXT_BYTES = 40 };
+enum { FIRST_PRIVATE_TAG = 100 }; /* fields that only nodes add to Kafka's messages are left out */
 
 static void print_struct(const struct message_struct *structure, int16_t version,
     const uint8_t *from, struct buffer *out);
@@ -198,7 +199,7 @@ static void print_struct(const struct message_struct *structure, int16_t version
     print_text(out, "{");
     for (unsigned i = 0; i < structure->field_count; i++) {
         const struct message_field *field = &structure->fields[i];
-        if (!field_exists(field, version)) {
+        if (!field_exists(field, version) || field->tag >= FIRST_PRIVATE_TAG) {
             continue;
         }
         print_text(out, between);

@@ -399,6 +399,11 @@ struct shard *hosted_shard(const struct hosted *hosted)
     return hosted->shard;
 }
 
+uint64_t hosted_generation(const struct hosted *hosted)
+{
+    return hosted->generation;
+}
+
 int32_t hosted_epoch(const struct hosted *hosted)
 {
     return partition_epoch(hosted->partition);

@@ -134,6 +134,9 @@ struct shard *hosted_shard(const struct hosted *hosted);
 /* The coordinator epoch, which is the partition's leader epoch. */
 int32_t hosted_epoch(const struct hosted *hosted);
 
+/* A number that rises with each machine of the partition, also within one coordinator epoch. */
+uint64_t hosted_generation(const struct hosted *hosted);
+
 /* Brackets an event that reaches a loaded machine from outside the runtime. The first returns the
  * time of the event. */
 int64_t hosted_begin_event(struct hosted *hosted);

@@ -21,6 +21,7 @@ SCHEMAS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "
                        "schemas")
 FIXED = {"bool": "?", "int8": "b", "int16": "h", "uint16": "H", "int32": "i", "uint32": "I",
          "int64": "q", "float64": "d"}
+FIRST_PRIVATE_TAG = 100  # of fields between Ottla's nodes, which no client knows
 PLAIN = {*FIXED, "uuid", "string", "bytes", "records"}
 
 
@@ -99,6 +100,8 @@ def read_schema(path, messages):
                 stack = [message.fields, message.structs.setdefault(words[1], [])]
             else:
                 field = Field(words, message)
+                if (field.tag or 0) >= FIRST_PRIVATE_TAG:
+                    continue
                 del stack[depth:]
                 stack[depth - 1].append(field)
                 if field.kind not in PLAIN:

@@ -107,7 +107,12 @@ static void respond(struct request *request)
     struct OUT_TRANSACTION *results = calls->context;
     struct add_partitions_to_txn_response response = add_partitions_to_txn_response_default;
     for (int32_t i = 0; i < calls->count; i++) {
-        fill_result(request, &calls->parts[i].call.request, &results[i]);
+        const struct transaction_call *call = &calls->parts[i].call;
+        fill_result(request, &call->request, &results[i]);
+        if (request->connection == NULL) {
+            results[i].coordinator_epoch = call->coordinator_epoch;
+            results[i].last_marker_number = call->request.last_marker;
+        }
     }
     if (request->api_version >= BATCHED_VERSION) {
         response.results_by_transaction = results;

@@ -15,6 +15,8 @@
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/group_backup.h"
 
+enum { MARKER_COUNT_BITS = 40 }; /* for the markers of one machine */
+
 struct host {
     struct hosted *hosted;
     struct transaction_coordinator *coordinator;
@@ -56,8 +58,9 @@ static size_t max_batch_bytes(void *owner)
 
 static void respond(void *owner, struct transaction_request *request)
 {
-    struct coordinator_call *call = &container_of(request, struct transaction_call, request)->call;
-    hosted_answer(hosted_of(owner), call, call->api, request);
+    struct transaction_call *call = container_of(request, struct transaction_call, request);
+    call->coordinator_epoch = ((struct host *)owner)->markers.coordinator_epoch;
+    hosted_answer(hosted_of(owner), &call->call, call->call.api, request);
 }
 
 static void write_markers(void *owner, const struct transaction_markers *markers)
@@ -86,6 +89,7 @@ static void *create(struct hosted *hosted)
     const struct transaction_config config = {
         .id_expiration_ms = config_int(settings, CONFIG_TRANSACTIONAL_ID_EXPIRATION_MS),
         .max_ids = (size_t)config_int(settings, CONFIG_OTTLA_TRANSACTIONAL_IDS_MAX),
+        .marker_base = (int64_t)(hosted_generation(hosted) << MARKER_COUNT_BITS),
     };
     const struct transaction_host services = {.owner = host,
                                               .append = append,

@@ -15,6 +15,7 @@ extern const struct coordinator_type transaction_coordinator_type;
 struct transaction_call {
     struct coordinator_call call;
     struct transaction_request request;
+    int32_t coordinator_epoch; /* of the coordinator that has served it */
 };
 
 /* Whether every node of the cluster can read transactions. Until then none can begin. */

@@ -10,6 +10,8 @@
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/node.h"
+#include "broker/peer/directory.h"
 #include "broker/quorum/auto_create_call.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
@@ -130,22 +132,26 @@ static void responded(struct node_call *base, const void *message)
     end_call(job);
 }
 
-/* Sends the partitions whose entry in `leaders` is `node`, and sets those entries to -1. */
-static void send_to(struct marker_job *job, int32_t node, int32_t *leaders, size_t count)
+/* Sends the partitions whose leader in `leaders` is `node`, and sets those leaders to -1. */
+static void send_to(struct marker_job *job, int32_t node, struct group_leader *leaders,
+                    size_t count)
 {
     const struct partition_set *set = &job->remaining;
     struct write_txn_markers_request_writable_txn_marker marker = job->marker;
     marker.topics = memory_new_zero((size_t)set->topic_count, sizeof *marker.topics);
-    int32_t *numbers = memory_new_zero(count, sizeof *numbers);
+    int32_t *numbers = memory_new_zero(2 * count, sizeof *numbers);
+    int32_t *epochs = numbers + count;
     int32_t taken = 0;
     for (int32_t t = 0; t < set->topic_count; t++) {
         struct MARKER_TOPIC topic = {.name = set->topics[t].topic,
-                                     .partition_indexes = numbers + taken};
+                                     .partition_indexes = numbers + taken,
+                                     .leader_epochs = epochs + taken};
         for (int32_t p = 0; p < set->topics[t].partition_ids_count; p++, leaders++) {
-            if (*leaders == node && taken < CALL_MOST_PARTITIONS) {
+            if (leaders->leader == node && taken < CALL_MOST_PARTITIONS) {
+                epochs[taken] = leaders->epoch;
                 numbers[taken++] = set->topics[t].partition_ids[p];
-                topic.partition_indexes_count++;
-                *leaders = -1;
+                topic.leader_epochs_count = ++topic.partition_indexes_count;
+                leaders->leader = -1;
             }
         }
         if (topic.partition_indexes_count > 0) {
@@ -206,6 +212,18 @@ static void remove_deleted(struct marker_job *job)
     }
 }
 
+/* `image` may be null. */
+static struct group_leader leader_of(const struct marker_job *job, const struct topic_image *image,
+                                     int32_t partition)
+{
+    if (image == NULL) {
+        return (struct group_leader){-1, -1};
+    }
+    uint64_t group_id = topic_image_group(image, partition)->id;
+    return (struct group_leader){node_call_leader(job->shard, image, partition),
+                                 directory_get(job->shard->broker->directory, group_id).epoch};
+}
+
 static void run_round(struct marker_job *job)
 {
     const struct partition_set *set = &job->remaining;
@@ -214,7 +232,7 @@ static void run_round(struct marker_job *job)
     if (job->has_caught_up) {
         remove_deleted(job);
     }
-    int32_t *leaders =
+    struct group_leader *leaders =
         memory_new_zero(set->record_bytes / PARTITION_SET_PARTITION_BYTES + 1, sizeof *leaders);
     size_t count = 0;
     bool has_unknown = false;
@@ -223,12 +241,12 @@ static void run_round(struct marker_job *job)
             int32_t number = set->topics[t].partition_ids[p];
             const struct topic_image *image = image_of(job, set->topics[t].topic, number);
             has_unknown |= image == NULL;
-            leaders[count++] = image != NULL ? node_call_leader(job->shard, image, number) : -1;
+            leaders[count++] = leader_of(job, image, number);
         }
     }
     for (size_t i = 0; i < count; i++) {
-        if (leaders[i] >= 0) {
-            send_to(job, leaders[i], leaders, count);
+        if (leaders[i].leader >= 0) {
+            send_to(job, leaders[i].leader, leaders, count);
         }
     }
     free(leaders);
@@ -255,6 +273,7 @@ void marker_writer_write(struct marker_writer *writer, const struct transaction_
     job->marker.transaction_result = markers->commit;
     job->marker.coordinator_epoch = writer->coordinator_epoch;
     job->marker.transaction_version = (int8_t)markers->version;
+    job->marker.marker_number = markers->number;
     partition_set_add(&job->remaining, markers->partitions->topics,
                       markers->partitions->topic_count);
     job->timer.run = round_due;

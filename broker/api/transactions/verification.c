@@ -41,11 +41,17 @@ static int16_t error_for_client(const struct verification *verification, int16_t
     }
 }
 
-static void responded(struct node_call *call, const void *response)
+static void responded(struct node_call *call, const void *message)
 {
     struct verification *verification = container_of(call, struct verification, call);
-    transaction_gate_verified(&verification->write,
-                              error_for_client(verification, error_in(response)));
+    const struct add_partitions_to_txn_response *response = message;
+    int16_t error = error_in(response);
+    if (error == KAFKA_NONE) {
+        verification->write.last_marker =
+            (struct marker_position){response->results_by_transaction->coordinator_epoch,
+                                     response->results_by_transaction->last_marker_number};
+    }
+    transaction_gate_verified(&verification->write, error_for_client(verification, error));
 }
 
 static int32_t coordinator_node(const struct verification *verification)

@@ -55,7 +55,7 @@ static void respond(struct request *request)
 }
 
 static void add_part(struct request *request, const struct IN_MARKER *in, struct view name,
-                     struct OUT_PARTITION *out)
+                     int32_t leader_epoch, struct OUT_PARTITION *out)
 {
     struct markers_state *state = request->state;
     struct marker_part *part = &state->parts[state->count++];
@@ -64,9 +64,11 @@ static void add_part(struct request *request, const struct IN_MARKER *in, struct
     part->append.marker = (struct transaction_marker){.producer_id = in->producer_id,
                                                       .epoch = in->producer_epoch,
                                                       .coordinator_epoch = in->coordinator_epoch,
+                                                      .number = in->marker_number,
                                                       .commit = in->transaction_result,
                                                       .raises_epoch = in->transaction_version >=
                                                                       TRANSACTION_VERSION_2};
+    part->append.leader_epoch = leader_epoch;
     part->append.done = appended;
     if (!state->is_allowed) {
         part->part.error = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
@@ -97,7 +99,9 @@ static void add_marker(struct request *request, const struct IN_MARKER *in, stru
             request_take(request, (size_t)topic->partitions_count, sizeof *topic->partitions);
         for (int32_t p = 0; p < topic->partitions_count; p++) {
             topic->partitions[p].partition_index = in->topics[t].partition_indexes[p];
-            add_part(request, in, topic->name, &topic->partitions[p]);
+            bool has_epoch = p < in->topics[t].leader_epochs_count;
+            add_part(request, in, topic->name, has_epoch ? in->topics[t].leader_epochs[p] : -1,
+                     &topic->partitions[p]);
         }
     }
 }

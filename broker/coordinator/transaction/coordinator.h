@@ -56,6 +56,7 @@ enum {
 struct transaction_config {
     int64_t id_expiration_ms; /* transactional.id.expiration.ms */
     size_t max_ids;           /* ottla.transactional.ids.max */
+    int64_t marker_base;      /* markers are numbered above this */
 };
 
 enum transaction_operation {
@@ -100,6 +101,7 @@ struct transaction_request {
     enum kafka_error error;
     int64_t next_producer_id; /* INIT, END: what the producer uses from now on; -1 on an error */
     bool *is_included;        /* VERIFY: for each partition, in the order of the request */
+    int64_t last_marker;      /* its number, when the request was served */
     struct describe_transactions_response_transaction_state description;
     struct list_transactions_response_transaction_state *listed;
     int32_t listed_count;
@@ -116,6 +118,7 @@ struct transaction_markers {
     int16_t epoch;
     int16_t version;
     bool commit;
+    int64_t number;                         /* rises with each transaction that ends */
     const struct partition_set *partitions; /* not empty */
 };
 

@@ -50,6 +50,7 @@ struct transaction_coordinator {
     struct list waiting;   /* struct commit_wait, by batch id */
     uint64_t appended_id;
     uint64_t committed_id;
+    int64_t marker_count;
 
     int64_t now_ms;
     bool is_loaded;

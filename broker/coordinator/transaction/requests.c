@@ -256,6 +256,7 @@ void requests_run(struct transaction_coordinator *coordinator, struct transactio
         park(coordinator, request, &transaction->parked, &transaction->parked_timer, TIMER_PARKED);
         return;
     }
+    request->last_marker = coordinator->config.marker_base + coordinator->marker_count;
     int error = serve(coordinator, transaction, request);
     if (error != NEEDS_PRODUCER_ID) {
         changes_respond(coordinator, request, (enum kafka_error)error);

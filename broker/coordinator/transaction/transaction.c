@@ -180,6 +180,7 @@ void transaction_write_markers(struct transaction_coordinator *coordinator,
         .epoch = value->epoch,
         .version = value->version,
         .commit = value->state == TRANSACTION_PREPARE_COMMIT,
+        .number = coordinator->config.marker_base + ++coordinator->marker_count,
         .partitions = &value->partitions,
     };
     coordinator->host.write_markers(coordinator->host.owner, &markers);

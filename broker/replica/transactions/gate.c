@@ -18,6 +18,7 @@ struct gated_producer {
     bool has_batch;         /* one of that transaction was proposed */
     unsigned markers;       /* proposed and not committed */
     struct transaction_marker last_marker;
+    struct marker_position opened_after; /* of the last transaction that was verified here */
 };
 
 /* A producer's state on the leader, committed or not. Each is -1 if there is none. */
@@ -46,15 +47,6 @@ static struct gated_producer *find_or_add(struct partition *partition, int64_t i
         HASH_ADD(hh, partition->gate, id, sizeof producer->id, producer);
     }
     return producer;
-}
-
-static void remove_if_unused(struct partition *partition, struct gated_producer *producer)
-{
-    if (list_is_empty(&producer->writes) && producer->verified_epoch < 0 &&
-        producer->markers == 0) {
-        HASH_DEL(partition->gate, producer);
-        free(producer);
-    }
 }
 
 /* A transaction with only delayed records is open in the intake log alone. */
@@ -95,6 +87,16 @@ static struct producer_view view_of(const struct partition *partition, int64_t i
         view.is_in_log |= producer->has_batch;
     }
     return view;
+}
+
+/* After a failed marker the transaction is still open, and needs its `opened_after`. */
+static void remove_if_unused(struct partition *partition, struct gated_producer *producer)
+{
+    if (list_is_empty(&producer->writes) && producer->markers == 0 &&
+        view_of(partition, producer->id).open_epoch < 0) {
+        HASH_DEL(partition->gate, producer);
+        free(producer);
+    }
 }
 
 static bool may_pass(const struct transaction_write *write)
@@ -170,6 +172,7 @@ void transaction_gate_verified(struct transaction_write *write, int16_t error)
     }
     if (error == KAFKA_NONE) {
         producer->verified_epoch = write->epoch;
+        producer->opened_after = write->last_marker;
     }
     list_remove(&write->link);
     write->done(write, error);
@@ -205,6 +208,18 @@ enum append_cause transaction_gate_check(struct partition *partition,
     return CAUSE_NONE;
 }
 
+static bool ends_earlier_transaction(const struct gated_producer *producer,
+                                     const struct transaction_marker *marker)
+{
+    if (producer == NULL || marker->number == 0 || producer->opened_after.number == 0) {
+        return false;
+    }
+    if (marker->coordinator_epoch != producer->opened_after.coordinator_epoch) {
+        return marker->coordinator_epoch < producer->opened_after.coordinator_epoch;
+    }
+    return marker->number <= producer->opened_after.number;
+}
+
 int16_t transaction_gate_begin_marker(struct partition *partition,
                                       const struct transaction_marker *marker)
 {
@@ -216,7 +231,8 @@ int16_t transaction_gate_begin_marker(struct partition *partition,
     if (marker->epoch < view.epoch || is_late) {
         return KAFKA_INVALID_PRODUCER_EPOCH;
     }
-    if (marker->coordinator_epoch < view.coordinator_epoch) {
+    if (marker->coordinator_epoch < view.coordinator_epoch ||
+        ends_earlier_transaction(find(partition, marker->producer_id), marker)) {
         return KAFKA_TRANSACTION_COORDINATOR_FENCED;
     }
     struct gated_producer *producer = find_or_add(partition, marker->producer_id);

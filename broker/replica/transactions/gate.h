@@ -20,6 +20,12 @@
 
 struct partition;
 
+/* Orders the markers of a transactional id. */
+struct marker_position {
+    int32_t coordinator_epoch;
+    int64_t number; /* 0: not known */
+};
+
 /* A write that wants to pass. */
 struct transaction_write {
     int64_t producer_id;
@@ -29,6 +35,8 @@ struct transaction_write {
     /* Runs once. With KAFKA_NONE the write is to be appended now; otherwise the error is that of
      * the verification, or NOT_LEADER_OR_FOLLOWER. */
     void (*done)(struct transaction_write *write, int16_t error);
+    /* Set with a successful verification: markers up to this one ended earlier transactions. */
+    struct marker_position last_marker;
 
     struct partition *partition; /* set by the gate; null once leadership is lost */
     struct list_link link;
@@ -40,6 +48,7 @@ struct transaction_marker {
     int64_t producer_id;
     int16_t epoch;
     int32_t coordinator_epoch;
+    int64_t number; /* within the coordinator epoch; 0 from a tool or from release 0.4.0 */
     bool commit;
     bool raises_epoch; /* transaction version 2: its epoch is above that of its transaction */
 };

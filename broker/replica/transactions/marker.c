@@ -55,6 +55,10 @@ void partition_append_marker(struct partition *partition, struct marker_append *
     const struct transaction_marker *marker = &append->marker;
     assert(append->done != NULL && append->append.payload.block == NULL);
     int16_t error = partition_error(partition);
+    /* The gate knows only transactions that began in this leader epoch. Version 2 needs no help. */
+    if (error == KAFKA_NONE && !marker->raises_epoch) {
+        error = partition_epoch_error(partition, append->leader_epoch);
+    }
     if (error == KAFKA_NONE) {
         error = transaction_gate_begin_marker(partition, marker);
     }

@@ -5,9 +5,10 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/transactions/gate.h"
 
-/* The caller zeroes it and sets the first two fields. */
+/* The caller zeroes it and sets the first three fields. */
 struct marker_append {
     struct transaction_marker marker;
+    int32_t leader_epoch; /* that the coordinator has sent it to; -1: any */
     /* Runs once, at once or after the commit, with a Kafka error code. */
     void (*done)(struct marker_append *append, int16_t error);
     struct append append;

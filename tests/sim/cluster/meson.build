@@ -17,6 +17,7 @@ sim_cluster = executable('sim_cluster',
   'rollback/lost_majority.c', 'rollback/rollback.c', 'rollback/scenario.c',
   'retention/waiting_topic.c',
   'snapshots.c', 'transactions/auditor.c', 'transactions/ledger.c', 'transactions/processor.c',
+  'transactions/late_markers.c',
   link_args: ['-Wl,--wrap=partition_log_append', '-Wl,--wrap=journal_submit_all',
     '-Wl,--wrap=log_writer_submit', '-Wl,--wrap=group_window_release',
     '-Wl,--wrap=log_writer_submit_read', '-Wl,--wrap=log_writer_submit_placed',
@@ -34,7 +35,7 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=tier_log_appended', '-Wl,--wrap=local_tier_trim', '-Wl,--wrap=metadata_restore_topic',
     '-Wl,--wrap=write_cache_append', '-Wl,--wrap=journal_open',
     '-Wl,--wrap=group_step', '-Wl,--wrap=placed_boot_restore',
-    '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append'],
+    '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append', '-Wl,--wrap=node_call'],
   dependencies: [broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
 test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)

@@ -176,6 +176,7 @@ void ledger_start(bool is_used)
         processor_start(i);
     }
     auditors_start();
+    late_markers_start();
 }
 
 bool ledger_is_done(void)

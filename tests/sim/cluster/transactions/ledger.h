@@ -60,5 +60,6 @@ int32_t ledger_position_in(const void *response);
 
 void processor_start(int number);
 void auditors_start(void);
+void late_markers_start(void);
 
 #endif
