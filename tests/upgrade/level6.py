@@ -45,22 +45,23 @@ def configure(broker):
     mqtt.enable(broker)
 
 
-def ottla(cluster, *words):
-    """The JSON output of a command of `cluster.tool`, by default the binary that node 1 runs."""
+def ottla(cluster, *words, status=0):
+    """The JSON output of a command of `cluster.tool`, by default the binary that node 1 runs.
+    With another exit status than 0, the text of both outputs."""
     binary = getattr(cluster, "tool", cluster[1].command()[0])
     command = [binary, *map(str, words), "--json", "-b", cluster.bootstrap]
     done = subprocess.run(command, capture_output=True, text=True, timeout=300)
-    assert done.returncode == 0, done
-    return json.loads(done.stdout)
+    assert done.returncode == status, done
+    return done.stdout + done.stderr if status else json.loads(done.stdout)
 
 
 def expect(found, expected):
     assert found == expected, f"found {found}, expected {expected}"
 
 
-def each_leader(cluster, topic):
+def each_leader(cluster, topic, nodes=None):
     """Makes each node the leader in turn, so that the caller reads every replica."""
-    for node in cluster:
+    for node in nodes or cluster:
         cluster.give_lead(topic, 0, node)
         Log(cluster, topic).offset()  # waits until the leader serves
         yield cluster[node]
@@ -428,3 +429,19 @@ class ScrubCheckpoint:
 
     def check(self):
         expect(self.run("status"), self.passes)
+
+
+def write_kinds(cluster, store, source):
+    # The last ones are the most likely to be in the journal only, when the nodes are killed.
+    return [
+        TopicKeys(cluster),
+        TieredTopic(cluster, store),
+        Backups(cluster, store),
+        ScrubCheckpoint(cluster),
+        Schemas(cluster),
+        ConsumptionArchive(cluster),
+        Mqtt(cluster),
+        Mirrors(cluster, source),
+        DataDirectories(cluster),
+        Runs(cluster),
+    ]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The controller of an older release auto-creates topics, and ignores the broker's defaults."""
+"""A release's controller auto-creates topics, from 0.4.0 on with the asking broker's defaults."""
 
 import os
 import sys
@@ -11,7 +11,7 @@ import releases
 from client import wait_for
 from cluster import Cluster
 
-TAGS = {"*_from_8ff5503": "slow"}
+TAGS = {"*_from_8ff5503": "slow", "*_from_84aa620": "slow"}
 
 
 def with_an_old_controller(release):
@@ -22,7 +22,7 @@ def with_an_old_controller(release):
     cluster = Cluster(2, each={1: {"num.partitions": 2}, 2: {"num.partitions": 3}}, voters=1)
     cluster[1].binary = release
     with cluster, cluster.connect(2) as client:
-        assert len(wait_for("the topic", partitions, 60)) == 2
+        assert len(wait_for("the topic", partitions, 60)) == (2 if release.level < 7 else 3)
 
 
 if __name__ == "__main__":

@@ -21,7 +21,8 @@ TAGS = {
     "*_stopped_*": "slow",
     "a_rollback_*": "slow",
     "three_*_84aa620": "slow",
-    "three_*_dd67d65": "slow",
+    "three_*_8c2a3f3": "slow",
+    "*_dd67d65": "slow",
 }
 
 

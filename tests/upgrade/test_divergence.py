@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Releases before peer protocol 4 neither compare replicas nor send their clocks."""
+"""Replicas of two releases. Only from peer protocol 4 on do they compare logs and send clocks."""
 
 import os
 import sys
@@ -11,6 +11,8 @@ import cases
 import releases
 from tiering import until
 from volumes import new_cluster, run, stored, wait_equal, write
+
+TAGS = {"*_dd67d65": "slow"}
 
 TOPIC = 2
 
@@ -36,4 +38,4 @@ def mixed_replicas(release):
 
 
 if __name__ == "__main__":
-    cases.main("upgrade", releases.for_levels(6, 6, mixed_replicas=mixed_replicas))
+    cases.main("upgrade", releases.for_levels(6, mixed_replicas=mixed_replicas))

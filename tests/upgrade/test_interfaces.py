@@ -23,6 +23,7 @@ from ottla import TOP, Broker
 
 CURRENT = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
 KEYS = "broker/config/keys.tsv"
+LEVELS = "broker/metadata/format_level.h"
 STATUSES = ("rejected", "ignored", "supported")
 # Corrections that the manual lists: values that never worked, and updates that had no effect.
 # They apply only to releases before 0.3.0.
@@ -37,6 +38,7 @@ CORRECTED = {
         "ssl.secure.random.implementation",
     ),
 }
+# The new values of keys that 0.4.0 widened. They apply only to releases before it.
 WIDENED = {
     ("segment.bytes", "valid", "[14,...]"),
     ("ottla.mqtt.access.rules", "update", "cluster-wide"),
@@ -53,10 +55,10 @@ def key_table(text):
     return {(row["scope"], row["name"]): row for row in rows}
 
 
-def key_changes(old, new, corrected):
+def key_changes(old, new, corrected, widened):
     for column in ("type", "default", "valid", "update", "broker_synonyms"):
         is_corrected = any(fnmatch.fnmatch(old["name"], one) for one in corrected.get(column, ()))
-        is_widened = (old["name"], column, new[column]) in WIDENED
+        is_widened = (old["name"], column, new[column]) in widened
         if old[column] != new[column] and not is_corrected and not is_widened:
             yield f"{old['name']}: {column} {old[column]} is now {new[column]}"
     if STATUSES.index(new["status"]) < STATUSES.index(old.get("status", "rejected")):
@@ -68,9 +70,22 @@ def keys(release):
     new = key_table(Path(TOP, KEYS).read_text())
     assert len(old) > 400 and not old.keys() - new.keys(), old.keys() - new.keys()
     corrected = CORRECTED if release.level < 6 else {}
-    changes = [change for key in old for change in key_changes(old[key], new[key], corrected)]
+    widened = WIDENED if release.level < 7 else ()
+    changes = [one for key in old for one in key_changes(old[key], new[key], corrected, widened)]
     assert not changes, changes
     return f"{len(old)} keys"
+
+
+def frozen_levels(release):
+    """No format is added to a level of the release, or moves to another one."""
+
+    def formats(header):
+        found = re.findall(r"(FORMAT_LEVEL_\w+) = (\d+)", header)
+        return {(name, int(level)) for name, level in found if int(level) <= release.level}
+
+    old = formats(release.git("show", f"{release.commit}:{LEVELS}"))
+    new = formats(Path(TOP, LEVELS).read_text())
+    assert max(level for _, level in old) == release.level and old == new, old ^ new
 
 
 def output(binary, *words):
@@ -198,5 +213,6 @@ if __name__ == "__main__":
     cases.main(
         "upgrade",
         releases.for_each(keys=keys, flags=flags, scripts=scripts, api_versions=api_versions)
-        | releases.for_later(metrics=metric_names, routes=routes),
+        | releases.for_later(metrics=metric_names, routes=routes)
+        | releases.for_levels(7, frozen_levels=frozen_levels),
     )

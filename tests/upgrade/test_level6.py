@@ -26,7 +26,13 @@ from test_data import SingleNode, restart_all
 from test_rolling import under_load, upgrade_node, wait_in_sync
 from tiering import Log, until
 
-TAGS = {"*_stopped_*": "slow", "three_nodes_*": "slow", "balancer_*": "slow", "rolling_*": "slow"}
+TAGS = {
+    "*_stopped_*": "slow",
+    "three_nodes_*": "slow",
+    "balancer_*": "slow",
+    "rolling_*": "slow",
+    "*_dd67d65": "slow",
+}
 
 # The contents of a backup, beside topics and group offsets.
 OLDER_KINDS = (features.Security, features.Compaction, features.ShareState, features.DelayedRecords)
@@ -43,27 +49,15 @@ def new_cluster(nodes, binary, settings):
 
 
 @contextmanager
-def written(nodes, release, settings):
-    """Yields a cluster of the release, and the kinds of data that it has written."""
+def written(level, nodes, release, settings):
+    """Yields a cluster of the release, and the kinds of data that it has written. `level` is the
+    module with the kinds of a format level."""
     with (
         tiering.directory() as store,
         SingleNode(mirroring.SMALL | {"log.cleaner.backoff.ms": 100}) as source,
-        new_cluster(nodes, release, store.settings | settings) as cluster,
+        new_cluster(nodes, release, level.SETTINGS | store.settings | settings) as cluster,
     ):
-        # The last ones are the most likely to be in the journal only, when the nodes are killed.
-        kinds = [
-            level6.TopicKeys(cluster),
-            level6.TieredTopic(cluster, store),
-            level6.Backups(cluster, store),
-            level6.ScrubCheckpoint(cluster),
-            level6.Schemas(cluster),
-            level6.ConsumptionArchive(cluster),
-            level6.Mqtt(cluster),
-            level6.Mirrors(cluster, source),
-            level6.DataDirectories(cluster),
-            level6.Runs(cluster),
-        ]
-        yield cluster, kinds
+        yield cluster, level.write_kinds(cluster, store, source)
 
 
 def check(kinds):
@@ -71,19 +65,19 @@ def check(kinds):
         kind.check()
 
 
-def upgrade(nodes, end, release):
+def upgrade(level, nodes, end, release):
     """The metadata records come from a snapshot after a stop, and from the log after a kill."""
     has_snapshots = end is Cluster.stop
-    with written(nodes, release, SNAPSHOTS if has_snapshots else {}) as (cluster, kinds):
+    with written(level, nodes, release, SNAPSHOTS if has_snapshots else {}) as (cluster, kinds):
         expect("Wrote a metadata snapshot" in Path(cluster[1].log_path).read_text(), has_snapshots)
         for _ in range(2):
             restart_all(cluster, end, None)
             check(kinds)
 
 
-def mixed_releases(release):
+def mixed_releases(level, release):
     """Two nodes are upgraded in turn. The level cannot rise, so one of them can go back."""
-    with written(3, release, {}) as (cluster, kinds):
+    with written(level, 3, release, {}) as (cluster, kinds):
         for node, binary in ((1, None), (3, None), (1, release)):
             cluster[node].binary = binary
             cluster.restart(node)
@@ -92,9 +86,9 @@ def mixed_releases(release):
             check(kinds)
 
 
-def rolling_upgrade(release):
+def rolling_upgrade(level, release):
     """All nodes are upgraded under load, and the release's own commands keep working."""
-    with written(3, release, {}) as (cluster, kinds), under_load(cluster):
+    with written(level, 3, release, {}) as (cluster, kinds), under_load(cluster):
         cluster.tool = release
         for node in cluster:
             check(kinds)
@@ -107,6 +101,17 @@ def cluster_restore(end, release):
     # Two clusters, because the registry needs a login beside a SASL listener.
     for is_secured in (False, True):
         restore(end, release, is_secured)
+
+
+def start_over(cluster, end, store, binary):
+    """The single node loses its disks, and this binary restores it from the store."""
+    end(cluster, 1)
+    for folder in cluster[1].dirs:
+        shutil.rmtree(folder)
+    os.truncate(cluster[1].log_path, 0)
+    cluster[1].binary = binary
+    cluster[1].overrides["ottla.restore.url"] = store.url
+    tiering.wait_log(cluster.start(1), "The restore is complete")
 
 
 def restore(end, release, is_secured):
@@ -124,13 +129,12 @@ def restore(end, release, is_secured):
             level6.commit(cluster, "g", "tiered", 17)
             ottla(cluster, "backup", "create")
             tiered.log.fill(tiered.end + 5)  # not in the backup
-            end(cluster, 1)
-            for folder in cluster[1].dirs:
-                shutil.rmtree(folder)
-            cluster[1].binary = None
-            cluster[1].overrides["ottla.restore.url"] = store.url
-            tiering.wait_log(cluster.start(1), "The restore is complete")
-            tiering.wait_log(cluster[1], "retention.bytes and cleanup.policy may remove records")
+            start_over(cluster, end, store, None)
+            warning = "retention.bytes and cleanup.policy may remove records"
+            if release.level < 7:  # later backups have their brokers' defaults
+                tiering.wait_log(cluster[1], warning)
+            else:
+                assert warning not in cluster[1].log_tail(10000)
             expect(tiered.log.read(committed=True), tiered.records())
             expect(level6.committed(cluster, "g", "tiered"), 17)
             check(kinds)
@@ -177,13 +181,16 @@ def balancer(end, release):
         assert values(read_log(cluster, "moving")[1]) == [b"x" + padding] * count
 
 
+def scenarios(level, **for_each_end):
+    """Those that every level has, and the given ones after a clean stop and after kill -9."""
+    found = {one.__name__: partial(one, level) for one in (mixed_releases, rolling_upgrade)}
+    for_each_end["one_node"] = partial(upgrade, level, 1)
+    for_each_end["three_nodes"] = partial(upgrade, level, 3)
+    for suffix, end in (("stopped", Cluster.stop), ("killed", Cluster.kill)):
+        found |= {f"{name}_{suffix}": partial(one, end) for name, one in for_each_end.items()}
+    return found
+
+
 if __name__ == "__main__":
-    scenarios = {"mixed_releases": mixed_releases, "rolling_upgrade": rolling_upgrade}
-    for name, end in (("stopped", Cluster.stop), ("killed", Cluster.kill)):
-        scenarios |= {
-            f"one_node_{name}": partial(upgrade, 1, end),
-            f"three_nodes_{name}": partial(upgrade, 3, end),
-            f"cluster_restore_{name}": partial(cluster_restore, end),
-            f"balancer_{name}": partial(balancer, end),
-        }
-    cases.main("upgrade", releases.for_levels(6, **scenarios))
+    chosen = scenarios(level6, cluster_restore=cluster_restore, balancer=balancer)
+    cases.main("upgrade", releases.for_levels(6, **chosen))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""MQTT clients gain no access in an upgrade, and get their backlog while releases are mixed."""
+"""MQTT clients keep their access in an upgrade, and get their backlog while releases are mixed."""
 
 import os
 import subprocess
@@ -17,10 +17,14 @@ from client import Client
 from http_api import Api
 from mqtt import DENIED, STORED, connect, subscriber
 
+TAGS = {"backlogs_*_dd67d65": "slow"}
+
 
 def access(release):
+    """A rule without an ACL is enough only in a cluster that was created at level 7 or later."""
+
     def check(broker):
-        for user, reason in (("alice", 0), ("bob", DENIED)):
+        for user, reason in (("alice", 0), ("bob", DENIED if release.level < 7 else 0)):
             connect(broker, login=(user, sasl.password_of(user))).publish("a", reason=reason)
 
     settings = acls.AUTHORIZER | mqtt.keys(access_rules="allow * readwrite #")
@@ -59,7 +63,10 @@ def backlogs(release):
             writer.publish_all([("old", index), ("new", index)])
         for name, node in (("old", 1), ("new", 2)):
             assert connect(cluster[node], name, **STORED).payloads(2) == ["0", "1"]
-        assert Api(cluster[1]).error("GET", "/mqtt/sessions/old")[1] == "UNSUPPORTED_VERSION"
+        if release.level < 7:
+            assert Api(cluster[1]).error("GET", "/mqtt/sessions/old")[1] == "UNSUPPORTED_VERSION"
+        else:
+            assert Api(cluster[1]).get("/mqtt/sessions/old")["client_id"] == "old"
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Producers that expired under a release go on, although it kept no record of their ids."""
+"""Producers that expired under a release go on, although 0.3.0 kept no record of their ids."""
 
 import os
 import shutil
@@ -61,4 +61,5 @@ def catch_up(release):
 
 
 if __name__ == "__main__":
-    cases.main("upgrade", releases.for_levels(6, 6, old_data=old_data, catch_up=catch_up))
+    scenarios = releases.for_levels(6, 6, old_data=old_data)
+    cases.main("upgrade", scenarios | releases.for_levels(6, catch_up=catch_up))

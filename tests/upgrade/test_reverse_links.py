@@ -11,6 +11,8 @@ import releases
 from client import batch
 from separate_roles import SeparateRoles
 
+TAGS = {"*_84aa620": "slow"}
+
 
 def separate_roles(release):
     cluster = SeparateRoles(1, 2)

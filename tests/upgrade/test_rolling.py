@@ -23,16 +23,16 @@ from kcat import kcat
 from leash import on_leash
 from state import SETTINGS, at_leader
 
-TAGS = {"one_node_at_a_time_*_8ff5503": "slow", "*_84aa620": "slow"}
+TAGS = {"one_node_at_a_time_*_8ff5503": "slow", "*_84aa620": "slow", "*_dd67d65": "slow"}
 
 TOPIC, PARTITIONS, STEP_RECORDS = "load", 3, 50
 COMPACTED, VERSIONS = "compacted", [f"key:{number}" for number in range(20)]
 
 
 def wait_in_sync(cluster):
-    """Waits until every partition has all three replicas in its ISR, on every node."""
+    """Waits until every partition has all its replicas in its ISR, on every node."""
     wait_for("full ISRs", lambda: all(
-        len(partition["isrNodes"]) == 3 for node in cluster
+        len(partition["isrNodes"]) == len(partition["replicaNodes"]) for node in cluster
         for topic in cluster.metadata(node)["topics"] for partition in topic["partitions"]), 60)
 
 

@@ -16,6 +16,8 @@ from level6 import commit, committed, expect
 from test_data import SingleNode, restart_all
 from tiering import Log, numbered
 
+TAGS = {"*_dd67d65": "slow"}
+
 # Of four partitions, Kafka's hash gives this group partition 1, and Ottla's own gives it 3.
 GROUP, PARTITIONS, KAFKA_PARTITION = "billing", 4, 1
 RECORD_TYPES = {"RegisterBrokerRecord": 0, "TopicRecord": 2, "PartitionRecord": 3}
