@@ -331,7 +331,7 @@ static enum status trust_segment(struct log_recover *recover, size_t number, boo
     enum log_recover_case result = LOG_RECOVER_WHOLE;
     recover->expected = segment->base_offset;
     status = is_consistent ? STATUS_OK : open_check_drop_indexes(recover->log, segment);
-    status = status == STATUS_OK ? log_recover_segment(recover, segment, false, &result) : status;
+    status = status == STATUS_OK ? log_recover_segment(recover, segment, &result) : status;
     status = status == STATUS_OK ? log_recover_save_indexes(recover, segment) : status;
     segment->finished = true;
     *damaged = status == STATUS_OK && result != LOG_RECOVER_WHOLE;
@@ -344,16 +344,16 @@ static enum status recover_segments(struct log_recover *recover)
     size_t first_read = log_segment_at(content, recover->scan_from);
     for (size_t i = 0; i < content->segment_count; i++) {
         struct log_segment *segment = content->segments[i];
-        bool is_last = i + 1 == content->segment_count;
         enum log_recover_case result = LOG_RECOVER_WHOLE;
         enum status status;
         bool damaged = false;
-        if (i < first_read && !is_last) {
+        if (i < first_read) {
             status = trust_segment(recover, i, &damaged);
             result = damaged ? LOG_RECOVER_LOST : result;
         } else {
-            status = log_recover_segment(recover, segment, is_last, &result);
-            if (status == STATUS_OK && !is_last && result == LOG_RECOVER_WHOLE) {
+            status = log_recover_segment(recover, segment, &result);
+            if (status == STATUS_OK && segment != log_active(content)
+                && result == LOG_RECOVER_WHOLE) {
                 status = log_recover_save_indexes(recover, segment);
             }
         }

@@ -510,7 +510,7 @@ static enum status load_first_timestamp(struct log_recover *recover, struct log_
 }
 
 enum status log_recover_segment(struct log_recover *recover, struct log_segment *segment,
-    bool is_last, enum log_recover_case *result)
+    enum log_recover_case *result)
 {
     uint64_t start = 0;
     enum status status = load_indexes(recover, segment, &start);
@@ -521,6 +521,7 @@ enum status log_recover_segment(struct log_recover *recover, struct log_segment 
         status = open_check_batches(recover, segment, start);
     }
     if (status == STATUS_OK) {
+        bool is_last = segment == log_active(recover->log->content);
         status = scan_batches(recover, segment, start, is_last, result);
     }
     if (status == STATUS_OK) {

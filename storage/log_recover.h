@@ -50,11 +50,11 @@ enum log_recover_case log_recover_judge(bool whole, int64_t expected, int64_t re
 /* Loads a segment that need not be read again: sizes, times and where its indexes end. */
 MUST_USE enum status log_recover_trust(struct log_recover *recover, struct log_segment *segment);
 
-/* Reads a segment again. `is_last`: no other segment follows. On cases B and D fills in the log's
+/* Reads a segment again. It may add an empty last segment. On cases B and D fills in the log's
  * damage; on C and E the later segments are removed and the file is cut. Moves recover->expected
  * behind the last good batch. */
 MUST_USE enum status log_recover_segment(struct log_recover *recover, struct log_segment *segment,
-    bool is_last, enum log_recover_case *result);
+    enum log_recover_case *result);
 
 /* Removes a segment's files, without a sync. */
 MUST_USE enum status log_recover_remove_files(const struct partition_log *log, int64_t base_offset);

@@ -197,11 +197,22 @@ static enum status remove_if_empty(const char *path)
     return unless_missing(status == STATUS_OK && size == 0 ? file_remove(path) : status);
 }
 
+enum status cleaned_segment_create_successor(const char *directory, int64_t end_offset)
+{
+    char path[FILE_PATH_MAX];
+    struct file *file = NULL;
+    log_file_path(directory, end_offset, LOG_FILE_LOG, path);
+    enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
+    file_unref(file);
+    return status;
+}
+
 static enum status complete(struct swap *swap)
 {
     char from[FILE_PATH_MAX];
     char to[FILE_PATH_MAX];
-    enum status status = file_list(swap->directory, remove_replaced, swap);
+    enum status status = cleaned_segment_create_successor(swap->directory, swap->end_offset);
+    status = status == STATUS_OK ? file_list(swap->directory, remove_replaced, swap) : status;
     status = status == STATUS_OK ? swap->status : status;
     for (int kind = LOG_FILE_INDEX; kind < LOG_SEGMENT_FILES && status == STATUS_OK; kind++) {
         path_with(swap->directory, swap->base_offset, kind, "swap", from);

@@ -4,7 +4,8 @@
  *   1. Its files are written as BASE.KIND.ID.tmp and synced. Opening a log removes such files.
  *   2. The indexes are renamed to BASE.KIND.swap.
  *   3. The log file is renamed to BASE.END.swap. This is the commit point.
- *   4. The segments between BASE and END are removed, and the indexes get their names.
+ *   4. END.log is created if it is missing, the segments between BASE and END are removed, and the
+ *      indexes get their names.
  *   5. The log file replaces BASE.log.
  *
  * The directory is synced after each of steps 2 to 5. Recovery repeats steps 4 and 5 if it finds
@@ -48,6 +49,11 @@ MUST_USE enum status cleaned_segment_end(struct cleaned_segment *cleaned, int64_
 
 /* Steps 2 to 5, on the log writer's thread. */
 MUST_USE enum status cleaned_segment_swap(struct cleaned_segment *cleaned);
+
+/* Creates END.log if it is missing, without a sync. A cleaned segment is never the last one on the
+ * disk: recovery allows no gap at the checkpoint there, and appends to it. The log writer may not
+ * have created that file, because it waits while the first batch is held. */
+MUST_USE enum status cleaned_segment_create_successor(const char *directory, int64_t end_offset);
 
 /* Removes the temporary files, if there are any. */
 void cleaned_segment_discard(struct cleaned_segment *cleaned);

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "storage/verify/lost_successor.h"
 #include "storage/verify/segment_check.h"
 
 static enum status unless_invalid(enum status status)
@@ -73,6 +74,12 @@ enum status open_check_batches(struct log_recover *recover, struct log_segment *
     while (status == STATUS_OK &&
            (status = batch_check_run(&check, check.end, &found)) == STATUS_CORRUPT) {
         bool reaches_end = found.position + found.length_bytes == check.end;
+        if (reaches_end && next_base == INT64_MAX) {
+            status = lost_successor_restore(log, &check);
+        }
+        if (status != STATUS_CORRUPT) {
+            return status;
+        }
         status = found.length_bytes == 0 ? STATUS_CORRUPT : check_magic(check.file, found.position);
         if (status == STATUS_OK && reaches_end && next_base != check.end_offset) {
             status = batch_check_last(&check);

@@ -6,7 +6,7 @@
 #include "storage/log_recover.h"
 
 /* For a segment replayed from `start`, the position of a true index entry or 0: verifies its
- * batches from there to the recovery point. */
+ * batches from there to the recovery point. It may add a segment (lost_successor.h). */
 MUST_USE enum status open_check_batches(struct log_recover *recover, struct log_segment *segment,
                                         uint64_t start);
 

@@ -26,6 +26,10 @@ test('io_errors', executable('test_io_errors', 'test_io_errors.c', '../../sim/si
   '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
   dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write']),
   suite: ['unit', 'storage'], protocol: 'tap', timeout: 120)
+test('power_cuts', executable('test_power_cuts', 'test_power_cuts.c', '../../sim/log_oracle.c',
+  '../../sim/sim_disk.c', '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
+  dependencies: [storage_dep, check]),
+  suite: ['unit', 'storage'], protocol: 'tap', timeout: 120, env: one_leak_check)
 test('write_pacer', executable('test_write_pacer', 'test_write_pacer.c', '../../sim/sim_disk.c',
   '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
   dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write_back']),
