@@ -38,6 +38,7 @@
 #include "storage/log_writer.h"
 #include "storage/producer_state.h"
 
+struct log_epochs;
 struct partition_log;
 
 /* Settings of a topic, resolved. Shared by its logs and borrowed: they must live as long as the
@@ -86,6 +87,7 @@ struct log_recovery {
     uint64_t placed_bytes;
     struct view checksums; /* from log_checksums_save; may be empty */
     bool is_only_copy;     /* every valid batch is taken, also a placed one of unknown fate */
+    const struct log_epochs *journal_epochs; /* of its batches from next_offset on; may be null */
 };
 
 struct log_damage {

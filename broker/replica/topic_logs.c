@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/bytes.h"
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
@@ -10,10 +11,12 @@
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/producers/past_producers.h"
+#include "broker/replica/recovery/boot.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "protocol/records.h"
 #include "storage/log_dir.h"
+#include "storage/log_epochs.h"
 #include "storage/verify/log_checksums.h"
 #include "protocol/consumption.h"
 
@@ -125,6 +128,31 @@ struct log_identity topic_log_identity(const struct partition *partition)
     };
 }
 
+/* The leader epochs of the journal's batches for this partition, from an offset on. All batches of
+ * a term have one epoch. An entry that Raft will discard can only cause a needless truncation. */
+static struct log_epochs journal_epochs(const struct journal_boot *boot, int32_t number,
+                                        int64_t from)
+{
+    struct log_epochs epochs = {0};
+    uint64_t noted_term = 0;
+    for (size_t i = 0; boot != NULL && i < boot->count; i++) {
+        const struct journal_record *record = &boot->records[i];
+        struct batch_header header;
+        if (record->term == noted_term || record->kind == JOURNAL_TRUNCATE ||
+            record->entry_kind != RAFT_ENTRY_DATA) {
+            continue;
+        }
+        struct view batch = payload_batch(slice_view(record->payload), LOG_RECORDS);
+        if (batch.length > 0 && (int32_t)(load_be32(record->payload.data) & 0xffffff) == number &&
+            batch_read_header(batch, &header) == STATUS_OK && header.base_offset >= from) {
+            log_epochs_cut_back(&epochs, header.base_offset);
+            log_epochs_note(&epochs, header.leader_epoch, header.base_offset);
+            noted_term = record->term;
+        }
+    }
+    return epochs;
+}
+
 enum status topic_log_open(struct partition *partition, const struct checkpoint *checkpoint,
                            const struct journal_boot *boot, bool comes_again,
                            struct log_damage *damage)
@@ -142,6 +170,8 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         .log_start = known == NULL ? unlisted : known->log_start,
         .checksums = known == NULL ? VIEW_EMPTY : buffer_view(&known->checksums),
     };
+    struct log_epochs epochs = journal_epochs(boot, partition->number, recovery.next_offset);
+    recovery.journal_epochs = &epochs;
     placed_boot_keep(group, boot, partition->number, &recovery);
     *damage = (struct log_damage){.file = ""};
     struct log_shard *logs = group->dir->logs;
@@ -153,7 +183,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     enum status status =
         partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
     if (status == STATUS_INVALID && known != NULL) {
-        return STATUS_CORRUPT; /* the checkpoint says that this topic has written to it */
+        status = STATUS_CORRUPT; /* the checkpoint says that this topic has written to it */
     }
     if (status == STATUS_INVALID) {
         /* The directory is that of an earlier topic of this name: a crash cut its deletion off. */
@@ -165,6 +195,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
                 partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
         }
     }
+    log_epochs_free(&epochs);
     if (status == STATUS_OK && partition->log != NULL) {
         past_producers_open(partition, known, unlisted == 0);
     }

@@ -1,5 +1,5 @@
 /* Checks the base offset and the leader epoch of a batch during recovery. The CRC covers neither,
- * so they are compared with the batch's neighbors and with leader-epoch-checkpoint. */
+ * so they are compared with the batch's neighbors, leader-epoch-checkpoint and the journal. */
 #ifndef OTTLA_STORAGE_VERIFY_HEADER_CHECK_H
 #define OTTLA_STORAGE_VERIFY_HEADER_CHECK_H
 

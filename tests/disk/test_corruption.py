@@ -10,11 +10,13 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 from account import log_says
-from client import NONE, batch, wait_for
+from client import NONE, Client, batch, wait_for
 from cluster import Cluster, log_bytes
 from disk_files import evict, flip
 from journal_dump import FRAME
 from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, frames
+from ottla import Broker
+from wire import read_batches
 
 CORRUPT_MESSAGE = 2
 # Positions in a batch. The CRC covers only the last two.
@@ -92,6 +94,36 @@ def test_data_is_verified_once_and_again_after_it_left_the_page_cache():
             raise cases.Skip(f"TMPDIR has no page cache to miss: {error}") from error
     evict(path)
     assert unanswered_fetches(data) == [offset]
+
+
+def served_batches(broker):
+    with Client(broker.port) as client:
+        client.wait_leader("t", 0)
+        return read_batches(client.fetch_to_end("t", 0)["records"])
+
+
+def test_a_wrong_epoch_above_the_checkpoint_is_replaced_from_the_journal():
+    """The last batch is the only one of its epoch, and no sync has listed that epoch."""
+    with Broker() as broker:
+        with Client(broker.port) as client:
+            client.create_topic("t", 1)
+        for is_lower in False, False, True:
+            with Client(broker.port) as client:
+                client.wait_leader("t", 0)
+                assert client.produce("t", 0, batch([b"value"]))[0] == NONE
+            served = served_batches(broker)
+            whole = b"".join(one["bytes"] for one in served)
+            path = os.path.join(broker.data_dir, "t-0", f"{0:020}.log")
+            wait_for("the write", lambda p=path, w=whole: os.path.exists(p) and read(p) == w)
+            broker.kill9()
+            epoch = served[-2]["epoch"] if is_lower else served[-1]["epoch"] | 1 << 16
+            assert epoch != served[-1]["epoch"]
+            with open(path, "r+b") as file:
+                file.seek(batch_positions(path)[-1] + FIELDS["epoch"] - 3)
+                file.write(epoch.to_bytes(4, "big"))
+            broker.start()
+            wait_for("the batch", lambda s=served: len(served_batches(broker)) == len(s))
+            assert served_batches(broker) == served
 
 
 def test_corrupt_metadata_is_not_acted_on():
