@@ -16,7 +16,7 @@
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_file.h"
 
-enum { PACE_MS = 1500, MAX_LATENT_MS = 3000, POLL_MS = 300, MIN_VOTERS = 3, EPOCH_POSITION = 12 };
+enum { PACE_MS = 1500, MAX_LATENT_MS = 3000, POLL_MS = 300, MIN_VOTERS = 3, EPOCH_FLIP_RARITY = 8 };
 
 static struct sim_node *victim;
 
@@ -51,26 +51,42 @@ static bool has_other_copies(const struct group *group)
 }
 
 /* No checksum covers a base offset, so it can move unnoticed within a gap (docs/internals/
- * storage.md, "Verification"). Only its last byte can move it by so little. Nor does one cover a
- * leader epoch, and recovery may believe that of the last batch: the replica then diverges. */
-static bool may_pass_as_valid(const char *path, uint64_t position, bool has_gaps)
+ * storage.md, "Verification"). Only its last byte can move it by so little. */
+static bool may_move_within_gap(const char *path, uint64_t position)
 {
     struct buffer file = {0};
     struct view batch;
     struct batch_header header;
-    bool may_pass = has_gaps;
+    bool may_move = true;
     struct view rest =
         file_read_whole(path, INT32_MAX, &file) == STATUS_OK ? buffer_view(&file) : VIEW_EMPTY;
     while (batch_next(&rest, &batch, &header) == STATUS_OK) {
         uint64_t start = (uint64_t)(batch.data - file.data);
         if (position < start + batch.length) {
-            may_pass = (has_gaps && position == start + sizeof header.base_offset - 1) ||
-                       (rest.length == 0 && (position - start) / 4 == EPOCH_POSITION / 4);
+            may_move = position == start + sizeof header.base_offset - 1;
             break;
         }
     }
     buffer_free(&file);
-    return may_pass;
+    return may_move;
+}
+
+/* The position of the last batch's leader epoch, which no CRC covers and no later batch confirms.
+ * Few random positions would hit it. */
+static uint64_t last_epoch_position(const char *path, uint64_t synced_bytes)
+{
+    struct buffer file = {0};
+    struct view batch;
+    struct batch_header header;
+    uint64_t start = 0;
+    struct view rest =
+        file_read_whole(path, INT32_MAX, &file) == STATUS_OK ? buffer_view(&file) : VIEW_EMPTY;
+    while (batch_next(&rest, &batch, &header) == STATUS_OK &&
+           file.length - rest.length <= synced_bytes) {
+        start = (uint64_t)(batch.data - file.data);
+    }
+    buffer_free(&file);
+    return start + offsetof(struct batch_layout, leader_epoch);
 }
 
 static void flip_in(const struct partition *partition)
@@ -90,7 +106,11 @@ static void flip_in(const struct partition *partition)
     uint64_t position = world_random(segment->synced_bytes);
     unsigned bit = (unsigned)world_random(8);
     log_content_path(log, segment->base_offset, LOG_FILE_LOG, path);
-    if (may_pass_as_valid(path, position, log_may_have_gaps(log)) ||
+    if (position % EPOCH_FLIP_RARITY == 0) {
+        position = last_epoch_position(path, segment->synced_bytes) +
+                   position / EPOCH_FLIP_RARITY % sizeof(int32_t);
+    }
+    if ((log_may_have_gaps(log) && may_move_within_gap(path, position)) ||
         !sim_disk_flip(path, position, bit)) {
         return;
     }
