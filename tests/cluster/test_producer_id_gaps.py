@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""After a promotion, a restore or a takeover, no new producer gets the id of one that still runs."""
+"""After a promotion, a restore or a takeover, no new producer gets the id of a running one."""
 
 import os
 import sys

@@ -1,4 +1,4 @@
-"""Debian's packages outside this system's installation: single programs, and new root directories."""
+"""Debian's packages without an installation here: single programs, and new root directories."""
 
 import re
 import shlex

@@ -87,7 +87,7 @@ def command(linter, path, build):
                 path]
     if linter == "clang-tidy":
         return [conda_tool(linter), f"--config-file={TOP}/.clang-tidy", "--quiet", path,
-                *compiler_arguments(path, build)]
+                "--extra-arg=--sysroot=/", *compiler_arguments(path, build)]
     if linter == "ruff":
         return [python_tool("ruff"), "check", f"--config={TOP}/ruff.toml", "--no-cache", "--quiet",
                 "--output-format=concise", path]
