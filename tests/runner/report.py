@@ -27,6 +27,7 @@ def repeat_command(task, row, options):
     first = task.tests[0]
     words = [] if options.is_full_size else [options.tier.replace("quick", "default")]
     words += ["nightly", str(options.minutes)] if first.kind == "search" else []
+    words += ["nightly"] if "nightly" in first.tags else []
     words.append(task.layer)
     if first.kind == "meson":
         words += ["--only", first.name + ":"]

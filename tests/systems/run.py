@@ -193,6 +193,7 @@ def readme(system):
     """The README's two commands in a new system with empty caches. With CI=true, a test whose
     toolchain is missing there fails."""
     with tempfile.TemporaryDirectory(prefix="fresh-", dir=cache_dir()) as folder:
+        os.chmod(folder, 0o755)  # it becomes /, and some tests run as another user
         roots.bootstrap(system, folder)
         copy_checkout(Path(folder, "src"))
         port, started = free_ports(1, 1), time.monotonic()
