@@ -14,7 +14,7 @@ struct record_list;
 void producer_ids_skip(struct record_list *records, int64_t next_id);
 
 /* Whether the id lies before a gap, in a cluster whose next block starts at `next_id`. Such an id
- * is not issued any more, and may come from another cluster. */
+ * is not issued any more. */
 bool producer_id_is_before_gap(int64_t id, int64_t next_id);
 
 #endif

@@ -43,7 +43,8 @@ def test_a_promotion():
         running = from_each_node(source)
         for one in running:
             source.produce("t", 0, batch([b"before"], one, 0))
-        assert set(from_each_node(target)) & set(running), "each node now holds a block of low ids"
+        local = from_each_node(target)
+        assert set(local) & set(running), "each node now holds a block of low ids"
         mirror = Mirror(target).create(source)
         mirror.wait_end("t", 0, COUNT)
         before = from_each_node(target)
@@ -55,9 +56,11 @@ def test_a_promotion():
         assert min(after)[0] - max(before)[0] > 1 << 32, "also after a mirror of release 0.4.0"
         assert min(before)[0] > 1 << 32, before
         check_both_write(target, running, before + after)
+        # Any other producer must still start at sequence 0, on either side of the gaps.
         (late,) = new_producers(target, 1, target.wait_leader("t"))
         with at_leader(target) as client:
-            assert client.produce("t", 0, batch([b"second"], late, 1))[0] == NOT_ENOUGH_REPLICAS
+            for one in (max(local), late):
+                assert client.produce("t", 0, batch([b"second"], one, 1))[0] == NOT_ENOUGH_REPLICAS
 
 
 def test_a_transactional_producer_after_a_mirrors_creation():

@@ -3,7 +3,6 @@
 #include "broker/replica/producers/past_producers.h"
 
 #include "broker/controller/controller.h"
-#include "broker/controller/producer_ids.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
@@ -29,6 +28,10 @@ static void enforce_limit(struct partition *partition)
 
 void past_producers_add(struct partition *partition, int64_t producer_id)
 {
+    /* A mirrored batch. Its producer may come here after the promotion, with the source's id. */
+    if (producer_id / FIRST_UNTRACKED_ID == 1) {
+        producer_id -= FIRST_UNTRACKED_ID;
+    }
     if (producer_id >= 0 && producer_id < FIRST_UNTRACKED_ID &&
         !id_ranges_has(&partition->past_producers, producer_id)) {
         id_ranges_add(&partition->past_producers, producer_id, producer_id + 1);
@@ -89,14 +92,12 @@ bool past_producers_is_foreign(const struct partition *partition, int64_t produc
 
 bool past_producers_has(const struct partition *partition, int64_t producer_id)
 {
-    const struct cluster_image *cluster = partition->group->shard->replicas->cluster;
-    bool is_only_broker = cluster->broker_count == 1;
+    bool is_only_broker = partition->group->shard->replicas->cluster->broker_count == 1;
     for (const struct partition *log = partition; log != NULL; log = log->next_log) {
         if (id_ranges_has(&log->past_producers, producer_id)) {
             return true;
         }
     }
     return producer_id >= FIRST_UNTRACKED_ID ||
-           producer_id_is_before_gap(producer_id, cluster->next_producer_id) ||
            (is_only_broker && past_producers_is_foreign(partition, producer_id));
 }
