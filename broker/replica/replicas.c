@@ -31,7 +31,6 @@
 #include "broker/replica/memory/backlog.h"
 #include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/partition.h"
-#include "broker/replica/retention/hold.h"
 #include "broker/replica/tiering/remote_shard.h"
 #include "broker/replica/tiering/tier_retention.h"
 #include "broker/replica/topic_logs.h"
@@ -543,9 +542,8 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
     const struct config *config = replicas->shard->broker->config;
     int64_t every_ms = config_long(config, CONFIG_LOG_RETENTION_CHECK_INTERVAL_MS);
     replicas->next_retention_ms = now_ms + (uint64_t)every_ms;
-    bool may_expire = retention_may_expire(replicas->shard->broker);
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        int64_t wall_ms = may_expire ? leader_clock_expiry_ms(group) : 0;
+        int64_t wall_ms = leader_clock_expiry_ms(group);
         bool may_delete =
             group->storage == STATUS_OK && !claims_must_wait(&group->claims, CLAIM_TRIM);
         for (int32_t i = 0; i < group->partition_count && may_delete; i++) {

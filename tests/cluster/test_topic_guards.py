@@ -16,11 +16,12 @@ import metrics
 import mqtt
 import share
 import tiering
-from client import NONE, Client, batch
+from client import NONE, Client, batch, wait_log
 from cluster import Cluster
 from group_members import topic_ids
 from http_api import Api
 from ottla import free_port
+from separate_roles import SeparateRoles
 from steering import OFFSETS, SETTINGS, aged, commit, coordinator, started, text, until
 from tiering import EARLIEST, Log, ottla
 from transactional import TransactionalProducer
@@ -215,22 +216,27 @@ def test_a_returning_broker_learns_of_the_groups_before_it_deletes():
         assert log.offset(EARLIEST) == 0
 
 
-def test_nothing_expires_without_an_active_controller():
-    with tiering.new_cluster(2, SETTINGS, voters=1) as cluster, cluster.connect(2) as client:
-        for topic, node in (("t", 2), ("sized", 2), ("lost", 1)):
-            cluster.create_on(topic, [node])
-        cluster.alter_configs(TOPIC, "sized", {"retention.bytes": "0"})
-        cluster.produce("sized", 0, aged(0))
-        until("the size limit", lambda: client.fetch("sized", 0, 1).log_start == 1)
-        cluster.kill(1)
-        until("the loss of node 1", lambda: cluster.partition(2, "lost", 0)["leaderId"] == -1)
-        assert client.produce("t", 0, aged(30 * DAY)) == (NONE, 0)
-        for end in (2, 3, 4):  # each takes a retention check
-            client.produce("sized", 0, aged(0))
-            until("a check", lambda end=end: client.fetch("sized", 0, end).log_start == end)
-        assert client.fetch("t", 0, 1).log_start == 0
-        cluster.start(1)
-        until("the expiry", lambda: client.fetch("t", 0, 1).log_start == 1)
+def test_only_topics_with_groups_wait_for_an_active_controller():
+    with tiering.directory() as store:
+        settings = SETTINGS | tiering.SETTINGS | store.settings
+        with SeparateRoles(1, 1, settings, env=tiering.NO_AWS) as cluster:
+            cluster.create_topic("plain", replication=1)
+            cluster.create_topic("t", replication=1, **{GROUPS: "g"})
+            cluster.create_topic("tiered", replication=1, **tiering.TIERED)
+            logs = {name: Log(cluster, name) for name in ("plain", "tiered", "t")}
+            with cluster.connect() as client:
+                client.wait_coordinator("g")
+            cluster.kill(1)
+            wait_log(cluster[2], "is unreachable")
+            for name in logs:
+                cluster.produce(name, 0, aged(30 * DAY))
+            commit(cluster, "g", 1)
+            for name in ("plain", "tiered"):
+                until(f"the expiry of {name}", lambda log=logs[name]: log.offset(EARLIEST) == 1)
+            wait_log(cluster[2], "Retention of t-0, and of other topics")
+            assert logs["t"].offset(EARLIEST) == 0
+            cluster.start(1)
+            until("the expiry of t", lambda: logs["t"].offset(EARLIEST) == 1)
 
 
 def test_an_offset_counts_only_up_to_the_end_of_its_leader_epoch():

@@ -11,6 +11,7 @@
 #include "broker/node.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/read/log_info.h"
+#include "broker/replica/replicas.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -30,11 +31,6 @@ struct walk {
     int64_t new_start;
     int64_t held_bytes;
 };
-
-bool retention_may_expire(const struct broker *broker)
-{
-    return !broker->in_cluster || (atomic_load(&broker->serving) && peers_has_controller(broker));
-}
 
 bool retention_hold_applies(const struct partition *partition)
 {
@@ -146,9 +142,17 @@ void retention_hold_check(struct partition *partition, struct slowest_group slow
                                     slowest.id.length};
     memcpy(hold->group, slowest.id.data, slowest.id.length);
     partition->hold = hold;
-    if (walk.new_start > 0 && retention_may_expire(partition->group->shard->broker) &&
-        !claims_must_wait(&partition->group->claims, CLAIM_TRIM)) {
+    const struct group *group = partition->group;
+    if (walk.new_start == 0 || claims_must_wait(&group->claims, CLAIM_TRIM)) {
+        return;
+    }
+    if (!group->shard->broker->in_cluster || peers_has_controller(group->shard->broker)) {
         propose_start(partition, walk.new_start);
+    } else if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_RETENTION)) {
+        log_warn("storage",
+                 "Retention of %.*s-%d, and of other topics with ottla.retention.groups, waits "
+                 "for an active controller. Restore the controller quorum.",
+                 VIEW_PRINT(group->topic->name), partition->number);
     }
 }
 

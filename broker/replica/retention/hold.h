@@ -6,8 +6,6 @@
 
 #include "broker/replica/partition.h"
 
-struct broker;
-
 /* The group that is furthest behind in a partition. */
 struct slowest_group {
     struct view id;
@@ -20,10 +18,6 @@ struct held_records {
     struct view group; /* valid in this turn of the loop */
 };
 
-/* Whether the node may apply retention.ms to any topic. While it does not follow an active
- * controller, it may have missed a new retention group. */
-bool retention_may_expire(const struct broker *broker);
-
 /* Whether this replica leads such a partition. `partition` may be null. */
 bool retention_hold_applies(const struct partition *partition);
 
@@ -31,7 +25,8 @@ bool retention_hold_applies(const struct partition *partition);
  * something else has deleted records that may be unconsumed. */
 bool retention_hold_is_urgent(const struct partition *partition);
 
-/* Deletes the expired segments that the slowest group has passed. */
+/* Deletes the expired segments that the slowest group has passed. Without an active controller the
+ * broker may have missed a new group, so it keeps them. */
 void retention_hold_check(struct partition *partition, struct slowest_group slowest);
 
 /* The result of the last check; nothing for any other replica. `partition` may be null. */

@@ -8,7 +8,6 @@
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/retention/hold.h"
 #include "broker/replica/tiering/group_backup.h"
 #include "broker/replica/tiering/group_restore.h"
 #include "broker/replica/tiering/remote_leader.h"
@@ -145,11 +144,10 @@ void remote_shard_stop_leading(struct group *group)
 
 static void scan(struct group *group, uint64_t now_ms)
 {
-    int64_t expiry_ms = retention_may_expire(group->shard->broker) ? clock_wall_ms() : 0;
     for (int32_t i = 0; i < group->partition_count && group->storage == STATUS_OK; i++) {
         tier_retention_trim(group->partitions[i], leader_clock_expiry_ms(group));
         if (partition_is_tiered(group->partitions[i])) {
-            tier_retention_expire(group->partitions[i], expiry_ms);
+            tier_retention_expire(group->partitions[i], clock_wall_ms());
         }
     }
     if (!group->leads) {
