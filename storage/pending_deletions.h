@@ -1,5 +1,5 @@
-/* The names of deleted topics whose partition directories are still being renamed. A new topic of
- * such a name must not open its logs yet. Thread-safe. */
+/* The topics of which a data directory is still removing replicas. No other replica of a topic with
+ * such a name may open its logs there yet. Thread-safe. */
 #ifndef OTTLA_STORAGE_PENDING_DELETIONS_H
 #define OTTLA_STORAGE_PENDING_DELETIONS_H
 

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -38,7 +39,6 @@
 #include "broker/replica/repair/repair.h"
 #include "io/clock.h"
 #include "storage/dirs/dir_table.h"
-#include "storage/pending_deletions.h"
 #include "storage/space/disk_space.h"
 
 enum { CHECKPOINTS_PER_TICK = 64, AHEAD_AT_ONCE = 4 };
@@ -217,6 +217,7 @@ void replicas_close_groups(struct replicas *replicas)
         replicas_group_started(replicas);
     }
     replicas->is_closing = true;
+    disk_waits_retry(replicas);
     awaited_end_all(replicas);
     purge_poll_cancel_all(replicas);
     struct group *group;
@@ -387,6 +388,9 @@ void replicas_open_group(struct replicas *replicas, const struct group_start *fr
 
 static void open_group(struct replicas *replicas, struct topic_image *topic, uint64_t id)
 {
+    if (replicas->has_image && disk_waits_defer_open(replicas, topic, id)) {
+        return;
+    }
     struct shard_dir *dir = dir_assign_find(replicas, id);
     struct group_start start = {
         .id = id,
@@ -399,25 +403,41 @@ static void open_group(struct replicas *replicas, struct topic_image *topic, uin
     replicas_open_group(replicas, &start);
 }
 
+static void put_group(struct replicas *replicas, struct topic_image *topic,
+                      const struct partition_group *place)
+{
+    struct group *group = replicas_group(replicas, place->id);
+    if (group != NULL && partition_group_has(place, replicas->shard->broker->node_id)) {
+        group_update_topic(group, topic);
+    } else if (group != NULL) {
+        leave_group(replicas, group, topic);
+    } else if (superseded_or_assigned(replicas, place)) {
+        open_group(replicas, topic, place->id);
+    } else {
+        directory_add(replicas->shard->broker->directory, place->id);
+        awaited_add(replicas, place);
+    }
+}
+
+void replicas_update_group(struct replicas *replicas, struct uuid topic_id, uint64_t id)
+{
+    struct topic_image *topic = replicas_topic_by_id(replicas, topic_id);
+    const struct partition_group *place = topic != NULL ? topic_image_find_group(topic, id) : NULL;
+    struct group *group = replicas_group(replicas, id);
+    if (place != NULL) {
+        put_group(replicas, topic, place);
+    } else if (group != NULL) {
+        remove_group(group);
+    }
+}
+
 static void put_topic(struct replicas *replicas, struct topic_image *topic)
 {
     replicas->has_retention_groups |= topic_image_settings(topic)->waits_for_groups;
     for (uint32_t i = 0; i < topic->group_count; i++) {
         uint64_t id = topic->groups[i].id;
-        if (!is_mine(replicas, id)) {
-            continue;
-        }
-        struct group *group = replicas_group(replicas, id);
-        bool is_here = partition_group_has(&topic->groups[i], replicas->shard->broker->node_id);
-        if (group != NULL && is_here) {
-            group_update_topic(group, topic);
-        } else if (group != NULL) {
-            leave_group(replicas, group, topic);
-        } else if (superseded_or_assigned(replicas, &topic->groups[i])) {
-            open_group(replicas, topic, id);
-        } else {
-            directory_add(replicas->shard->broker->directory, id);
-            awaited_add(replicas, &topic->groups[i]);
+        if (is_mine(replicas, id) && !disk_waits_is_held(replicas, id)) {
+            put_group(replicas, topic, &topic->groups[i]);
         }
     }
 }
@@ -427,7 +447,7 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
     for (uint32_t i = 0; i < topic->group_count; i++) {
         struct group *group = replicas_group(replicas, topic->groups[i].id);
         awaited_end(replicas, topic->groups[i].id);
-        if (group != NULL) {
+        if (!disk_waits_defer_removal(replicas, topic->groups[i].id) && group != NULL) {
             remove_group(group);
         }
     }
@@ -436,39 +456,17 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
     topic_traffic_drop(replicas, topic->id);
 }
 
-/* Whether the changes create a topic whose predecessor of the same name still has directories,
- * or a replica is being discarded. */
-static bool must_defer(const struct replicas *replicas, const struct image_changes *changes)
+/* After a failure the partition groups stay closed: the node stops or restarts. */
+static void dirs_saved(void *context, enum status status)
 {
-    struct pending_deletions *deletions = log_writer_deletions(replicas->dirs[METADATA_DIR].writer);
-    for (size_t i = 0; i < changes->count; i++) {
-        const struct topic_image *topic = changes->items[i].after;
-        if (topic != NULL && pending_deletions_contain(deletions, topic->name)) {
-            return true;
-        }
-    }
-    return replicas->discards_pending > 0 || replicas->is_saving_dirs;
-}
-
-static void apply_deferred_changes(struct replicas *replicas)
-{
+    struct replicas *replicas = context;
     const struct image_changes *changes = replicas->deferred_changes;
-    if (changes != NULL) {
+    if (status == STATUS_OK && changes != NULL) {
         replicas->deferred_changes = NULL;
         replicas_change(replicas, changes);
         replicas_group_started(replicas);
     }
-}
-
-/* After a failure the changes stay deferred: the node stops or restarts. */
-static void dirs_saved(void *context, enum status status)
-{
-    struct replicas *replicas = context;
-    assert(replicas->is_saving_dirs);
-    if (status == STATUS_OK) {
-        replicas->is_saving_dirs = false;
-        apply_deferred_changes(replicas);
-    }
+    disk_waits_retry(replicas);
 }
 
 static void note_new_groups(struct replicas *replicas, const struct image_change *change)
@@ -483,17 +481,15 @@ static void note_new_groups(struct replicas *replicas, const struct image_change
 void replicas_change(struct replicas *replicas, const struct image_changes *changes)
 {
     assert(replicas->deferred_changes == NULL);
-    bool is_deferred = must_defer(replicas, changes);
-    if (!is_deferred && !dir_assign_new(replicas, changes)) {
-        is_deferred = true;
-        replicas->is_saving_dirs = true;
+    if (!dir_assign_new(replicas, changes)) {
         dir_assign_save(replicas, dirs_saved, replicas);
+        if (!replicas->has_image) { /* journal records that it leaves unused are forgotten */
+            replicas->deferred_changes = changes;
+            replicas->groups_starting++;
+            return;
+        }
     }
-    if (is_deferred) {
-        replicas->deferred_changes = changes;
-        replicas->groups_starting++;
-        return;
-    }
+    replicas->waits.min_starting = UINT_MAX;
     image_changes_apply(changes, &replicas->topics_by_name);
     image_changes_apply(changes, &replicas->topics_by_id);
     for (size_t i = 0; i < changes->count; i++) {
@@ -615,8 +611,8 @@ void replicas_read_log_stats(const struct replicas *replicas, struct log_shard_s
 
 void replicas_tick(struct replicas *replicas, uint64_t now_ms)
 {
-    apply_deferred_changes(replicas);
     replicas_raft_tick(replicas, now_ms);
+    disk_waits_tick(replicas, now_ms);
     admission_tick(replicas, now_ms);
     topic_refs_flush(&replicas->topic_refs);
     awaited_tick(replicas, now_ms);

@@ -17,6 +17,7 @@
 #include "broker/replica/admission.h"
 #include "broker/replica/compaction/cleaner.h"
 #include "broker/replica/delay/delay_leader.h"
+#include "broker/replica/dirs/disk_waits.h"
 #include "broker/replica/early.h"
 #include "broker/replica/elections.h"
 #include "broker/replica/group.h"
@@ -84,7 +85,7 @@ struct replicas {
     struct shard_task shorten_replay; /* starts checkpoints (memory/replay_limit.h) */
     struct dir_mover *mover;          /* dirs/dir_move.h; null with one directory */
     uint64_t next_rebuild_ms;         /* dirs/dir_failure.h */
-    bool is_saving_dirs;              /* deferred_changes wait for the directory table */
+    struct disk_waits waits;
     struct list ticking;              /* groups that need Raft's ticks */
     struct elections elections;
     struct leadership leadership;
@@ -119,10 +120,9 @@ struct replicas {
     struct awaited *awaited;          /* broker/replica/awaited.h */
     uint64_t new_groups_until_ms;     /* monotonic; until then, some partition groups are new */
     struct metadata_update *update;   /* is here until groups_starting is 0 again */
-    const struct image_changes *deferred_changes; /* of that update; see replicas_change */
-    unsigned groups_starting;         /* not leading yet, or not yet out of the way when deleted */
+    const struct image_changes *deferred_changes; /* of the first update; see replicas_change */
+    unsigned groups_starting;         /* not open yet, or without a leader */
     unsigned checkpoints_pending;
-    unsigned discards_pending;        /* and commits of dirs/dir_move.h; they defer changes */
     bool requests_grants;             /* a PeerGrant is in flight */
     uint64_t current_metadata_index;  /* see replicas_metadata_is_current; one more, 0: unknown */
     bool is_closing;
@@ -161,10 +161,13 @@ void replicas_each_topic(struct replicas *replicas,
                          void (*each)(void *context, struct topic_image *topic), void *context);
 
 /* Topics were added, changed or removed: brings the indexes up to date, opens the groups that
- * belong to this shard, ends those of topics that are gone and removes their data. If a new topic
- * has the name of one that is still being removed, all of this is deferred until that is done; it
- * counts in groups_starting, and `changes` must stay valid meanwhile. */
+ * belong to this shard, ends those of topics that are gone and removes their data. No group holds
+ * up the others (disk_waits.h). Only the first changes wait, for the directory table; that counts
+ * in groups_starting, and `changes` must stay valid meanwhile. */
 void replicas_change(struct replicas *replicas, const struct image_changes *changes);
+
+/* Opens, updates or removes a partition group that has missed changes of its topic. */
+void replicas_update_group(struct replicas *replicas, struct uuid topic_id, uint64_t id);
 
 /* Opens a partition group of a topic, with its topic's state machine if it has one. */
 void replicas_open_group(struct replicas *replicas, const struct group_start *from);

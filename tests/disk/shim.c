@@ -15,6 +15,7 @@
  * fails, with a third word as above. "EIO syncfs": only syncfs fails. "HOLD write" and "HOLD sync":
  * writes or syncs of .log files wait like those reads. "KILL 7": the process is killed at its
  * seventh sync from now on. "HOLD history": the replacement of metadata.history waits.
+ * "STALL on PART": only writes and syncs of paths with that part stall.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -94,7 +95,7 @@ static int fault_of(enum what what, const char *path)
         usleep(waits ? (useconds_t)atoi(trigger.only) * 1000 : 0);
         return 0;
     }
-    while (waits && strcmp(trigger.name, "STALL") == 0) {
+    while (waits && strcmp(trigger.name, "STALL") == 0 && strstr(path, trigger.part) != NULL) {
         usleep(5000);
         trigger = read_trigger();
     }

@@ -7,12 +7,11 @@ import contextlib
 import glob
 import os
 import sys
-from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from client import NONE, Client, batch, wait_for
+from client import NONE, RETRIABLE, Client, batch, wait_for
 from faulty import Faulty
 
 PARTITIONS = 300
@@ -53,26 +52,18 @@ def test_the_controller_goes_on():
 
 
 def test_a_topic_of_the_same_name_waits_and_starts_empty():
-    with deletion_in_progress() as (broker, client), ThreadPoolExecutor(1) as pool:
-        with Client(broker.port, 60) as creator:
-            created = pool.submit(creator.create_topic, "big", PARTITIONS)
-            metadata = broker.data_dir + "/journal/00000000.journal"
-            wait_for("the new topic is committed", lambda: count_names(metadata) >= 2)
-            assert not created.done()
-            broker.heal()
-            created.result()
-        assert end_offsets(client) == {0}
+    with deletion_in_progress() as (broker, client):
+        wanted = {"name": "big", "numPartitions": PARTITIONS, "replicationFactor": 1}
+        (result,) = client.call("CreateTopics", 7, timeoutMs=30000, topics=[wanted])["topics"]
+        assert result["errorCode"] == NONE
+        assert client.produce("big", 0, batch([b"early"]))[0] in RETRIABLE
+        broker.heal()
+        wait_for("the new topic", lambda: end_offsets(client) == {0}, 60)
         assert client.produce("big", PARTITIONS - 1, batch([b"new"])) == (NONE, 0)
         broker.restart()
         with Client(broker.port) as again:
             assert b"new" in again.fetch("big", PARTITIONS - 1, 0).records
             assert end_offsets(again) == {0, 1}
-
-
-def count_names(journal):
-    """The number of TopicRecords for "big", whose name is a compact string."""
-    with open(journal, "rb") as file:
-        return file.read().count(b"\x04big")
 
 
 def test_a_crash_leaves_no_old_records():

@@ -96,7 +96,7 @@ static void rebuild_if_due(struct group *group)
         return;
     }
     const struct shard_dir *dir = dir_assign_choose(replicas);
-    if (dir_assign_accepts(replicas, dir) && dir->removals == 0) {
+    if (dir_assign_accepts(replicas, dir) && disk_waits_dir_is_ready(dir, group->topic)) {
         dir_table_set(broker->dir_table, group->id,
                       (struct dir_entry){dir->data->index, DIR_NONE, true});
         group->io_pending++;

@@ -41,7 +41,7 @@ enum phase {
     PHASE_COPY,
     PHASE_DRAIN,      /* producers are rejected, and pending proposals complete */
     PHASE_CHECKPOINT, /* the replica is paused from here on */
-    PHASE_FINAL_PASS, /* metadata changes wait from here on */
+    PHASE_FINAL_PASS, /* its metadata changes wait from here on */
     PHASE_COMMIT,
     PHASE_CLEANUP,
 };
@@ -64,6 +64,7 @@ struct move {
     unsigned restarts;
     bool is_in_pass;
     enum status status;
+    struct group_hold hold;
     struct shard_timer timer;
     struct log_job job;
 };
@@ -118,6 +119,7 @@ static void advance_after(struct move *move, uint64_t wait_ms)
 static void free_move(struct move *move)
 {
     assert(move->replicas->mover->move == move && move->flushes == 0);
+    disk_waits_release(move->replicas, &move->hold);
     move->replicas->mover->move = NULL;
     move->replicas->mover->next_scan_ms = 0;
     shard_timer_stop(&move->timer);
@@ -138,11 +140,8 @@ static void cleaned_up(struct log_job *job, enum status status)
 
 static void end(struct move *move)
 {
-    if (move->phase >= PHASE_FINAL_PASS) {
-        assert(move->replicas->discards_pending > 0);
-        move->replicas->discards_pending--;
-    }
     enter(move, PHASE_CLEANUP);
+    disk_waits_release(move->replicas, &move->hold);
     if (atomic_load(&move->replicas->shard->broker->closing)) {
         free_move(move);
         return;
@@ -373,10 +372,10 @@ static void await_checkpoint(struct move *move)
     if (group->io_pending == 0 &&
         (group->marked_index != group->applied_index || list_contains(&group->dirty))) {
         group_checkpoint(group);
-    } else if (group->io_pending == 0 && move->target->removals == 0) {
+    } else if (group->io_pending == 0 && disk_waits_dir_is_ready(move->target, group->topic)) {
         enter(move, PHASE_FINAL_PASS);
         move->final_index = group->applied_index;
-        move->replicas->discards_pending++;
+        disk_waits_hold(&move->hold, group, move->target);
     }
     advance_after(move, POLL_MS);
 }
@@ -444,10 +443,11 @@ void dir_move_tick(struct replicas *replicas, uint64_t now_ms)
         replicas->mover = memory_new_zero(1, sizeof *replicas->mover);
     }
     struct dir_mover *mover = replicas->mover;
-    if (mover->move != NULL || now_ms < mover->next_scan_ms || replicas->discards_pending > 0) {
+    if (mover->move != NULL || now_ms < mover->next_scan_ms) {
         return;
     }
-    mover->next_scan_ms = UINT64_MAX;
+    /* A replica that is being discarded is not in the list. */
+    mover->next_scan_ms = replicas->waits.holds != NULL ? now_ms + SCAN_EVERY_MS : UINT64_MAX;
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         int target = entry_of(replicas, group->id).target;
         if (target == DIR_NONE) {

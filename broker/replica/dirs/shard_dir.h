@@ -21,7 +21,6 @@ struct shard_dir {
     struct list dirty;   /* partition groups that need a checkpoint, oldest first */
     uint64_t written_ms; /* when a journal write of a replicated partition group last completed */
     uint64_t offline_ms; /* when the shard learned of its failure */
-    unsigned removals;   /* replicas whose files are being removed */
     bool is_detached;    /* an offline secondary directory: its replicas are placeholders */
 
     struct memory_usage backlog; /* memory/backlog.h */

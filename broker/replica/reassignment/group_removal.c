@@ -6,7 +6,7 @@
  * A step that fails is the last one: what is left goes at the next start (leftovers.h). When the
  * directory takes no writes then, it is offline as after every other write that fails, and that
  * start comes by itself. When it does, these files alone are bad: to try again and again would hold
- * up the rounds, or let the group that comes back lose what it has by then. */
+ * up the topic, or let the group that comes back lose what it has by then. */
 #include "broker/replica/reassignment/group_removal.h"
 
 #include <assert.h>
@@ -89,13 +89,12 @@ void group_removal_steps(struct group *carrier, struct shard_dir *dir, const uin
 }
 
 /* A group renames one batch of directories at a time, so that the log writer's other jobs run in
- * between. A deleted topic with more partitions than one batch is removed in the background. */
+ * between. Meanwhile the topic's name is a pending deletion in the directory (disk_waits.h). */
 enum { RENAME_BATCH = 128 };
 
 struct removal {
-    struct replicas *replicas;
-    struct shard_dir *dir;
-    char *background_topic; /* null: the metadata update waits for the removal */
+    struct pending_deletions *deletions;
+    char *topic;
     size_t begun;
     size_t renamed;
     size_t log_count;
@@ -104,16 +103,9 @@ struct removal {
 
 static void end_removal(struct removal *removal)
 {
-    struct replicas *replicas = removal->replicas;
     assert(removal->renamed == removal->log_count);
-    removal->dir->removals--;
-    if (removal->background_topic != NULL) {
-        pending_deletions_remove(log_writer_deletions(replicas->dirs[METADATA_DIR].writer),
-                                 view_text(removal->background_topic));
-    } else {
-        replicas_group_started(replicas);
-    }
-    free(removal->background_topic);
+    pending_deletions_remove(removal->deletions, view_text(removal->topic));
+    free(removal->topic);
     free(removal);
 }
 
@@ -155,22 +147,13 @@ static void remove_logs(void *context, enum status status)
 
 void group_removal_begin(struct group *group)
 {
-    struct replicas *replicas = group->shard->replicas;
-    const struct topic_image *topic = group->topic;
     size_t count = (size_t)group->partition_count;
-    assert(group->closed && replicas_group(replicas, group->id) != group);
+    assert(group->closed && replicas_group(group->shard->replicas, group->id) != group);
     struct removal *removal =
         memory_new_zero(1, sizeof *removal + count * sizeof removal->logs[0]);
-    removal->replicas = replicas;
-    removal->dir = group->dir;
-    removal->dir->removals++;
-    if (topic->partition_count > RENAME_BATCH && !replicas_topic_by_id(replicas, topic->id)) {
-        removal->background_topic = view_copy_text(topic->name);
-        pending_deletions_add(log_writer_deletions(replicas->dirs[METADATA_DIR].writer),
-                              topic->name);
-    } else {
-        replicas->groups_starting++;
-    }
+    removal->deletions = log_writer_deletions(group->dir->writer);
+    removal->topic = view_copy_text(group->topic->name);
+    pending_deletions_add(removal->deletions, group->topic->name);
     for (; removal->log_count < count; removal->log_count++) {
         removal->logs[removal->log_count] =
             partition_remove(group->partitions[removal->log_count], log_renamed, removal);

@@ -4,8 +4,8 @@
 
 #include "broker/replica/group.h"
 
-/* Begins it, and ends the partitions; the group is being closed. It counts as starting until its
- * files are gone, so that no round in which it may come back begins before. */
+/* Begins it, and ends the partitions; the group is being closed. No replica of a topic with that
+ * name opens in the directory until the files are gone. */
 void group_removal_begin(struct group *group);
 
 /* The steps of it, for groups that need not be open: the journal forgets them, written with the

@@ -21,6 +21,7 @@ struct discard {
     char *folder;
     int32_t *partitions; /* the number of each log */
     struct group_start start;
+    struct group_hold hold;
     enum status status;
     size_t pending;
     size_t log_count;
@@ -33,7 +34,7 @@ static void renamed(void *context, enum status status)
     struct discard *discard = context;
     struct replicas *replicas = discard->replicas;
     const struct shard_dir *dir = discard->start.dir;
-    assert(discard->pending > 0 && replicas->discards_pending > 0);
+    assert(discard->pending > 0);
     discard->status = status == STATUS_OK ? discard->status : status;
     if (--discard->pending > 0) {
         return;
@@ -47,7 +48,7 @@ static void renamed(void *context, enum status status)
         replicas_open_group(replicas, &discard->start);
         atomic_fetch_sub(&replicas->shard->broker->groups_catching_up, 1);
     }
-    replicas->discards_pending--;
+    disk_waits_release(replicas, &discard->hold);
     topic_image_unref(discard->start.topic);
     free(discard->folder);
     free(discard->partitions);
@@ -120,7 +121,7 @@ void group_discard_to(struct group *group, const char *folder)
     discard->partitions = memory_new_zero(count, sizeof *discard->partitions);
     discard->pending = count;
     discard->log_count = count;
-    replicas->discards_pending++;
+    disk_waits_hold(&discard->hold, group, group->dir);
     atomic_fetch_add(&group->shard->broker->groups_catching_up, 1);
     group->io_pending++;
     group_close(group, false);

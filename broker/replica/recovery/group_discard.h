@@ -6,7 +6,7 @@
 
 #include "broker/replica/group.h"
 
-/* Closes the partition group, which must not lead. Metadata changes are deferred until it is open
+/* Closes the partition group, which must not lead. Its metadata changes wait until it is open
  * again. */
 void group_discard(struct group *group);
 

@@ -10,7 +10,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
-enum { MAX_PAUSE_MS = 600, FAILURE_ONCE_IN = 15 };
+enum { MAX_PAUSE_MS = 600, FAILURE_ONCE_IN = 15, HANG_ONCE_IN = 15, MAX_HANG_MS = 20000 };
 
 static bool is_disturbing;
 
@@ -35,6 +35,31 @@ bool dirs_need_restart(struct sim_node *node)
     }
     bool is_due = !is_disturbing || world_chance(4);
     return storage_watch_secondaries(node->broker, is_due) || (is_due && !node->bad_disk);
+}
+
+bool dirs_is_hung(const struct sim_node *node, int dir)
+{
+    return (node->hung_dirs >> dir & 1) != 0;
+}
+
+static void end_hangs(void *context, uint64_t life)
+{
+    struct sim_node *node = context;
+    if (node->life == life && node->hung_dirs != 0) {
+        world_say("node %d: its directories respond again", node->id);
+        node->hung_dirs = 0;
+        node->journal_has_work = true;
+        node->writer_has_work = true;
+        node_wake(node, 0);
+    }
+}
+
+static void hang(struct sim_node *node)
+{
+    uint64_t dir = world_random((uint64_t)node->broker->dir_count);
+    world_say("node %d: %s hangs", node->id, node->broker->dirs[dir].path);
+    node->hung_dirs |= 1U << dir;
+    world_after(world_random(MAX_HANG_MS) * MS_NS, end_hangs, node, node->life);
 }
 
 static void move_some(const struct sim_node *node)
@@ -67,6 +92,8 @@ static void disturb(void *context, uint64_t tag)
         const struct data_dir *dir = &node->broker->dirs[1 + world_random(2)];
         world_say("node %d: %s fails", node->id, dir->path);
         log_writer_fail(dir->writer, STATUS_IO);
+    } else if (world_chance(HANG_ONCE_IN)) {
+        hang(node);
     } else {
         move_some(node);
     }
@@ -78,4 +105,7 @@ void dirs_disturb(bool is_on)
 {
     is_disturbing = is_on && dirs_are_several();
     disturb(NULL, 0);
+    for (int i = 0; i < cluster.count && !is_on; i++) {
+        end_hangs(&cluster.nodes[i], cluster.nodes[i].life);
+    }
 }

@@ -1,5 +1,5 @@
 /* Nodes with three data directories on their one disk, in two of seven seeds: replicas move between
- * the directories, and single directories fail. */
+ * the directories, and single directories fail or hang. */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_DIRS_H
 #define OTTLA_TESTS_SIM_CLUSTER_DIRS_H
 
@@ -15,6 +15,9 @@ void dirs_disturb(bool is_on);
 
 /* Whether a secondary directory of the running node is offline. */
 bool dirs_has_offline(const struct sim_node *node);
+
+/* Whether no I/O of this directory completes. A hang ends with the process at the latest. */
+bool dirs_is_hung(const struct sim_node *node, int dir);
 
 /* Whether the node or its operator restarts it now, to bring a directory back. Inside the node. */
 bool dirs_need_restart(struct sim_node *node);

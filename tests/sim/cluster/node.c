@@ -193,7 +193,8 @@ static void journal_turn(void *context, uint64_t life)
     bool any = false;
     for (int i = 0; i < node->broker->dir_count; i++) {
         struct journal *journal = node->broker->dirs[i].journal;
-        any |= journal != NULL && journal_run_once(journal, world.now_ns / MS_NS);
+        any |= journal != NULL && !dirs_is_hung(node, i) &&
+               journal_run_once(journal, world.now_ns / MS_NS);
     }
     leave();
     if (any) {
@@ -218,7 +219,8 @@ static void writer_turn(void *context, uint64_t life)
     node->writer_has_work = false;
     bool any = false;
     for (int i = 0; i < node->broker->dir_count; i++) {
-        any |= log_writer_run_once(node->broker->dirs[i].writer, clock_wall_ms());
+        any |= !dirs_is_hung(node, i) &&
+               log_writer_run_once(node->broker->dirs[i].writer, clock_wall_ms());
     }
     leave();
     if (any) {
@@ -358,6 +360,7 @@ static void end_process(struct sim_node *node, bool vanishes, bool loses)
     broker_free(node->broker);
     node->broker = NULL;
     node->torn = NULL;
+    node->hung_dirs = 0;
     if (!loses) {
         sim_disk_keep();
     }
@@ -390,6 +393,7 @@ static void watch_storage(void *context, uint64_t life)
     bool failed = atomic_load(&node->broker->storage_failure) == STATUS_IO;
     leave();
     check_histories(node);
+    check_metadata_goes_on(node);
     if (again) {
         world_say("node %d starts again: its disk takes writes, or it is alone no more", node->id);
         end_process(node, false, failed && world_chance(2));

@@ -60,6 +60,11 @@ struct sim_node {
     bool writer_due;
     uint32_t disk_us;            /* the longest usual write */
     uint64_t disk_stall_ns;      /* nothing is written before that */
+    unsigned hung_dirs;          /* a bit for each directory whose journal and writer do not run */
+    struct {
+        int64_t delivered;
+        unsigned frozen_checks;
+    } metadata;                  /* for check_metadata.c */
     int64_t wall_ahead_ms;
     struct sim_disk *disk;
     void (*torn)(void *context, uint64_t life); /* its power went while it wrote */

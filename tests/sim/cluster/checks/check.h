@@ -76,6 +76,9 @@ bool check_compaction_is_purged(void);
 struct sim_node;
 void check_histories(const struct sim_node *node);
 
+/* Once a second: the shards of a running node get the metadata that it has committed. */
+void check_metadata_goes_on(struct sim_node *node);
+
 /* Compares all replicas' logs: where they begin and end, and their epochs. */
 void check_replicas(void);
 

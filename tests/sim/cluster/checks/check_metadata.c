@@ -1,0 +1,24 @@
+/* Metadata goes on whatever a node's data directories do. */
+#include <inttypes.h>
+
+#include "broker/quorum/metadata_state.h"
+#include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/world.h"
+
+/* A round may wait two seconds for leaders, and a reused topic name takes a second round. */
+enum { MAX_FROZEN_CHECKS = 6 };
+
+void check_metadata_goes_on(struct sim_node *node)
+{
+    const struct broker *broker = node->broker;
+    int64_t delivered = metadata_delivered(broker);
+    bool is_frozen = atomic_load(&broker->serving) && !atomic_load(&broker->closing) &&
+                     delivered == node->metadata.delivered &&
+                     delivered < broker->metadata->rounds_end;
+    node->metadata.delivered = delivered;
+    node->metadata.frozen_checks = is_frozen ? node->metadata.frozen_checks + 1 : 0;
+    world_require(node->metadata.frozen_checks <= MAX_FROZEN_CHECKS,
+                  "node %d stays at metadata offset %" PRId64 " of %" PRId64, node->id, delivered,
+                  broker->metadata->rounds_end);
+}
