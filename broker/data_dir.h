@@ -37,7 +37,8 @@ struct data_dir {
     bool has_lost_journal; /* the journal of a secondary directory was empty, despite checkpoints */
     bool may_recover;      /* after a failure, a successful write shows that it works again */
     _Atomic int failure;   /* enum status */
-    struct log_dir *log_dir; /* this and disk_space may be null if it is offline */
+    _Atomic int64_t stalled_ms; /* for how long its I/O has made no progress */
+    struct log_dir *log_dir;    /* this and disk_space may be null if it is offline */
     struct disk_space *disk_space;
     /* The main thread closes the journal of an offline secondary directory, with the lock, once
      * all shards have detached. Shards use the pointer in their shard_dir instead. */
@@ -55,6 +56,13 @@ struct data_dir {
 static inline bool data_dir_is_offline(const struct data_dir *dir)
 {
     return atomic_load(&dir->failure) != STATUS_OK;
+}
+
+/* Whether its I/O has made no progress for a second or more (server/disk_watchdog.h). A thread that
+ * has other work must not touch it then. */
+static inline bool data_dir_is_stalled(const struct data_dir *dir)
+{
+    return atomic_load(&dir->stalled_ms) > 0;
 }
 
 /* The number of diverged replicas that these directories keep. */

@@ -26,17 +26,23 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/file_watch.h"
 #include "io/unsynced.h"
 
 struct file {
     atomic_uint references;
     int descriptor;
+    bool is_durable; /* each write is a sync */
     size_t direct_unit;
     atomic_size_t *counter; /* may be null */
     char path[];
 };
 
 enum { LOAD_CHUNK_BYTES = 128 * 1024, PROBED_PAGES = 4096 };
+
+/* System calls that may wait for the disk. */
+#define WATCHED(path, call) (file_watch_begin(path), file_watch_end(call, false))
+#define WATCHED_SYNC(path, call) (file_watch_begin(path), file_watch_end(call, true))
 
 static _Thread_local struct {
     bool (*should_retry)(void *context);
@@ -181,7 +187,7 @@ static int open_descriptor(const char *path, int flags)
 {
     int descriptor;
     do {
-        descriptor = open(path, flags, 0644);
+        descriptor = (int)WATCHED(path, open(path, flags, 0644));
     } while (descriptor < 0 && should_retry_open());
     return descriptor;
 }
@@ -225,6 +231,7 @@ enum status file_open(const char *path, unsigned flags, struct file **file)
     *file = memory_new(sizeof **file + length);
     atomic_init(&(*file)->references, 1);
     (*file)->descriptor = descriptor;
+    (*file)->is_durable = (flags & FILE_DURABLE) != 0;
     (*file)->direct_unit = direct_unit;
     memcpy((*file)->path, path, length);
     (*file)->counter = NULL;
@@ -254,7 +261,7 @@ void file_unref(struct file *file)
     unsigned before = atomic_fetch_sub_explicit(&file->references, 1, memory_order_acq_rel);
     assert(before > 0);
     if (before == 1) {
-        close(file->descriptor);
+        (void)WATCHED(file->path, close(file->descriptor));
         if (file->counter != NULL) {
             atomic_fetch_sub_explicit(file->counter, 1, memory_order_relaxed);
         }
@@ -286,8 +293,8 @@ enum status file_read(struct file *file, uint64_t position, void *bytes, size_t 
     assert(position <= INT64_MAX - length);
     *got = 0;
     while (*got < length) {
-        ssize_t n = pread(file->descriptor, (char *)bytes + *got, length - *got,
-            (off_t)(position + *got));
+        ssize_t n = WATCHED(file->path, pread(file->descriptor, (char *)bytes + *got,
+            length - *got, (off_t)(position + *got)));
         if (n < 0 && (errno == EINTR || fall_back_from_direct(file))) {
             continue;
         }
@@ -395,7 +402,9 @@ static enum status write_some(struct file *file, uint64_t *position, const struc
     int first = 0;
     skip_parts(left, &first, count, 0);
     while (first < count) {
+        file_watch_begin(file->path);
         ssize_t n = pwritev(file->descriptor, left + first, count - first, (off_t)*position);
+        file_watch_end(n, file->is_durable);
         if (n < 0 && (errno == EINTR || fall_back_from_direct(file))) {
             continue;
         }
@@ -426,7 +435,7 @@ enum status file_write(struct file *file, uint64_t position, const struct iovec 
 
 enum status file_sync(struct file *file)
 {
-    if (!skips_syncs && fdatasync(file->descriptor) != 0) {
+    if (!skips_syncs && WATCHED_SYNC(file->path, fdatasync(file->descriptor)) != 0) {
         return sync_failure("sync", file->path);
     }
     return STATUS_OK;
@@ -436,8 +445,8 @@ enum status file_write_back(struct file *file, uint64_t position, size_t length,
 {
     assert(length > 0 && position <= INT64_MAX - length);
     unsigned flags = SYNC_FILE_RANGE_WRITE | (waits ? SYNC_FILE_RANGE_WAIT_AFTER : 0);
-    if (skips_syncs
-        || sync_file_range(file->descriptor, (off_t)position, (off_t)length, flags) == 0) {
+    if (skips_syncs || WATCHED(file->path,
+        sync_file_range(file->descriptor, (off_t)position, (off_t)length, flags)) == 0) {
         return STATUS_OK;
     }
     /* Sandboxes may lack or deny the call; the next sync then does all the work. */
@@ -490,7 +499,7 @@ enum status file_link_count(struct file *file, uint64_t *count)
 enum status file_truncate(struct file *file, uint64_t size_bytes)
 {
     assert(size_bytes <= INT64_MAX);
-    if (ftruncate(file->descriptor, (off_t)size_bytes) != 0) {
+    if (WATCHED(file->path, ftruncate(file->descriptor, (off_t)size_bytes)) != 0) {
         return write_failure("truncate", file->path);
     }
     return STATUS_OK;
@@ -499,7 +508,7 @@ enum status file_truncate(struct file *file, uint64_t size_bytes)
 enum status file_reserve(struct file *file, uint64_t size_bytes)
 {
     assert(size_bytes <= INT64_MAX);
-    if (fallocate(file->descriptor, 0, 0, (off_t)size_bytes) == 0) {
+    if (WATCHED(file->path, fallocate(file->descriptor, 0, 0, (off_t)size_bytes)) == 0) {
         return STATUS_OK;
     }
     if (errno == EOPNOTSUPP || errno == ENOSYS) {
@@ -511,14 +520,14 @@ enum status file_reserve(struct file *file, uint64_t size_bytes)
 enum status file_exists(const char *path, bool *exists)
 {
     struct stat info;
-    *exists = lstat(path, &info) == 0;
+    *exists = WATCHED(path, lstat(path, &info)) == 0;
     bool is_known = *exists || errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG;
     return is_known ? STATUS_OK : read_failure("stat", path);
 }
 
 enum status file_make_directory(const char *path)
 {
-    if (mkdir(path, 0755) == 0) {
+    if (WATCHED(path, mkdir(path, 0755)) == 0) {
         return STATUS_OK;
     }
     struct stat info;
@@ -533,7 +542,9 @@ static enum status list_entries(DIR *directory, const char *path,
 {
     for (;;) {
         errno = 0; /* only this tells an error from the end */
+        file_watch_begin(path);
         const struct dirent *entry = readdir(directory);
+        file_watch_end(0, false);
         if (entry == NULL) {
             return errno == 0 ? STATUS_OK : read_failure("list", path);
         }
@@ -557,7 +568,9 @@ enum status file_list(const char *path,
 {
     DIR *directory;
     do {
+        file_watch_begin(path);
         directory = opendir(path);
+        file_watch_end(0, false);
     } while (directory == NULL && should_retry_open());
     if (directory == NULL) {
         return lookup_failure("list", path);
@@ -569,12 +582,12 @@ enum status file_list(const char *path,
 
 enum status file_rename(const char *from, const char *to)
 {
-    return rename(from, to) == 0 ? STATUS_OK : failure("rename", from);
+    return WATCHED(from, rename(from, to)) == 0 ? STATUS_OK : failure("rename", from);
 }
 
 enum status file_remove(const char *path)
 {
-    return remove(path) == 0 ? STATUS_OK : failure("remove", path);
+    return WATCHED(path, remove(path)) == 0 ? STATUS_OK : failure("remove", path);
 }
 
 enum status file_sync_directory(const char *path)
@@ -583,8 +596,8 @@ enum status file_sync_directory(const char *path)
     if (descriptor < 0) {
         return failure("open", path);
     }
-    enum status status =
-        skips_syncs || fsync(descriptor) == 0 ? STATUS_OK : sync_failure("sync", path);
+    bool is_synced = skips_syncs || WATCHED_SYNC(path, fsync(descriptor)) == 0;
+    enum status status = is_synced ? STATUS_OK : sync_failure("sync", path);
     close(descriptor);
     return status;
 }
@@ -618,7 +631,7 @@ enum status file_open_file_system(const char *directory, struct file **file_syst
 
 enum status file_sync_all(struct file *file_system)
 {
-    if (!skips_syncs && syncfs(file_system->descriptor) != 0) {
+    if (!skips_syncs && WATCHED_SYNC(file_system->path, syncfs(file_system->descriptor)) != 0) {
         return sync_failure("sync the file system of", file_system->path);
     }
     return STATUS_OK;
@@ -642,7 +655,7 @@ enum status file_lock(const char *path, struct file **file)
 enum status file_space(const char *path, uint64_t *free_bytes, uint64_t *total_bytes)
 {
     struct statvfs info;
-    if (statvfs(path, &info) != 0) {
+    if (WATCHED(path, statvfs(path, &info)) != 0) {
         return failure("get the free space of", path);
     }
     *free_bytes = (uint64_t)info.f_bavail * info.f_frsize;

@@ -50,6 +50,7 @@
 #include "broker/security/node_security.h"
 #include "broker/server/cluster_id.h"
 #include "broker/server/data_directory.h"
+#include "broker/server/disk_watchdog.h"
 #include "broker/quorum/departure.h"
 #include "broker/quorum/first_start.h"
 #include "broker/quorum/format_upgrade.h"
@@ -523,10 +524,11 @@ static void drain_shards(struct broker *broker)
 void broker_begin_shutdown(struct broker *broker)
 {
     assert(broker->shard_count <= SHARDS_MAX);
-    if (atomic_load(&broker->stopping)) {
+    uint64_t none = 0;
+    if (!atomic_compare_exchange_strong(&server_of(broker)->stop_deadline_ms, &none,
+                                        clock_monotonic_ms() + STOP_DEADLINE_MS)) {
         return;
     }
-    atomic_store(&server_of(broker)->stop_deadline_ms, clock_monotonic_ms() + STOP_DEADLINE_MS);
     atomic_store(&broker->handing_over, broker->shard_count + 1); /* and the departure */
     atomic_store(&broker->stopping, true);
     for (int i = 0; i < broker->shard_count; i++) {
@@ -601,6 +603,7 @@ void broker_free(struct broker *broker)
     scrubber_stop(broker->scrubber);
     remote_node_stop(broker->remote);
     data_dirs_stop(broker);
+    disk_watchdog_stop(server_of(broker)->watchdog);
     close_shards(broker);
     backups_free(broker);
     balancer_free(broker);

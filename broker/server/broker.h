@@ -77,6 +77,7 @@ struct server {
     _Atomic uint64_t stop_deadline_ms;          /* monotonic */
     uint64_t started_ns;
     const struct ready_listener *ready_listener; /* null: none */
+    struct disk_watchdog *watchdog;              /* null in a simulator */
 };
 
 /* The server that owns the node. */

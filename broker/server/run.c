@@ -16,6 +16,7 @@
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/history_guard.h"
+#include "broker/server/disk_watchdog.h"
 #include "broker/server/hardening/capabilities.h"
 #include "broker/server/hardening/seccomp.h"
 #include "broker/server/storage_watch.h"
@@ -54,7 +55,7 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals, uint64_
     for (unsigned seconds = 1;; seconds++) {
         struct timespec second = {.tv_sec = 1};
         for (int i = 0; i < broker->dir_count; i++) {
-            if (!data_dir_is_offline(&broker->dirs[i])) {
+            if (!data_dir_is_offline(&broker->dirs[i]) && !data_dir_is_stalled(&broker->dirs[i])) {
                 disk_space_refill(broker->dirs[i].disk_space);
             }
         }
@@ -115,10 +116,14 @@ static int run_once(const struct config *config, const struct ready_listener *li
     if (status == STATUS_OK) {
         status = broker_open(broker);
     }
+    if (status == STATUS_OK) {
+        status = disk_watchdog_start(broker, &server_of(broker)->watchdog);
+    }
     int code = status == STATUS_CLOSED ? 0 : 1; /* told to stop while it looked for others */
     if (status == STATUS_OK) {
         code = wait_for_stop(broker, signals, dir_retry_ms);
     }
+    disk_watchdog_set_exit_status(server_of(broker)->watchdog, code == 0 ? 0 : 1);
     http_server_stop_proxy(http);
     mirrors_stop(mirrors);
     broker_stop(broker);

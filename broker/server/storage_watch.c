@@ -197,7 +197,7 @@ bool storage_watch_secondaries(struct broker *broker, bool may_restart)
 {
     for (int i = METADATA_DIR + 1; i < broker->dir_count; i++) {
         struct data_dir *dir = &broker->dirs[i];
-        if (!data_dir_is_offline(dir)) {
+        if (!data_dir_is_offline(dir) || data_dir_is_stalled(dir)) {
             continue;
         }
         close_journal(dir);
@@ -214,6 +214,7 @@ bool storage_watch_secondaries(struct broker *broker, bool may_restart)
 bool storage_watch_recovered(struct broker *broker)
 {
     if (atomic_load(&broker->storage_failure) == STATUS_OK ||
+        data_dir_is_stalled(&broker->dirs[METADATA_DIR]) ||
         !takes_writes(&broker->dirs[METADATA_DIR])) {
         return false;
     }

@@ -4,14 +4,16 @@
 import contextlib
 import os
 import sys
+import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
 import log_dirs
 import metrics
-from client import NONE, batch, read_batches, until
+from client import NONE, STORAGE_ERROR, Client, batch, read_batches, until, wait_log
 from cluster import Cluster
+from commands import run_ottla
 from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
 from log_dirs import move, places, spread
@@ -22,6 +24,7 @@ SETTINGS = {
     "ottla.log.dir.rebuild.delay.ms": 0,
     "auto.leader.rebalance.enable": "false",
 }
+TIMEOUT = {"ottla.log.dir.io.timeout.ms": 2000}
 
 
 @contextlib.contextmanager
@@ -186,6 +189,137 @@ def test_a_replica_is_reassigned_during_its_discard():
         broker.heal()
         until("the removal", lambda: "was reassigned to other brokers" in broker.log())
         assert places(broker, "t") == {}
+
+
+def gauge(broker, name):
+    (value,) = metrics.Scrape(broker).values(f"ottla_log_dir_{name}", path=broker.second)
+    return value
+
+
+def stall(cluster):
+    """A write waits in the second directory."""
+    broker = cluster[3]
+    create_in(cluster, broker.second, "t", [1, 2, 3])
+    broker.fault("STALL")
+    cluster.produce("t", 0, batch([b"new"]))
+    until("the stall", lambda: gauge(broker, "stalled_seconds") > 0)
+
+
+@cases.tag("ci")
+def test_a_hung_directory_fails_and_the_broker_stops():
+    with started(TIMEOUT) as (cluster, broker):
+        create_in(cluster, broker.second, "sole", [3])
+        stall(cluster)
+        log_dirs.wait_places(broker, "t", {0: broker.first})
+        assert gauge(broker, "offline") == 1 and f"{broker.second} hangs" in broker.log()
+        findings = run_ottla("doctor", "-b", broker.bootstrap, status=1).stdout
+        assert f"{broker.second} is offline" in " ".join(findings.split())
+        with cluster.connect(3) as client:
+            assert client.fetch("sole", 0, 0).error == STORAGE_ERROR
+        cluster.stop(3)
+        broker.heal()
+        cluster.start(3)
+        cluster.give_lead("t", 0, 3)
+        assert (values(cluster, "t"), values(cluster, "sole")) == ([b"old", b"new"], [b"old"])
+
+
+@cases.tag("slow")
+def test_a_stalled_directory_gets_no_replicas_and_does_not_prevent_a_stop():
+    with started() as (cluster, broker):
+        stall(cluster)
+        cluster.create_on("new", *[[3]] * 4)
+        assert set(places(broker, "new").values()) == {broker.first}
+        broker.stop_timeout_s = 60
+        cluster.stop(3)
+        assert "is offline" not in broker.log()
+
+
+@cases.tag("ci")
+def test_the_broker_stops_while_its_probe_of_a_failed_directory_hangs():
+    with started() as (cluster, broker):
+        create_in(cluster, broker.second, "t", [3])
+        broker.fault("EIO")
+        with cluster.connect(3) as client:
+            assert client.produce("t", 0, batch([b"new"]))[0] != NONE
+        wait_log(broker, "is offline, and so are its replicas")
+        broker.fault("STALL")
+        until("the probe", lambda: gauge(broker, "stalled_seconds") > 0)
+        cluster.stop(3)
+
+
+def test_a_replica_resumes_when_the_target_of_its_move_fails():
+    with started(TIMEOUT) as (cluster, broker):
+        create_in(cluster, broker.first, "t", [3])
+        hang_move(cluster, "t")
+        assert cluster.produce("t", 0, batch([b"new"])) == 1
+        assert places(broker, "t") == {0: broker.first}
+
+
+def test_a_replica_whose_discard_hangs_is_rebuilt():
+    with started(TIMEOUT) as (cluster, broker):
+        hang_discard(cluster)
+        log_dirs.wait_places(broker, "t", {0: broker.first})
+        cluster.give_lead("t", 0, 3)
+        assert values(cluster, "t") == [b"old"]
+
+
+@cases.tag("ci")
+def test_compaction_goes_on_in_the_other_directory():
+    def overwrite(topic):
+        cluster.alter_configs(TOPIC, topic, compacted)
+        for value in (b"1", b"2", b"3"):
+            cluster.produce(topic, 0, batch([value], key=b"k"))
+
+    compacted = {
+        "cleanup.policy": "compact",
+        "internal.segment.bytes": "100",
+        "min.cleanable.dirty.ratio": "0",
+    }
+    with started(TIMEOUT | {"log.cleaner.backoff.ms": 50}) as (cluster, broker):
+        create_in(cluster, broker.second, "t", [3])
+        broker.fault("STALL on .log.")  # the cleaner's temporary segment
+        overwrite("t")
+        wait_log(broker, f"{broker.second} hangs")
+        overwrite("healthy")
+        until("the compaction", lambda: b"1" not in values(cluster, "healthy"))
+
+
+def test_a_hung_metadata_directory_fails_and_recovers():
+    with Faulty(TIMEOUT) as broker:
+        with Client(broker.port) as client:
+            client.create_topic("t")
+            assert client.produce("t", 0, batch([b"old"])) == (NONE, 0)
+            broker.fault("STALL")
+            assert client.produce("t", 0, batch([b"unknown"]))[0] != NONE
+            assert client.produce("t", 0, batch([b"rejected"]))[0] == STORAGE_ERROR
+        broker.heal()
+        until("the restart", lambda: broker.log().count("ready after") == 2)
+        with Client(broker.port) as client:
+            assert b"old" in client.fetch("t", 0, 0).records
+            assert client.produce("t", 0, batch([b"new"]))[0] == NONE
+
+
+@cases.tag("slow")
+def test_a_slow_disk_does_not_fail():
+    with Faulty({"ottla.log.dir.io.timeout.ms": 4000}) as broker, Client(broker.port) as client:
+        client.create_topic("t")
+        broker.fault("DELAY 1500")
+        for offset in range(5):
+            assert client.produce("t", 0, batch([b"x"])) == (NONE, offset)
+        broker.heal()
+
+
+@cases.tag("slow")
+def test_a_pause_does_not_count():
+    pause_s = 8
+    with started() as (cluster, broker):
+        stall(cluster)
+        before = gauge(broker, "stalled_seconds")
+        cluster.pause(3)
+        time.sleep(pause_s)
+        cluster.resume(3)
+        until("the next check", lambda: gauge(broker, "stalled_seconds") > before)
+        assert gauge(broker, "stalled_seconds") < before + pause_s
 
 
 if __name__ == "__main__":

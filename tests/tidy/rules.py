@@ -50,6 +50,8 @@ MUTABLE_STATICS |= {"broker/store/xml.c"}
 MUTABLE_STATICS |= {"io/kept_files.c"}
 # So is the switch with which `ottla dev` turns syncs off, also before the first thread.
 MUTABLE_STATICS |= {"io/file.c"}
+# So are the counts of system calls in flight, which may outlast the broker that made them.
+MUTABLE_STATICS |= {"io/file_watch.c"}
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")
 MACHINE_PATH = re.compile(r"(?<![\w./-])/(" + "|".join(("wo" + "rk", "ro" + "ot")) + r")/[\w.]")
 MARKER = re.compile(r"\[(disk|wire)\]")

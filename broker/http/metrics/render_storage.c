@@ -8,7 +8,7 @@
 #include "storage/journal/journal.h"
 #include "storage/space/disk_space.h"
 
-enum figure { FIGURE_OFFLINE, FIGURE_FULL, FIGURE_FREE, FIGURE_SIZE, FIGURE_COUNT };
+enum figure { FIGURE_OFFLINE, FIGURE_FULL, FIGURE_FREE, FIGURE_SIZE, FIGURE_STALLED, FIGURE_COUNT };
 
 static const struct {
     const char *name;
@@ -18,6 +18,7 @@ static const struct {
     {"ottla_log_dir_full", "1 while the data directory rejects producers because it is full."},
     {"ottla_log_dir_free_bytes", "Free space of the data directory's file system."},
     {"ottla_log_dir_size_bytes", "The size of the data directory's file system."},
+    {"ottla_log_dir_stalled_seconds", "For how long the directory's I/O has made no progress."},
 };
 
 struct dir_sample {
@@ -68,11 +69,13 @@ static void render_journals(struct exposition *out, const struct broker *broker)
 static struct dir_sample sample_of(const struct data_dir *dir)
 {
     struct dir_sample sample = {{data_dir_is_offline(dir), 0, -1, -1}};
+    sample.figures[FIGURE_STALLED] = atomic_load(&dir->stalled_ms) / 1000;
     uint64_t free_bytes = 0;
     uint64_t total_bytes = 0;
     if (dir->index == METADATA_DIR || !data_dir_is_offline(dir)) {
         sample.figures[FIGURE_FULL] = disk_space_is_full(dir->disk_space);
-        if (file_space(dir->path, &free_bytes, &total_bytes) == STATUS_OK) {
+        if (!data_dir_is_stalled(dir) &&
+            file_space(dir->path, &free_bytes, &total_bytes) == STATUS_OK) {
             sample.figures[FIGURE_FREE] = (int64_t)free_bytes;
             sample.figures[FIGURE_SIZE] = (int64_t)total_bytes;
         }

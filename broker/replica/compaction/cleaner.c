@@ -35,6 +35,7 @@ struct run {
     bool is_internal;
     uint64_t start_ms;
     uint64_t start_bytes;
+    struct list_link link; /* while it has its slot */
 };
 
 struct candidate {
@@ -51,6 +52,7 @@ void cleaner_init(struct cleaner *cleaner)
 {
     *cleaner = (struct cleaner){.next_scan_ms = UINT64_MAX};
     list_init(&cleaner->polls);
+    list_init(&cleaner->runs);
 }
 
 void cleaner_wake(struct cleaner *cleaner)
@@ -81,6 +83,29 @@ static struct log_writer *slot_keeper(const struct replicas *replicas)
     return replicas->dirs[METADATA_DIR].writer;
 }
 
+static void release_slot(struct replicas *replicas, struct run *run)
+{
+    list_remove(&run->link);
+    if (run->is_internal) {
+        assert(replicas->cleaner.is_cleaning_internal);
+        replicas->cleaner.is_cleaning_internal = false;
+    } else {
+        log_writer_release_cleaning(slot_keeper(replicas));
+    }
+}
+
+void cleaner_dir_failed(struct replicas *replicas, const struct shard_dir *dir)
+{
+    struct list_link *link = list_first(&replicas->cleaner.runs);
+    while (link != NULL) {
+        struct run *run = container_of(link, struct run, link);
+        link = list_next(&replicas->cleaner.runs, link);
+        if (run->group->dir == dir) {
+            release_slot(replicas, run);
+        }
+    }
+}
+
 static void cleaned(void *context, const struct cleaning_result *result)
 {
     struct run *run = context;
@@ -94,11 +119,8 @@ static void cleaned(void *context, const struct cleaning_result *result)
     if (result->status == STATUS_OK) {
         note_success(run, result, now_ms - run->start_ms);
     }
-    if (is_internal) {
-        assert(cleaner->is_cleaning_internal);
-        cleaner->is_cleaning_internal = false;
-    } else {
-        log_writer_release_cleaning(slot_keeper(replicas));
+    if (list_contains(&run->link)) {
+        release_slot(replicas, run);
     }
     claims_release(&run->group->claims, CLAIM_COMPACTION);
     group_io_done(run->group);
@@ -156,6 +178,7 @@ static void start(const struct candidate *candidate, bool is_internal)
     struct run *run = memory_new(sizeof *run);
     *run = (struct run){group, partition->number, is_internal, now_ms,
                         partition_log_size_bytes(partition->log)};
+    list_push_back(&cleaner->runs, &run->link);
     struct cleaner_limits limits = limits_of(settings, is_internal);
     claims_take(&group->claims, CLAIM_COMPACTION);
     group->io_pending++;

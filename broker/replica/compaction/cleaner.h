@@ -12,6 +12,7 @@
 #include "base/list.h"
 
 struct replicas;
+struct shard_dir;
 
 struct cleaner_stats {
     uint64_t cleanings;
@@ -28,6 +29,7 @@ struct cleaner_stats {
 
 struct cleaner {
     struct list polls;     /* see purge_poll.h */
+    struct list runs;      /* the cleanings that have a slot */
     uint64_t next_scan_ms; /* monotonic */
     uint64_t turn_end_ms;  /* when the shard lets other shards have its slot; 0: not begun */
     uint64_t seen_rolls;
@@ -40,6 +42,9 @@ void cleaner_init(struct cleaner *cleaner);
 
 /* A compacted topic was opened or configured: scans at the next tick. */
 void cleaner_wake(struct cleaner *cleaner);
+
+/* A secondary directory has failed: its cleanings give up their slots. */
+void cleaner_dir_failed(struct replicas *replicas, const struct shard_dir *dir);
 
 /* The shard's counters and gauges. */
 struct cleaner_stats cleaner_read_stats(const struct replicas *replicas);

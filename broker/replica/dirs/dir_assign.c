@@ -38,7 +38,7 @@ bool dir_assign_is_cordoned(const struct replicas *replicas, const struct shard_
 }
 
 /* The higher, the better for a new replica. */
-enum rank { RANK_UNUSABLE, RANK_FULL, RANK_CORDONED, RANK_ACCEPTS };
+enum rank { RANK_UNUSABLE, RANK_FULL, RANK_CORDONED, RANK_STALLED, RANK_ACCEPTS };
 
 static enum rank rank_of(const struct replicas *replicas, const struct shard_dir *dir)
 {
@@ -49,12 +49,15 @@ static enum rank rank_of(const struct replicas *replicas, const struct shard_dir
     if (disk_space_is_full(dir->data->disk_space)) {
         return RANK_FULL;
     }
-    return dir_assign_is_cordoned(replicas, dir) ? RANK_CORDONED : RANK_ACCEPTS;
+    if (dir_assign_is_cordoned(replicas, dir)) {
+        return RANK_CORDONED;
+    }
+    return data_dir_is_stalled(dir->data) ? RANK_STALLED : RANK_ACCEPTS;
 }
 
 bool dir_assign_accepts(const struct replicas *replicas, const struct shard_dir *dir)
 {
-    return rank_of(replicas, dir) == RANK_ACCEPTS;
+    return rank_of(replicas, dir) >= RANK_STALLED;
 }
 
 struct shard_dir *dir_assign_choose(const struct replicas *replicas)
@@ -68,9 +71,10 @@ struct shard_dir *dir_assign_choose(const struct replicas *replicas)
         enum rank rank = rank_of(replicas, &replicas->dirs[i]);
         uint64_t free_bytes = 0;
         uint64_t total_bytes = 0;
+        const struct data_dir *dir = replicas->dirs[i].data;
         if (rank == RANK_UNUSABLE || rank < best_rank ||
-            log_dir_space(replicas->dirs[i].data->log_dir, &free_bytes, &total_bytes) !=
-                STATUS_OK) {
+            (!data_dir_is_stalled(dir) &&
+             log_dir_space(dir->log_dir, &free_bytes, &total_bytes) != STATUS_OK)) {
             continue;
         }
         double share = ((double)free_bytes + 1) / (double)(dir_table_count(table, i) + 1);

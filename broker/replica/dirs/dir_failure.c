@@ -66,6 +66,10 @@ void dir_failure_begin(struct replicas *replicas, struct shard_dir *dir)
         }
         group = next;
     }
+    /* The directory may hang, so nothing else may wait for the end of its jobs. */
+    disk_waits_dir_failed(replicas, dir);
+    dir_move_dir_failed(replicas, dir);
+    cleaner_dir_failed(replicas, dir);
     atomic_fetch_add(&dir->data->detached_shards, 1);
 }
 

@@ -63,6 +63,7 @@ struct move {
     unsigned flushes;
     unsigned restarts;
     bool is_in_pass;
+    bool is_given_up; /* after the failure of a directory; it only waits for its job */
     enum status status;
     struct group_hold hold;
     struct shard_timer timer;
@@ -152,7 +153,7 @@ static void end(struct move *move)
 }
 
 /* The replica stays where it is. With STATUS_CLOSED the request stays too. */
-static void abandon(struct move *move, enum status status)
+static void resume_replica(struct move *move, enum status status)
 {
     struct group *group = move->group;
     assert(status != STATUS_OK);
@@ -169,6 +170,11 @@ static void abandon(struct move *move, enum status status)
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_REJOIN});
         }
     }
+}
+
+static void abandon(struct move *move, enum status status)
+{
+    resume_replica(move, status);
     end(move);
 }
 
@@ -493,7 +499,7 @@ int16_t dir_move_request(struct group *group, struct shard_dir *target)
 bool dir_move_is_active(const struct replicas *replicas, uint64_t group)
 {
     return replicas->mover != NULL && replicas->mover->move != NULL &&
-           replicas->mover->move->id == group;
+           replicas->mover->move->id == group && !replicas->mover->move->is_given_up;
 }
 
 const struct shard_dir *dir_move_target(const struct group *group, double *copied)
@@ -518,6 +524,27 @@ void dir_move_group_closed(const struct group *group)
     if (dir_move_is_active(replicas, group->id)) {
         replicas->mover->move->group = NULL;
     }
+}
+
+/* A commit needs only the target, and the save of the table needs neither directory. */
+void dir_move_dir_failed(struct replicas *replicas, const struct shard_dir *dir)
+{
+    struct move *move = replicas->mover != NULL ? replicas->mover->move : NULL;
+    if (move == NULL) {
+        return;
+    }
+    bool is_saving = move->phase == PHASE_COMMIT &&
+                     entry_of(replicas, move->id).dir == move->target->data->index;
+    bool has_lost_source = move->group == NULL && move->phase < PHASE_COMMIT;
+    if (is_saving || (dir != move->target && !has_lost_source)) {
+        return;
+    }
+    if (move->phase < PHASE_CLEANUP) {
+        resume_replica(move, STATUS_IO);
+    }
+    move->group = NULL;
+    move->is_given_up = true;
+    disk_waits_release(replicas, &move->hold);
 }
 
 void dir_move_free(struct replicas *replicas)

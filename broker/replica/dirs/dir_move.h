@@ -30,6 +30,10 @@ void dir_move_tick(struct replicas *replicas, uint64_t now_ms);
 /* The partition group is being closed. */
 void dir_move_group_closed(const struct group *group);
 
+/* A secondary directory has failed. A move that needs it lets go of its replica at once, but the
+ * next one starts only when its job has ended. */
+void dir_move_dir_failed(struct replicas *replicas, const struct shard_dir *dir);
+
 /* Releases the shard's state, after all jobs have ended. */
 void dir_move_free(struct replicas *replicas);
 

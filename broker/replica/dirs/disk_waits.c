@@ -53,6 +53,17 @@ void disk_waits_release(struct replicas *replicas, struct group_hold *hold)
     hold->topic = NULL;
 }
 
+void disk_waits_dir_failed(struct replicas *replicas, const struct shard_dir *dir)
+{
+    struct group_hold *hold;
+    struct group_hold *next;
+    HASH_ITER(hh, replicas->waits.holds, hold, next) {
+        if (hold->dirs[0] == dir && hold->dir_failed != NULL) {
+            hold->dir_failed(hold);
+        }
+    }
+}
+
 static struct group_hold *find_hold(const struct replicas *replicas, uint64_t id)
 {
     struct group_hold *hold = NULL;
@@ -80,7 +91,8 @@ bool disk_waits_defer_removal(struct replicas *replicas, uint64_t id)
 
 bool disk_waits_dir_is_ready(const struct shard_dir *dir, const struct topic_image *topic)
 {
-    return !pending_deletions_contain(log_writer_deletions(dir->writer), topic->name);
+    return !data_dir_is_stalled(dir->data) &&
+           !pending_deletions_contain(log_writer_deletions(dir->writer), topic->name);
 }
 
 /* A placeholder touches no file. */

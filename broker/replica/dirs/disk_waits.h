@@ -22,6 +22,8 @@ struct group_hold {
     struct topic_image *topic; /* a reference; null: the hold is not taken */
     struct shard_dir *dirs[2]; /* that may have its files */
     bool is_deleted;           /* its topic's name is a pending deletion in both */
+    /* If set after disk_waits_hold: dirs[0] has failed, and its jobs may never end. */
+    void (*dir_failed)(struct group_hold *hold);
 };
 
 /* Of one shard. Start it zeroed. */
@@ -39,13 +41,17 @@ void disk_waits_hold(struct group_hold *hold, const struct group *group, struct 
 /* Ends the hold, if it is taken, and applies the skipped changes, which may close the group. */
 void disk_waits_release(struct replicas *replicas, struct group_hold *hold);
 
+/* A secondary directory has failed: runs dir_failed of its holds. */
+void disk_waits_dir_failed(struct replicas *replicas, const struct shard_dir *dir);
+
 /* Whether metadata rounds skip the partition group. */
 bool disk_waits_is_held(const struct replicas *replicas, uint64_t id);
 
 /* The topic is deleted. True if the partition group is held, and is removed later. */
 bool disk_waits_defer_removal(struct replicas *replicas, uint64_t id);
 
-/* Whether the directory can take new files of the topic: none of that name are being removed. */
+/* Whether the directory can take new files of the topic: it is not stalled, and none of that name
+ * are being removed. */
 bool disk_waits_dir_is_ready(const struct shard_dir *dir, const struct topic_image *topic);
 
 /* True if the partition group cannot be opened yet; disk_waits_retry then does it. */

@@ -29,10 +29,22 @@ struct discard {
 };
 
 /* After a failure the directory is offline. In a secondary one, a placeholder is opened. */
+static void reopen(struct group_hold *hold)
+{
+    struct discard *discard = container_of(hold, struct discard, hold);
+    struct replicas *replicas = discard->replicas;
+    bool reopens = discard->status == STATUS_OK || discard->start.dir->data->index != METADATA_DIR;
+    if (reopens && !replicas_journals_closed(replicas) && !replicas->is_closing) {
+        assert(replicas_group(replicas, discard->start.id) == NULL);
+        replicas_open_group(replicas, &discard->start);
+        atomic_fetch_sub(&replicas->shard->broker->groups_catching_up, 1);
+    }
+    disk_waits_release(replicas, hold);
+}
+
 static void renamed(void *context, enum status status)
 {
     struct discard *discard = context;
-    struct replicas *replicas = discard->replicas;
     const struct shard_dir *dir = discard->start.dir;
     assert(discard->pending > 0);
     discard->status = status == STATUS_OK ? discard->status : status;
@@ -42,13 +54,9 @@ static void renamed(void *context, enum status status)
     if (discard->status != STATUS_OK && discard->status != STATUS_CLOSED) {
         log_writer_fail(dir->writer, discard->status);
     }
-    bool reopens = discard->status == STATUS_OK || dir->data->index != METADATA_DIR;
-    if (reopens && !replicas_journals_closed(replicas) && !replicas->is_closing) {
-        assert(replicas_group(replicas, discard->start.id) == NULL);
-        replicas_open_group(replicas, &discard->start);
-        atomic_fetch_sub(&replicas->shard->broker->groups_catching_up, 1);
+    if (discard->hold.topic != NULL) {
+        reopen(&discard->hold);
     }
-    disk_waits_release(replicas, &discard->hold);
     topic_image_unref(discard->start.topic);
     free(discard->folder);
     free(discard->partitions);
@@ -122,6 +130,7 @@ void group_discard_to(struct group *group, const char *folder)
     discard->pending = count;
     discard->log_count = count;
     disk_waits_hold(&discard->hold, group, group->dir);
+    discard->hold.dir_failed = reopen;
     atomic_fetch_add(&group->shard->broker->groups_catching_up, 1);
     group->io_pending++;
     group_close(group, false);

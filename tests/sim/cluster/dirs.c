@@ -2,10 +2,12 @@
 #include "tests/sim/cluster/dirs.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "broker/replica/dirs/dir_move.h"
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
+#include "io/file_watch.h"
 #include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -40,6 +42,17 @@ bool dirs_need_restart(struct sim_node *node)
 bool dirs_is_hung(const struct sim_node *node, int dir)
 {
     return (node->hung_dirs >> dir & 1) != 0;
+}
+
+/* In place of the real one. */
+bool file_watch_is_stalled(const char *directory)
+{
+    const struct sim_node *node = node_current();
+    int dir = 0;
+    while (strcmp(node->broker->dirs[dir].path, directory) != 0) {
+        dir++;
+    }
+    return dirs_is_hung(node, dir);
 }
 
 static void end_hangs(void *context, uint64_t life)
@@ -77,6 +90,12 @@ static void move_some(const struct sim_node *node)
     }
 }
 
+/* The replicas of a failed directory are rebuilt, which needs a good copy elsewhere. */
+static bool may_fail(const struct sim_node *node)
+{
+    return node->has_flipped_bits || bit_flips_are_repaired();
+}
+
 static void disturb(void *context, uint64_t tag)
 {
     if (!is_disturbing) {
@@ -88,11 +107,11 @@ static void disturb(void *context, uint64_t tag)
         return;
     }
     node_enter_place(node->id);
-    if (world_chance(FAILURE_ONCE_IN) && (node->has_flipped_bits || bit_flips_are_repaired())) {
+    if (world_chance(FAILURE_ONCE_IN) && may_fail(node)) {
         const struct data_dir *dir = &node->broker->dirs[1 + world_random(2)];
         world_say("node %d: %s fails", node->id, dir->path);
         log_writer_fail(dir->writer, STATUS_IO);
-    } else if (world_chance(HANG_ONCE_IN)) {
+    } else if (world_chance(HANG_ONCE_IN) && may_fail(node)) {
         hang(node);
     } else {
         move_some(node);

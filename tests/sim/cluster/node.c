@@ -17,6 +17,7 @@
 #include "broker/replica/replicas.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/server/disk_watchdog.h"
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
 #include "tests/sim/cluster/caching/caching.h"
@@ -388,6 +389,7 @@ static void watch_storage(void *context, uint64_t life)
         return;
     }
     enter(node);
+    disk_watchdog_check(node->broker);
     bool again = storage_watch_recovered(node->broker) || cluster_is_joined(node->broker) ||
                  dirs_need_restart(node);
     bool failed = atomic_load(&node->broker->storage_failure) == STATUS_IO;
@@ -590,7 +592,7 @@ void node_lose_disk(struct sim_node *node)
 bool node_is_whole(struct sim_node *node)
 {
     struct broker *broker = node->broker;
-    if (node->has_flipped_bits || caching_lacks_tail(node) ||
+    if (node->has_flipped_bits || caching_lacks_tail(node) || node->hung_dirs >> 1 != 0 ||
         (broker != NULL && dirs_has_offline(node))) {
         return false;
     }

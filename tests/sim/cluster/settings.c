@@ -33,6 +33,7 @@ static const char *const fixed[] = {
     "broker.session.timeout.ms=3000", "replica.lag.time.max.ms=1000",
     "ottla.fetch.tail.bytes=1048576", "checkpoint.interval.ms=5000",
     "log.cleaner.backoff.ms=300", "ottla.log.dir.rebuild.delay.ms=500",
+    "ottla.log.dir.io.timeout.ms=5000",
     "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
 };
 
