@@ -6,6 +6,7 @@
 #include "broker/net/shard.h"
 #include "broker/node.h"
 #include "broker/peer/peers.h"
+#include "broker/replica/replicas.h"
 
 static bool leads_partitions(const struct broker *broker)
 {
@@ -35,6 +36,9 @@ const char *health_unready_reason(const struct broker *broker)
     /* Partitions elect their own leaders, so a broker serves those without a controller. */
     if (!peers_has_controller(broker) && !leads_partitions(broker)) {
         return "no active controller: a majority of the controller quorum is unreachable";
+    }
+    if (atomic_load(&broker->shards[0].replicas->lag.fenced_shards) > 0) {
+        return "fenced: this node does not apply the active controller's metadata";
     }
     if (atomic_load(&broker->shards[0].health.is_fenced)) {
         return "fenced: the active controller has fenced or unregistered this broker";

@@ -15,6 +15,7 @@
 #include "broker/peer/routes/reach.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/replicas.h"
 #include "messages/errors.h"
 
 enum { LOOK_EVERY_MS = 100 };
@@ -39,7 +40,7 @@ static struct broker_heard *find_heard(struct fencing *fencing, int32_t node, ui
     }
     fencing->heard = memory_resize(fencing->heard, (size_t)fencing->heard_count + 1,
                                    sizeof *fencing->heard);
-    fencing->heard[fencing->heard_count] = (struct broker_heard){node, now_ms};
+    fencing->heard[fencing->heard_count] = (struct broker_heard){node, now_ms, now_ms};
     return &fencing->heard[fencing->heard_count++];
 }
 
@@ -56,19 +57,18 @@ static void ended(struct metadata_command *command, int16_t error)
     struct fencing *fencing = container_of(command, struct fencing, command);
     fencing->is_under_way = false;
     if (error == KAFKA_NONE) {
-        log_info("cluster", "Broker %d %s.", fencing->node,
-                 fencing->fence ? "is fenced: no heartbeat for broker.session.timeout.ms"
-                                : "is unfenced: it is reachable again");
+        log_info("cluster", "Broker %d %s.", fencing->node, fencing->outcome);
     }
 }
 
-static void change(struct metadata_log *log, int32_t node, bool fence)
+static void change(struct metadata_log *log, int32_t node, bool fence, const char *outcome)
 {
     struct fencing *fencing = &log->fencing;
     assert(!fencing->is_under_way);
     fencing->is_under_way = true;
     fencing->node = node;
     fencing->fence = fence;
+    fencing->outcome = outcome;
     fencing->command = (struct metadata_command){.run = run, .done = ended};
     metadata_submit(&log->broker->shards[0], &fencing->command);
 }
@@ -96,6 +96,31 @@ static void yield_if_cut_off(struct metadata_log *log, int32_t node, uint64_t no
     }
 }
 
+enum following { FOLLOWING_STUCK, FOLLOWING_ADVANCES, FOLLOWING_CURRENT };
+
+/* Raft knows what a broker has stored. One that does not apply it responds as a withdrawn replica
+ * (replica/leadership/metadata_lag.h), and so does one whose catch-up is stuck. */
+static enum following following_of(const struct metadata_log *log, struct broker_heard *heard)
+{
+    struct raft_peer_info peer;
+    if (heard->node == log->broker->node_id) {
+        bool lags = metadata_lags(&log->group->shard->replicas->lag);
+        return lags ? FOLLOWING_STUCK : FOLLOWING_CURRENT;
+    }
+    if (!raft_peer_info(log->group->raft, heard->node, &peer)) {
+        return FOLLOWING_CURRENT; /* it is about to become a learner */
+    }
+    bool is_current = peer.match_index >= heard->commit_index;
+    bool advances = peer.match_index > heard->match_index ||
+                    (peer.state == RAFT_PEER_SNAPSHOT && peer.recently_active);
+    heard->match_index = peer.match_index;
+    heard->commit_index = raft_commit_index(log->group->raft);
+    if (peer.withdrawn || (!is_current && !advances)) {
+        return FOLLOWING_STUCK;
+    }
+    return is_current ? FOLLOWING_CURRENT : FOLLOWING_ADVANCES;
+}
+
 static void look_at(struct metadata_log *log, const struct register_broker_record *broker,
                     uint64_t now_ms)
 {
@@ -105,15 +130,25 @@ static void look_at(struct metadata_log *log, const struct register_broker_recor
     struct broker_heard *heard = find_heard(fencing, broker->broker_id, now_ms);
     bool is_alive = peers_is_alive(log->broker, broker->broker_id);
     heard->at_ms = is_alive ? now_ms : heard->at_ms;
+    enum following following = following_of(log, heard);
+    if (!is_alive || following != FOLLOWING_STUCK) {
+        heard->followed_ms = now_ms;
+    }
     if (fencing->is_under_way) {
         return;
     }
-    bool is_back = is_alive && !planted(PLANT_UNFENCING_FORGOTTEN);
+    bool is_back =
+        is_alive && following == FOLLOWING_CURRENT && !planted(PLANT_UNFENCING_FORGOTTEN);
     if (is_back && broker->fenced && !broker->in_controlled_shutdown) {
-        change(log, broker->broker_id, false);
+        change(log, broker->broker_id, false, "is unfenced: it is reachable and has caught up");
     } else if (!is_alive && !broker->fenced && now_ms - heard->at_ms >= timeout_ms &&
                !planted(PLANT_FENCING_FORGOTTEN)) {
-        change(log, broker->broker_id, true);
+        change(log, broker->broker_id, true,
+               "is fenced: no heartbeat for broker.session.timeout.ms");
+    } else if (!broker->fenced && now_ms - heard->followed_ms >= timeout_ms &&
+               now_ms - heard->followed_ms >= METADATA_LAG_MS) {
+        change(log, broker->broker_id, true,
+               "is fenced: its metadata has lagged for broker.session.timeout.ms");
     }
 }
 

@@ -1,6 +1,7 @@
 /* What the node that leads the metadata log does about the other brokers: fences those that nobody
- * has heard for broker.session.timeout.ms, takes them back when they are there again, and has
- * brokers that are no voters learn the metadata. */
+ * has heard for broker.session.timeout.ms, or whose metadata has not advanced for that long while
+ * it lags, takes them back when they are there and have caught up, and has brokers that are no
+ * voters learn the metadata. */
 #ifndef OTTLA_BROKER_QUORUM_FENCING_H
 #define OTTLA_BROKER_QUORUM_FENCING_H
 

@@ -377,6 +377,7 @@ void metadata_log_tick(struct broker *broker, uint64_t now_ms)
         consider_begin(log);
         quorum_times_tick(&log->times, log->group->raft, now_ms);
     }
+    metadata_progress_tick(log, now_ms);
     metadata_rounds_tick(log, now_ms);
     voter_waits_tick(log, now_ms); /* before the next change may undo what is waited for */
     metadata_members_update(log);

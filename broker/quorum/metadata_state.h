@@ -14,6 +14,7 @@
 #include "broker/quorum/format_upgrade.h"
 #include "broker/replica/partition.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/quorum/lag/metadata_progress.h"
 #include "broker/quorum/quorum_times.h"
 
 /* Records of a snapshot have this key; all others have none. */
@@ -28,6 +29,9 @@ enum first_start { FIRST_START_UNKNOWN, FIRST_START_NEW, FIRST_START_OVER };
 struct broker_heard {
     int32_t node;
     uint64_t at_ms;
+    uint64_t followed_ms;                /* when its metadata was last current or advanced */
+    uint64_t match_index;                /* at the last look */
+    uint64_t commit_index;               /* of this node, likewise */
 };
 
 /* See fencing.h. */
@@ -37,6 +41,7 @@ struct fencing {
     int heard_count;
     uint64_t next_look_ms;
     int32_t node;                        /* of the command */
+    const char *outcome;                 /* for the log */
     bool fence;
     bool is_under_way;
 };
@@ -94,6 +99,7 @@ struct metadata_log {
     struct history_guard *history;       /* null in single-node mode */
     struct format_upgrade upgrade;
     struct fencing fencing;
+    struct metadata_progress progress;
     struct quorum_times times;           /* of the other members */
 
     struct list voter_waits;             /* struct voter_wait */

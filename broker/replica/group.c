@@ -205,6 +205,10 @@ static void send_out(struct group *group, struct raft_action *action)
             (action->message.kind == RAFT_APPEND || action->message.kind == RAFT_HEARTBEAT)) {
             action->message.hint_index = known_commit(group);
         }
+        if (group->topic == NULL && metadata_lags(&replicas_of(group)->lag)) {
+            action->message.withdrawn |= action->message.kind == RAFT_APPEND_REPLY ||
+                                         action->message.kind == RAFT_HEARTBEAT_REPLY;
+        }
         action->message.busy =
             action->message.kind == RAFT_HEARTBEAT_REPLY && backlog_blocks_appends(group);
         action->message.dir_full = replicas_of(group)->dir_count > 1 &&
@@ -407,6 +411,9 @@ static void open_partitions(struct group *group, const struct checkpoint *checkp
     while ((number = topic_log_next_partition(group, from)) >= 0) {
         open_partition(group, number, checkpoint, boot, comes_again);
         from = number + 1;
+        if (replicas_of(group)->update != NULL) {
+            atomic_fetch_add(&replicas_of(group)->lag.round_steps, 1);
+        }
     }
 }
 

@@ -74,6 +74,12 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         replicas_log_invalid(replicas, group, message, "the sender is not a member of the cluster");
         return;
     }
+    bool has_leader_commit = group->topic == NULL && message->term >= raft_term(group->raft) &&
+                             (message->kind == RAFT_APPEND || message->kind == RAFT_HEARTBEAT) &&
+                             message->hint_index != UINT64_MAX;
+    if (has_leader_commit) {
+        replicas->lag.leader_commit = message->hint_index;
+    }
     full_disk_note(group, message);
     write_cache_abstain(group, message);
     if (group->takes_no_part || claims_is_held(&group->claims, CLAIM_FROZEN) ||
@@ -81,10 +87,8 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
         return;
     }
-    if (group->topic == NULL && replicas->current_metadata_index == 0 &&
-        (message->kind == RAFT_APPEND || message->kind == RAFT_HEARTBEAT) &&
-        message->term >= raft_term(group->raft)) {
-        replicas->current_metadata_index = message->hint_index + 1; /* UINT64_MAX is unknown */
+    if (has_leader_commit && replicas->current_metadata_index == 0) {
+        replicas->current_metadata_index = message->hint_index + 1;
     }
     struct raft_message answer;
     if (group_move_is_unknown(group, message)) {

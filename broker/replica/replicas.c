@@ -540,8 +540,8 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
     replicas->next_retention_ms = now_ms + (uint64_t)every_ms;
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         int64_t wall_ms = leader_clock_expiry_ms(group);
-        bool may_delete =
-            group->storage == STATUS_OK && !claims_must_wait(&group->claims, CLAIM_TRIM);
+        bool may_delete = group->storage == STATUS_OK && !metadata_lags(&replicas->lag) &&
+                          !claims_must_wait(&group->claims, CLAIM_TRIM);
         for (int32_t i = 0; i < group->partition_count && may_delete; i++) {
             for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
                 tier_retention_run(at, wall_ms);
@@ -613,6 +613,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
 {
     replicas_raft_tick(replicas, now_ms);
     disk_waits_tick(replicas, now_ms);
+    metadata_lag_tick(replicas, now_ms);
     admission_tick(replicas, now_ms);
     topic_refs_flush(&replicas->topic_refs);
     awaited_tick(replicas, now_ms);

@@ -23,6 +23,7 @@
 #include "broker/replica/group.h"
 #include "broker/replica/leadership/leadership.h"
 #include "broker/replica/linger.h"
+#include "broker/replica/leadership/metadata_lag.h"
 #include "broker/net/shard.h"
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
@@ -86,6 +87,7 @@ struct replicas {
     struct dir_mover *mover;          /* dirs/dir_move.h; null with one directory */
     uint64_t next_rebuild_ms;         /* dirs/dir_failure.h */
     struct disk_waits waits;
+    struct metadata_lag lag;
     struct list ticking;              /* groups that need Raft's ticks */
     struct elections elections;
     struct leadership leadership;

@@ -15,7 +15,8 @@
  * fails, with a third word as above. "EIO syncfs": only syncfs fails. "HOLD write" and "HOLD sync":
  * writes or syncs of .log files wait like those reads. "KILL 7": the process is killed at its
  * seventh sync from now on. "HOLD history": the replacement of metadata.history waits.
- * "STALL on PART": only writes and syncs of paths with that part stall.
+ * "STALL on PART": only writes and syncs of paths with that part stall. "HOLD checkpoint": opening
+ * a checkpoint waits, as a shard does for each new partition group.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -241,6 +242,9 @@ int open64(const char *path, int flags, ...)
     mode_t mode = flags & (O_CREAT | O_TMPFILE) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
     int fault = (flags & O_CREAT) != 0 && is_under(path) ? fault_of(WRITES, path) : 0;
+    if (is_under(path) && strstr(path, "/checkpoint") != NULL) {
+        hold("checkpoint");
+    }
     if (is_under(path) && is_set("EMFILE", NULL) && strstr(path, read_trigger().part) != NULL) {
         fault = EMFILE;
     }

@@ -312,6 +312,13 @@ static struct view unknown_text(struct request *request, struct view topic_name,
                                     VIEW_PRINT(topic_name));
 }
 
+/* Another shard may have found the lag before this one's next tick. */
+static bool is_stale(const struct shard *shard)
+{
+    return metadata_lags(&shard->replicas->lag) ||
+           atomic_load(&shard->broker->shards[0].replicas->lag.fenced_shards) > 0;
+}
+
 /* `topic` is null when there is none of that name. */
 static void add_partition(struct elect_state *state, struct view topic_name,
                           struct topic_image *topic, int32_t partition,
@@ -322,6 +329,11 @@ static void add_partition(struct elect_state *state, struct view topic_name,
     *result = elect_leaders_response_partition_result_default;
     result->partition_id = partition;
     result->error_message = VIEW_NULL;
+    if (is_stale(request->home)) {
+        refuse(result, KAFKA_NOT_CONTROLLER,
+               VIEW_LITERAL("This node's metadata lags the active controller's. Ask another one."));
+        return;
+    }
     if (topic == NULL || !topic_image_has(topic, partition)) {
         refuse(result, KAFKA_UNKNOWN_TOPIC_OR_PARTITION,
                unknown_text(request, topic_name, topic != NULL, partition));

@@ -239,6 +239,7 @@ static void scan(struct replicas *replicas, unsigned scope)
         scan_after(cleaner, (uint64_t)settings->cleaner_backoff_ms);
         bool is_covered = (scope & (is_internal ? SCAN_INTERNAL : SCAN_OTHERS)) != 0;
         bool is_enabled = (is_internal || settings->cleaner_threads > 0) &&
+                          !metadata_lags(&replicas->lag) &&
                           !claims_must_wait(&group->claims, CLAIM_COMPACTION);
         for (int32_t i = 0;
              i < group->partition_count && is_covered && is_enabled && group->storage == STATUS_OK;

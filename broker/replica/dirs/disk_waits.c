@@ -174,6 +174,7 @@ void disk_waits_tick(struct replicas *replicas, uint64_t now_ms)
     if (replicas->groups_starting < waits->min_starting) {
         waits->min_starting = replicas->groups_starting;
         waits->round_deadline_ms = now_ms + GROUP_START_MS;
+        atomic_fetch_add(&replicas->lag.round_steps, 1);
     } else if (now_ms >= waits->round_deadline_ms) {
         for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
             group_started(group);

@@ -143,7 +143,8 @@ void retention_hold_check(struct partition *partition, struct slowest_group slow
     memcpy(hold->group, slowest.id.data, slowest.id.length);
     partition->hold = hold;
     const struct group *group = partition->group;
-    if (walk.new_start == 0 || claims_must_wait(&group->claims, CLAIM_TRIM)) {
+    if (walk.new_start == 0 || claims_must_wait(&group->claims, CLAIM_TRIM) ||
+        metadata_lags(&group->shard->replicas->lag)) {
         return;
     }
     if (!group->shard->broker->in_cluster || peers_has_controller(group->shard->broker)) {

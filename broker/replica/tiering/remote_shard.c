@@ -170,7 +170,8 @@ void remote_shard_tick(struct replicas *replicas, uint64_t now_ms)
     }
     chunk_cache_tick(&remote->cache, now_ms);
     group_backup_expire(remote, now_ms);
-    if (now_ms >= remote->scan_ms && broker->serving && !broker->closing) {
+    if (now_ms >= remote->scan_ms && broker->serving && !broker->closing &&
+        !metadata_lags(&replicas->lag)) {
         remote->scan_ms = now_ms + (uint64_t)config_long(
                                        broker->config, CONFIG_REMOTE_LOG_MANAGER_TASK_INTERVAL_MS);
         for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/replica/replicas.h"
 #include "broker/replica/tiering/group_backup.h"
 #include "broker/replica/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
@@ -99,6 +100,9 @@ static bool is_due(const struct tier_log *tiers)
 bool tier_sweep_start(struct remote_leader *leader)
 {
     struct group *group = leader->group;
+    if (metadata_lags(&group->shard->replicas->lag)) {
+        return false;
+    }
     assert(leader->unswept <= group->partition_count);
     if (leader->is_sweep_paused || group_backup_has_unlisted_segments(leader)) {
         return false;

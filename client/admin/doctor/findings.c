@@ -221,7 +221,8 @@ static void check_broker(struct exam *exam)
     assert(broker != NULL);
     if (broker->node.is_fenced) {
         report(exam, SEVERITY_ERROR, "broker",
-               "Registered, but fenced: stopped, or cut off from the active controller.",
+               "Registered, but fenced: stopped, cut off from the active controller, or not "
+               "applying its metadata, as with a failed or hung disk.",
                "Start the broker, or read its log. If it is gone for good, run ottla cluster drain "
                "ID, then kafka-cluster unregister.");
         return;

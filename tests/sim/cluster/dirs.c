@@ -55,10 +55,9 @@ bool file_watch_is_stalled(const char *directory)
     return dirs_is_hung(node, dir);
 }
 
-static void end_hangs(void *context, uint64_t life)
+static void end_hangs(struct sim_node *node)
 {
-    struct sim_node *node = context;
-    if (node->life == life && node->hung_dirs != 0) {
+    if (node->hung_dirs != 0) {
         world_say("node %d: its directories respond again", node->id);
         node->hung_dirs = 0;
         node->journal_has_work = true;
@@ -67,12 +66,25 @@ static void end_hangs(void *context, uint64_t life)
     }
 }
 
-static void hang(struct sim_node *node)
+/* A hang that begins after the faults is meant to last. */
+static void hang_expired(void *context, uint64_t life)
 {
-    uint64_t dir = world_random((uint64_t)node->broker->dir_count);
+    struct sim_node *node = context;
+    if (node->life == life && is_disturbing) {
+        end_hangs(node);
+    }
+}
+
+void dirs_hang(struct sim_node *node, int dir)
+{
     world_say("node %d: %s hangs", node->id, node->broker->dirs[dir].path);
     node->hung_dirs |= 1U << dir;
-    world_after(world_random(MAX_HANG_MS) * MS_NS, end_hangs, node, node->life);
+}
+
+static void hang(struct sim_node *node, int dir)
+{
+    dirs_hang(node, dir);
+    world_after(world_random(MAX_HANG_MS) * MS_NS, hang_expired, node, node->life);
 }
 
 static void move_some(const struct sim_node *node)
@@ -96,6 +108,25 @@ static bool may_fail(const struct sim_node *node)
     return node->has_flipped_bits || bit_flips_are_repaired();
 }
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
+void __real_disk_waits_hold(struct group_hold *hold, const struct group *group,
+                            struct shard_dir *target);
+void __wrap_disk_waits_hold(struct group_hold *hold, const struct group *group,
+                            struct shard_dir *target);
+
+/* A discard and the commit of a move are too short for a hang to meet them by chance. */
+void __wrap_disk_waits_hold(struct group_hold *hold, const struct group *group,
+                            struct shard_dir *target)
+{
+    bool is_discard = target == group->dir;
+    __real_disk_waits_hold(hold, group, target);
+    if (is_disturbing && world_chance(is_discard ? 2 : 2 * HANG_ONCE_IN) &&
+        may_fail(node_current())) {
+        hang(node_current(), hold->dirs[world_random(2)]->data->index);
+    }
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
 static void disturb(void *context, uint64_t tag)
 {
     if (!is_disturbing) {
@@ -112,7 +143,7 @@ static void disturb(void *context, uint64_t tag)
         world_say("node %d: %s fails", node->id, dir->path);
         log_writer_fail(dir->writer, STATUS_IO);
     } else if (world_chance(HANG_ONCE_IN) && may_fail(node)) {
-        hang(node);
+        hang(node, (int)world_random((uint64_t)node->broker->dir_count));
     } else {
         move_some(node);
     }
@@ -125,6 +156,6 @@ void dirs_disturb(bool is_on)
     is_disturbing = is_on && dirs_are_several();
     disturb(NULL, 0);
     for (int i = 0; i < cluster.count && !is_on; i++) {
-        end_hangs(&cluster.nodes[i], cluster.nodes[i].life);
+        end_hangs(&cluster.nodes[i]);
     }
 }

@@ -16,6 +16,9 @@ void dirs_disturb(bool is_on);
 /* Whether a secondary directory of the running node is offline. */
 bool dirs_has_offline(const struct sim_node *node);
 
+/* The directory of the running node hangs, until dirs_disturb(false). */
+void dirs_hang(struct sim_node *node, int dir);
+
 /* Whether no I/O of this directory completes. A hang ends with the process at the latest. */
 bool dirs_is_hung(const struct sim_node *node, int dir);
 

@@ -36,6 +36,7 @@
 #include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/delay/delay_writer.h"
+#include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/links/broken_link.h"
 #include "tests/sim/cluster/node.h"
@@ -167,6 +168,27 @@ static void fence_one(void)
     require_soon(is_back, tell_whole, "a broker that is back is not taken in again");
 }
 
+static bool is_fenced_by_others(void)
+{
+    bool is_fenced = true;
+    for (int i = 0; i < cluster.count; i++) {
+        const struct cluster_image *image = cluster.nodes[i].broker->shards[0].replicas->cluster;
+        is_fenced &= &cluster.nodes[i] == away || cluster_image_find(image, away->id)->is_fenced;
+    }
+    return is_fenced;
+}
+
+/* One node's metadata directory hangs, and nothing else is wrong. */
+static void fence_hung_one(void)
+{
+    int first = cluster.has_one_voter ? 1 : 0;
+    away = &cluster.nodes[first + (int)world_random((uint64_t)(cluster.count - first))];
+    dirs_hang(away, METADATA_DIR);
+    require_soon(is_fenced_by_others, tell_whole, "a broker with a hung disk is not fenced");
+    dirs_disturb(false);
+    require_soon(is_back, tell_whole, "a broker whose disk is back is not taken in again");
+}
+
 static void finish(void)
 {
     faults_stop();
@@ -192,6 +214,8 @@ static void finish(void)
     if (world_chance(4) || replication_factor == 2) {
         network_heal();
         fence_one();
+    } else if (world_chance(6)) {
+        fence_hung_one();
     }
     check_replicas();
     importer_check();
