@@ -96,7 +96,8 @@ def test_the_tier_applies_beside_the_filter():
 def test_full_and_nightly_have_every_test():
     quick, default, ci, full = (names(select(one)) for one in ("quick", "default", "ci", "full"))
     every, nightly = names(select(*LAYERS)), names(select("nightly"))
-    assert quick < default < ci < full and full | nightly == every
+    fresh = {f"systems debian-{one}:readme" for one in ("12", "13", "testing")}
+    assert quick < default < ci < full and full | nightly == every | fresh and not every & fresh
     assert {name.split()[0] for name in every - full} == {"oracle", "planted", "search"}
     assert "disk bit_flips:one_node" in nightly
     wanted = {"lint", "sanitize", "upgrade", "fuzz", "clients", "console", "containers"}
