@@ -122,13 +122,28 @@ static uint64_t term_at(const struct raft *raft, uint64_t index)
 
 /* The sender -------------------------------------------------------------------------------- */
 
+/* A crash loses the commit index. But the active controller proposes a batch only when the previous
+ * one is committed, so all batches of the metadata log except the last one are. */
+static uint64_t metadata_commit_index(const struct raft *raft)
+{
+    int batches = 0;
+    for (uint64_t index = raft_last_index(raft); index > raft_commit_index(raft); index--) {
+        struct peer_compare_request_mark mark;
+        if (mark_of_entry(raft_entry_at(raft, index), &mark) && ++batches == 2) {
+            return index;
+        }
+    }
+    return raft_commit_index(raft);
+}
+
 /* Two leaders of one term differ from their first batch on. */
 static void describe_raft_log(struct comparison *comparison, const struct raft *raft,
                               struct peer_compare_request *request, struct buffer *marks)
 {
     uint64_t commit = raft_commit_index(raft);
-    request->commit_index = (int64_t)commit;
-    request->commit_term = (int64_t)term_at(raft, commit);
+    uint64_t known = comparison->group == METADATA_GROUP_ID ? metadata_commit_index(raft) : commit;
+    request->commit_index = (int64_t)known;
+    request->commit_term = (int64_t)term_at(raft, known);
     request->last_index = (int64_t)raft_last_index(raft);
     request->last_term = (int64_t)raft_last_term(raft);
     comparison->tail_term = 0;
