@@ -35,8 +35,10 @@ void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *bo
     };
     const struct history_claim claim = histories_own_claim(broker->histories);
     HELLO_SET_CLAIM(&hello, claim);
-    enum status status =
-        message_encode_to(&peer_hello_request_type, HELLO_BODY_ROUTES, &hello, body);
+    const struct history_recovery recovery = histories_recovery(broker->histories);
+    HELLO_SET_RECOVERY(&hello, recovery);
+    int16_t version = recovery.time_ms > 0 ? HELLO_BODY_RECOVERY : HELLO_BODY_ROUTES;
+    enum status status = message_encode_to(&peer_hello_request_type, version, &hello, body);
     assert(status == STATUS_OK);
     (void)status;
 }
@@ -45,7 +47,7 @@ enum status hello_read_response(struct view body, struct arena *arena,
                                 struct peer_hello_response *response)
 {
     enum status status = STATUS_OK;
-    for (int16_t version = 0; version <= HELLO_BODY_ROUTES; version++) {
+    for (int16_t version = 0; version <= HELLO_BODY_RECOVERY; version++) {
         struct view rest = body;
         status = message_decode(&peer_hello_response_type, version, &rest, arena, response);
         if (status != STATUS_OK || rest.length == 0) {
@@ -86,9 +88,13 @@ static const char *history_objection(struct broker *broker,
     }
     const struct history_claim claim = HELLO_CLAIM(answer);
     const char *reason = histories_conflict(broker->histories, &claim);
-    histories_set_verdict(
-        broker->histories, answer->node_id,
-        (struct history_verdict){is_rejected || reason != NULL, answer->led_voters});
+    /* After a recovery, only voters with the recovered log can make this node stop. */
+    const struct history_recovery own = histories_recovery(broker->histories);
+    if (answer->recovery_ms == own.time_ms && answer->history_term >= own.term) {
+        histories_set_verdict(
+            broker->histories, answer->node_id,
+            (struct history_verdict){is_rejected || reason != NULL, answer->led_voters});
+    }
     if (is_rejected) {
         snprintf(text, size, "%.*s", VIEW_PRINT(answer->error_message));
     } else if (reason != NULL) {
@@ -104,6 +110,14 @@ const char *hello_objection(struct broker *broker, int32_t wanted_id,
                             const struct peer_hello_response *answer, char *text, size_t size)
 {
     bool is_ours = view_is(answer->cluster_id, broker->cluster_id);
+    if (is_ours && (answer->error_code == KAFKA_NONE || answer->recovery_ms > 0)) {
+        const char *reason = histories_compare_recovery(broker->histories, HELLO_RECOVERY(answer),
+                                                        answer->history_term);
+        if (reason != NULL) {
+            snprintf(text, size, "%s", reason);
+            return text;
+        }
+    }
     if (is_ours && answer->node_id != wanted_id && answer->node_id != broker->node_id) {
         snprintf(text, size, "that address belongs to node %d", answer->node_id);
         return text;

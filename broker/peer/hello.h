@@ -32,6 +32,21 @@ enum { HELLO_VERSION_COMPARE = 4 };
 /* Likewise for reverse links and relays, with the message version of its PeerHello. */
 enum { HELLO_VERSION_ROUTES = 4, HELLO_BODY_ROUTES = 3 };
 
+/* The message version with a quorum recovery. It needs no protocol version, because a PeerHello may
+ * be longer than its reader knows. */
+enum { HELLO_BODY_RECOVERY = 4 };
+
+/* The recovery in a PeerHello request or response. */
+#define HELLO_RECOVERY(hello)                                                                      \
+    ((struct history_recovery){(hello)->recovery_ms, (hello)->recovery_term,                       \
+                               (hello)->recovery_source_term, (hello)->recovery_source_index})
+
+/* Sets it. */
+#define HELLO_SET_RECOVERY(hello, recovery)                                                        \
+    ((hello)->recovery_ms = (recovery).time_ms, (hello)->recovery_term = (recovery).term,          \
+     (hello)->recovery_source_term = (recovery).source_term,                                       \
+     (hello)->recovery_source_index = (recovery).source_index)
+
 /* The history claim in a PeerHello request or response. */
 #define HELLO_CLAIM(hello)                                                                         \
     ((struct history_claim){{(hello)->history_first_timestamp == -1 ? -1 : 0,                      \

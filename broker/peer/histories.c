@@ -27,6 +27,8 @@ struct histories {
     int32_t led_voters;
     int64_t led_term;
     int64_t led_next_offset;
+    struct history_recovery recovery;
+    struct history_recovery later;
     struct other others[LIVENESS_NODES]; /* in the order of liveness->nodes */
 };
 
@@ -264,4 +266,51 @@ struct history_claim histories_claim_of(struct histories *histories, int32_t nod
 struct history_verdict histories_verdict(struct histories *histories, int32_t node)
 {
     return other_of(histories, node).verdict;
+}
+
+bool history_recovery_is_valid(struct history_recovery recovery)
+{
+    return recovery.time_ms >= 0 && recovery.time_ms < INT64_MAX && recovery.term < INT32_MAX &&
+           recovery.source_term >= 0 && recovery.source_term < recovery.term &&
+           recovery.source_index >= 0;
+}
+
+void histories_set_recovery(struct histories *histories, struct history_recovery recovery)
+{
+    assert(histories != NULL);
+    histories->recovery = recovery;
+}
+
+struct history_recovery histories_recovery(const struct histories *histories)
+{
+    return histories != NULL ? histories->recovery : (struct history_recovery){0};
+}
+
+const char *histories_compare_recovery(struct histories *histories, struct history_recovery other,
+                                       int64_t batch_term)
+{
+    const struct history_recovery own = histories_recovery(histories);
+    /* A node that went back to release 0.4.0 announces no recovery, but has its batches. */
+    if (histories == NULL || other.time_ms == own.time_ms ||
+        (other.time_ms == 0 && batch_term >= own.term)) {
+        return NULL;
+    }
+    pthread_mutex_lock(&histories->lock);
+    if (other.time_ms > own.time_ms && other.time_ms > histories->later.time_ms &&
+        history_recovery_is_valid(other)) {
+        histories->later = other;
+    }
+    pthread_mutex_unlock(&histories->lock);
+    return "one of the two nodes has not joined the recovered controller quorum";
+}
+
+struct history_recovery histories_later_recovery(struct histories *histories)
+{
+    if (histories == NULL) {
+        return (struct history_recovery){0};
+    }
+    pthread_mutex_lock(&histories->lock);
+    struct history_recovery later = histories->later;
+    pthread_mutex_unlock(&histories->lock);
+    return later;
 }

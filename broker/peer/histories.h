@@ -31,6 +31,15 @@ struct history_claim {
     int64_t term; /* of the last */
 };
 
+/* A run of `ottla recover`; all zero if there was none. Nodes have a link only if they have joined
+ * the same one. */
+struct history_recovery {
+    int64_t time_ms;     /* identifies and orders recoveries; 0 if it changed the cluster id */
+    int64_t term;        /* of the entry that made one controller the only voter */
+    int64_t source_term; /* the end of the log that it continued */
+    int64_t source_index;
+};
+
 /* A node's response to this node's last PeerHello. */
 struct history_verdict {
     bool is_foreign;
@@ -85,5 +94,22 @@ void histories_set_verdict(struct histories *histories, int32_t node,
 
 /* That outcome; all zero if there is none. */
 struct history_verdict histories_verdict(struct histories *histories, int32_t node);
+
+/* Whether the values, which come from a file or a peer, are within their ranges. */
+bool history_recovery_is_valid(struct history_recovery recovery);
+
+/* Sets the recovery that this node has joined. Before the shards run. */
+void histories_set_recovery(struct histories *histories, struct history_recovery recovery);
+
+/* That recovery. */
+struct history_recovery histories_recovery(const struct histories *histories);
+
+/* Null, or why a node with this recovery, whose last batch has that term, gets no link. Keeps a
+ * recovery that is later than this node's. */
+const char *histories_compare_recovery(struct histories *histories, struct history_recovery other,
+                                       int64_t batch_term);
+
+/* The latest such recovery; all zero if there is none. */
+struct history_recovery histories_later_recovery(struct histories *histories);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/node.h"
+#include "io/file.h"
 #include "io/file_whole.h"
 #include "storage/log_dir.h"
 
@@ -77,4 +78,15 @@ bool only_voter_is_known(struct broker *broker, int32_t node, struct uuid direct
     bool is_known = uuid_equal(known->directory, directory);
     pthread_mutex_unlock(&known->lock);
     return is_known;
+}
+
+enum status only_voter_forget(const struct broker *broker)
+{
+    char path[FILE_PATH_MAX];
+    path_of(broker, path);
+    enum status status = file_remove(path);
+    if (status == STATUS_NOT_FOUND) {
+        return STATUS_OK;
+    }
+    return status == STATUS_OK ? file_sync_parent(path) : status;
 }

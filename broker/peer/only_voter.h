@@ -21,7 +21,7 @@ struct broker;
 /* What is said of such a voter. */
 #define ONLY_VOTER_LOST                                                                            \
     "the only voter of the controller quorum has a different data directory than before; "         \
-    "restore the old one, which has the metadata log"
+    "restore the old one, or run ottla recover"
 
 struct only_voter {
     pthread_mutex_t lock;
@@ -34,5 +34,8 @@ MUST_USE enum status only_voter_open(struct broker *broker);
 /* The node says at hello that this is its directory. False when it is the only voter, and this node
  * knows it by another one. Blocks at the first meeting. Any thread. */
 bool only_voter_is_known(struct broker *broker, int32_t node, struct uuid directory);
+
+/* Removes the file, because a recovered quorum may have another directory. Durable; blocks. */
+MUST_USE enum status only_voter_forget(const struct broker *broker);
 
 #endif

@@ -64,7 +64,9 @@ static bool may_begin(const struct broker *broker)
     for (int i = 0; i < broker->first_voter_count; i++) {
         is_first |= uuid_equal(broker->first_voters[i].directory_id, own);
     }
-    return is_first && is_voter(broker);
+    bool is_recovered = histories_recovery(broker->histories).time_ms > 0 ||
+                        histories_later_recovery(broker->histories).time_ms > 0;
+    return is_first && is_voter(broker) && !is_recovered;
 }
 
 static bool complete(struct broker *broker)
@@ -141,8 +143,8 @@ static void tell_lost_disks(struct metadata_log *log, uint64_t now_ms)
         log->is_loss_told = true;
         log_error("cluster", "%d of %d controller quorum voters have empty data directories, so no "
                   "active controller can be elected. Restore one of their disks. If the disks are "
-                  "lost for good, run ottla recover on this node (docs/failures.md, When most "
-                  "disks are lost).", others, answers.voters);
+                  "lost for good, rebuild the quorum with ottla recover; the brokers keep their "
+                  "data (docs/failures.md, When most disks are lost).", others, answers.voters);
     }
 }
 

@@ -21,9 +21,6 @@
 #include "storage/log_dir.h"
 #include "storage/log_writer.h"
 
-/* The file has the first batch's timestamp and CRC, and a CRC-32C of both; all big endian. */
-#define HISTORY_FILE "metadata.history"
-
 enum { FILE_BYTES = 16, CHECKED_BYTES = 12, READ_STEP_BYTES = 1024 * 1024, RETRY_MS = 10000 };
 
 struct history_guard {
@@ -255,8 +252,9 @@ void history_guard_tick(struct history_guard *guard, struct group *group, uint64
             "Stopping: the metadata log in %s has another history than that of the controller "
             "quorum (node %d), under the same cluster id. The controllers have probably lost "
             "their data directories, or were restored from a backup. Nothing was deleted. "
-            "Restore the controllers' latest directories, or move this one aside to join "
-            "without its data (docs/failures.md, When the controllers start over).",
+            "Restore the controllers' latest directories, or rebuild the quorum from the newest "
+            "log with ottla recover. To join without its data, move this directory aside "
+            "(docs/failures.md, When the controllers start over).",
             log_dir_path(guard->broker->log_dir), witness);
         atomic_store(&guard->must_stop, true);
     }

@@ -7,6 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The file has the first batch's timestamp and CRC, and a CRC-32C of both; all big endian. */
+#define HISTORY_FILE "metadata.history"
+
 struct broker;
 struct group;
 struct history_guard;

@@ -172,6 +172,7 @@ void metadata_commands_go(struct metadata_log *log)
         return;
     }
     format_upgrade_consider(log);
+    recovered_quorum_consider(log);
     metadata_snapshot_consider(log);
     while (log->current == NULL && (link = list_pop_front(&log->commands)) != NULL) {
         log->current = container_of(link, struct metadata_command, wait.link);

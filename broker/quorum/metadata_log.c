@@ -54,6 +54,7 @@ static void apply_record(void *context, const struct batch_header *header,
         record->offset != header->base_offset) {
         return;
     }
+    log->recovered.applied_term = header->leader_epoch;
     if (header->base_offset == log->first_offset) {
         log->first_timestamp_ms = header->max_timestamp;
     }
@@ -372,6 +373,7 @@ void metadata_log_tick(struct broker *broker, uint64_t now_ms)
     }
     if (log->group != NULL) {
         keep_history(log);
+        recovered_quorum_tick(log);
         history_guard_tick(log->history, log->group, now_ms);
         first_start_tick(log, now_ms);
         consider_begin(log);

@@ -95,8 +95,8 @@ static uint8_t flags_for_voter(const struct metadata_log *log, int32_t node)
         }
     }
     assert(log->group != NULL);
-    bool waits = log->broker->changes_voters && !group_is_near(log->group, node) &&
-                 !planted(PLANT_VOTER_AT_ONCE);
+    bool may_grow = log->broker->changes_voters || log->recovered.own.time_ms > 0;
+    bool waits = may_grow && !group_is_near(log->group, node) && !planted(PLANT_VOTER_AT_ONCE);
     return waits ? RAFT_LEARNER : RAFT_VOTER;
 }
 
@@ -182,7 +182,7 @@ void metadata_members_update(struct metadata_log *log)
 {
     const struct broker *broker = log->broker;
     bool leads = log->group != NULL && log->ready && group_error(log->group) == KAFKA_NONE;
-    if (!leads || !broker->in_cluster) {
+    if (!leads || !broker->in_cluster || recovered_quorum_lacks_gaps(log)) {
         return;
     }
     record_voters(log);

@@ -16,6 +16,7 @@
 #include "broker/quorum/metadata_log.h"
 #include "broker/quorum/lag/metadata_progress.h"
 #include "broker/quorum/quorum_times.h"
+#include "broker/quorum/recovery/recovered_quorum.h"
 
 /* Records of a snapshot have this key; all others have none. */
 #define SNAPSHOT_KEY VIEW_LITERAL("snapshot")
@@ -97,6 +98,7 @@ struct metadata_log {
     struct append append;                /* of the current command */
 
     struct history_guard *history;       /* null in single-node mode */
+    struct recovered_quorum recovered;
     struct format_upgrade upgrade;
     struct fencing fencing;
     struct metadata_progress progress;

@@ -200,7 +200,9 @@ static void send_out(struct group *group, struct raft_action *action)
     switch ((enum raft_action_kind)action->kind) {
     case RAFT_ACTION_SEND:
         action->message.note = group->move;
-        action->message.unclean_term = (uint32_t)raft_unclean_term(group->raft);
+        if (group->topic != NULL) { /* for the metadata log, PeerHello has compared it */
+            action->message.unclean_term = (uint32_t)raft_unclean_term(group->raft);
+        }
         if (group->topic == NULL &&
             (action->message.kind == RAFT_APPEND || action->message.kind == RAFT_HEARTBEAT)) {
             action->message.hint_index = known_commit(group);

@@ -83,7 +83,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
     full_disk_note(group, message);
     write_cache_abstain(group, message);
     if (group->takes_no_part || claims_is_held(&group->claims, CLAIM_FROZEN) ||
-        message->unclean_term != raft_unclean_term(group->raft) ||
+        (group->topic != NULL && message->unclean_term != raft_unclean_term(group->raft)) ||
         !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
         return;
     }

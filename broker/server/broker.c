@@ -58,6 +58,7 @@
 #include "broker/server/machine.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/consumption/writer.h"
+#include "broker/quorum/recovery/recovered_quorum.h"
 #include "broker/quorum/registration.h"
 #include "io/clock.h"
 #include "io/random.h"
@@ -754,6 +755,8 @@ enum status broker_open(struct broker *broker)
         return status;
     }
     status = broker_bind(broker);
+    struct history_recovery recovery = {0};
+    status = status == STATUS_OK ? recovered_quorum_read(broker, &recovery) : status;
     if (status == STATUS_OK) {
         status = open_storage(broker);
     }
@@ -763,6 +766,7 @@ enum status broker_open(struct broker *broker)
         open_replicas(broker);
         broker->scrubber = scrubber_new(broker);
         metadata_log_start(broker);
+        recovered_quorum_start(broker, recovery);
         cluster_open_links(broker);
         if (broker->in_cluster && config_has_role(broker->config, "broker")) {
             registration_start(broker);

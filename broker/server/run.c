@@ -16,6 +16,7 @@
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/history_guard.h"
+#include "broker/quorum/recovery/recovered_quorum.h"
 #include "broker/server/disk_watchdog.h"
 #include "broker/server/hardening/capabilities.h"
 #include "broker/server/hardening/seccomp.h"
@@ -64,8 +65,12 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals, uint64_
             log_info("server", "Shutting down on signal: %s.", strsignal(got));
             return 0;
         }
-        if (history_guard_must_stop(broker)) {
+        enum recovery_verdict verdict = recovered_quorum_poll(broker);
+        if (verdict == RECOVERY_STOP || history_guard_must_stop(broker)) {
             return 1;
+        }
+        if (verdict == RECOVERY_RESTART) {
+            return BROKER_RUN_AGAIN;
         }
         if (seconds % LOG_EVENT_PERIOD_S == 0) {
             log_events_end_period();

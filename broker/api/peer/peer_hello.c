@@ -26,6 +26,7 @@ static void judge(struct request *request, const struct peer_hello_request *hell
     struct broker *broker = request->home->broker;
     struct arena *arena = &request->arena;
     char text[160];
+    const char *reason = NULL;
     if (hello->last_version < HELLO_VERSION_LEAST || hello->least_version > HELLO_VERSION_LAST) {
         response->error_code = KAFKA_UNSUPPORTED_VERSION;
         response->error_message =
@@ -71,6 +72,10 @@ static void judge(struct request *request, const struct peer_hello_request *hell
         response->error_code = KAFKA_BROKER_NOT_AVAILABLE; /* the metadata here may lag */
         response->error_message = arena_format(
             arena, "node %d is neither a voter nor a registered broker", hello->node_id);
+    } else if ((reason = histories_compare_recovery(broker->histories, HELLO_RECOVERY(hello),
+                                                    hello->history_term)) != NULL) {
+        response->error_code = KAFKA_BROKER_NOT_AVAILABLE;
+        response->error_message = view_text(reason);
     } else if (!only_voter_is_known(broker, hello->node_id, hello->controller_directory_id)) {
         response->error_code = KAFKA_INCONSISTENT_VOTER_SET;
         response->error_message = VIEW_LITERAL(ONLY_VOTER_LOST);
@@ -128,7 +133,7 @@ static const struct peer_hello_request *read_hello(struct request *request)
 {
     struct peer_hello_request *hello = request->message;
     struct peer_hello_request longer;
-    int16_t version = hello->last_version >= HELLO_VERSION_ROUTES ? HELLO_BODY_ROUTES
+    int16_t version = hello->last_version >= HELLO_VERSION_ROUTES ? HELLO_BODY_RECOVERY
                       : hello->last_version >= HELLO_VERSION_DATA_LINKS ? HELLO_BODY_DATA_LINKS
                       : hello->last_version >= HELLO_VERSION_FORMAT_LEVELS
                           ? HELLO_BODY_FORMAT_LEVELS
@@ -182,6 +187,11 @@ void peer_hello_handle(struct request *request)
         hello->last_version < HELLO_VERSION_LAST ? hello->last_version : HELLO_VERSION_LAST;
     response.format_level = node_level(broker);
     response.max_format_level = FORMAT_LEVEL_LATEST;
+    const struct history_recovery recovery = histories_recovery(broker->histories);
+    HELLO_SET_RECOVERY(&response, recovery);
+    if (recovery.time_ms > 0 && request->api_version == HELLO_BODY_ROUTES) {
+        request->api_version = HELLO_BODY_RECOVERY;
+    }
     judge(request, hello, &response);
     if (response.error_code == KAFKA_NONE) {
         judge_history(request, hello, &response);

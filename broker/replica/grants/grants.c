@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "broker/node.h"
+#include "broker/peer/histories.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/group_role.h"
@@ -14,6 +15,10 @@ enum { STALL_MIN_MS = 3000, STALL_ELECTION_TIMEOUTS = 3, OWN_DISK_MS = 1000 };
 
 struct raft_grant grants_latest(const struct group *group)
 {
+    if (group->topic == NULL) { /* a quorum recovery supersedes the metadata logs that lack it */
+        uint32_t term = (uint32_t)histories_recovery(group->shard->broker->histories).term;
+        return (struct raft_grant){RAFT_NO_NODE, term, term};
+    }
     const struct partition_group *place = group_place(group);
     return place != NULL ? place->grant : (struct raft_grant){0};
 }

@@ -96,7 +96,7 @@ static bool is_only_voter(const struct group *group)
     if (is_alone && has_nothing && log_dir_is_incomplete(broker->log_dir)) {
         log_error("replica", "This node was the only voter of the controller quorum, and its data "
                   "directory is empty. No active controller can be elected until the old directory "
-                  "is restored.");
+                  "is restored, or ottla recover rebuilds the quorum from a broker's log.");
         return true;
     }
     return false;
