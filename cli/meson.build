@@ -81,6 +81,8 @@ cli_sources = files(
   'shortcuts/trace.c',
   'shortcuts/user.c',
   'recover.c',
+  'recover_log.c',
+  'recover_quorum.c',
   'redpanda/broker_keys.c',
   'redpanda/rpk.c',
   'redpanda/rpk_acl.c',

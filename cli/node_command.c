@@ -47,7 +47,7 @@ static const struct {
     const char *options;
 } commands[COMMAND_COUNT] = {
     [COMMAND_SERVER] = {"server", "p"},          [COMMAND_FORMAT] = {"format", "tcgrfsINS"},
-    [COMMAND_RECOVER] = {"recover", "tca"},      [COMMAND_TAKEOVER] = {"takeover", "cnUF"},
+    [COMMAND_RECOVER] = {"recover", "tcam"},     [COMMAND_TAKEOVER] = {"takeover", "cnUF"},
     [COMMAND_RANDOM_UUID] = {"random-uuid", ""},
 };
 
@@ -58,6 +58,7 @@ struct arguments {
     int override_count;
     struct format_settings format;
     bool accepts_loss;
+    const char *from;
     bool has[128]; /* the given options, indexed by short name */
     void (*print_help)(void);
 };
@@ -119,6 +120,9 @@ static int take_option(int option, struct arguments *arguments)
     case 'a':
         arguments->accepts_loss = true;
         return -1;
+    case 'm':
+        arguments->from = optarg;
+        return optarg[0] != '\0' ? -1 : usage_error("--from needs a directory", "");
     case 'h':
         arguments->print_help();
         return 0;
@@ -196,6 +200,7 @@ static int parse(int count, char **words, struct arguments *arguments)
     static const struct option options[] = {
         {"override", required_argument, NULL, 'o'},
         {"cluster-id", required_argument, NULL, 't'},
+        {"from", required_argument, NULL, 'm'},
         {"config", required_argument, NULL, 'c'},
         {"ignore-formatted", no_argument, NULL, 'g'},
         {"release-version", required_argument, NULL, 'r'},
@@ -283,6 +288,7 @@ static int run_configured(const struct arguments *arguments, struct container *c
     }
     if (arguments->command == COMMAND_RECOVER) {
         const struct recover_settings recovery = {.cluster_id = arguments->format.cluster_id,
+                                                  .from = arguments->from,
                                                   .accepts_loss = arguments->accepts_loss};
         return recover_run(config, &recovery);
     }

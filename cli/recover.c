@@ -14,36 +14,19 @@
 #include "broker/metadata/image.h"
 #include "broker/metadata/format_level.h"
 #include "broker/peer/node_level.h"
+#include "broker/quorum/recovery/recovery_file.h"
 #include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/server/broker.h"
 #include "broker/server/data_directory.h"
 #include "broker/replica/caching/cached_boot.h"
 #include "cli/format_voters.h"
+#include "cli/recover_state.h"
 #include "io/clock.h"
 #include "storage/checkpoint.h"
 #include "storage/dirs/dir_table.h"
 
 enum { ARENA_BYTES = 1024 * 1024, OWN_RECORDS = 3 };
-
-struct recovery {
-    const struct config *config;
-    const struct recover_settings *settings;
-    struct quorum_list self;     /* this node, at its listener of controllers */
-    struct log_dir *dir;
-    struct dir_table *table;
-    int dir_index;               /* of `dir`, in the table */
-    int16_t format_level;
-    struct journal *journal;
-    struct boot boot;
-    struct slice members;        /* the entry's payload: this node alone */
-    int taken;                   /* groups */
-    int incomplete;              /* of these: they had not caught up with the others */
-    int damaged;                 /* groups that cannot be taken */
-    uint64_t metadata_index;     /* of the last entry of the metadata, and its term */
-    uint64_t metadata_term;
-    enum status status;          /* of the journal */
-};
 
 /* What is to be written for one group. */
 struct takeover {
@@ -52,7 +35,7 @@ struct takeover {
     struct journal_record records[];
 };
 
-static bool refuse(const char *why)
+bool recovery_refuse(const char *why)
 {
     assert(why[0] != '\0');
     fprintf(stderr, "ottla: %s\n", why);
@@ -88,7 +71,7 @@ static void failed(void *context, enum status status)
     recovery->status = status;
 }
 
-static bool open_journal(struct recovery *recovery)
+bool recovery_open_journal(struct recovery *recovery, bool is_new)
 {
     const struct journal_handler handler = {.context = recovery,
                                             .replay = replay,
@@ -104,19 +87,19 @@ static bool open_journal(struct recovery *recovery)
     }
     boot_replayed(&recovery->boot);
     if (cached_boot_load(&recovery->boot, settings.directory) != STATUS_OK) {
-        return refuse("cannot read the cache files in the journal's directory");
+        return recovery_refuse("cannot read the cache files in the journal's directory");
     }
     const struct journal_boot *metadata = boot_find(&recovery->boot, METADATA_GROUP_ID);
-    return recovery->dir_index != METADATA_DIR ||
+    return is_new || recovery->dir_index != METADATA_DIR ||
            (metadata != NULL && (metadata->count > 0 || metadata->mark > 0)) ||
-           refuse("this node has no metadata log; run the command on a node that has one");
+           recovery_refuse("this node has no metadata log; use a node that has one");
 }
 
 /* ---- Groups -------------------------------------------------------------------------------- */
 
 /* Where the group's log ends here, and in which term; false when nobody can tell. */
-static bool find_end(struct recovery *recovery, struct journal_boot *part,
-                     uint64_t *index, uint64_t *term)
+bool recovery_find_end(struct recovery *recovery, struct journal_boot *part,
+                       uint64_t *index, uint64_t *term)
 {
     struct checkpoint checkpoint;
     const struct raft_member self = {.id = recovery->self.voters[0].node_id, .flags = RAFT_VOTER};
@@ -144,6 +127,7 @@ static bool find_end(struct recovery *recovery, struct journal_boot *part,
     if (part->group == METADATA_GROUP_ID) {
         recovery->metadata_index = *index;
         recovery->metadata_term = raft_last_term(raft);
+        recovery->metadata_vote = *term;
     }
     raft_free(raft);
     return fits && status == STATUS_OK;
@@ -160,8 +144,8 @@ static void written(struct journal_op *op, enum status status)
 
 /* What may still lie behind the end is void. The journal gets back what was set aside
  * (group_kept.h). */
-static void take(struct recovery *recovery, const struct journal_boot *part, uint64_t index,
-                 uint64_t term)
+void recovery_take(struct recovery *recovery, const struct journal_boot *part, uint64_t index,
+                   uint64_t term)
 {
     size_t cached =
         part->cached_from > 0 ? part->records[part->count - 1].index + 1 - part->cached_from : 0;
@@ -213,14 +197,14 @@ static void take_groups(struct recovery *recovery, bool is_real)
         if (entry.dir != recovery->dir_index) {
             continue; /* stray */
         }
-        if (!find_end(recovery, part, &index, &term)) {
+        if (!recovery_find_end(recovery, part, &index, &term)) {
             recovery->damaged++;
             continue;
         }
         wanted++;
         recovery->incomplete += part->loss != BOOT_NOTHING_LOST;
         if (is_real) {
-            take(recovery, part, index, term);
+            recovery_take(recovery, part, index, term);
         }
     }
     while (is_real && journal_run_once(recovery->journal, clock_monotonic_ms())) {
@@ -230,7 +214,7 @@ static void take_groups(struct recovery *recovery, bool is_real)
     recovery->taken = is_real ? recovery->taken : wanted;
 }
 
-static void close_directory(struct recovery *recovery)
+void recovery_close(struct recovery *recovery)
 {
     if (recovery->journal != NULL && recovery->status == STATUS_OK) {
         journal_close(recovery->journal);
@@ -263,7 +247,7 @@ static bool open_secondary(struct recovery *recovery, struct uuid id)
     if (!is_open || file_exists(log_dir_journal_path(recovery->dir), &has_journal) != STATUS_OK) {
         return false;
     }
-    return has_journal && open_journal(recovery);
+    return has_journal && recovery_open_journal(recovery, false);
 }
 
 static enum status change_cluster(const struct recovery *recovery, struct log_dir *dir)
@@ -293,7 +277,7 @@ static void take_secondaries(struct recovery *all, bool is_real)
                     "count as corrupt\n", dirs[i].path, group_count);
             one.damaged = group_count;
         }
-        close_directory(&one);
+        recovery_close(&one);
         all->taken += one.taken;
         all->incomplete += one.incomplete;
         all->damaged += one.damaged;
@@ -303,31 +287,20 @@ static void take_secondaries(struct recovery *all, bool is_real)
 
 /* ---- The command --------------------------------------------------------------------------- */
 
-static bool open_directory(struct recovery *recovery)
+static bool open_directory(struct recovery *recovery, const char *path)
 {
-    uint32_t count;
-    uint32_t used;
-    const struct view *paths = config_data_directories(recovery->config, &count);
-    if (data_directory_choose(recovery->config, NULL, &used) != STATUS_OK) {
-        return false;
-    }
-    char *path = view_copy_text(paths[used]);
     const struct log_dir_settings settings = {
         .path = path, .node_id = config_int(recovery->config, CONFIG_NODE_ID), .has_peers = true};
-    assert(recovery->dir == NULL && used < count);
+    assert(recovery->dir == NULL);
     struct log_dir_state state;
     enum status status = log_dir_inspect(path, &state);
     bool is_there = status == STATUS_OK && state.has_data;
     if (status == STATUS_OK && !is_there) {
         fprintf(stderr, "ottla: %s has no broker data; check log.dirs\n", path);
     }
-    is_there = is_there && log_dir_open(&settings, &recovery->dir) == STATUS_OK &&
-               node_level_read(path, &recovery->format_level) == STATUS_OK &&
-               dir_table_read(path, &recovery->table) == STATUS_OK;
-    free(path);
-    return is_there &&
-           (strcmp(log_dir_identity(recovery->dir)->cluster_id, recovery->settings->cluster_id) ||
-            refuse("the new cluster needs a new cluster id (ottla random-uuid prints one)"));
+    return is_there && log_dir_open(&settings, &recovery->dir) == STATUS_OK &&
+           node_level_read(path, &recovery->format_level) == STATUS_OK &&
+           dir_table_read(path, &recovery->table) == STATUS_OK;
 }
 
 static void explain(const struct recovery *recovery)
@@ -340,12 +313,15 @@ static void explain(const struct recovery *recovery)
            "have their disks, choose the one with the highest term, then index.\n"
            "Records acknowledged without this node may be lost, and partitions without a replica "
            "here are lost. All other nodes must start with empty data directories.\n"
+           "To keep the other nodes' data and rebuild only the controller quorum, pass the "
+           "cluster's own id, %s.\n"
            "Nothing was changed. To proceed, add --accept-loss.\n",
            recovery->self.voters[0].node_id, recovery->settings->cluster_id, recovery->taken,
            log_dir_path(recovery->dir),
            dir_count > 0 ? " and its other directories" : "",
            recovery->incomplete, recovery->damaged,
-           recovery->metadata_term, recovery->metadata_index);
+           recovery->metadata_term, recovery->metadata_index,
+           log_dir_identity(recovery->dir)->cluster_id);
 }
 
 /* The id comes last: with the old one the command can be run again. */
@@ -358,6 +334,10 @@ static bool leave_cluster(struct recovery *recovery)
     if (status == STATUS_OK) {
         status =
             quorum_file_write(log_dir_path(recovery->dir), recovery->self, recovery->self);
+    }
+    if (status == STATUS_OK) { /* makes the node leave a gap in the producer ids */
+        const struct history_recovery gap = {.term = (int64_t)recovery->metadata_vote + 1};
+        status = recovery_file_write(log_dir_path(recovery->dir), gap, RECOVERY_COMPLETE);
     }
     if (status == STATUS_OK) {
         status = change_cluster(recovery, recovery->dir);
@@ -380,19 +360,20 @@ static bool find_self(struct recovery *recovery, struct arena *arena)
     uint32_t fixed;
     config_list(recovery->config, CONFIG_CONTROLLER_QUORUM_VOTERS, &fixed);
     if (fixed > 0) {
-        return refuse("recovery needs a dynamic quorum: replace controller.quorum.voters with "
-                      "controller.quorum.bootstrap.servers in the properties");
+        return recovery_refuse("a new cluster id needs a dynamic quorum: replace "
+                               "controller.quorum.voters with controller.quorum.bootstrap.servers "
+                               "in the properties, or pass the cluster's own id");
     }
     return format_find_voters(recovery->config, &alone, arena, &recovery->self) &&
            (recovery->self.count == 1 ||
-            refuse("controller.quorum.bootstrap.servers is not set in the properties"));
+            recovery_refuse("controller.quorum.bootstrap.servers is not set in the properties"));
 }
 
-static bool recover(struct recovery *recovery)
+static bool recover(struct recovery *recovery, const char *path)
 {
     const struct raft_member self = {.id = recovery->self.voters[0].node_id, .flags = RAFT_VOTER};
     bool is_real = recovery->settings->accepts_loss;
-    if (!open_directory(recovery) || !open_journal(recovery)) {
+    if (!open_directory(recovery, path) || !recovery_open_journal(recovery, false)) {
         return false;
     }
     recovery->members = raft_members_encode(&self, 1);
@@ -411,9 +392,24 @@ int recover_run(const struct config *config, const struct recover_settings *sett
     struct recovery recovery = {.config = config, .settings = settings};
     struct arena arena;
     assert(settings->cluster_id != NULL && settings->cluster_id[0] != '\0');
+    uint32_t count;
+    uint32_t used;
+    const struct view *paths = config_data_directories(config, &count);
+    if (data_directory_choose(config, NULL, &used) != STATUS_OK) {
+        return 1;
+    }
+    char *path = view_copy_text(paths[used]);
+    struct log_dir_identity identity = {0};
     arena_init(&arena, ARENA_BYTES);
-    bool is_done = find_self(&recovery, &arena) && recover(&recovery);
-    close_directory(&recovery);
+    bool is_done = log_dir_read(path, &identity) == STATUS_OK;
+    if (settings->from != NULL || identity.cluster_id[0] == '\0' ||
+        strcmp(identity.cluster_id, settings->cluster_id) == 0) {
+        is_done = is_done && recover_quorum(&recovery, path, &arena);
+    } else {
+        is_done = is_done && find_self(&recovery, &arena) && recover(&recovery, path);
+    }
+    free(path);
+    recovery_close(&recovery);
     dir_table_free(recovery.table);
     arena_free(&arena);
     return is_done ? 0 : 1;

@@ -3,7 +3,9 @@
  * there is: the node becomes the only voter on metadata and the only replica of each partition
  * group that it has, in a cluster with an id of its own, so that old disks that show up after all
  * stay outside. The image is as it was: replicas that it names are taken in again when their nodes
- * come with empty disks. */
+ * come with empty disks.
+ *
+ * With the cluster's own id, only the controller quorum is rebuilt (recover_quorum.c). */
 #ifndef OTTLA_CLI_RECOVER_H
 #define OTTLA_CLI_RECOVER_H
 
@@ -12,7 +14,8 @@
 struct config;
 
 struct recover_settings {
-    const char *cluster_id;      /* of the new cluster */
+    const char *cluster_id;      /* the cluster's own, or that of a new cluster */
+    const char *from;            /* the directory with the metadata log; null: the node's own */
     bool accepts_loss;           /* false: only says what would be done */
 };
 

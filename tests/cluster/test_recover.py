@@ -83,6 +83,9 @@ def test_fixed_voters_go_on_with_one():
         find_others(cluster)
         lose_two(cluster)
         check_kept(cluster)
+        with cluster.connect(1) as client:
+            error, producer_id, _ = client.init_producer_id()
+        assert error == NONE and producer_id > 1 << 33, "above the ids of the lost nodes"
         assert members(cluster, 1)[0] == [1]
         for node in (2, 3):
             format_node(cluster[node], cluster.cluster_id, "-N")
@@ -168,6 +171,7 @@ def test_what_is_refused():
     def case(cluster):
         cluster.start_all()
         fill(cluster)
+        old_id, cluster.cluster_id = cluster.cluster_id, new_cluster_id()
         code, said = recover(cluster, "--accept-loss")
         assert code == 1 and "controller.quorum.voters" in said, said
         own = [dict(cluster[node].overrides) for node in cluster]
@@ -175,11 +179,11 @@ def test_what_is_refused():
         code, said = recover(cluster, "--accept-loss")
         assert code == 1 and "in use by another broker" in said, said
         cluster.stop(1)
-        code, said = recover(cluster, "--accept-loss")
-        assert code == 1 and "needs a new cluster id" in said, said
+        code, said = recover(cluster)
+        assert code == 1 and "the cluster's own id, " + old_id in said, said
         cluster[1].data_dir += "-empty"
         code, said = recover(cluster, "--accept-loss")
-        assert code == 1 and "has no broker data" in said, said
+        assert code == 1 and "has no metadata log" in said, said
         assert not os.path.exists(cluster[1].data_dir)
         cluster[1].data_dir = cluster[1].data_dir[:-len("-empty")]
         for node in cluster:

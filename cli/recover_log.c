@@ -1,0 +1,149 @@
+/* Verifies and copies the files of a metadata log. Its segments are small enough to read whole. */
+#include "cli/recover_log.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "broker/config/topic_name.h"
+#include "broker/metadata/image.h"
+#include "broker/quorum/history_guard.h"
+#include "broker/replica/group.h"
+#include "broker/replica/recovery/boot.h"
+#include "io/file.h"
+#include "io/file_whole.h"
+#include "protocol/records.h"
+#include "storage/log_dir.h"
+
+#define LOG_FOLDER TOPIC_CLUSTER_METADATA "-0"
+
+enum { MAX_FILE_BYTES = 1 << 30 };
+
+struct walk {
+    const char *from;
+    const char *to;
+    struct checkpoint_partition covered;
+    int64_t valid_records; /* within the covered offsets */
+    int64_t last_ms;
+    enum status status;
+};
+
+static const char *join(char path[FILE_PATH_MAX], const char *directory, const char *name)
+{
+    int length = snprintf(path, FILE_PATH_MAX, "%s/%s", directory, name);
+    return length < FILE_PATH_MAX ? path : "";
+}
+
+static void note_time(struct walk *walk, const struct batch_header *header)
+{
+    if (header->max_timestamp > walk->last_ms) {
+        walk->last_ms = header->max_timestamp;
+    }
+}
+
+/* A crash may have torn a segment after the checkpoint; the journal has those batches. */
+static bool verify_segment(void *context, const char *name, bool is_directory)
+{
+    struct walk *walk = context;
+    const char *suffix = strrchr(name, '.');
+    if (is_directory || suffix == NULL || strcmp(suffix, ".log") != 0) {
+        return true;
+    }
+    char path[FILE_PATH_MAX];
+    struct buffer bytes = {0};
+    walk->status = file_read_whole(join(path, walk->from, name), MAX_FILE_BYTES, &bytes);
+    struct view rest = buffer_view(&bytes);
+    struct view batch;
+    struct batch_header header;
+    while (batch_next(&rest, &batch, &header) == STATUS_OK &&
+           batch_validate(batch, &header) == STATUS_OK) {
+        if (header.base_offset >= walk->covered.log_start &&
+            header.base_offset < walk->covered.next_offset) {
+            walk->valid_records += header.last_offset_delta + (int64_t)1;
+        }
+        note_time(walk, &header);
+    }
+    buffer_free(&bytes);
+    return walk->status == STATUS_OK;
+}
+
+enum status recover_log_verify(const struct log_dir *dir, const struct journal_boot *part,
+                               int64_t *last_ms)
+{
+    char folder[FILE_PATH_MAX];
+    struct walk walk = {.from = join(folder, log_dir_path(dir), LOG_FOLDER), .last_ms = -1};
+    struct checkpoint checkpoint;
+    if (checkpoint_read(log_dir_groups_path(dir), METADATA_GROUP_ID, &checkpoint) == STATUS_OK) {
+        if (checkpoint.partition_count > 0) {
+            walk.covered.log_start = checkpoint.partitions[0].log_start;
+            walk.covered.next_offset = checkpoint.partitions[0].next_offset;
+        }
+        checkpoint_free(&checkpoint);
+    }
+    enum status status = file_list_if_present(walk.from, verify_segment, &walk);
+    for (size_t i = 0; i < part->count; i++) {
+        struct view payload = slice_view(part->records[i].payload);
+        struct batch_header header;
+        if (payload.length > GROUP_PAYLOAD_PREFIX &&
+            batch_validate(
+                view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX),
+                &header) == STATUS_OK) {
+            note_time(&walk, &header);
+        }
+    }
+    *last_ms = walk.last_ms;
+    status = status == STATUS_OK ? walk.status : status;
+    bool is_whole = walk.valid_records == walk.covered.next_offset - walk.covered.log_start;
+    return status == STATUS_OK && !is_whole ? STATUS_CORRUPT : status;
+}
+
+/* A missing file is no error. */
+static bool copy_file(void *context, const char *name, bool is_directory)
+{
+    struct walk *walk = context;
+    char path[FILE_PATH_MAX];
+    struct buffer bytes = {0};
+    enum status status = STATUS_NOT_FOUND;
+    if (!is_directory) {
+        status = file_read_whole(join(path, walk->from, name), MAX_FILE_BYTES, &bytes);
+    }
+    if (status == STATUS_OK) {
+        walk->status = file_make_path(walk->to);
+    } else if (status != STATUS_NOT_FOUND) {
+        walk->status = status;
+    }
+    if (status == STATUS_OK && walk->status == STATUS_OK) {
+        walk->status = file_replace(join(path, walk->to, name), buffer_view(&bytes), true);
+    }
+    buffer_free(&bytes);
+    return walk->status == STATUS_OK;
+}
+
+static enum status copy_folder(const char *from, const char *to, const char *name)
+{
+    char source[FILE_PATH_MAX];
+    char target[FILE_PATH_MAX];
+    struct walk walk = {.from = join(source, from, name), .to = join(target, to, name)};
+    enum status status = file_remove_tree(walk.to);
+    status = status == STATUS_OK ? file_list_if_present(walk.from, copy_file, &walk) : status;
+    return status == STATUS_OK ? walk.status : status;
+}
+
+enum status recover_log_copy(const struct log_dir *from, const struct log_dir *to)
+{
+    struct walk walk = {.from = log_dir_path(from), .to = log_dir_path(to)};
+    char folder[FILE_PATH_MAX];
+    /* A log in a directory without a journal would count as Kafka's. */
+    enum status status = file_remove_tree(join(folder, walk.to, LOG_FOLDER));
+    status = status == STATUS_OK ? file_remove_tree(log_dir_journal_path(to)) : status;
+    status = status == STATUS_OK ? file_make_path(log_dir_journal_path(to)) : status;
+    if (status == STATUS_OK) {
+        status = copy_folder(walk.from, walk.to, LOG_FOLDER);
+    }
+    if (status == STATUS_OK) {
+        status = copy_folder(log_dir_groups_path(from), log_dir_groups_path(to), "0");
+    }
+    if (status == STATUS_OK && !copy_file(&walk, HISTORY_FILE, false)) {
+        status = walk.status;
+    }
+    return status;
+}
