@@ -170,11 +170,13 @@ BLOCK_2
     "When most disks are lost": r"""
 for n in 1 2 3; do stop one/$n KILL; done
 rm -r one/2 one/3
-if ottla recover --cluster-id $(ottla random-uuid) one/1.properties; then exit 1; fi
+if ottla recover --cluster-id $ID one/1.properties; then exit 1; fi
 cd one; BLOCK_1 cd ..
 start one/1
 cd one; BLOCK_2 cd ..
-for n in 2 3; do start one/$n; registered $n; done
+for n in 2 3; do start one/$n; done
+for n in 2 3; do await grep "ready after" one/$n/ottla.log; done
+BLOCK_3
 in_sync
 """,
 }

@@ -282,7 +282,7 @@ def check_grown_from_one(place, said):
 
 
 def check_recovered(place, said):
-    assert "may be lost" in said and "is now the only node of cluster" in said, said
+    assert "are not recovered" in said and "is now the only voter of cluster" in said, said
     for node in (1, 2, 3):
         for topic, count in (("parcels", 3), (OFFSETS, 50)):
             found = metadata(ONE + node, [{"name": topic}])["topics"][0]["partitions"]
