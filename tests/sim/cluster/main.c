@@ -42,6 +42,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/retention/waiting_topic.h"
+#include "tests/sim/cluster/rollback/lost_controllers.h"
 #include "tests/sim/cluster/rollback/lost_majority.h"
 #include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/transactions/ledger.h"
@@ -450,6 +451,7 @@ static void run_one(uint64_t number, struct tally *tally)
     waiting_topic_run(seed, tells);
     rollback_run(seed, tells);
     lost_majority_run(seed, tells);
+    lost_controllers_run(seed, tells);
     if (forced.has_caching || seed % 7 == 1) {
         power_cut_run(seed, tells);
     }
