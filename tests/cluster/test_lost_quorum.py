@@ -265,6 +265,7 @@ def miss_topics(cluster, *topics):
     for node in cluster.controllers:
         shutil.copytree(cluster[node].data_dir, cluster[node].data_dir + ".copy")
     start(cluster, cluster.controllers)
+    settle(cluster)  # a request during the election may time out
     for topic in topics:
         cluster.create_topic(topic, replication=1)
     cluster.produce("late", 0, batch([b"late"]))
