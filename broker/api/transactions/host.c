@@ -89,7 +89,8 @@ static void *create(struct hosted *hosted)
     const struct transaction_config config = {
         .id_expiration_ms = config_int(settings, CONFIG_TRANSACTIONAL_ID_EXPIRATION_MS),
         .max_ids = (size_t)config_int(settings, CONFIG_OTTLA_TRANSACTIONAL_IDS_MAX),
-        .marker_base = (int64_t)(hosted_generation(hosted) << MARKER_COUNT_BITS),
+        /* Above 0, which a leader takes for a coordinator without numbers. */
+        .marker_base = (int64_t)((hosted_generation(hosted) + 1) << MARKER_COUNT_BITS),
     };
     const struct transaction_host services = {.owner = host,
                                               .append = append,
