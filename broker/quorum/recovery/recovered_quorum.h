@@ -41,7 +41,7 @@ void recovered_quorum_consider(struct metadata_log *log);
 /* Reaches a verdict if a peer has announced a later recovery. */
 void recovered_quorum_tick(struct metadata_log *log);
 
-/* What the process must do. A recovery to join is stored before RECOVERY_RESTART is returned.
+/* The next action of the process. A recovery to join is stored before RECOVERY_RESTART is returned.
  * Blocks; on the main thread. */
 enum recovery_verdict recovered_quorum_poll(struct broker *broker);
 

@@ -1,4 +1,4 @@
-/* What a shard does while its node does not apply the metadata that the active controller has
+/* Self-fencing of a shard whose node does not apply the metadata that the active controller has
  * committed, whatever the cause.
  *
  * After METADATA_LAG_MS without progress the node lags: it deletes nothing, and its responses to

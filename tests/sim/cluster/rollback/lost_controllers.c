@@ -32,7 +32,7 @@ static void acknowledged(int64_t offset)
     acked[scenario.partition].serials[offset] = scenario.serial;
 }
 
-/* What the main thread of a real process does. */
+/* Stands in for the main thread of a real process. */
 static void restart_joining_nodes(void)
 {
     for (int i = 0; i < NODES; i++) {
