@@ -106,14 +106,20 @@ static bool has_no_better_log(const struct raft *raft, const struct raft_peer *p
            (peer != NULL && peer->ballot == RAFT_BALLOT_ABSTAINS);
 }
 
-static bool has_won(const struct raft *raft)
+static bool has_flagged_vote(const struct raft *raft)
 {
     bool may_lack_tail = raft->tail_nonce != 0;
     for (uint32_t i = 0; i < raft->peer_count; i++) {
         may_lack_tail = may_lack_tail || raft->peers[i].tail_nonce != 0;
     }
+    return may_lack_tail;
+}
+
+static bool has_won(const struct raft *raft)
+{
     return raft_has_quorum_with(raft, said_yes, said_forgetful_yes) &&
-           (!may_lack_tail || raft_sees_all_tails(raft, said_intact_yes, has_no_better_log));
+           (!has_flagged_vote(raft) ||
+            raft_sees_all_tails(raft, said_intact_yes, has_no_better_log));
 }
 
 static void request_votes(struct raft *raft, enum raft_message_kind kind, uint64_t term)
@@ -138,6 +144,8 @@ static void count_ballots(struct raft *raft)
         if (raft->role == RAFT_PRE_CANDIDATE) {
             raft_campaign(raft, false);
         } else {
+            raft->may_have_lost = !raft_sees_all_tails(raft, said_intact_yes, said_intact_yes) &&
+                                  has_flagged_vote(raft) && !raft->uses_grant;
             raft->min_term = 0;
             raft->tail_nonce = 0;
             raft_begin_leading(raft);

@@ -3,8 +3,8 @@
  * One of two voters is in every majority, so it has all committed entries, and the other can decide
  * nothing without it. It may continue alone if the other never does. The issuer ensures that with
  * raft_grant_may_pass: an entry of a grant's term or a later one shows that the grant was used or
- * has become void. An unclean grant needs no such proof, and supersedes all logs that end before
- * it. See docs/internals/raft.md, "Grants". */
+ * has become void. An unclean grant needs no such proof, and supersedes all logs that lack its
+ * entry. See docs/internals/raft.md, "Grants". */
 #include "raft/state.h"
 
 static bool is_one_of_two(const struct raft *raft, uint8_t flag)
@@ -24,9 +24,25 @@ static bool is_in_every_majority(const struct raft *raft)
            raft_may_lead(raft) && !raft_may_lack_tail(raft);
 }
 
+/* The lost replicas may have reached any term, so only the entry itself counts. A grant without a
+ * holder has no entry, and supersedes the logs that end before its term. */
 bool raft_is_superseded(const struct raft *raft)
 {
-    return raft_window_last_term(&raft->window) < raft->grant.unclean_term && !raft->uses_grant;
+    uint64_t term = raft->grant.holder != RAFT_NO_NODE ? raft->log_unclean_term
+                                                       : raft_window_last_term(&raft->window);
+    return term < raft->grant.unclean_term && !raft->uses_grant;
+}
+
+uint32_t raft_log_unclean_term(const struct raft *raft, uint64_t term)
+{
+    return term >= raft->log_unclean_term ? raft->log_unclean_term : 0;
+}
+
+void raft_note_grant_entry(struct raft *raft, const struct raft_entry *entry)
+{
+    if (entry->term == raft->grant.unclean_term && raft->active.count == 1) {
+        raft->log_unclean_term = raft->grant.unclean_term;
+    }
 }
 
 uint64_t raft_unclean_term(const struct raft *raft)

@@ -11,6 +11,11 @@ bool raft_may_lack_tail(const struct raft *raft)
     return raft->tail_nonce != 0;
 }
 
+bool raft_election_may_have_lost(const struct raft *raft)
+{
+    return raft->role == RAFT_LEADER && raft->may_have_lost;
+}
+
 void raft_tail_echo(const struct raft *raft, const struct raft_peer *peer,
                     struct raft_message *heartbeat)
 {

@@ -38,6 +38,7 @@ void raft_adopt_configuration(struct raft *raft, const struct raft_entry *entry)
         raft->base_kept = true;
     }
     raft->active = raft_configuration_of(entry);
+    raft_note_grant_entry(raft, entry);
     tell_members(raft);
 }
 

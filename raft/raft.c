@@ -61,6 +61,7 @@ struct raft *raft_create(const struct raft_config *config)
     raft->forgot = config->forgot;
     raft->min_term = config->min_term <= RAFT_MIN_TERM_MAX ? (uint32_t)config->min_term : 0;
     raft->grant = config->grant;
+    raft->log_unclean_term = config->log_unclean_term;
     raft->tail_nonce = config->tail_nonce;
     raft->told_leader = RAFT_NO_NODE;
     return raft;

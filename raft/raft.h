@@ -207,6 +207,7 @@ struct raft_event {
             /* RESTORED: the members as of that index; null = unchanged. */
             const struct raft_member *members;
             size_t member_count;
+            uint32_t unclean_term; /* RESTORED: of the grant that the sender knew */
         } snapshot;
         struct {
             struct raft_grant latest; /* GRANT */
@@ -346,6 +347,7 @@ struct raft_config {
                              * an election with its pre-vote among three or more voters skips to
                              * this term; 0 = none */
     struct raft_grant grant; /* the latest; this process cannot use it */
+    uint32_t log_unclean_term; /* raft_log_unclean_term at start_index */
     uint32_t tail_nonce;    /* not 0: it may lack entries that it acknowledged before their sync
                              * (lost_tail.c); a new number at each start */
     bool withdrawn;         /* as after WITHDRAW */
@@ -420,14 +422,20 @@ bool raft_needs_ticks(const struct raft *raft);
 bool raft_awaits_election(const struct raft *raft);
 /* The term to request a clean grant for; 0 if this replica needs none or could not use one. */
 uint64_t raft_grant_wanted_term(const struct raft *raft);
-/* Whether the log ends before the latest unclean election, so that this replica cannot lead. */
+/* Whether the log lacks the entry of the latest unclean grant, so that this replica cannot lead. */
 bool raft_is_superseded(const struct raft *raft);
+
+/* The term of an unclean grant whose entry the log has up to an entry of `term`, or 0. A checkpoint
+ * must keep it, because no term shows it. */
+uint32_t raft_log_unclean_term(const struct raft *raft, uint64_t term);
 
 /* The term of the latest unclean grant, or 0. The caller must drop messages between replicas that
  * differ in it: a superseded one could learn the new term before the grant, and lead the next. */
 uint64_t raft_unclean_term(const struct raft *raft);
 /* Whether it started with a tail_nonce, and has neither caught up nor been elected since. */
 bool raft_may_lack_tail(const struct raft *raft);
+/* Leader: whether too many of its voters may have lacked a tail, so that commits may be undone. */
+bool raft_election_may_have_lost(const struct raft *raft);
 /* Memory that the group holds, without payloads. */
 size_t raft_memory_bytes(const struct raft *raft);
 

@@ -68,6 +68,7 @@ enum raft_result raft_restored(struct raft *raft, const struct raft_event *event
         begin_behind(raft, index, term);
     }
     raft->commit = index;
+    raft->log_unclean_term = event->snapshot.unclean_term;
     raft->durable = index > raft->durable ? index : raft->durable;
     raft->matched = index > raft->matched ? index : raft->matched;
     raft_release_log(raft, index);

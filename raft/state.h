@@ -96,6 +96,7 @@ struct raft {
     uint32_t min_term; /* raft_config; also that of the voters that granted a pre-vote */
     uint32_t tail_nonce; /* raft_config */
     struct raft_grant grant;
+    uint32_t log_unclean_term; /* of the latest unclean grant whose entry the log has */
 
     uint8_t role; /* enum raft_role */
     bool stale_tail; /* recovery: what follows start_index in the journal belongs to another log */
@@ -109,6 +110,7 @@ struct raft {
     uint8_t commits; /* leader: since all peers began level, up to busy_commits */
     bool lingers; /* LINGERED is to come */
     bool uses_grant; /* candidate: it leads alone once its vote is durable */
+    bool may_have_lost; /* leader: raft_election_may_have_lost */
     bool vote_sent; /* candidate: own vote is durable and the requests are out */
 
     uint8_t told_role; /* the latest ROLE action */
@@ -253,6 +255,9 @@ void raft_handle_grant(struct raft *raft, struct raft_grant grant, bool may_use)
 bool raft_grant_denies_vote(const struct raft *raft, const struct raft_message *request);
 /* A leader appends the entry that the latest grant needs, if any. The caller publishes it. */
 void raft_append_for_grant(struct raft *raft);
+
+/* The entry has just become the active configuration. Notes if it is the unclean grant's. */
+void raft_note_grant_entry(struct raft *raft, const struct raft_entry *entry);
 
 /* ---- lost_tail.c ---- */
 

@@ -93,7 +93,11 @@ char *checkpoint_text(const struct checkpoint *checkpoint)
     if (checkpoint->member_count > 0) {
         add_members(root, checkpoint);
     }
-    int failed = json_object_set_new(root, "crc", json_integer(check_of(root)));
+    int failed = 0;
+    if (checkpoint->has_unclean_term) {
+        failed = json_object_set_new(root, "unclean_term", json_integer(checkpoint->unclean_term));
+    }
+    failed |= json_object_set_new(root, "crc", json_integer(check_of(root)));
     assert(failed == 0);
     char *text = json_dumps(root, JSON_INDENT(1));
     assert(text != NULL);
@@ -208,9 +212,13 @@ static enum status read_fields(json_t *root, struct checkpoint *checkpoint)
     checkpoint->group = (uint64_t)group;
     checkpoint->index = (uint64_t)index;
     checkpoint->term = (uint64_t)term;
-    if (!read_members(root, checkpoint)) {
+    const json_t *unclean = json_object_get(root, "unclean_term");
+    json_int_t unclean_term = json_integer_value(unclean);
+    if (!read_members(root, checkpoint) || unclean_term < 0 || unclean_term > UINT32_MAX) {
         return STATUS_CORRUPT;
     }
+    checkpoint->unclean_term = (uint32_t)unclean_term;
+    checkpoint->has_unclean_term = unclean != NULL;
     size_t count = json_array_size(partitions);
     checkpoint->partitions = memory_new_zero(count, sizeof *checkpoint->partitions);
     checkpoint->partition_count = count;

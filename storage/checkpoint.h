@@ -7,6 +7,7 @@
 #ifndef OTTLA_STORAGE_CHECKPOINT_H
 #define OTTLA_STORAGE_CHECKPOINT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -41,6 +42,8 @@ struct checkpoint {
     uint64_t members_index; /* of the entry that made them */
     struct checkpoint_partition *partitions;
     size_t partition_count;
+    uint32_t unclean_term; /* of an unclean election that precedes that entry; 0: none */
+    bool has_unclean_term; /* false in the files of release 0.4.0 or older */
 };
 
 /* The path of the group's directory, and of what lies in it when the name is not empty. */

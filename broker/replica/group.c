@@ -442,6 +442,7 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
         .min_term = has_past ? divergence_min_term() : 0,
     };
     boot_start_window(boot, checkpoint, &config);
+    config.log_unclean_term = grants_log_unclean_term(checkpoint, &config);
     group->raft = raft_create(&config);
     group->applied_index = config.start_index;
     group->applied_term = config.start_term;

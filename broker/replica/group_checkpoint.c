@@ -144,6 +144,8 @@ void group_checkpoint(struct group *group)
         journal_mark(group->dir->journal, group->id, group->applied_index);
     }
     run->checkpoint.term = held_batches_stable(group).term;
+    run->checkpoint.unclean_term = raft_log_unclean_term(group->raft, run->checkpoint.term);
+    run->checkpoint.has_unclean_term = true;
     group_members_save(group, &run->checkpoint);
     group->checkpointing = true;
     group->io_pending++;

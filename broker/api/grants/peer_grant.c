@@ -7,6 +7,7 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/replica/grants/replica_state.h"
 #include "messages/errors.h"
 #include "messages/peer_placement.h"
 
@@ -43,6 +44,11 @@ static void issue(const struct request *request, const struct image *image,
         return;
     }
     uint32_t term = (uint32_t)wanted->term;
+    int64_t epoch = directory_get(request->home->broker->directory, group->id).epoch;
+    epoch += GRANTS_TERM_MARGIN;
+    if (is_unclean && epoch > term && epoch <= RAFT_MIN_TERM_MAX) {
+        term = (uint32_t)epoch; /* clients and leader caches ignore a lower epoch */
+    }
     if (is_unclean
             ? confirms_loss(request->home->broker, wanted)
             : raft_grant_may_pass(group->grant, wanted->holder, (uint64_t)wanted->last_term)) {

@@ -6,13 +6,13 @@
 
 #include "broker/api/grants/handlers.h"
 #include "broker/node.h"
+#include "broker/replica/grants/replica_state.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
-/* The lost replicas may have held elections that no survivor knows of. */
-enum { TIMEOUT_MS = 5000, TERM_MARGIN = 1000 };
+enum { TIMEOUT_MS = 5000 };
 
 struct survey_call {
     struct node_call call;
@@ -269,7 +269,7 @@ static struct peer_grant_request_grant grant_for(struct request *request,
             grant.lost[grant.lost_count++] = replica->node;
         }
     }
-    grant.term = (int64_t)(term + TERM_MARGIN);
+    grant.term = (int64_t)(term + GRANTS_TERM_MARGIN);
     return grant;
 }
 

@@ -11,6 +11,7 @@
 #include "broker/request/request.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/awaited.h"
+#include "broker/replica/replicas.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
@@ -75,6 +76,7 @@ static void arrived(struct shard *shard, struct mail *mail)
         if (told->leads) {
             directory_set_told(directory, told->group, leg->leader, told->epoch, told->lag);
             awaited_end(shard->replicas, told->group);
+            grants_pass_epoch(replicas_group(shard->replicas, told->group));
         } else {
             directory_set_ended(directory, told->group, leg->leader, told->epoch);
         }

@@ -3,8 +3,10 @@
 
 #include "base/log.h"
 #include "broker/node.h"
+#include "broker/peer/directory.h"
 #include "broker/peer/histories.h"
 #include "broker/peer/peers.h"
+#include "broker/replica/grants/replica_state.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/group_role.h"
 #include "broker/replica/reassignment/group_move.h"
@@ -21,6 +23,34 @@ struct raft_grant grants_latest(const struct group *group)
     }
     const struct partition_group *place = group_place(group);
     return place != NULL ? place->grant : (struct raft_grant){0};
+}
+
+/* Without the checkpoint's word, as with the files of release 0.4.0, only the term can tell. */
+uint32_t grants_log_unclean_term(const struct checkpoint *checkpoint,
+                                 const struct raft_config *config)
+{
+    if (checkpoint->has_unclean_term && checkpoint->index == config->start_index) {
+        return checkpoint->unclean_term;
+    }
+    return config->start_term >= config->grant.unclean_term ? config->grant.unclean_term : 0;
+}
+
+/* Raft takes the epoch as it takes the response of a follower in a later term. */
+void grants_pass_epoch(struct group *group)
+{
+    if (group == NULL || !group->leads || group->topic == NULL ||
+        raft_unclean_term(group->raft) == 0) {
+        return;
+    }
+    int64_t epoch = directory_get(group->shard->broker->directory, group->id).epoch;
+    if (epoch > (int64_t)raft_term(group->raft) && epoch + GRANTS_TERM_MARGIN < RAFT_MIN_TERM_MAX) {
+        int32_t self = raft_id(group->raft);
+        const struct raft_message reply = {.kind = RAFT_APPEND_REPLY,
+                                           .from = self == 0,
+                                           .to = self,
+                                           .term = (uint64_t)epoch + GRANTS_TERM_MARGIN};
+        group_step(group, &(struct raft_event){.kind = RAFT_EVENT_MESSAGE, .message = &reply});
+    }
 }
 
 /* A grant that arrives before the broker serves may have been used by an earlier process, whose

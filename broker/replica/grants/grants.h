@@ -8,6 +8,7 @@
 
 #include "raft/raft.h"
 
+struct checkpoint;
 struct group;
 
 /* A replica's state; zero when it opens. */
@@ -19,6 +20,14 @@ struct group_grants {
 
 /* The partition group's latest grant in this node's metadata. */
 struct raft_grant grants_latest(const struct group *group);
+
+/* The config's log_unclean_term, once its grant and its start are set. */
+uint32_t grants_log_unclean_term(const struct checkpoint *checkpoint,
+                                 const struct raft_config *config);
+
+/* Raises the term of a leader above a later epoch in the leader cache, which a superseded replica
+ * has announced. No node would accept the real leader otherwise. `group` may be null. */
+void grants_pass_epoch(struct group *group);
 
 /* The topic image has changed; `before` is the grant that the previous one had. */
 void grants_update(struct group *group, struct raft_grant before);

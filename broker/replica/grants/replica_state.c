@@ -3,6 +3,7 @@
 
 #include "base/memory.h"
 #include "broker/node.h"
+#include "broker/peer/directory.h"
 #include "broker/replica/divergence/compare.h"
 #include "broker/replica/partition.h"
 #include "messages/errors.h"
@@ -36,5 +37,11 @@ struct peer_survey_response_replica replica_state_of(const struct group *group)
         state.last_term = epoch > state.last_term ? epoch : state.last_term;
         state.end_offsets[i] = compare_end_offset(group->partitions[i]);
     }
+    int64_t unclean_term = (int64_t)raft_unclean_term(group->raft);
+    if (raft_is_superseded(group->raft) && (int64_t)raft_last_term(group->raft) >= unclean_term) {
+        state.last_term = unclean_term - 1; /* the survey must see on which side it is */
+    }
+    int64_t epoch = directory_get(group->shard->broker->directory, group->id).epoch;
+    state.term = epoch > state.term ? epoch : state.term;
     return state;
 }

@@ -38,8 +38,8 @@ static bool may_have_records(const struct group *group)
 bool superseded_keep(struct group *group, struct topic_image *topic)
 {
     const struct raft_grant grant = topic_image_find_group(topic, group->id)->grant;
-    if (!may_have_records(group) || raft_last_term(group->raft) >= grant.unclean_term ||
-        group->dir->is_detached) {
+    bool has_entry = raft_log_unclean_term(group->raft, UINT64_MAX) >= grant.unclean_term;
+    if (!may_have_records(group) || has_entry || group->dir->is_detached) {
         return false;
     }
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW});

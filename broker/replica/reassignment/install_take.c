@@ -57,6 +57,7 @@ struct install {
     size_t unwritten_bytes;
     unsigned flushes;            /* under way */
     enum status status;          /* of the flushes */
+    uint32_t unclean_term;       /* of the grant that both sides knew at the start */
 };
 
 static void advance(struct install *install);
@@ -92,6 +93,7 @@ static void restored(struct install *install)
     event.snapshot.term = order->index_term;
     event.snapshot.members = order->members;
     event.snapshot.member_count = order->member_count;
+    event.snapshot.unclean_term = install->unclean_term;
     group_step(group, &event);
     if (raft_commit_index(group->raft) < order->index) {
         end(install, KAFKA_NOT_LEADER_OR_FOLLOWER); /* it leads, or was told so too late */
@@ -145,7 +147,8 @@ static void fill_checkpoint(struct install *install)
     const struct install_order *order = install->order;
     struct checkpoint *checkpoint = &install->checkpoint;
     *checkpoint = (struct checkpoint){
-        .group = group->id, .index = order->index, .term = order->index_term};
+        .group = group->id, .index = order->index, .term = order->index_term,
+        .unclean_term = install->unclean_term, .has_unclean_term = true};
     checkpoint->members = memory_new(order->member_count * sizeof *checkpoint->members);
     checkpoint->members_index = order->index;
     for (; checkpoint->member_count < order->member_count; checkpoint->member_count++) {
@@ -495,7 +498,11 @@ static int16_t objection(struct group *group, const struct install_order *order)
         !group_loss_lets_lead(group, order->term)) {
         return KAFKA_FENCED_LEADER_EPOCH;
     }
-    if (claims_must_wait(&group->claims, CLAIM_CATCH_UP) ||
+    /* Only a leader that knows the same unclean grant gets its Raft messages through. */
+    bool is_followed = raft_leader(group->raft) == order->leader &&
+                       raft_term(group->raft) == order->term;
+    if ((!is_followed && group->topic != NULL && raft_unclean_term(group->raft) > 0) ||
+        claims_must_wait(&group->claims, CLAIM_CATCH_UP) ||
         !divergence_allows_catch_up(group, order->leader, order->term)) {
         return KAFKA_OPERATION_NOT_ATTEMPTED;
     }
@@ -526,6 +533,7 @@ void install_take(struct group *group, struct install_order *order)
     struct install *install = memory_new_zero(1, sizeof *install);
     install->group = group;
     install->order = order;
+    install->unclean_term = (uint32_t)raft_unclean_term(group->raft);
     claims_take(&group->claims, CLAIM_CATCH_UP);
     group->io_pending++;
     log_debug("replica", "Starting the catch-up of %s from node %d, up to Raft index %" PRIu64 ".",

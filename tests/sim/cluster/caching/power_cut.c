@@ -120,6 +120,9 @@ static void run_cluster(void)
         scenario.stepped = disturb;
         scenario_work(120, false);
         scenario.stepped = NULL;
+        if (world_chance(2)) {
+            scenario_set_clock(&cluster.nodes[world_random((uint64_t)cluster.count)]);
+        }
         cut();
         scenario_settle();
         require_no_divergence();

@@ -172,6 +172,9 @@ static void run_cluster(void)
     }
     scenario_settle();
     for (uint64_t rounds = 1 + world_random(2); rounds > 0; rounds--) {
+        for (int i = world_chance(2) ? NODES : 0; i < NODES; i++) {
+            scenario_set_clock(&cluster.nodes[i]);
+        }
         scenario_work(120, world_chance(2));
         scenario_settle();
         lose_controllers();

@@ -1,6 +1,7 @@
 /* Node 1 is the controller. One of three other nodes falls behind, and then the other two are
  * killed, paused, cut off or emptied. An operator requests unclean elections until each partition
  * with a survivor has a leader, and may reassign the partitions. Then the lost nodes return.
+ * In half of the rounds the clocks are hours apart, and the lost nodes restart with them.
  *
  * An acknowledged record may be missing only if it precedes an unclean election and no survivor had
  * it. Unless a disk was lost, it must then be in the copy of a diverged replica. */
@@ -19,7 +20,7 @@ enum { NODES = 4, ELECTION_UNCLEAN = 1 };
 
 struct acknowledgement {
     uint64_t serial;
-    uint64_t term;
+    uint64_t unclean_term; /* that its leader knew */
     int64_t offset;
     int partition;
     bool has_survived;
@@ -38,7 +39,7 @@ static void acknowledged(int64_t offset)
 {
     world_require(state.count < MAX_RECORDS, "too many records for the model");
     state.records[state.count++] =
-        (struct acknowledgement){scenario.serial, scenario.term, offset, scenario.partition};
+        (struct acknowledgement){scenario.serial, scenario.unclean_term, offset, scenario.partition};
 }
 
 static void ignore(void *owner, const void *response)
@@ -181,7 +182,7 @@ static void check_partition(int partition)
         for (int k = 0; k < NODES && !is_kept; k++) {
             is_kept = scenario_is_kept_aside(cluster.nodes[k].disk, record->serial);
         }
-        const char *fault = record->term >= grants_latest(led->group).unclean_term
+        const char *fault = record->unclean_term >= grants_latest(led->group).unclean_term
                                 ? "without an unclean election"
                             : record->has_survived ? "although a survivor had it"
                             : !is_kept             ? "and no replica has kept it aside"
@@ -189,6 +190,22 @@ static void check_partition(int partition)
         world_require(fault == NULL, TOPIC "-%d has lost offset %" PRId64 " %s", partition,
                       record->offset, fault);
     }
+}
+
+/* A restarted controller has forgotten the leader epochs of the lost replicas too. */
+static void restart_survivors(struct sim_node *survivor, struct sim_node *const lost[2])
+{
+    network.cut[survivor->id][1] = network.cut[1][survivor->id] = false;
+    for (int i = 0; i < 2; i++) {
+        bool is_away = state.is_away[lost[i]->id];
+        network.cut[survivor->id][lost[i]->id] = network.cut[lost[i]->id][survivor->id] = is_away;
+    }
+    network_look_again();
+    if (world_chance(2)) {
+        node_kill(&cluster.nodes[0], false);
+        node_start(&cluster.nodes[0]);
+    }
+    node_start(survivor);
 }
 
 static void run_round(void)
@@ -202,14 +219,29 @@ static void run_round(void)
     for (int other = world_chance(4) ? NODES + 1 : 1; other <= NODES; other++) {
         cut(survivor->id, other);
     }
+    bool has_wrong_clocks = world_chance(2);
+    for (int i = 0; i < NODES && has_wrong_clocks; i++) {
+        scenario_set_clock(&cluster.nodes[i]);
+    }
+    for (int i = 0; i < 2 && has_wrong_clocks; i++) {
+        node_kill(lost[i], false);
+        node_start(lost[i]);
+    }
     scenario_work(100, false);
-    bring_back(survivor);
+    if (has_wrong_clocks) { /* the survivor must not hear of their terms */
+        node_kill(survivor, false);
+    } else {
+        bring_back(survivor);
+    }
     scenario_work(world_chance(2) ? 1 : 30, false);
     lose(lost[0], survivor);
     scenario_work(world_chance(2) ? 1 : 40, false);
     lose(lost[1], survivor);
     if (!state.is_away[lost[0]->id] || !state.is_away[lost[1]->id]) {
         cut(lost[0]->id, lost[1]->id); /* or one would relay for the other */
+    }
+    if (has_wrong_clocks) {
+        restart_survivors(survivor, lost);
     }
     for (int i = 0; i < 4000 / STEP_MS; i++) { /* the survivor's links return */
         scenario_work(2, false);

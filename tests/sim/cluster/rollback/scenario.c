@@ -45,10 +45,14 @@ struct sim_node *scenario_leader_of(int partition)
     uint64_t term = 0;
     for (int i = 0; i < cluster.count; i++) {
         const struct partition *replica = scenario_replica_on(&cluster.nodes[i], partition);
-        if (replica != NULL && replica->group->leads && !cluster.nodes[i].is_paused &&
-            raft_term(replica->group->raft) > term) {
+        if (replica == NULL || !replica->group->leads || cluster.nodes[i].is_paused) {
+            continue;
+        }
+        const struct raft *raft = replica->group->raft;
+        uint64_t own = raft_unclean_term(raft) << 32 | raft_term(raft);
+        if (own > term) {
             leader = &cluster.nodes[i];
-            term = raft_term(replica->group->raft);
+            term = own;
         }
     }
     return leader;
@@ -112,6 +116,7 @@ void scenario_produce(int partition, const struct sim_node *leader)
     struct batch_builder builder;
     struct buffer bytes = {0};
     scenario.term = raft_term(scenario_replica_on(leader, partition)->group->raft);
+    scenario.unclean_term = raft_unclean_term(scenario_replica_on(leader, partition)->group->raft);
     scenario.partition = partition;
     scenario.serial++;
     batch_builder_start(&builder);
@@ -127,6 +132,13 @@ void scenario_produce(int partition, const struct sim_node *leader)
         .acks = -1, .timeout_ms = 500, .topic_data = &topic, .topic_data_count = 1};
     caller_ask(&scenario.caller, leader->id, API_PRODUCE, 9, &request, produced);
     buffer_free(&bytes);
+}
+
+void scenario_set_clock(struct sim_node *node)
+{
+    enum { MAX_MS = 3 * 3600 * 1000 };
+    node->wall_ahead_ms = (int64_t)world_random(2 * MAX_MS) - MAX_MS;
+    world_say("node %d: its clock is %d s ahead", node->id, (int)(node->wall_ahead_ms / 1000));
 }
 
 void scenario_step(void)

@@ -22,6 +22,7 @@ struct scenario {
     uint64_t serial; /* of the request in flight */
     int partition;   /* likewise */
     uint64_t term;   /* likewise: of its leader */
+    uint64_t unclean_term; /* likewise: of the grant that its leader knows */
     int16_t replication_factor;
     bool logs_may_differ;
     void (*acknowledged)(int64_t offset);
@@ -36,7 +37,7 @@ void scenario_run(uint64_t seed, bool verbose, void (*script)(void));
 /* Null if the node is down or has none. */
 struct partition *scenario_replica_on(const struct sim_node *node, int partition);
 
-/* The running node that leads in the highest term, or null. */
+/* The running node that leads after the latest unclean election, in the highest term; or null. */
 struct sim_node *scenario_leader_of(int partition);
 
 /* Reads a whole log of the node. */
@@ -45,6 +46,9 @@ void scenario_read_log(const struct sim_node *node, struct partition_log *log,
 
 /* Sends one record with acks=all. */
 void scenario_produce(int partition, const struct sim_node *leader);
+
+/* Sets the node's wall clock up to three hours ahead or behind. */
+void scenario_set_clock(struct sim_node *node);
 
 /* Lets STEP_MS pass. */
 void scenario_step(void);
