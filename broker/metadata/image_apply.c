@@ -40,6 +40,9 @@ static enum status apply_topic(struct image *image, const void *message,
         return STATUS_INVALID;
     }
     image_draft_new(image, record->name, record->topic_id);
+    if (record->inherited_producer_ids > 0) { /* from a snapshot */
+        image->draft.inherited_producer_ids = record->inherited_producer_ids;
+    }
     return STATUS_OK;
 }
 
@@ -458,8 +461,12 @@ static enum status apply_next_group(struct image *image, const void *message,
     (void)changes;
     const struct next_group_record *record = message;
     uint64_t next = (uint64_t)record->next_group_id;
-    if (next > PARTITION_GROUP_ID_END) {
+    if (next > PARTITION_GROUP_ID_END ||
+        record->deleted_names.length > sizeof image->deleted_names) {
         return STATUS_INVALID;
+    }
+    for (size_t i = 0; i < record->deleted_names.length; i++) {
+        image->deleted_names[i] |= record->deleted_names.data[i];
     }
     image->next_group_id = next > image->next_group_id ? next : image->next_group_id;
     return STATUS_OK;

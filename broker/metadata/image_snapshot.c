@@ -48,7 +48,8 @@ static void add_moves(const struct topic_image *topic, struct record_list *recor
 
 static void add_topic(const struct topic_image *topic, struct record_list *records)
 {
-    struct topic_record record = {.name = topic->name, .topic_id = topic->id};
+    struct topic_record record = {.name = topic->name, .topic_id = topic->id,
+                                  .inherited_producer_ids = topic->inherited_producer_ids};
     record_list_add(records, &topic_record_type, 0, &record);
     add_groups(topic, records);
     add_moves(topic, records);
@@ -74,14 +75,25 @@ static void add_other_configs(const struct image *image, struct record_list *rec
     }
 }
 
-static void add_counters(const struct image *image, struct record_list *records)
+/* The filter without its trailing zeros, and so empty in a cluster that has deleted no topic. */
+static struct view deleted_names_of(const struct image *image)
+{
+    struct view filter = {image->deleted_names, sizeof image->deleted_names};
+    while (filter.length > 0 && filter.data[filter.length - 1] == 0) {
+        filter.length--;
+    }
+    return filter;
+}
+
+static void add_counters(const struct image *image, struct view deleted_names,
+                         struct record_list *records)
 {
     if (image->next_producer_id > 0) {
         struct producer_ids_record ids = producer_ids_record_default;
         ids.next_producer_id = image->next_producer_id;
         record_list_add(records, &producer_ids_record_type, 0, &ids);
     }
-    struct next_group_record next = {.next_group_id = (int64_t)image->next_group_id};
+    struct next_group_record next = {(int64_t)image->next_group_id, deleted_names};
     record_list_add(records, &next_group_record_type, 0, &next);
 }
 
@@ -112,7 +124,7 @@ void image_snapshot_nodes(const struct image *image, struct record_list *records
 {
     add_format_level(image, records);
     add_nodes(image, records);
-    add_counters(image, records);
+    add_counters(image, VIEW_EMPTY, records);
 }
 
 void image_snapshot(const struct image *image, struct record_list *records)
@@ -134,5 +146,5 @@ void image_snapshot(const struct image *image, struct record_list *records)
     while ((topic = image_next_topic(image, &cursor)) != NULL) {
         add_topic(topic, records);
     }
-    add_counters(image, records);
+    add_counters(image, deleted_names_of(image), records);
 }

@@ -134,6 +134,43 @@ def test_a_recreated_topic():
         check(cluster, earlier, new)
 
 
+def test_a_metadata_snapshot_keeps_which_topics_were_deleted():
+    """The topic is created again before the snapshot, or after it."""
+    small = {"ottla.shards": 1, "metadata.log.max.record.bytes.between.snapshots": 20000}
+    for is_created_first in (True, False):
+        with Cluster(1, SETTINGS | small) as cluster:
+            cluster.create_topic("t")
+            cluster.create_topic("filler")
+            earlier = new_producers(cluster, 2)
+            write_and_expire(cluster, earlier)
+            with cluster.connect() as client:
+                client.delete_topics(["t"])
+            if is_created_first:
+                cluster.create_topic("t")
+            for i in range(3):
+                value = ",".join(f"{p}:{i}" for p in range(4000))
+                key = "leader.replication.throttled.replicas"
+                cluster.alter_configs(TOPIC, "filler", {key: value})
+            wait_log(cluster[1], "Wrote a metadata snapshot")
+            cluster.restart(1)
+            if not is_created_first:
+                cluster.create_topic("t")
+            check(cluster, earlier, new_producers(cluster, 2))
+
+
+def test_a_producer_goes_on_after_final_errors_of_its_first_batches():
+    def send(producer, sequence, values=(b"v",), key=b"k"):
+        return client.produce("t", 0, batch(list(values), producer, sequence, key=key))[0]
+
+    with Cluster(1, SETTINGS) as cluster, cluster.connect() as client:
+        cluster.create_topic("t", max_message_bytes=2000, cleanup_policy="compact")
+        producer, other = new_producers(cluster, 2)
+        assert send(producer, 0, [b"x" * 5000] * 2) == TOO_LARGE
+        assert send(producer, 2, key=None) == INVALID_RECORD
+        assert send(producer, 4) == send(other, 3) == NOT_ENOUGH_REPLICAS
+        assert [send(producer, 3), send(producer, 4)] == [NONE, NONE]
+
+
 def test_a_restored_cluster():
     with tiering.directory() as store:
         with tiering.new_cluster(1, SETTINGS | store.settings) as cluster:

@@ -72,7 +72,7 @@ static void write_gaps(struct metadata_command *command, struct image *image,
     producer_ids_skip(records, image_next_producer_id(image));
     if (log->recovered.own.time_ms > 0) {
         uint64_t next = image_next_group_id(image) + MIN_GROUP_GAP + random_below(RANDOM_GROUP_GAP);
-        const struct next_group_record record = {.next_group_id = (int64_t)next};
+        const struct next_group_record record = {(int64_t)next, VIEW_EMPTY};
         record_list_add(records, &next_group_record_type, 0, &record);
         add_own_voter(log->broker, image, records);
     }

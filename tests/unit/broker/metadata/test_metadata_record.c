@@ -26,7 +26,7 @@ START_TEST(records_are_found_again)
 {
     struct record_list list = {0};
     for (int i = 0; i < 40; i++) {
-        struct next_group_record record = {.next_group_id = i};
+        struct next_group_record record = {i, VIEW_EMPTY};
         record_list_add(&list, &next_group_record_type, 0, &record);
     }
     ck_assert_uint_eq(list.count, 40);
