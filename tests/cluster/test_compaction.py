@@ -19,6 +19,7 @@ import cases
 import kafka_peer
 import metrics
 import toolchains
+import steering
 import wire
 from client import NONE, until, wait_for
 from cluster import Cluster
@@ -280,6 +281,28 @@ def test_tombstones_stay_for_delete_retention_ms():
         wait_records(cluster, [1], [(b"a", None), (b"b", b"2")])
         cluster.alter_configs(TOPIC_RESOURCE, "t", {"delete.retention.ms": "1"})
         wait_records(cluster, [1], [(b"b", b"2")])
+
+
+def test_tombstones_wait_for_the_retention_groups():
+    def tombstones_are(*keys):
+        write(cluster, [(b"filler", b"x" * 4000)])
+        found = records_on(cluster, 2)
+        return found is not None and [pair for pair in found if pair[0] != b"filler"] == [
+            (key, None) for key in keys
+        ]
+
+    checks = {"log.retention.check.interval.ms": 50, "log.initial.task.delay.ms": 0}
+    with started(3, **checks, **{"offsets.topic.num.partitions": 1}) as cluster:
+        cluster.create_topic("t", 1, 3, **EAGER, ottla_retention_groups="g")
+        for key, value in ((b"a", b"v"), (b"b", b"v"), (b"a", None), (b"b", None)):
+            write(cluster, [(key, value)])
+        wait_for("compacted values", lambda: tombstones_are(b"a", b"b"), 60, 0.1)
+        with cluster.connect(1) as client:
+            client.wait_coordinator("g")
+        steering.commit(cluster, "g", 3)
+        wait_for("the purge of the first", lambda: tombstones_are(b"b"), 60, 0.1)
+        steering.commit(cluster, "g", 4)
+        wait_for("the purge of the second", tombstones_are, 60, 0.1)
 
 
 def test_an_idle_log_keeps_its_newest_record():

@@ -9,6 +9,7 @@
 #include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/retention/hold.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
@@ -131,10 +132,13 @@ static void poll_members(struct partition *partition)
 {
     struct group *group = partition->group;
     size_t count;
-    if (raft_members_index(group->raft) > group->applied_index) {
+    int64_t limit = retention_hold_purge_limit(partition);
+    if (raft_members_index(group->raft) > group->applied_index ||
+        limit <= log_cleaner_allowed_offset(partition->log)) {
         return;
     }
     int64_t clean_offset = clean_offset_of(partition);
+    clean_offset = clean_offset < limit ? clean_offset : limit;
     const struct raft_member *members = raft_members(group->raft, &count);
     for (size_t i = 0; i < count; i++) {
         if (!peers_is_alive(group->shard->broker, members[i].id)) {

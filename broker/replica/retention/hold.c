@@ -19,6 +19,7 @@
 struct retention_hold {
     int32_t epoch;       /* of the last check */
     int64_t safe_offset; /* deletions below it are consumed, or were logged */
+    int64_t consumed_offset; /* by the slowest group; -1: none, or unknown */
     int64_t held_bytes;
     size_t group_length;
     uint8_t group[];
@@ -38,7 +39,7 @@ bool retention_hold_applies(const struct partition *partition)
         return false;
     }
     const struct topic_settings *settings = topic_image_settings(partition->group->topic);
-    return settings->waits_for_groups && settings->deletes &&
+    return settings->waits_for_groups && (settings->deletes || settings->compacts) &&
            partition_error(partition) == KAFKA_NONE;
 }
 
@@ -129,7 +130,8 @@ static int64_t report_loss(const struct partition *partition, struct slowest_gro
 
 void retention_hold_check(struct partition *partition, struct slowest_group slowest)
 {
-    int64_t retention_ms = topic_image_settings(partition->group->topic)->retention_ms;
+    const struct topic_settings *settings = topic_image_settings(partition->group->topic);
+    int64_t retention_ms = settings->deletes ? settings->retention_ms : -1;
     struct walk walk = {clock_wall_ms() - retention_ms, slowest.offset,
                         partition_start_offset(partition)};
     if (retention_ms >= 0) {
@@ -138,8 +140,8 @@ void retention_hold_check(struct partition *partition, struct slowest_group slow
     int64_t safe_offset = report_loss(partition, slowest);
     struct retention_hold *hold =
         memory_resize(partition->hold, 1, sizeof *hold + slowest.id.length);
-    *hold = (struct retention_hold){partition_epoch(partition), safe_offset, walk.held_bytes,
-                                    slowest.id.length};
+    *hold = (struct retention_hold){partition_epoch(partition), safe_offset, slowest.offset,
+                                    walk.held_bytes, slowest.id.length};
     memcpy(hold->group, slowest.id.data, slowest.id.length);
     partition->hold = hold;
     const struct group *group = partition->group;
@@ -155,6 +157,15 @@ void retention_hold_check(struct partition *partition, struct slowest_group slow
                  "for an active controller. Restore the controller quorum.",
                  VIEW_PRINT(group->topic->name), partition->number);
     }
+}
+
+int64_t retention_hold_purge_limit(const struct partition *partition)
+{
+    if (!topic_image_settings(partition->group->topic)->waits_for_groups) {
+        return INT64_MAX;
+    }
+    const struct retention_hold *hold = current_hold(partition);
+    return hold != NULL && hold->consumed_offset > 0 ? hold->consumed_offset : 0;
 }
 
 struct held_records retention_held(const struct partition *partition)

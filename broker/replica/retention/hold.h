@@ -29,6 +29,9 @@ bool retention_hold_is_urgent(const struct partition *partition);
  * broker may have missed a new group, so it keeps them. */
 void retention_hold_check(struct partition *partition, struct slowest_group slowest);
 
+/* On the leader: tombstones from this offset on must stay, because a group has not read them. */
+int64_t retention_hold_purge_limit(const struct partition *partition);
+
 /* The result of the last check; nothing for any other replica. `partition` may be null. */
 struct held_records retention_held(const struct partition *partition);
 
