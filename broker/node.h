@@ -97,6 +97,7 @@ struct broker {
     /* replica/ */
     struct admission *admission;
     struct throttle *throttle;
+    struct first_sequences *first_sequences;
     struct scrubber *scrubber;
     atomic_int diverged_groups; /* replicas that differ from their leader's */
     struct remote_node *remote; /* null without a remote store */

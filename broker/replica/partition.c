@@ -17,6 +17,7 @@
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/in_sync.h"
+#include "broker/replica/producers/first_sequences.h"
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/proposals.h"
 #include "broker/replica/replicas.h"
@@ -343,6 +344,14 @@ static void expect_missing(struct partition *partition, const struct producer_ba
         missing.base_sequence = sequence;
         refused_note(&partition->refused, &missing, CAUSE_BUSY, clock_monotonic_ms());
     }
+}
+
+static bool follows_final_error(const struct append *append)
+{
+    const struct group *group = append->partition->group;
+    const struct batch_header header = header_of(append);
+    return first_sequences_has(group->shard->broker->first_sequences, group->topic->id,
+                               append->partition->number, &header);
 }
 
 static bool check_producer(struct append *append, const struct producer_batch *batch)

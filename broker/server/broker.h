@@ -16,6 +16,7 @@
 #include "broker/replica/admission.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/producers/first_sequences.h"
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
@@ -67,6 +68,7 @@ struct server {
     struct directory directory;
     struct admission admission;
     struct throttle throttle;
+    struct first_sequences first_sequences;
 
     struct acceptor *acceptors[LISTENER_LIMIT];
     int acceptor_count;

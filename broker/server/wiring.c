@@ -84,5 +84,6 @@ void server_wire(struct server *server)
     node->peer_listener = &replica_listener;
     node->admission = &server->admission;
     node->throttle = &server->throttle;
+    node->first_sequences = &server->first_sequences;
     node->dispatcher = &api_dispatcher;
 }

@@ -23,7 +23,7 @@ from past_producers import (
     write_and_expire,
 )
 
-OUT_OF_ORDER_SEQUENCE = 45
+TOO_LARGE, OUT_OF_ORDER_SEQUENCE, INVALID_RECORD = 10, 45, 87
 TOPIC = 2
 
 

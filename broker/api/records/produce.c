@@ -25,6 +25,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/batch_limit.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/producers/first_sequences.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -419,6 +420,22 @@ static bool forward_parts(struct request *request)
     return request->cancel != NULL;
 }
 
+static void note_final_error(const struct request *request, int16_t error,
+                             const struct produce_request_topic_produce_data *topic_data,
+                             const struct produce_request_partition_produce_data *data)
+{
+    struct batch_header header;
+    if (error == KAFKA_NONE || kafka_error_is_retriable(error) ||
+        request->api_version < FIRST_BATCH_VERSION || data->records.bytes.length == 0) {
+        return;
+    }
+    const struct topic_image *topic = find_topic(request, topic_data);
+    if (topic != NULL && batch_read_header(data->records.bytes, &header) == STATUS_OK) {
+        first_sequences_note(request->home->broker->first_sequences, topic->id, data->index,
+                             &header);
+    }
+}
+
 static void produce_done(struct request *request)
 {
     const struct produce_request *message = request->message;
@@ -460,6 +477,7 @@ static void produce_done(struct request *request)
                              sizeof *topic->partition_responses);
         topic->partition_responses_count = data->partition_data_count;
         for (int32_t p = 0; p < data->partition_data_count; p++) {
+            note_final_error(request, part->part.error, data, &data->partition_data[p]);
             fill_part(request, part++, &topic->partition_responses[p]);
         }
     }
