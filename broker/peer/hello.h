@@ -18,7 +18,7 @@ struct shard;
 /* Versions of peer.schema that this program speaks with other nodes. Who changes that page raises
  * the last one, and goes on speaking the one before with nodes that know no better: so a cluster is
  * upgraded node by node. */
-enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 4 };
+enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 5 };
 
 /* The protocol version that added format levels, and the message version of its PeerHello. */
 enum { HELLO_VERSION_FORMAT_LEVELS = 2, HELLO_BODY_FORMAT_LEVELS = 1 };
@@ -31,6 +31,9 @@ enum { HELLO_VERSION_COMPARE = 4 };
 
 /* Likewise for reverse links and relays, with the message version of its PeerHello. */
 enum { HELLO_VERSION_ROUTES = 4, HELLO_BODY_ROUTES = 3 };
+
+/* The protocol version that added PeerRewind. */
+enum { HELLO_VERSION_REWIND = 5 };
 
 /* The message version with a quorum recovery. It needs no protocol version, because a PeerHello may
  * be longer than its reader knows. */

@@ -150,7 +150,8 @@ static void reject(struct coordinator_call *call, enum kafka_error error)
 /* Offsets that another coordinator has raised since must not be read back as they were. */
 static enum coordinator_confirmation confirmation(const struct coordinator_call *call)
 {
-    return call->api == API_OFFSET_FETCH ? CONFIRM_BEFORE : CONFIRM_NEVER;
+    bool reads_offsets = call->api == API_OFFSET_FETCH || call->api == API_PEER_REWIND;
+    return reads_offsets ? CONFIRM_BEFORE : CONFIRM_NEVER;
 }
 
 static void flush(void *machine)

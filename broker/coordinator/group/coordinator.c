@@ -226,6 +226,8 @@ static request_handler *handler_of(enum api_key api)
         return coordinator_handle_describe_rebalance;
     case API_SEEK_GROUP:
         return coordinator_handle_seek;
+    case API_PEER_REWIND:
+        return coordinator_handle_rewind;
     case API_DELETE_GROUPS:
         return coordinator_handle_delete_groups;
     default:

@@ -146,7 +146,7 @@ bool coordinator_is_active(const struct coordinator *coordinator);
 
 /* Whether this API is answered here: JoinGroup, SyncGroup, Heartbeat, LeaveGroup, OffsetCommit,
  * TxnOffsetCommit, OffsetFetch, OffsetDelete, ListGroups, DescribeGroups, DeleteGroups,
- * DescribeRebalance, SeekGroup, and those of modern_serves. */
+ * DescribeRebalance, SeekGroup, PeerRewind, and those of modern_serves. */
 bool coordinator_serves(enum api_key api);
 
 /* One request; `request` is the decoded struct of `api` in context->version and is not needed

@@ -219,6 +219,7 @@ void coordinator_handle_list(const struct request_context *request, const void *
 void coordinator_handle_describe(const struct request_context *request, const void *message);
 void coordinator_handle_describe_rebalance(const struct request_context *request,
                                            const void *message);
+void coordinator_handle_rewind(const struct request_context *request, const void *message);
 void coordinator_handle_delete_groups(const struct request_context *request, const void *message);
 
 #endif

@@ -319,6 +319,24 @@ void offset_store_apply_open(struct offset_store *store, int64_t producer_id, st
     open_hold(store, key);
 }
 
+void offset_store_each_open_offset(const struct offset_store *store,
+                                   void (*visit)(void *owner, const struct coordinator_key *key,
+                                                 const struct coordinator_offset *offset),
+                                   void *owner)
+{
+    for (const struct open_transaction *at = store->transactions; at != NULL; at = at->hh.next) {
+        for (const struct open_record *record = at->records; record != NULL;
+             record = record->next) {
+            const struct coordinator_key key = coordinator_read_key(record->key);
+            struct coordinator_offset offset;
+            if (record->value.data != NULL &&
+                coordinator_read_offset_value(record->value, &offset)) {
+                visit(owner, &key, &offset);
+            }
+        }
+    }
+}
+
 /* Applies what the transaction kept back, unless a later record already spoke for the partition. */
 static void apply_kept(struct offset_store *store, const struct open_record *record)
 {

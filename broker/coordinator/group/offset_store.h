@@ -91,6 +91,12 @@ typedef void offset_store_key_visitor(void *owner, const struct coordinator_key 
 void offset_store_each_open(const struct offset_store *store, struct view group,
                             offset_store_key_visitor *visit, void *owner);
 
+/* Calls `visit` for each offset that an open transaction holds, of any group. */
+void offset_store_each_open_offset(const struct offset_store *store,
+                                   void (*visit)(void *owner, const struct coordinator_key *key,
+                                                 const struct coordinator_offset *offset),
+                                   void *owner);
+
 /* Whether an open transaction holds any offset of the group. */
 bool offset_store_has_open(const struct offset_store *store, struct view group);
 

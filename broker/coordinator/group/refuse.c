@@ -15,6 +15,7 @@
 #include "messages/offset_commit.h"
 #include "messages/offset_delete.h"
 #include "messages/offset_fetch.h"
+#include "messages/rewind.h"
 #include "messages/steering.h"
 #include "messages/sync_group.h"
 #include "messages/txn_offset_commit.h"
@@ -176,6 +177,9 @@ static void refuse_plain(enum api_key api, int16_t error, void *response)
         break;
     case API_SEEK_GROUP:
         *(struct seek_group_response *)response = (struct seek_group_response){.error_code = error};
+        break;
+    case API_PEER_REWIND:
+        *(struct peer_rewind_response *)response = (struct peer_rewind_response){error};
         break;
     case API_DESCRIBE_REBALANCE:
         *(struct describe_rebalance_response *)response = describe_rebalance_response_default;

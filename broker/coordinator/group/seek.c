@@ -99,7 +99,7 @@ static struct batch *prepare(const struct request_context *request,
                              const struct seek_group_request *seek, size_t other_bytes,
                              struct seek_group_response *response)
 {
-    if (has_pending_transaction(request->coordinator, seek->group_id)) {
+    if (seek->topics_count > 0 && has_pending_transaction(request->coordinator, seek->group_id)) {
         reject(response, KAFKA_UNSTABLE_OFFSET_COMMIT,
                "An open transaction has offsets of the group. Try again when it has ended.");
         return NULL;
@@ -114,7 +114,7 @@ static struct batch *prepare(const struct request_context *request,
     for (int32_t t = 0; t < seek->topics_count && is_valid; t++) {
         is_valid = put_topic(request, &seek->topics[t], batch, response);
     }
-    if (is_valid && batch->count == 0) {
+    if (is_valid && batch->count == 0 && !request->context->is_rewind) {
         is_valid = reject(response, KAFKA_INVALID_REQUEST, "The request has no offsets.");
     }
     if (!is_valid) {
@@ -205,7 +205,7 @@ void coordinator_handle_seek(const struct request_context *request, const void *
         reject(&rejection, KAFKA_UNKNOWN_SERVER_ERROR, NULL);
     } else if (group == NULL) {
         reject(&rejection, KAFKA_GROUP_ID_NOT_FOUND, NULL);
-    } else if (!has_only_consumers(group)) {
+    } else if (!has_only_consumers(group) && !request->context->is_rewind) {
         reject_type(&rejection);
     } else {
         batch = prepare(request, seek, group->protocol_type.length, &rejection);
@@ -239,7 +239,7 @@ void seek_modern_group(struct modern_call *call, struct modern_group *group)
 {
     const struct request_context request = {call->all->coordinator, &call->context, call->api};
     struct batch *offsets = NULL;
-    if (group->type != &consumer_group_type) {
+    if (group->type != &consumer_group_type && (group->share != NULL || !call->context.is_rewind)) {
         reject_type(call->response);
     } else {
         offsets = prepare(&request, call->request, removal_bytes(group), call->response);
@@ -248,7 +248,9 @@ void seek_modern_group(struct modern_call *call, struct modern_group *group)
         modern_respond(call, NULL);
         return;
     }
-    const struct coordinator_record *records = coordinator_batch_views(offsets);
+    const struct coordinator_record *records =
+        offsets->count > 0 ? coordinator_batch_views(offsets) : NULL;
+    bool needs_fence = group->members != NULL || !call->context.is_rewind;
     for (size_t i = 0; i < offsets->count; i++) {
         record_map_put(&group->pending, records[i].key, records[i].value);
     }
@@ -258,7 +260,7 @@ void seek_modern_group(struct modern_call *call, struct modern_group *group)
         modern_remove(group->members);
     }
     modern_members_left(group, REASON, VIEW_NULL);
-    modern_set_assignment_epoch(group, group->epoch, modern_now(group));
+    modern_set_assignment_epoch(group, group->epoch, needs_fence ? modern_now(group) : 0);
     modern_respond(call, group);
 }
 

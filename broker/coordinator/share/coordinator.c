@@ -7,6 +7,7 @@
 #include <uthash.h>
 
 #include "base/memory.h"
+#include "broker/coordinator/common/rewind.h"
 #include "broker/coordinator/common/texts.h"
 #include "protocol/records.h"
 
@@ -255,11 +256,55 @@ static void run(struct share_coordinator *coordinator, struct share_operation *o
     }
 }
 
+/* Drops the state from `end` on. Leader epoch 0 fences a share partition that has loaded it. */
+static void truncate_state(struct share_snapshot_value *value, int64_t end)
+{
+    int32_t kept = 0;
+    int64_t complete = 0;
+    for (; kept < value->state_batches_count && value->state_batches[kept].first_offset < end;
+         kept++) {
+        struct SHARE_STATE_BATCH *batch = &value->state_batches[kept];
+        batch->last_offset = batch->last_offset < end ? batch->last_offset : end - 1;
+        if (batch->delivery_state == SHARE_ACKNOWLEDGED ||
+            batch->delivery_state == SHARE_ARCHIVED) {
+            complete += batch->last_offset - batch->first_offset + 1;
+        }
+    }
+    value->state_batches_count = kept;
+    value->start_offset = value->start_offset < end ? value->start_offset : end;
+    value->delivery_complete_count = complete < INT32_MAX ? (int32_t)complete : INT32_MAX;
+    value->leader_epoch = 0;
+}
+
+static void run_rewind(struct share_coordinator *coordinator, struct rewind *rewind, int64_t now_ms)
+{
+    for (struct entry *entry = coordinator->entries; entry != NULL; entry = entry->hh.next) {
+        struct share_snapshot_value *value = &entry->value;
+        const struct peer_rewind_request_tail *tail =
+            rewind_find(rewind, VIEW_NULL, entry->topic_id, entry->partition);
+        int32_t count = value->state_batches_count;
+        int64_t end = count > 0 ? value->state_batches[count - 1].last_offset : -1;
+        end = end < INT64_MAX ? end + 1 : end;
+        end = end > value->start_offset ? end : value->start_offset;
+        struct share_snapshot_key key;
+        if (tail != NULL && !entry->is_deleted && end > tail->end_offset &&
+            share_key_read(entry->key, &key) && rewind_add(rewind, key.group_id, tail, end)) {
+            truncate_state(value, tail->end_offset);
+            stamp(coordinator, entry, now_ms);
+        }
+    }
+}
+
 void share_coordinator_request(struct share_coordinator *coordinator,
                                struct share_operation *operation, int64_t now_ms)
 {
-    assert(operation->error == KAFKA_NONE && operation->group.data != NULL);
-    run(coordinator, operation, now_ms);
+    assert(operation->error == KAFKA_NONE);
+    if (operation->api == API_PEER_REWIND) {
+        run_rewind(coordinator, operation->rewind, now_ms);
+    } else {
+        assert(operation->group.data != NULL);
+        run(coordinator, operation, now_ms);
+    }
     operation->batch_id = coordinator->appended_id;
     if (!list_is_empty(&coordinator->dirty)) {
         list_push_back(&coordinator->unflushed, &operation->link);

@@ -12,6 +12,7 @@
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
+struct rewind;
 struct share_coordinator;
 
 /* One partition of a request of the APIs 83 to 87. The result replaces the request's values. */
@@ -30,6 +31,7 @@ struct share_operation {
      * it was deleted and initialized again with the same state epoch. */
     bool is_strict;
     struct arena *arena; /* for the batches of a result */
+    struct rewind *rewind; /* PeerRewind, which uses no other field; it gets the moves */
 
     int16_t error;
     struct view message;
