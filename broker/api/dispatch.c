@@ -201,6 +201,7 @@ static const struct service services[] = {
     {API_DESCRIBE_AGES, ON_BROKER | INSIDE, EACH(DESCRIBE, TOPIC), describe_ages_handle},
     {API_SEEK_GROUP, ON_BROKER, NAMED(DELETE, GROUP), seek_group_handle, .changes = true},
     {API_DESCRIBE_TOPIC_USE, ON_BROKER, EACH(DESCRIBE, TOPIC), describe_topic_use_handle},
+    {API_REWIND_GROUPS, ON_BROKER, CLUSTER(ALTER), rewind_groups_handle, .changes = true},
     {API_ALTER_MIRROR, ON_BROKER | INSIDE, CLUSTER(ALTER), alter_mirror_handle,
      access_respond_with_error, alter_mirror_check, .changes = true},
     {API_DESCRIBE_MIRRORS, ON_BROKER, CLUSTER(DESCRIBE), describe_mirrors_handle},

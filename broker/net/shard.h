@@ -56,6 +56,7 @@ struct shard {
     struct fetch_converter *converter; /* broker/api/legacy/fetch_conversion.h; null until used */
     struct consumption_writer *consumption; /* broker/consumption/writer.h; null until used */
     struct share_shard *share;       /* broker/share/share_shard.h */
+    struct rewinds *rewinds;          /* broker/rewind/rewinds.h; null until used */
     struct retention_poll *retention; /* broker/retention/group_poll.h; null until used */
     struct acl_cache *acl_cache;     /* broker/authorizer/acl_cache.h */
     struct shard_health health;

@@ -27,7 +27,8 @@ static bool is_full(const struct group *group)
 {
     const struct broker *broker = group->shard->broker;
     const struct admissions *here = &group->shard->replicas->admissions;
-    if (log_shard_is_behind(group->dir->logs) || replay_limit_is_reached(group->dir)) {
+    if (log_shard_is_behind(group->dir->logs) || replay_limit_is_reached(group->dir) ||
+        lost_tail_holds(group)) {
         return true;
     }
     if (!group_is_replicated(group)) {

@@ -670,6 +670,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     replicas_add_group(shard->replicas, group);
     *out = group;
     group_move_note(group);
+    lost_tail_open(group);
     begin(group);
     return STATUS_OK;
 }

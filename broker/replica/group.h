@@ -26,6 +26,7 @@
 #include "broker/replica/dirs/shard_dir.h"
 #include "broker/replica/divergence/divergence.h"
 #include "broker/replica/grants/grants.h"
+#include "broker/replica/recovery/lost_tail.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 #include "storage/partition_log.h"
@@ -157,6 +158,7 @@ struct group {
     struct claims claims;             /* on its files */
     struct divergence divergence;
     struct group_grants grants;
+    struct group_lost_tail lost_tail;
     bool is_restoring;                /* serves no client (tiering/restore_source.h) */
     struct remote_leader *remote;     /* tiering/remote_leader.h; null as a rule */
     struct full_members *full;        /* space/full_disk.h; null: none */

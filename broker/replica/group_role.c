@@ -102,6 +102,7 @@ static void begin_leading(struct group *group)
             delay_leader_start(partition->delay);
         }
     }
+    lost_tail_lead(group);
     group_move_note(group); /* the leader before may have begun what is wanted no more */
     group_tell_role(group);
     in_sync_begin(group);

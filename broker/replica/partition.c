@@ -368,9 +368,14 @@ static bool check_producer(struct append *append, const struct producer_batch *b
     }
     bool skips_first = answer.is_unverified && !append->starts_at_zero &&
                        !past_producers_has(partition, batch->producer_id);
-    if (skips_first) {
+    if (skips_first && follows_final_error(append)) {
+        return true;
+    }
+    /* A batch that was lost with the log's tail does not come again. */
+    if (skips_first && batch->producer_id >= partition->lost_tail.producer_ids) {
         expect_missing(partition, batch, 0);
     } else if (answer.missing_sequence >= 0 && answer.last_offset < partition->lead_offset &&
+               answer.last_offset >= partition->lost_tail.end_offset &&
                group_is_replicated(partition->group)) {
         expect_missing(partition, batch, answer.missing_sequence);
     }

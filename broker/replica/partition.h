@@ -34,6 +34,7 @@ struct partition {
     struct list watches;      /* struct watch */
     struct refused *refused;  /* what producers are to send again; null as a rule */
     struct id_ranges past_producers; /* producers/past_producers.h */
+    struct partition_lost_tail lost_tail;
     struct gated_producer *gate; /* transactions/gate.h; null as a rule */
     struct delay_store *delay;   /* delay/delay_store.h; null as a rule */
     struct tier_log *tiers;      /* tiering/tier_log.h; null as a rule */

@@ -59,6 +59,9 @@ struct replicas_listener {
     void (*prepare)(struct shard *shard, struct group_start *start);
     /* Any topic was deleted. */
     void (*topic_deleted)(struct shard *shard, const struct topic_image *topic);
+    /* A partition that is led here may have lost its tail (recovery/lost_tail.h). Returns the
+     * number of the report, for lost_tail_release. */
+    uint64_t (*tail_lost)(struct shard *shard, const struct partition *partition, bool is_likely);
     /* No partition group of the shard is starting any more. */
     void (*groups_started)(struct shard *shard);
 };
@@ -125,6 +128,7 @@ struct replicas {
     const struct image_changes *deferred_changes; /* of the first update; see replicas_change */
     unsigned groups_starting;         /* not open yet, or without a leader */
     unsigned checkpoints_pending;
+    uint64_t released_report;         /* recovery/lost_tail.h */
     bool requests_grants;             /* a PeerGrant is in flight */
     uint64_t current_metadata_index;  /* see replicas_metadata_is_current; one more, 0: unknown */
     bool is_closing;

@@ -33,6 +33,7 @@
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/records/validation.h"
 #include "broker/retention/group_poll.h"
+#include "broker/rewind/rewinds.h"
 #include "broker/server/data_dirs.h"
 #include "broker/share/share_shard.h"
 #include "broker/authorizer/acl_cache.h"
@@ -220,6 +221,7 @@ static void shard_tick(struct shard *shard)
         shard->connections->received_bytes + shard->replicas->delay_queue.proposed_bytes, now_ms);
     replicas_tick(shard->replicas, now_ms);
     retention_poll_tick(shard, now_ms);
+    rewinds_tick(shard, now_ms);
     scrubber_tick(shard, now_ms);
     group_moves_tell(shard, now_ms);
     peers_tick(shard, now_ms);
@@ -589,6 +591,7 @@ static void close_shards(struct broker *broker)
         shard_close(shard);
         consumption_close(shard);
         retention_poll_close(shard);
+        rewinds_close(shard);
         free(shard->replicas);
         free(shard->sessions);
         free(shard->producer_ids);

@@ -11,6 +11,7 @@
 #include "broker/mqtt/host.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/replica/replicas.h"
+#include "broker/rewind/rewinds.h"
 #include "broker/server/broker.h"
 
 /* Before its replicas are open and after they are closed, a shard has none to notify. */
@@ -63,6 +64,7 @@ const struct replicas_listener server_replicas_listener = {
     .close = coordinators_close,
     .prepare = prepare_group,
     .topic_deleted = topic_deleted,
+    .tail_lost = rewinds_add,
     .groups_started = metadata_log_groups_started,
 };
 

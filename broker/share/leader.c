@@ -550,6 +550,18 @@ void share_leaders_release(struct shard *here, uint64_t holder)
     }
 }
 
+void share_leader_reload(struct shard *shard, struct view group, struct uuid topic_id,
+                         int32_t partition)
+{
+    for (struct share_leader *at = shard->share->leaders; at != NULL; at = at->hh.next) {
+        if (at->partition == partition && uuid_equal(at->topic_id, topic_id) &&
+            view_equal(at->group, group)) {
+            close_leader(at, KAFKA_NONE);
+            return;
+        }
+    }
+}
+
 void share_leaders_close(struct shard *shard)
 {
     assert(shard->share->is_stopped);

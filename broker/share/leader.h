@@ -111,4 +111,8 @@ void share_leaders_close(struct shard *shard);
 /* A read was slow: offers no records until another read may succeed. */
 void share_leader_pause(struct share_leader *leader, struct partition *partition);
 
+/* The stored state has changed: drops the share partition, if any, so that it is loaded again. */
+void share_leader_reload(struct shard *shard, struct view group, struct uuid topic_id,
+                         int32_t partition);
+
 #endif

@@ -39,6 +39,7 @@ LAYERS = (
     "broker/balance/",
     "broker/share/",
     "broker/retention/",
+    "broker/rewind/",
     "broker/mirror/",
     "broker/mqtt/",
     "broker/api/",

@@ -16,6 +16,7 @@ void describe_clients_handle(struct request *request);
 void describe_ages_handle(struct request *request);
 void seek_group_handle(struct request *request);
 void describe_topic_use_handle(struct request *request);
+void rewind_groups_handle(struct request *request);
 void balance_handle(struct request *request);
 void sample_replicas_handle(struct request *request);
 void backup_operations_handle(struct request *request);

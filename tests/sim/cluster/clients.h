@@ -13,6 +13,9 @@
 
 /* The topic that producers write to. */
 #define WORK_TOPIC "work"
+/* Groups commit counters, which are no positions in a log. The broker would move them back to the
+ * end of any topic that can lose a tail. */
+#define COUNTER_TOPIC "__consumer_offsets"
 
 /* How many tries without an answer a committer remembers. */
 enum { DOUBTFUL_MOST = 64 };

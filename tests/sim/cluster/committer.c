@@ -101,7 +101,7 @@ static void commit(struct client *client)
     part.committed_metadata = VIEW_EMPTY;
     struct offset_commit_request_offset_commit_request_topic topic =
         offset_commit_request_offset_commit_request_topic_default;
-    topic.name = VIEW_LITERAL(WORK_TOPIC);
+    topic.name = VIEW_LITERAL(COUNTER_TOPIC);
     topic.partitions = &part;
     topic.partitions_count = 1;
     struct offset_commit_request request = offset_commit_request_default;
@@ -143,7 +143,7 @@ void committer_ask_offset(struct client *client, int number, int node, answered 
     char name[NAME];
     int32_t partition = 0;
     struct offset_fetch_request_offset_fetch_request_topic topic = {
-        .name = VIEW_LITERAL(WORK_TOPIC), .partition_indexes = &partition,
+        .name = VIEW_LITERAL(COUNTER_TOPIC), .partition_indexes = &partition,
         .partition_indexes_count = 1};
     struct offset_fetch_request request = offset_fetch_request_default;
     request.group_id = group_name(number, name);

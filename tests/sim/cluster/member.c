@@ -284,7 +284,7 @@ static void commit(struct client *client, bool is_late)
     part.committed_metadata = VIEW_EMPTY;
     struct offset_commit_request_offset_commit_request_topic topic =
         offset_commit_request_offset_commit_request_topic_default;
-    topic.name = VIEW_LITERAL(WORK_TOPIC);
+    topic.name = VIEW_LITERAL(COUNTER_TOPIC);
     topic.partitions = &part;
     topic.partitions_count = 1;
     struct offset_commit_request request = offset_commit_request_default;
@@ -342,7 +342,7 @@ static void fetch(struct client *client)
         client->member.floors[i] = acked[i];
     }
     struct offset_fetch_request_offset_fetch_request_topic topic = {
-        .name = VIEW_LITERAL(WORK_TOPIC), .partition_indexes = partitions,
+        .name = VIEW_LITERAL(COUNTER_TOPIC), .partition_indexes = partitions,
         .partition_indexes_count = MODEL_PARTITIONS};
     struct offset_fetch_request request = offset_fetch_request_default;
     request.group_id = GROUP_NAME;

@@ -25,7 +25,7 @@
 enum { LINE = 200, OWN = 15, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
-    "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=2",
+    "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=4",
     "transaction.state.log.num.partitions=2", "transaction.state.log.segment.bytes=3000",
     "default.replication.factor=3",
     "journal.file.bytes=1048576", "journal.size.bytes=33554432",

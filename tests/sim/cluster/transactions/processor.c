@@ -264,7 +264,7 @@ static void commit_offset(struct processor *processor)
         txn_offset_commit_request_txn_offset_commit_request_partition_default;
     part.committed_offset = processor->entry.number + 1;
     struct txn_offset_commit_request_txn_offset_commit_request_topic topic = {
-        .name = VIEW_LITERAL(LEDGER_TOPIC), .partitions = &part, .partitions_count = 1};
+        .name = VIEW_LITERAL(COUNTER_TOPIC), .partitions = &part, .partitions_count = 1};
     struct txn_offset_commit_request request = txn_offset_commit_request_default;
     request.transactional_id = ledger_name(processor->pipeline);
     request.group_id = ledger_name(processor->pipeline);
