@@ -64,6 +64,7 @@ cli_sources = files(
   'shortcuts/client.c',
   'shortcuts/cluster.c',
   'shortcuts/cluster_recover.c',
+  'shortcuts/cluster_rewind.c',
   'shortcuts/consume.c',
   'shortcuts/doctor.c',
   'shortcuts/group.c',

@@ -8,6 +8,7 @@
 #include "client/admin/replicas.h"
 #include "client/admin/partition_counts.h"
 #include "cli/shortcuts/balance.h"
+#include "cli/shortcuts/cluster_rewind.h"
 #include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/report.h"
 
@@ -257,6 +258,7 @@ int people_cluster_main(int count, char **words)
         {"elect", "Return each partition to its preferred leader.", elect},
         {"recover", "Continue offline partitions from their best surviving replica.",
          people_recover},
+        {"rewind", "Move groups that are beyond the end of a log back to it.", people_rewind},
         {"reassignments", "Show the partition reassignments in progress.", reassignments},
         {"drain", "Cordon the named brokers, and move all replicas off them.", people_drain},
         {"uncordon", "Let the named brokers take replicas again.", people_uncordon},
