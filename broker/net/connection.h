@@ -77,6 +77,7 @@ struct connection {
     struct sasl_login *login;    /* broker/api/security/sasl_login.h; null before a handshake */
     struct probation *probation; /* broker/net/probation.h; null: within the limits */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
+    uint64_t peer_since_ms;      /* that node's since_ms at the PeerHello */
     struct peer_link *opener;    /* of a reversed one, while both exist */
     struct shard *works_for;     /* the shard that all its last requests went to, if another one */
     unsigned worked_for;         /* how many those are */

@@ -123,6 +123,7 @@ static void let_in(struct request *request, const struct peer_hello_request *hel
     node_level_raise(broker, hello->format_level);
     liveness_is_controller(broker->liveness, node, hello->controller_directory_id);
     uint32_t home = (uint32_t)hello->shard % (uint32_t)broker->shard_count;
+    request->connection->peer_since_ms = atomic_load(&node->since_ms);
     connection_becomes_peer(request->connection, node, &broker->shards[home]);
     const struct place place = place_of(hello->host, hello->port);
     peers_came(broker, hello->node_id, hello->shard, hello->shard_count, &place);

@@ -140,6 +140,10 @@ void peer_leaders_handle(struct request *request)
 {
     struct broker *broker = request->home->broker;
     assert(request->connection->peer != NULL);
+    if (request->connection->peer_since_ms != atomic_load(&request->connection->peer->since_ms)) {
+        request_finish_silently(request, request->home, true); /* late, from a replaced process */
+        return;
+    }
     const struct peer_leaders_request *wire = request->message;
     bool is_wanted = request->api_version == 0 || (is_from_controller(request->connection) &&
                                                    reach_note_serving(broker, wire->leader_id));
