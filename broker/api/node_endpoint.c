@@ -137,7 +137,7 @@ struct told_leader told_leader_of(const struct request *request, uint64_t group_
 {
     const struct broker *broker = request->home->broker;
     struct group_leader leader = directory_get(broker->directory, group_id);
-    struct told_leader told = {-1, leader.epoch, KAFKA_LEADER_NOT_AVAILABLE};
+    struct told_leader told = {-1, -1, KAFKA_LEADER_NOT_AVAILABLE};
     struct node_endpoint endpoint;
     if (leader.leader < 0) {
         return told;
@@ -149,11 +149,9 @@ struct told_leader told_leader_of(const struct request *request, uint64_t group_
      * one that is told of no leader asks again soon. */
     if (reach_is_serving(broker, leader.leader) &&
         node_endpoint_of(request, leader.leader, &endpoint)) {
-        told.id = leader.leader;
-        told.error = KAFKA_NONE;
-    } else {
-        told.error = error_of(request, leader.leader);
+        return (struct told_leader){leader.leader, leader.epoch, KAFKA_NONE};
     }
+    told.error = error_of(request, leader.leader);
     return told;
 }
 

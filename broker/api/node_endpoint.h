@@ -37,12 +37,13 @@ int32_t node_endpoint_controller(const struct request *request);
 /* Who leads a partition group, as the request's client is told. */
 struct told_leader {
     int32_t id;    /* -1: nobody who can be told */
-    int32_t epoch; /* -1: none yet */
+    int32_t epoch; /* -1 exactly when `id` is */
     int16_t error; /* Kafka's, for a partition without a leader; else none */
 };
 
 /* The leader as the directory has it; one that is lost, fenced or without the client's listener
- * counts as none. */
+ * counts as none. "No leader" has no epoch: the term may get a leader later, or have one on another
+ * node, and librdkafka 2.4 to 2.6 keeps the first state that it sees for an epoch. */
 struct told_leader told_leader_of(const struct request *request, uint64_t group_id);
 
 /* Nodes that an answer names as leaders, each once (KIP-951). Starts zeroed. */

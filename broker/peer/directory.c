@@ -11,6 +11,11 @@
 
 _Static_assert(TABLE_GROUPS * DIRECTORY_TABLES == PARTITION_GROUP_ID_END, "every id has an entry");
 
+static uint64_t pack(int32_t leader, int32_t epoch)
+{
+    return (uint64_t)(uint32_t)leader << 32 | (uint32_t)epoch;
+}
+
 static struct directory_table *table_of(const struct directory *directory, uint64_t group_id)
 {
     return group_id >= PARTITION_GROUP_ID_END
@@ -62,8 +67,7 @@ void directory_add(struct directory *directory, uint64_t group_id)
     }
     struct directory_page *page = memory_new_zero(1, sizeof *page);
     for (int i = 0; i < DIRECTORY_PAGE_GROUPS; i++) {
-        atomic_init(&page->entries[i].leader, -1);
-        atomic_init(&page->entries[i].epoch, -1);
+        atomic_init(&page->entries[i].leadership, pack(-1, -1));
         atomic_init(&page->entries[i].lag, 0);
     }
     /* First, so that a thread that sees the page also sees the new end. */
@@ -80,8 +84,7 @@ void directory_set(struct directory *directory, uint64_t group_id, int32_t leade
     struct directory_page *page = page_of(directory, group_id);
     assert(page != NULL);
     struct directory_entry *entry = &page->entries[group_id % DIRECTORY_PAGE_GROUPS];
-    atomic_store_explicit(&entry->epoch, epoch, memory_order_relaxed);
-    atomic_store_explicit(&entry->leader, leader, memory_order_release);
+    atomic_store_explicit(&entry->leadership, pack(leader, epoch), memory_order_release);
 }
 
 void directory_set_lag(struct directory *directory, uint64_t group_id, uint64_t lag)
@@ -120,9 +123,8 @@ struct group_leader directory_get(const struct directory *directory, uint64_t gr
         return (struct group_leader){-1, -1};
     }
     struct directory_entry *entry = &page->entries[group_id % DIRECTORY_PAGE_GROUPS];
-    int32_t leader = atomic_load_explicit(&entry->leader, memory_order_acquire);
-    return (struct group_leader){leader,
-                                 atomic_load_explicit(&entry->epoch, memory_order_relaxed)};
+    uint64_t packed = atomic_load_explicit(&entry->leadership, memory_order_acquire);
+    return (struct group_leader){(int32_t)(packed >> 32), (int32_t)packed};
 }
 
 uint64_t directory_next_led(const struct directory *directory, uint64_t from, int32_t leader)

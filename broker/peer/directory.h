@@ -22,8 +22,7 @@ enum { DIRECTORY_PAGE_GROUPS = 1024, DIRECTORY_TABLE_PAGES = 65536, DIRECTORY_TA
 #define DIRECTORY_NO_GROUP UINT64_MAX
 
 struct directory_entry {
-    _Atomic int32_t leader;       /* broker id, -1 none */
-    _Atomic int32_t epoch;        /* Raft term of that leader; -1 none yet */
+    _Atomic uint64_t leadership;  /* one word, so that no reader mixes two `group_leader`s */
     _Atomic uint64_t lag;         /* peer/lag.h, as a leader told it last; 0 none has */
 };
 
@@ -43,7 +42,7 @@ struct directory {
 /* What one read gives; leader -1 when nobody leads. */
 struct group_leader {
     int32_t leader;
-    int32_t epoch;
+    int32_t epoch; /* the Raft term; -1 none yet */
 };
 
 /* Makes room for the group's entry, with no leader. Any thread. */
