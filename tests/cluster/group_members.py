@@ -3,7 +3,7 @@
 import struct
 import uuid
 
-from client import COORDINATOR_BUSY, NONE, wait_for
+from client import NONE, wait_for
 
 OFFSETS = "__consumer_offsets"
 # One coordinator, and assignments without delay.
@@ -21,7 +21,7 @@ FULL, FENCED_INSTANCE, FENCED_EPOCH, UNRELEASED_INSTANCE, STALE_EPOCH = 81, 82, 
 def wait_coordinator(client):
     """Until this connection's broker has loaded the offsets partition."""
     client.wait_coordinator("g")
-    wait_for("its load", lambda: client.sync("g", 1, "absent") not in COORDINATOR_BUSY)
+    wait_for("its load", lambda: client.sync("g", 1, "absent") == UNKNOWN_MEMBER)
 
 
 def topic_ids(client):

@@ -578,7 +578,9 @@ def test_members_outlive_their_coordinator():
         cluster.kill(first)
         second = wait_coordinator(cluster, "g", other_than=first)
         with cluster.connect(second) as client:
-            wait_for("the group is loaded", lambda: beat(client, member, "a", generation) == NONE)
+            wait_for("the group is loaded", lambda: client.committed("g", [("t", 0)]) == {
+                ("t", 0): (-1, NONE)})
+            assert beat(client, member, "a", generation) == NONE
             again = static_join(client, "a")
             assert (again["errorCode"], again["generationId"]) == (NONE, generation), again
             assert again["memberId"] != member, again

@@ -23,7 +23,8 @@
 enum {
     JOIN_PROTOCOL_NULLABLE_VERSION = 7,
     FETCH_TOP_ERROR_VERSION = 2,
-    FETCH_GROUPS_VERSION = 8
+    FETCH_GROUPS_VERSION = 8,
+    TXN_COMMIT_LOADING_VERSION = 2
 };
 
 static void refuse_join(int16_t version, const struct join_group_request *request, int16_t error,
@@ -193,11 +194,28 @@ static void refuse_plain(enum api_key api, int16_t error, void *response)
     }
 }
 
+/* Stock clients fail on COORDINATOR_LOAD_IN_PROGRESS in these requests. The replacements are
+ * Kafka's; that of SyncGroup is from Kafka 3. */
+static enum kafka_error loading_error(enum api_key api, int16_t version)
+{
+    if (api == API_HEARTBEAT) {
+        return KAFKA_NONE;
+    }
+    if (api == API_SYNC_GROUP) {
+        return KAFKA_REBALANCE_IN_PROGRESS;
+    }
+    if (api == API_TXN_OFFSET_COMMIT && version < TXN_COMMIT_LOADING_VERSION) {
+        return KAFKA_COORDINATOR_NOT_AVAILABLE;
+    }
+    return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+}
+
 void coordinator_refuse(enum api_key api, int16_t version, const void *request,
                         enum kafka_error error, struct arena *arena, void *response)
 {
     assert(coordinator_serves(api) && error != KAFKA_NONE);
-    int16_t code = (int16_t)error;
+    bool is_loading = error == KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+    int16_t code = (int16_t)(is_loading ? loading_error(api, version) : error);
     if (modern_serves(api)) {
         modern_refuse(api, request, error, arena, response);
         return;

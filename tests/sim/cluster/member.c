@@ -198,14 +198,9 @@ static void beaten(void *owner, const void *message)
 {
     struct client *client = owner;
     const struct heartbeat_response *response = message;
-    if (client->member.is_late) {
-        world_require(response == NULL || response->error_code != KAFKA_NONE,
-                      "a heartbeat of generation %d is taken", client->member.generation - 1);
-        client_later(client, PACE_MS);
-    } else if (is_good(client, response == NULL ? NULL : &response->error_code, "Heartbeat")) {
-        world_require(client->member.generation >= client->member.newest,
-                      "a heartbeat of generation %d is taken in generation %d",
-                      client->member.generation, client->member.newest);
+    /* A loading coordinator accepts any heartbeat, so only commits show a stale generation. */
+    if (client->member.is_late ||
+        is_good(client, response == NULL ? NULL : &response->error_code, "Heartbeat")) {
         client_later(client, PACE_MS);
     }
 }

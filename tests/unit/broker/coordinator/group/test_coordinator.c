@@ -197,6 +197,18 @@ START_TEST(random_requests_with_little_memory_are_answered)
 }
 END_TEST
 
+/* The error of a request to a loading coordinator, as JSON. */
+static const char *loading_error(enum api_key key, int16_t version)
+{
+    if (key == API_HEARTBEAT) {
+        return "\"errorCode\":0";
+    }
+    if (key == API_SYNC_GROUP) {
+        return "\"errorCode\":27";
+    }
+    return key == API_TXN_OFFSET_COMMIT && version < 2 ? "\"errorCode\":15" : "\"errorCode\":14";
+}
+
 /* Whether the refusal of a random request can be sent, and says the error where it has a place. */
 static void check_refusal(enum api_key key, int16_t version, uint64_t *seed)
 {
@@ -214,8 +226,8 @@ static void check_refusal(enum api_key key, int16_t version, uint64_t *seed)
     buffer_append(&bytes, "", 1);
     const char *text = (const char *)bytes.data;
     bool has_place = strstr(text, "errorCode") != NULL;
-    bool has_error = strstr(text, "\"errorCode\":14") != NULL;
-    bool has_none = strstr(text, "\"errorCode\":0") != NULL;
+    bool has_error = strstr(text, loading_error(key, version)) != NULL;
+    bool has_none = key != API_HEARTBEAT && strstr(text, "\"errorCode\":0") != NULL;
     ck_assert_msg(has_place == has_error && !has_none, "%s v%d: %s", api->name, version, text);
     buffer_free(&bytes);
     arena_free(&arena);
