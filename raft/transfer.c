@@ -2,7 +2,7 @@
  *
  * The leader stops taking proposals, brings the target up to its last entry and tells it to start
  * an election at once; voters answer that one although a leader lives. If the target has not taken
- * over within an election timeout, the leader goes on and says so.
+ * over within an election timeout, or responds as withdrawn, the leader goes on and says so.
  */
 #include "raft/state.h"
 
@@ -12,14 +12,14 @@ static void order_election(struct raft *raft, const struct raft_peer *peer)
 }
 
 /* The voter with the longest log of those that responded since the last quorum check, or in the
- * period before it; null if there is none. */
+ * period before it; null if there is none. A withdrawn voter would not campaign. */
 static struct raft_peer *most_complete(const struct raft *raft, bool before_check)
 {
     struct raft_peer *best = NULL;
     for (uint32_t i = 0; i < raft->peer_count; i++) {
         struct raft_peer *peer = &raft->peers[i];
         if ((peer->flags & RAFT_VOTER) != 0 && (before_check ? peer->was_active : peer->active) &&
-            (best == NULL || peer->match > best->match)) {
+            !peer->withdrawn && (best == NULL || peer->match > best->match)) {
             best = peer;
         }
     }
@@ -57,9 +57,21 @@ enum raft_result raft_transfer(struct raft *raft, int32_t node)
     return RAFT_OK;
 }
 
+static void fail_transfer(struct raft *raft, const char *reason)
+{
+    raft_reason(raft, reason);
+    raft_emit(raft, RAFT_ACTION_TRANSFER_FAILED)->node = raft->transfer_to;
+    raft->transfer_to = RAFT_NO_NODE;
+}
+
 void raft_transfer_progress(struct raft *raft, const struct raft_peer *peer)
 {
-    if (raft->transfer_to == peer->id && peer->match == raft_window_last(&raft->window)) {
+    if (raft->transfer_to != peer->id) {
+        return;
+    }
+    if (peer->withdrawn) {
+        fail_transfer(raft, "the target may not lead");
+    } else if (peer->match == raft_window_last(&raft->window)) {
         order_election(raft, peer);
     }
 }
@@ -70,9 +82,7 @@ void raft_transfer_tick(struct raft *raft)
         ++raft->transfer_elapsed < raft->limits->election_ticks) {
         return;
     }
-    raft_reason(raft, "the transfer took too long");
-    raft_emit(raft, RAFT_ACTION_TRANSFER_FAILED)->node = raft->transfer_to;
-    raft->transfer_to = RAFT_NO_NODE;
+    fail_transfer(raft, "the transfer took too long");
 }
 
 void raft_resign(struct raft *raft)

@@ -38,7 +38,7 @@ static void begin(struct shard_task *task)
     while (elections->running < elections->most &&
            (link = list_pop_front(&elections->waiting)) != NULL) {
         struct group *group = container_of(link, struct group, election);
-        if (raft_awaits_election(group->raft)) {
+        if (raft_awaits_election(group->raft) && !group->shard->stop_asked) {
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_CAMPAIGN});
         }
     }
@@ -61,6 +61,9 @@ void elections_end(struct elections *elections)
 
 bool elections_hold(const struct group *group)
 {
+    if (group->shard->stop_asked) {
+        return true;
+    }
     const struct elections *elections = elections_of(group);
     bool is_full = elections->running >= elections->most || !list_is_empty(&elections->waiting);
     return is_full && group->topic != NULL && raft_role(group->raft) != RAFT_LEADER &&

@@ -32,7 +32,7 @@ void elections_init(struct elections *elections, int most);
 /* Nothing waits any more, as all groups have ended. */
 void elections_end(struct elections *elections);
 
-/* Whether an event of this group must not begin an election now. */
+/* Whether an event of this group must not begin an election now. A stopping node begins none. */
 bool elections_hold(const struct group *group);
 
 /* After each step of the group: an election may have begun, ended, or been held back. */

@@ -207,7 +207,8 @@ static void send_out(struct group *group, struct raft_action *action)
             (action->message.kind == RAFT_APPEND || action->message.kind == RAFT_HEARTBEAT)) {
             action->message.hint_index = known_commit(group);
         }
-        if (group->topic == NULL && metadata_lags(&replicas_of(group)->lag)) {
+        if (group->shard->stop_asked ||
+            (group->topic == NULL && metadata_lags(&replicas_of(group)->lag))) {
             action->message.withdrawn |= action->message.kind == RAFT_APPEND_REPLY ||
                                          action->message.kind == RAFT_HEARTBEAT_REPLY;
         }

@@ -87,6 +87,9 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
         return;
     }
+    if (message->kind == RAFT_TIMEOUT_NOW && replicas->shard->stop_asked) {
+        return; /* a stopping node takes no leadership; its responses say "withdrawn" */
+    }
     if (has_leader_commit && replicas->current_metadata_index == 0) {
         replicas->current_metadata_index = message->hint_index + 1;
     }
@@ -178,8 +181,9 @@ static bool has_heir(const struct group *group)
     const struct broker *broker = group->shard->broker;
     const struct raft_member *members = raft_members(group->raft, &count);
     for (size_t i = 0; i < count; i++) {
-        if (members[i].id != broker->node_id && (members[i].flags & RAFT_VOTER) != 0 &&
-            peers_is_alive(broker, members[i].id)) {
+        struct raft_peer_info peer;
+        if (raft_peer_info(group->raft, members[i].id, &peer) && (peer.flags & RAFT_VOTER) != 0 &&
+            !peer.withdrawn && peers_is_alive(broker, members[i].id)) {
             return true;
         }
     }
