@@ -128,7 +128,8 @@ static void look_at(struct metadata_log *log, const struct register_broker_recor
     uint64_t timeout_ms =
         (uint64_t)config_int(log->broker->config, CONFIG_BROKER_SESSION_TIMEOUT_MS);
     struct broker_heard *heard = find_heard(fencing, broker->broker_id, now_ms);
-    bool is_alive = peers_is_alive(log->broker, broker->broker_id);
+    /* A broker that only sends learns of no leader and no metadata change. */
+    bool is_alive = reach_is_mutual(log->group->shard, broker->broker_id);
     heard->at_ms = is_alive ? now_ms : heard->at_ms;
     enum following following = following_of(log, heard);
     if (!is_alive || following != FOLLOWING_STUCK) {
@@ -144,7 +145,9 @@ static void look_at(struct metadata_log *log, const struct register_broker_recor
     } else if (!is_alive && !broker->fenced && now_ms - heard->at_ms >= timeout_ms &&
                !planted(PLANT_FENCING_FORGOTTEN)) {
         change(log, broker->broker_id, true,
-               "is fenced: no heartbeat for broker.session.timeout.ms");
+               peers_is_alive(log->broker, broker->broker_id)
+                   ? "is fenced: it accepted no connection for broker.session.timeout.ms"
+                   : "is fenced: no heartbeat for broker.session.timeout.ms");
     } else if (!broker->fenced && now_ms - heard->followed_ms >= timeout_ms &&
                now_ms - heard->followed_ms >= METADATA_LAG_MS) {
         change(log, broker->broker_id, true,

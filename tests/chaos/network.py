@@ -121,6 +121,13 @@ class Network:
     def allow(self, sender, receiver):
         self.inside(sender, *self.neighbour(receiver, hardware(receiver), "eth0")[1:])
 
+    def firewall(self, node, ports, action="add"):
+        """Other nodes cannot connect to these ports of the node, until the action "delete"."""
+        for other in self.nodes:
+            for port in ports if other != node else ():
+                self.inside(node, "rule", action, "to", address(other), "ipproto", "tcp",
+                            "sport", str(port), "blackhole")
+
     def unplug(self, node):
         """Nothing goes in or out, from clients neither."""
         run("ip", "link", "set", "port%d" % node, "nomaster")

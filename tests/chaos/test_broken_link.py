@@ -97,6 +97,21 @@ def test_two_brokers_without_a_relay_name_each_other_as_leaders():
         wait_for("no leader", lambda: cluster.leader("singles", 1) == -1)
 
 
+@cases.tag("slow")
+def test_a_broker_that_accepts_no_node_is_fenced():
+    """No metadata changes meanwhile, so the broker does not lag."""
+    with hosts(0, 3) as (net, cluster):
+        active = cluster.metadata_leader()
+        deaf = active % 3 + 1
+        ports = [one.rpartition(":")[2] for one in cluster[deaf].overrides["listeners"].split(",")]
+        net.firewall(deaf, ports)
+        cluster.wait_brokers(2, [node for node in cluster if node != deaf], 60)
+        assert "it accepted no connection" in cluster[active].log()
+        assert f"Broker {deaf} is unfenced" not in cluster[active].log().partition("is fenced")[2]
+        net.firewall(deaf, ports, "delete")
+        cluster.wait_brokers(3, timeout_s=60)
+
+
 if __name__ == "__main__":
     network.enter(lambda: None)
     cases.main("chaos", globals())

@@ -17,6 +17,15 @@ bool reach_is_direct(const struct peer_link *link)
            peers_is_alive(link->shard->broker, link->node);
 }
 
+bool reach_is_mutual(const struct shard *shard, int32_t node)
+{
+    if (node == shard->broker->node_id) {
+        return true;
+    }
+    const struct peer_link *link = peers_link(shard, node);
+    return link != NULL && link->state == LINK_UP && peers_is_alive(shard->broker, node);
+}
+
 static void send_leaderships(struct peer_link *link, int32_t leader)
 {
     const struct directory *directory = link->shard->broker->directory;

@@ -19,6 +19,9 @@ enum { REACH_INTERVAL_MS = 500 };
 /* Whether the link is up without a relay, and its node is alive. */
 bool reach_is_direct(const struct peer_link *link);
 
+/* Whether the node is alive and this shard has a link to it, by any route. True for this node. */
+bool reach_is_mutual(const struct shard *shard, int32_t node);
+
 /* Sends PeerClock and the leaderships on a main link of shard 0, if they are due. */
 void reach_send(struct peer_link *link, uint64_t now_ms);
 
