@@ -171,6 +171,22 @@ static bool is_used(const struct config *config, struct view name)
            (is_listener_key(name, &key) && listener_key_is_used(key));
 }
 
+/* Kafka's controller applies these keys to the whole cluster. */
+static void log_broker_keys(const struct config *config)
+{
+    static const enum config_key keys[] = {
+        CONFIG_AUTO_LEADER_REBALANCE_ENABLE, CONFIG_LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS,
+        CONFIG_DELEGATION_TOKEN_EXPIRY_TIME_MS, CONFIG_DELEGATION_TOKEN_MAX_LIFETIME_MS};
+    struct key_list list = {.title = "Keys that have no effect on the brokers unless they set "
+                                     "them too"};
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        if (config_origin(config, keys[i]) != CONFIG_ORIGIN_DEFAULT) {
+            key_list_add(&list, view_text(config_keys[keys[i]].name));
+        }
+    }
+    key_list_log(&list);
+}
+
 void config_log_notes(const struct config *config)
 {
     assert(config != NULL);
@@ -198,6 +214,9 @@ void config_log_notes(const struct config *config)
     }
     key_list_log(&ignored);
     key_list_log(&unknown);
+    if (config_is_controller_only(config)) {
+        log_broker_keys(config);
+    }
     log_environment(config);
     group_keys_warn(config);
 }

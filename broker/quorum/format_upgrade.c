@@ -10,6 +10,7 @@
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
 #include "broker/peer/peers.h"
+#include "broker/quorum/default_min_isr.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
@@ -82,6 +83,9 @@ static void run(struct metadata_command *command, struct image *image, struct re
     if (record.level >= FORMAT_LEVEL_SECURITY &&
         image_format_level(image) < FORMAT_LEVEL_SECURITY) {
         credentials_bootstrap_records(node_security_credentials(log->broker->security), records);
+    }
+    if (log->reader.offset == 0) {
+        default_min_isr_record(log->broker->config, records);
     }
 }
 

@@ -19,6 +19,7 @@
 #include "broker/replica/recovery/unread.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/fencing.h"
+#include "broker/quorum/default_min_isr.h"
 #include "broker/quorum/first_start.h"
 #include "broker/quorum/history_guard.h"
 #include "broker/quorum/leftovers.h"
@@ -387,6 +388,7 @@ void metadata_log_tick(struct broker *broker, uint64_t now_ms)
     voter_join_tick(log, now_ms);
     fencing_tick(log, now_ms);
     format_upgrade_tick(log, now_ms);
+    default_min_isr_check(log);
 }
 
 uint64_t metadata_log_had_ms(const struct broker *broker, int32_t node)

@@ -100,6 +100,7 @@ struct metadata_log {
     struct history_guard *history;       /* null in single-node mode */
     struct recovered_quorum recovered;
     struct format_upgrade upgrade;
+    bool is_min_isr_checked;             /* default_min_isr.h */
     struct fencing fencing;
     struct metadata_progress progress;
     struct quorum_times times;           /* of the other members */
