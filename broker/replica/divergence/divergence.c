@@ -241,6 +241,14 @@ static bool continues_log(const struct group *group, const struct raft_message *
            message->log_term == raft_last_term(raft) && !raft_is_superseded(raft);
 }
 
+/* The leader may use the same terms for other entries, so neither log matching nor a catch-up is
+ * safe. */
+static bool has_later_terms(const struct group *group)
+{
+    return raft_is_superseded(group->raft) &&
+           raft_last_term(group->raft) >= raft_unclean_term(group->raft);
+}
+
 /* Null if the sender's messages may pass. */
 static struct divergence_check *check_leader(struct group *group,
                                              const struct raft_message *message)
@@ -253,6 +261,13 @@ static struct divergence_check *check_leader(struct group *group,
     if (check != NULL && (check->state == CHECK_FINAL || message->term <= check->comparison.term) &&
         check->comparison.node != RAFT_NO_NODE) {
         return check;
+    }
+    if (!has_diverged && has_later_terms(group)) {
+        log_error("replica",
+                  "The replica of %s has missed an unclean election, and has entries of later "
+                  "terms. It leaves the ISR. A clock was probably wrong.",
+                  GROUP_LABEL(group));
+        has_diverged = true;
     }
     if (!has_diverged && (continues_log(group, message) || is_empty(group) ||
                           peers_is_older(group->shard, message->from, HELLO_VERSION_COMPARE))) {
