@@ -284,25 +284,33 @@ def test_tombstones_stay_for_delete_retention_ms():
 
 
 def test_tombstones_wait_for_the_retention_groups():
-    def tombstones_are(*keys):
-        write(cluster, [(b"filler", b"x" * 4000)])
-        found = records_on(cluster, 2)
-        return found is not None and [pair for pair in found if pair[0] != b"filler"] == [
-            (key, None) for key in keys
-        ]
+    def after_a_cleaning():
+        """Returns the tombstones, once the cleaner has removed a value that is written now."""
+        value = os.urandom(2000).hex().encode()
+        write(cluster, [(b"filler", value)])
+
+        def cleaned():
+            write(cluster, [(b"filler", b"x" * 4000)])
+            found = records_on(cluster, 2)
+            return found and (b"filler", value) not in found and found
+
+        return [key for key, one in wait_for("a cleaning", cleaned, 60, 0.1) if one is None]
+
+    def is_purged():
+        with cluster.connect(cluster.wait_leader("t")) as client:
+            steering.commit(cluster, "g", client.list_offset("t", 0)[2])
+        return not after_a_cleaning()
 
     checks = {"log.retention.check.interval.ms": 50, "log.initial.task.delay.ms": 0}
     with started(3, **checks, **{"offsets.topic.num.partitions": 1}) as cluster:
         cluster.create_topic("t", 1, 3, **EAGER, ottla_retention_groups="g")
-        for key, value in ((b"a", b"v"), (b"b", b"v"), (b"a", None), (b"b", None)):
-            write(cluster, [(key, value)])
-        wait_for("compacted values", lambda: tombstones_are(b"a", b"b"), 60, 0.1)
         with cluster.connect(1) as client:
             client.wait_coordinator("g")
-        steering.commit(cluster, "g", 3)
-        wait_for("the purge of the first", lambda: tombstones_are(b"b"), 60, 0.1)
-        steering.commit(cluster, "g", 4)
-        wait_for("the purge of the second", tombstones_are, 60, 0.1)
+        write(cluster, [(b"a", b"v"), (b"a", None)])
+        for offset in (0, 1):
+            steering.commit(cluster, "g", offset)
+            assert [after_a_cleaning() for _ in range(3)] == [[b"a"]] * 3
+        wait_for("the purge", is_purged, 60)
 
 
 def test_an_idle_log_keeps_its_newest_record():
