@@ -106,15 +106,18 @@ static bool activate(struct reading *reading)
     return is_ready;
 }
 
-static bool ends_early(const struct reading *reading)
+/* A read whose reservation has grown in this slice is receiving records. If it gave way without
+ * any, it would lose its turn for the memory each time. */
+static bool ends_early(const struct reading *reading, size_t reserved_before)
 {
     const struct rest_exchange *exchange = reading->exchange;
     const struct http_api_call *call = exchange->call;
+    bool is_receiving = reading->count == 0 && exchange->reserved_bytes > reserved_before;
     return (reading->limits.min_bytes > 0 &&
             reading->bytes + reading->count >= reading->limits.min_bytes) ||
            atomic_load(&call->is_abandoned) ||
            (exchange->instance != NULL && atomic_load(&exchange->instance->is_wanted)) ||
-           (exchange->reserved_bytes > 0 && call->is_crowded(call));
+           (exchange->reserved_bytes > 0 && !is_receiving && call->is_crowded(call));
 }
 
 static int count_leaders(struct rest_exchange *exchange, const struct assignment *assignment)
@@ -141,7 +144,9 @@ static void collect(struct task *task, void *context)
     exchange->fetch_count = count_leaders(exchange, &reading->fetcher->assignment);
     uint64_t end_ms = (uint64_t)min_i64((int64_t)clock_monotonic_ms() + reading->limits.wait_ms,
                                         (int64_t)exchange->end_ms);
+    size_t reserved_before;
     do {
+        reserved_before = exchange->reserved_bytes;
         if (membership->needs_join && (reading->count > 0 || !activate(reading))) {
             return;
         }
@@ -151,7 +156,7 @@ static void collect(struct task *task, void *context)
                 return;
             }
         }
-    } while (clock_monotonic_ms() < end_ms && !ends_early(reading));
+    } while (clock_monotonic_ms() < end_ms && !ends_early(reading, reserved_before));
 }
 
 /* The client has gone, so its next read gets these records. */
@@ -171,7 +176,9 @@ static _Noreturn void fail_read(struct task *task, const struct reading *reading
 {
     const struct consumed *next = &reading->next;
     const char *context = "";
-    if (reading->unsent != NULL && (task->code <= TASK_LIMIT || task->code == REST_BAD_SCHEMA)) {
+    bool is_busy = reading->exchange->shortage == REST_BUSY; /* the record is not at fault */
+    if (reading->unsent != NULL && !is_busy &&
+        (task->code <= TASK_LIMIT || task->code == REST_BAD_SCHEMA)) {
         task->code = task->code == TASK_LIMIT ? TASK_LIMIT : TASK_INVALID;
         context = text_format(reading->exchange->arena,
                               "Cannot read the %s at offset %" PRId64
