@@ -26,6 +26,7 @@
 #include "broker/http/response.h"
 #include "broker/http/security/tls_relay.h"
 #include "io/clock.h"
+#include "io/service_memory.h"
 
 enum {
     MAX_UNPARSED_BYTES = HTTP_MAX_BODY_BYTES + 4 * HTTP_MAX_HEADER_BYTES,
@@ -51,8 +52,9 @@ struct http_connections {
     int aside_count; /* a part of those */
     int aside_max;
     bool is_adopting;
-    uint64_t blocked_since_ms; /* 0: it accepts connections */
-    size_t free_slots;
+    uint64_t blocked_since_ms;  /* 0: it accepts connections */
+    struct memory_pool *bodies; /* null: SLOTS_MIN are all */
+    size_t used_slots;
     struct list paused;      /* connections that wait for a slot */
     struct event *tick;      /* runs while something is short, and during the drain */
     uint64_t drain_end_ms;   /* 0: it does not drain */
@@ -151,13 +153,25 @@ static void update_listener(struct http_connections *owner)
 
 /* Slots --------------------------------------------------------------------------------------- */
 
+static bool take_slot(struct http_connection *connection)
+{
+    struct http_connections *owner = connection->owner;
+    struct memory_pool *bodies = owner->bodies;
+    assert(!connection->has_slot);
+    connection->has_slot =
+        owner->used_slots < SLOTS_MIN ||
+        (bodies != NULL && bodies->used_bytes + HTTP_MAX_BODY_BYTES <= memory_pool_limit(bodies));
+    owner->used_slots += connection->has_slot;
+    if (connection->has_slot && bodies != NULL) {
+        memory_pool_add(bodies, HTTP_MAX_BODY_BYTES);
+    }
+    return connection->has_slot;
+}
+
 static void take_slot_or_pause(struct http_connection *connection)
 {
     struct http_connections *owner = connection->owner;
-    if (owner->free_slots > 0) {
-        assert(list_is_empty(&owner->paused));
-        owner->free_slots--;
-        connection->has_slot = true;
+    if (list_is_empty(&owner->paused) && take_slot(connection)) {
         return;
     }
     bufferevent_disable(stream_of(connection), EV_READ);
@@ -175,19 +189,32 @@ static void stop_waiting_for_slot(struct http_connection *connection)
     }
 }
 
-static void release_slot(struct http_connection *connection)
+static void resume_paused(struct http_connections *owner)
 {
-    struct http_connections *owner = connection->owner;
-    struct list_link *link = connection->has_slot ? list_pop_front(&owner->paused) : NULL;
-    owner->free_slots += connection->has_slot && link == NULL;
-    connection->has_slot = false;
-    if (link != NULL) {
+    for (struct list_link *link; (link = list_first(&owner->paused)) != NULL;) {
         struct http_connection *next = container_of(link, struct http_connection, paused_link);
-        next->has_slot = true;
+        if (!take_slot(next)) {
+            return;
+        }
+        list_remove(link);
         extend_grace(next, GRACE_READING_MS);
         set_deadline(next, HTTP_NEXT_REQUEST_S);
         bufferevent_enable(stream_of(next), EV_READ);
     }
+}
+
+static void release_slot(struct http_connection *connection)
+{
+    struct http_connections *owner = connection->owner;
+    if (!connection->has_slot) {
+        return;
+    }
+    connection->has_slot = false;
+    owner->used_slots--;
+    if (owner->bodies != NULL) {
+        memory_pool_remove(owner->bodies, HTTP_MAX_BODY_BYTES);
+    }
+    resume_paused(owner);
 }
 
 /* A Kafka request starts with a zero byte and need not contain a line end, for which evhttp would
@@ -421,6 +448,7 @@ static void tick(evutil_socket_t fd, short what, void *argument)
     if (ordinary_count(owner) > HTTP_MAX_CONNECTIONS) {
         evict(owner, false);
     }
+    resume_paused(owner); /* other ports and services give memory back without notice */
     if (!list_is_empty(&owner->paused)) {
         evict(owner, true);
     }
@@ -520,7 +548,7 @@ static void accept_failed(struct evconnlistener *listener, void *argument)
 }
 
 struct http_connections *http_connections_new(struct event_base *base, int fd,
-                                              struct tls_context *tls, size_t body_bytes,
+                                              struct tls_context *tls, struct memory_pool *bodies,
                                               http_request_handler *handle, void *context)
 {
     struct http_connections *connections = memory_new_zero(1, sizeof *connections);
@@ -528,8 +556,7 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     list_init(&connections->all);
     list_init(&connections->draining);
     list_init(&connections->paused);
-    size_t slots = body_bytes / HTTP_MAX_BODY_BYTES;
-    connections->free_slots = slots > SLOTS_MIN ? slots : SLOTS_MIN;
+    connections->bodies = bodies;
     connections->tick = evtimer_new(base, tick, connections);
     struct rlimit files = {0};
     (void)getrlimit(RLIMIT_NOFILE, &files);

@@ -10,6 +10,7 @@
 struct event_base;
 struct evhttp_request;
 struct http_connections;
+struct memory_pool;
 struct tls_context;
 struct tls_stream;
 
@@ -33,9 +34,10 @@ struct http_origin {
 typedef void http_request_handler(void *context, struct evhttp_request *request);
 
 /* Accepts connections on the listening socket, which it takes over. With `tls`, they may be
- * TLS or plain ones. `body_bytes` bounds the large requests that are in memory at once. */
+ * TLS or plain ones. Two large requests may be in memory at once, and more while `bodies`, which
+ * may be null, has room. */
 struct http_connections *http_connections_new(struct event_base *base, int fd,
-                                              struct tls_context *tls, size_t body_bytes,
+                                              struct tls_context *tls, struct memory_pool *bodies,
                                               http_request_handler *handle, void *context);
 
 /* Rejects the parked requests, and ends the event loop once the responses are sent, or after a

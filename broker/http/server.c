@@ -37,12 +37,11 @@
 #include "broker/security/node_security.h"
 
 enum { MAX_PORTS = 2 + 2 * HTTP_SERVICE_MAX_LISTENERS };
-enum { BODY_PART = 32 }; /* of the memory budget, for requests as they arrive */
 
 struct http_server {
     struct broker *broker;
     const struct http_services *services;
-    size_t budget_bytes;
+    struct service_memory *memory; /* a reference, except in a plan */
     struct view address;
     struct http_server *next;
     void *registry; /* the last server of the list owns it */
@@ -273,11 +272,12 @@ static int start(struct http_server *server, int socket_fd)
     assert(socket_fd >= 0 && !server->has_thread);
     server->connections =
         http_connections_new(server->base, socket_fd, http_gate_security(server->gate)->tls,
-                             server->budget_bytes / BODY_PART, dispatch, server);
-    server->scraper = scraper_new(
-        server->broker, server->base, server->connections,
-        (struct scrape_sources){server->services->apis[HTTP_SERVICE_REGISTRY], server->registry,
-                                server->agent.exporter, server->kind == HTTP_SERVICE_NONE});
+                             http_gateway_bodies(server->memory, server->kind), dispatch, server);
+    server->scraper =
+        scraper_new(server->broker, server->base, server->connections,
+                    (struct scrape_sources){server->services->apis[HTTP_SERVICE_REGISTRY],
+                                            server->registry, server->agent.exporter,
+                                            server->kind == HTTP_SERVICE_NONE, server->memory});
     bool is_proxy = server->kind == HTTP_SERVICE_PROXY;
     for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
         if (server->kind == HTTP_SERVICE_NONE || is_proxy != (i == HTTP_SERVICE_PROXY)) {
@@ -285,7 +285,7 @@ static int start(struct http_server *server, int socket_fd)
         }
         server->gateways[i] = http_gateway_new(
             server->broker, server->base, server->connections, server->services->apis[i],
-            is_proxy ? server->proxy : server->registry, server->budget_bytes);
+            is_proxy ? server->proxy : server->registry, server->memory, (enum http_service)i);
         if (server->gateways[i] == NULL) {
             return EMFILE;
         }
@@ -429,7 +429,7 @@ static bool open_services(struct http_server *plan)
                                         config_text(config, CONFIG_CONFLUENT_BEARER_AUTH_TOKEN),
                                         .proxy_properties =
                                             config_text(config, CONFIG_OTTLA_REST_PROXY_PROPERTIES),
-                                        .budget_bytes = plan->budget_bytes};
+                                        .memory = plan->memory};
     if (plan->next == NULL && !read_registry_tls(config, &plan->registry_tls, &settings.tls)) {
         return false;
     }
@@ -478,6 +478,7 @@ static enum status add_server(struct http_server plan, struct http_server **list
     }
     *list = memory_new(sizeof plan);
     **list = plan;
+    service_memory_ref(plan.memory);
     int error = start(*list, socket_fd);
     if (error != 0) {
         log_error("http",
@@ -551,10 +552,10 @@ static int plan_ports(struct http_server plan, struct http_server plans[MAX_PORT
 }
 
 enum status http_server_start(struct broker *broker, const struct http_services *api,
-                              size_t budget_bytes, struct http_server **server)
+                              struct service_memory *memory, struct http_server **server)
 {
     struct http_server plans[MAX_PORTS];
-    int count = plan_ports((struct http_server){broker, api, budget_bytes}, plans);
+    int count = plan_ports((struct http_server){broker, api, memory}, plans);
     enum status status = count >= 0 ? STATUS_OK : STATUS_INVALID;
     *server = NULL;
     if (count == 0) {
@@ -657,5 +658,6 @@ void http_server_free(struct http_server *server)
     if (server->stop_fd >= 0) {
         close(server->stop_fd);
     }
+    service_memory_unref(server->memory);
     free(server);
 }

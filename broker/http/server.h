@@ -12,12 +12,13 @@
 struct broker;
 struct http_services;
 struct http_server;
+struct service_memory;
 
 /* Binds the port and serves from now on; the broker must be configured, but not open.
  * *server is null if there is no port to serve. An error is logged,
- * and is to fail the start. `budget_bytes` is the node's whole memory budget. */
+ * and is to fail the start. */
 MUST_USE enum status http_server_start(struct broker *broker, const struct http_services *api,
-                                       size_t budget_bytes, struct http_server **server);
+                                       struct service_memory *memory, struct http_server **server);
 
 /* Stops the REST Proxy before the broker stops, so that its consumers can commit and leave their
  * groups. Null is allowed. */

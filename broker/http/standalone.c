@@ -11,8 +11,6 @@
 #include "broker/http/api/gateway.h"
 #include "broker/http/metrics/service_metrics.h"
 
-enum { BODY_BYTES = 16 * HTTP_MAX_BODY_BYTES };
-
 struct port {
     const struct http_standalone *settings;
     bool has_tls;
@@ -113,23 +111,23 @@ bool http_standalone_run(const struct http_standalone *settings)
 {
     struct port ports[HTTP_SERVICE_MAX_LISTENERS] = {0};
     struct event_base *base = event_base_new();
+    struct memory_pool *bodies = http_gateway_bodies(settings->memory, settings->kind);
     bool is_ready = base != NULL;
     assert(settings->listener_count > 0 && settings->listener_count <= HTTP_SERVICE_MAX_LISTENERS);
     for (int i = 0; is_ready && i < settings->listener_count; i++) {
         struct port *port = &ports[i];
         *port = (struct port){settings, settings->listeners[i].tls != NULL};
-        port->connections =
-            http_connections_new(base, settings->listeners[i].fd, settings->listeners[i].tls,
-                                 BODY_BYTES, dispatch, port);
+        port->connections = http_connections_new(
+            base, settings->listeners[i].fd, settings->listeners[i].tls, bodies, dispatch, port);
         port->gateway = http_gateway_new(NULL, base, port->connections, settings->api,
-                                         settings->service, HTTP_STANDALONE_BUDGET_BYTES);
+                                         settings->service, settings->memory, settings->kind);
         is_ready = port->gateway != NULL;
     }
     if (is_ready) {
         struct http_connections *scrapes =
-            settings->exporter_fd >= 0
-                ? http_connections_new(base, settings->exporter_fd, NULL, 0, dispatch_scrape, ports)
-                : NULL;
+            settings->exporter_fd >= 0 ? http_connections_new(base, settings->exporter_fd, NULL,
+                                                              NULL, dispatch_scrape, ports)
+                                       : NULL;
         event_base_once(base, settings->stop_fd, EV_READ, stop_requested, ports, NULL);
         event_base_dispatch(base);
         http_connections_free(scrapes);

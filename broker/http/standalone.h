@@ -13,6 +13,7 @@ struct http_standalone {
     enum http_service kind;
     const struct http_api *api;
     void *service;
+    struct service_memory *memory;
     struct {
         int fd;                  /* listening; it is taken over */
         struct tls_context *tls; /* null: plain HTTP */

@@ -12,6 +12,9 @@
 
 struct dial_security;
 
+/* Batches are in the channel's buffer, in the broker's, and in appends with their overhead. */
+enum { MIRROR_BATCH_COPIES = 4 };
+
 enum mirror_role {
     MIRROR_COPIER,      /* copies the partitions that this broker leads */
     MIRROR_COORDINATOR, /* syncs topics, group offsets and ACLs; active on one broker */

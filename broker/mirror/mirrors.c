@@ -11,8 +11,6 @@
 #include "broker/peer/peers.h"
 #include "broker/security/node_security.h"
 
-enum { MEMORY_PART = 8 }; /* of the budget, for all mirrors */
-
 struct mirrors {
     struct mirror_node node;
     struct mirror_runner *runners[MIRRORS_MAX];
@@ -20,11 +18,12 @@ struct mirrors {
 };
 
 struct mirrors *mirrors_new(struct broker *broker, const struct mirror_service *service,
-                            uint64_t budget_bytes)
+                            struct service_memory *memory)
 {
     struct mirrors *mirrors = memory_new_zero(1, sizeof *mirrors);
     assert(broker->threaded && service != NULL);
-    mirrors->node = (struct mirror_node){broker, service, .budget_bytes = budget_bytes};
+    mirrors->node = (struct mirror_node){broker, service};
+    mirrors->node.memory = service_memory_pool(memory, MEMORY_MIRROR, MEMORY_WORK);
     pthread_mutex_init(&mirrors->node.lock, NULL);
     pthread_cond_init(&mirrors->node.appended, NULL);
     return mirrors;
@@ -84,7 +83,7 @@ static void update_runner(struct mirrors *mirrors, size_t index, const struct mi
     struct mirror_runner *runner = mirrors->runners[index];
     const struct mirror_record *known = runner->host.mirror;
     const struct mirror_record *mirror = mirror_image_find(image, known->name);
-    runner->host.memory_bytes = mirrors->node.budget_bytes / MEMORY_PART / mirrors->count;
+    runner->host.memory_bytes = memory_pool_limit(mirrors->node.memory) / mirrors->count;
     if (mirror != NULL && uuid_equal(mirror->revision, known->revision)) {
         mirror_runner_start(runner);
     } else if (!mirror_runner_stop(runner, false)) {

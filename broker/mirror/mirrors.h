@@ -5,9 +5,11 @@
 #include "broker/mirror/host.h"
 #include "broker/node.h"
 
-/* Starts no thread. `budget_bytes` is the broker's whole memory budget. */
+struct service_memory;
+
+/* Starts no thread. */
 struct mirrors *mirrors_new(struct broker *broker, const struct mirror_service *service,
-                            uint64_t budget_bytes);
+                            struct service_memory *memory);
 
 /* On shard 0: starts and stops threads as the image requires. It does not block. */
 void mirrors_tick(struct mirrors *mirrors, const struct mirror_image *image);

@@ -84,6 +84,7 @@ static void begin_appends(struct mirror_host *host, const struct mirror_append *
     assert(runner->imports == NULL && count > 0);
     runner->imports = memory_new_zero((size_t)count, sizeof *runner->imports);
     runner->import_count = runner->pending_imports = count;
+    size_t bytes = 0;
     shard_batch_begin();
     for (int32_t i = 0; i < count; i++) {
         const struct mirror_append *append = &appends[i];
@@ -101,9 +102,11 @@ static void begin_appends(struct mirror_host *host, const struct mirror_append *
             buffer_append(&own->staged.batches, staging->batches.data, staging->batches.length);
         }
         import_add(&own->import, append->batches);
+        bytes += append->batches.length + staging->batches.length;
         shard_post_batched(broker_shard_of(runner->node->broker, append->group_id), &own->mail);
     }
     shard_batch_end();
+    memory_pool_charge(runner->node->memory, &runner->charged_bytes, bytes * MIRROR_BATCH_COPIES);
 }
 
 static bool end_appends(struct mirror_host *host, struct mirror_append *appends)
@@ -117,6 +120,7 @@ static bool end_appends(struct mirror_host *host, struct mirror_append *appends)
     }
     bool is_done = runner->pending_imports == 0;
     pthread_mutex_unlock(&node->lock);
+    memory_pool_charge(node->memory, &runner->charged_bytes, 0);
     if (!is_done) {
         return false;
     }
@@ -169,7 +173,7 @@ struct mirror_runner *mirror_runner_new(struct mirror_node *node)
     runner->node = node;
     runner->host = (struct mirror_host){
         .interrupt_fd = interrupt_fd,
-        .max_response_bytes = node->budget_bytes / RESPONSE_PART,
+        .max_response_bytes = service_memory_budget(node->memory->account) / RESPONSE_PART,
         .address = node->address,
         .port = listener->advertised_port != 0 ? listener->advertised_port : listener->port,
         .incarnation = node->broker->self.incarnation,

@@ -6,6 +6,7 @@
 
 #include "broker/mirror/host.h"
 #include "broker/node.h"
+#include "io/service_memory.h"
 
 /* The state that a broker's runners share. */
 struct mirror_node {
@@ -14,8 +15,8 @@ struct mirror_node {
     struct listener listener; /* of the local connections */
     char *address;
     const struct dial_security *dial;
-    uint64_t budget_bytes;
-    pthread_mutex_t lock; /* of is_stopping and all runners */
+    struct memory_pool *memory; /* of all mirrors' batches in flight */
+    pthread_mutex_t lock;       /* of is_stopping and all runners */
     pthread_cond_t appended;
     bool is_stopping;
 };
@@ -36,6 +37,7 @@ struct mirror_runner {
     struct runner_import *imports;
     int32_t import_count;
     int32_t pending_imports;
+    size_t charged_bytes; /* for those */
     uint64_t copied_bytes;
 };
 

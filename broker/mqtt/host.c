@@ -18,7 +18,7 @@
 #include "protocol/mqtt/record.h"
 #include "protocol/mqtt/topic.h"
 
-enum { STATE_PART = 8, CLOSE_TIMEOUT_MS = 1000 };
+enum { CLOSE_TIMEOUT_MS = 1000 };
 
 struct host {
     struct hosted *hosted;
@@ -33,6 +33,7 @@ struct host {
     struct list committing; /* the same */
     struct mqtt_usage reserved;
     struct mqtt_usage reported;
+    size_t charged_bytes;
 };
 
 struct publication {
@@ -315,6 +316,8 @@ static void *create(struct hosted *hosted)
     host->shard = hosted_shard(hosted);
     const struct broker *broker = host->shard->broker;
     assert(broker->mqtt != NULL);
+    /* Other services do not lower these limits: at them, a retained message may be lost. */
+    size_t state_bytes = mqtt_memory(host->shard, MEMORY_STORED)->max_bytes / 2;
     const struct mqtt_machine_host services = {
         .owner = host,
         .append = append,
@@ -322,8 +325,8 @@ static void *create(struct hosted *hosted)
         .limits.sessions = (size_t)config_int(broker->config, CONFIG_OTTLA_MQTT_MAX_SESSIONS),
         .limits.retained =
             (size_t)config_int(broker->config, CONFIG_OTTLA_MQTT_MAX_RETAINED_MESSAGES),
-        .limits.session_bytes = broker->mqtt->memory_bytes / STATE_PART,
-        .limits.retained_bytes = broker->mqtt->memory_bytes / STATE_PART,
+        .limits.session_bytes = state_bytes,
+        .limits.retained_bytes = state_bytes,
         .lease_ms = config_int(broker->config, CONFIG_OTTLA_MQTT_NODE_TIMEOUT_MS)};
     host->machine = mqtt_machine_new(&services);
     list_init(&host->retains);
@@ -342,6 +345,8 @@ static void report(struct host *host, struct mqtt_usage now)
     mqtt_count(
         host->shard, MQTT_METRIC_STATE_BYTES,
         (int64_t)(now.session_bytes + now.retained_bytes - old.session_bytes - old.retained_bytes));
+    memory_pool_charge(mqtt_memory(host->shard, MEMORY_STORED), &host->charged_bytes,
+                       now.session_bytes + now.retained_bytes);
     host->reported = now;
 }
 
@@ -380,6 +385,7 @@ static void replay(void *owner, int64_t producer_id, struct view key, struct vie
 static void loaded(void *owner, int64_t now_ms)
 {
     mqtt_machine_loaded(machine_of(owner), now_ms);
+    report(owner, mqtt_machine_usage(machine_of(owner)));
 }
 
 static enum coordinator_confirmation confirmation(const struct coordinator_call *call)

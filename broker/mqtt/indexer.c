@@ -14,7 +14,7 @@
 #include "protocol/mqtt/record.h"
 #include "protocol/mqtt/topic.h"
 
-enum { POLL_MS = 100, READ_BYTES = 512 * 1024, MAX_COVERED = 1024, MEMORY_PART = 16 };
+enum { POLL_MS = 100, READ_BYTES = 512 * 1024, MAX_COVERED = 1024 };
 
 struct mqtt_indexer {
     UT_hash_handle hh;
@@ -39,14 +39,16 @@ static void report(struct mqtt_indexer *indexer, size_t bytes)
 {
     mqtt_count(indexer->walk.shard, MQTT_METRIC_INDEX_BYTES,
                (int64_t)(bytes - indexer->reported_bytes));
-    indexer->reported_bytes = bytes;
+    memory_pool_charge(mqtt_memory(indexer->walk.shard, MEMORY_INDEX), &indexer->reported_bytes,
+                       bytes);
 }
 
 /* The node's indexes get equal parts of their share. */
 static void fit(struct mqtt_indexer *indexer)
 {
-    struct mqtt_node *node = indexer->walk.shard->broker->mqtt;
-    indexer->max_bytes = node->memory_bytes / MEMORY_PART / atomic_load(&node->indexer_count);
+    const struct shard *shard = indexer->walk.shard;
+    indexer->max_bytes = memory_pool_limit(mqtt_memory(shard, MEMORY_INDEX)) /
+                         atomic_load(&shard->broker->mqtt->indexer_count);
     mqtt_index_fit(indexer->index, indexer->max_bytes);
     report(indexer, mqtt_index_bytes(indexer->index));
 }

@@ -6,6 +6,7 @@
 #include "broker/mqtt/rules.h"
 #include "broker/net/shard.h"
 #include "broker/security/acl.h"
+#include "io/service_memory.h"
 #include "messages/mqtt.h"
 #include "protocol/mqtt/packet.h"
 
@@ -47,7 +48,7 @@ struct mqtt_local {
 struct mqtt_node {
     struct arena arena;
     struct mqtt_rules rules;
-    size_t memory_bytes; /* ottla.memory.bytes */
+    struct service_memory *memory;
     struct mqtt_endpoint *endpoints;
     uint32_t endpoint_count;
     atomic_size_t indexer_count;
@@ -61,6 +62,11 @@ struct mqtt_node {
 static inline struct mqtt_local *mqtt_local(const struct shard *shard)
 {
     return &shard->broker->mqtt->locals[shard->number];
+}
+
+static inline struct memory_pool *mqtt_memory(const struct shard *shard, enum memory_use use)
+{
+    return service_memory_pool(shard->broker->mqtt->memory, MEMORY_MQTT, use);
 }
 
 static inline void mqtt_count(const struct shard *shard, enum mqtt_metric metric, int64_t amount)

@@ -365,7 +365,7 @@ static void run(struct shard_task *task)
 
 static enum mqtt_reason check_deadlines(const struct mqtt_client *client, uint64_t now_ms)
 {
-    const struct mqtt_hub *hub = client->hub;
+    struct mqtt_hub *hub = client->hub;
     const struct mqtt_socket *socket = &client->socket;
     uint64_t idle_ms = now_ms > client->active_ms ? now_ms - client->active_ms : 0;
     if (now_ms >= client->deadline_ms) {

@@ -10,7 +10,7 @@ enum { MAX_SPANS = 256, SHORT_RECORDS = 128, NEAR_RECORDS = 32, POOL_PART = 4 };
 
 static uint32_t span_limit(const struct mqtt_hub *hub)
 {
-    return hub->span_bytes < hub->pool_bytes / POOL_PART ? MAX_SPANS : SPANS_MIN_LIMIT;
+    return hub->span_bytes < hub->limits[POOL_SESSIONS] / POOL_PART ? MAX_SPANS : SPANS_MIN_LIMIT;
 }
 
 static void ask(struct mqtt_seeker *seeker, struct arena *arena, struct mqtt_read_request *request)

@@ -9,7 +9,7 @@
 #include "io/clock.h"
 #include "io/random.h"
 
-enum { TICK_MS = 200, HEARTBEATS_PER_LEASE = 10, POOL_PART = 16, CACHE_PART = 32 };
+enum { TICK_MS = 200, HEARTBEATS_PER_LEASE = 10, CHARGE_STEP_BYTES = 256 * 1024 };
 enum { RETAIN_ATTEMPT_MS = 10000, STATUS_PERIOD_MS = 10000 };
 
 /* An idle session costs one save for so many records of others. */
@@ -19,6 +19,44 @@ bool mqtt_hub_is_cut_off(const struct mqtt_hub *hub)
 {
     uint64_t since_ms = hub->sessions.waiting_since_ms;
     return since_ms != 0 && clock_monotonic_ms() - since_ms > hub->lease_ms;
+}
+
+static struct memory_pool *node_pool(const struct mqtt_hub *hub, enum mqtt_pool pool)
+{
+    static const enum memory_use uses[POOL_COUNT] = {[POOL_INPUT] = MEMORY_INPUT,
+                                                     [POOL_WRITES] = MEMORY_WORK,
+                                                     [POOL_OUTPUT] = MEMORY_OUTPUT,
+                                                     [POOL_SESSIONS] = MEMORY_CLIENTS};
+    return mqtt_memory(hub->shard, uses[pool]);
+}
+
+static size_t used_bytes(const struct mqtt_hub *hub, enum mqtt_pool pool)
+{
+    return hub->pools[pool] + (pool == POOL_SESSIONS ? hub->tree.bytes : 0);
+}
+
+/* Reports the shard's use to the node's account, and takes its new limits from there. Subscriptions
+ * keep their max, because few clients repeat a rejected one. */
+static void update_memory(struct mqtt_hub *hub)
+{
+    size_t shards = (size_t)hub->shard->broker->shard_count;
+    struct memory_pool *cache = mqtt_memory(hub->shard, MEMORY_CACHE);
+    for (enum mqtt_pool pool = 0; pool < POOL_COUNT; pool++) {
+        struct memory_pool *shared = node_pool(hub, pool);
+        memory_pool_charge(shared, &hub->charged[pool], used_bytes(hub, pool));
+        hub->limits[pool] =
+            (pool == POOL_SESSIONS ? shared->max_bytes : memory_pool_limit(shared)) / shards;
+    }
+    memory_pool_charge(cache, &hub->charged_cache_bytes, hub->feeds.cache_bytes);
+    hub->feeds.cache_max_bytes = memory_pool_limit(cache) / shards;
+}
+
+bool mqtt_pool_is_full(struct mqtt_hub *hub, enum mqtt_pool pool)
+{
+    if (used_bytes(hub, pool) > hub->charged[pool] + CHARGE_STEP_BYTES) {
+        update_memory(hub);
+    }
+    return used_bytes(hub, pool) >= hub->limits[pool];
 }
 
 static void tick(struct shard_timer *timer)
@@ -32,6 +70,7 @@ static void tick(struct shard_timer *timer)
     bool has_status = now_ms >= hub->status_ms;
     hub->status_ms = has_status ? now_ms + STATUS_PERIOD_MS : hub->status_ms;
     assert(hub->attached >= 0);
+    update_memory(hub);
     for (struct mqtt_client *client = hub->clients; client != NULL; client = client->hh.next) {
         if (is_cut_off && client->state >= CLIENT_ATTACHING) {
             mqtt_client_close(client, MQTT_UNAVAILABLE);
@@ -65,13 +104,10 @@ static void poll_clients(struct shard_timer *timer)
 static struct mqtt_hub *new_hub(struct shard *shard)
 {
     const struct broker *broker = shard->broker;
-    size_t memory_bytes = broker->mqtt->memory_bytes / (size_t)broker->shard_count;
     struct mqtt_hub *hub = memory_new_zero(1, sizeof *hub);
-    assert(memory_bytes >= CACHE_PART);
     hub->shard = shard;
     hub->rules = &broker->mqtt->rules;
     hub->last_connection = (int64_t)random_below(INT64_MAX / 2);
-    hub->pool_bytes = memory_bytes / POOL_PART;
     hub->max_packet_bytes = (size_t)config_int(broker->config, CONFIG_OTTLA_MQTT_MAX_PACKET_BYTES);
     hub->lease_ms = (uint64_t)config_int(broker->config, CONFIG_OTTLA_MQTT_NODE_TIMEOUT_MS);
     mqtt_channel_init(&hub->sessions, shard, hub->lease_ms / 3);
@@ -81,7 +117,7 @@ static struct mqtt_hub *new_hub(struct shard *shard)
     hub->feeds.dispatch = mqtt_dispatch;
     hub->feeds.missed = mqtt_dispatch_missed;
     hub->status_ms = clock_monotonic_ms() + STATUS_PERIOD_MS;
-    hub->feeds.cache_max_bytes = memory_bytes / CACHE_PART;
+    update_memory(hub);
     mqtt_feeds_init(&hub->feeds);
     list_init(&hub->polling);
     hub->poll_timer.run = poll_clients;

@@ -6,7 +6,7 @@
 #include "broker/mqtt_listener/feed.h"
 #include "broker/mqtt/filter_tree.h"
 
-/* Each has an equal share of ottla.memory.bytes. */
+/* A shard's equal part of four pools of io/service_memory.h. */
 enum mqtt_pool { POOL_INPUT, POOL_WRITES, POOL_OUTPUT, POOL_SESSIONS, POOL_COUNT };
 
 enum { HUB_READ_BYTES = 64 * 1024, HUB_SMALL_BYTES = 4096 }; /* small needs never wait for a pool */
@@ -26,7 +26,9 @@ struct mqtt_hub {
     struct shard_timer poll_timer;
     struct shard_timer tick_timer;
     size_t pools[POOL_COUNT];
-    size_t pool_bytes;
+    size_t limits[POOL_COUNT];
+    size_t charged[POOL_COUNT]; /* the node's account lags behind `pools` */
+    size_t charged_cache_bytes;
     size_t span_bytes;  /* of the cursors */
     uint64_t status_ms; /* when the $SYS topics are due */
     size_t max_packet_bytes;
@@ -49,9 +51,7 @@ void mqtt_hub_free(struct mqtt_hub *hub);
 /* Whether the coordinator has not responded for so long that it may have ended the lease. */
 bool mqtt_hub_is_cut_off(const struct mqtt_hub *hub);
 
-static inline bool mqtt_pool_is_full(const struct mqtt_hub *hub, enum mqtt_pool pool)
-{
-    return hub->pools[pool] + (pool == POOL_SESSIONS ? hub->tree.bytes : 0) >= hub->pool_bytes;
-}
+/* Whether the pool is at its limit, which falls while other services need the memory. */
+bool mqtt_pool_is_full(struct mqtt_hub *hub, enum mqtt_pool pool);
 
 #endif

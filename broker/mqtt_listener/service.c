@@ -20,14 +20,14 @@ static int64_t producer_id(struct shard *shard)
     return producer_ids_poll(shard, shard->producer_ids);
 }
 
-enum status mqtt_configure(struct broker *broker, uint64_t memory_bytes)
+enum status mqtt_configure(struct broker *broker, struct service_memory *memory)
 {
     assert(broker->mqtt == NULL);
     struct mqtt_node *node =
         memory_new_zero(1, sizeof *node + (size_t)broker->shard_count * sizeof *node->locals);
     broker->mqtt = node;
     arena_init(&node->arena, SIZE_MAX);
-    node->memory_bytes = memory_bytes;
+    node->memory = memory;
     node->started_ms = clock_monotonic_ms();
     node->producer_id = producer_id;
     node->close_connection = mqtt_hub_close_connection;

@@ -4,8 +4,10 @@
 
 #include "broker/net/shard.h"
 
+struct service_memory;
+
 /* Reads the settings and sets broker->mqtt. Logs the cause of a failure. */
-MUST_USE enum status mqtt_configure(struct broker *broker, uint64_t memory_bytes);
+MUST_USE enum status mqtt_configure(struct broker *broker, struct service_memory *memory);
 
 /* Binds the listeners, once the shards exist. */
 MUST_USE enum status mqtt_bind(struct broker *broker);

@@ -63,6 +63,7 @@
 #include "broker/quorum/registration.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "io/service_memory.h"
 
 enum {
     ARENA_BYTES = 1024 * 1024,
@@ -229,6 +230,7 @@ static void shard_tick(struct shard *shard)
     diagnostics_tick(shard, now_ms);
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
+        remote_node_update_memory(shard->broker->remote);
         backups_tick(shard->broker, now_ms);
         balancer_tick(shard->broker, now_ms);
         update_connection_quota(shard->broker);
@@ -624,6 +626,7 @@ void broker_free(struct broker *broker)
     node_security_free(broker->security);
     audit_output_close();
     directory_free(broker->directory);
+    service_memory_unref(server_of(broker)->service_memory);
     free(broker->data_path);
     arena_free(&broker->arena);
     free(server_of(broker));
@@ -714,6 +717,7 @@ enum status broker_configure(struct broker *broker)
     server_of(broker)->memory = memory_budget_divide(
         broker->config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX,
         broker->shard_count);
+    server_of(broker)->service_memory = service_memory_new(server_of(broker)->memory.total_bytes);
     broker->listing_bytes = (long long)server_of(broker)->memory.listing_bytes;
     enum status status = resolve_listeners(broker);
     if (status == STATUS_OK && broker->data_path == NULL) {
@@ -730,10 +734,10 @@ enum status broker_configure(struct broker *broker)
         status = open_authorization(broker);
     }
     if (status == STATUS_OK) {
-        status = mqtt_configure(broker, server_of(broker)->memory.total_bytes);
+        status = mqtt_configure(broker, server_of(broker)->service_memory);
     }
     if (status == STATUS_OK) {
-        status = remote_node_open(broker, server_of(broker)->memory.total_bytes);
+        status = remote_node_open(broker, server_of(broker)->service_memory);
         backups_open(broker);
     }
     if (status == STATUS_OK) {

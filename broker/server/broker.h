@@ -75,6 +75,7 @@ struct server {
     bool accepting;
     bool has_several_dirs; /* now, or at an earlier start */
     struct memory_budget memory;
+    struct service_memory *service_memory;      /* null before broker_configure */
     struct memory_trimmer trimmers[SHARDS_MAX]; /* each belongs to its shard */
     _Atomic uint64_t stop_deadline_ms;          /* monotonic */
     uint64_t started_ns;

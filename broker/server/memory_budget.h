@@ -2,7 +2,7 @@
  *
  * Log tails, in-memory Raft logs and the followers' backlog get a quarter each, and request frames
  * an eighth, or up to a quarter by their key. The rest is for the journal's buffers, responses,
- * metadata and the allocator's overhead.
+ * metadata and the allocator's overhead. The services have io/service_memory.h beside these.
  */
 #ifndef OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
 #define OTTLA_BROKER_SERVER_MEMORY_BUDGET_H

@@ -113,10 +113,10 @@ static int run_once(const struct config *config, const struct ready_listener *li
     }
     struct http_server *http = NULL;
     enum status status = broker_configure(broker);
-    struct mirrors *mirrors = mirrors_new(broker, mirror, server_of(broker)->memory.total_bytes);
+    struct mirrors *mirrors = mirrors_new(broker, mirror, server_of(broker)->service_memory);
     broker->mirrors = mirrors;
     if (status == STATUS_OK) {
-        status = http_server_start(broker, api, server_of(broker)->memory.total_bytes, &http);
+        status = http_server_start(broker, api, server_of(broker)->service_memory, &http);
     }
     if (status == STATUS_OK) {
         status = broker_open(broker);

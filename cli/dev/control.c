@@ -18,8 +18,10 @@
 #include "cli/dev/nodes.h"
 #include "cli/dev/proxy.h"
 #include "io/clock.h"
+#include "io/service_memory.h"
 
-enum { WAIT_MS = 30000, POLL_US = 10000, PROBE_MS = 1000, BODY_BYTES = 8 * HTTP_MAX_BODY_BYTES };
+enum { WAIT_MS = 30000, POLL_US = 10000, PROBE_MS = 1000 };
+enum { BUDGET_BYTES = 256 << 20 }; /* gives room for eight large bodies */
 
 enum action { STOP, KILL, FREEZE, RESUME, START, RESTART, FIND_LEADER };
 
@@ -28,6 +30,7 @@ static const char *const action_names[] = {"stop",  "kill",    "freeze", "resume
 
 struct dev_control {
     struct dev_cluster *cluster;
+    struct service_memory *memory;
     struct dev_proxy proxy;
     struct list waits;
     struct event *timer;
@@ -366,8 +369,11 @@ struct dev_control *dev_control_new(struct dev_cluster *cluster, struct event_ba
     struct dev_control *control = memory_new_zero(1, sizeof *control);
     control->cluster = cluster;
     control->proxy.base = base;
+    control->memory = service_memory_new(BUDGET_BYTES);
+    struct memory_pool *bodies =
+        service_memory_pool(control->memory, MEMORY_HTTP_API, MEMORY_INPUT);
     control->proxy.connections =
-        http_connections_new(base, cluster->http_fd, NULL, BODY_BYTES, dispatch, control);
+        http_connections_new(base, cluster->http_fd, NULL, bodies, dispatch, control);
     control->timer = evtimer_new(base, on_timer, control);
     list_init(&control->proxy.relays);
     list_init(&control->waits);
@@ -384,5 +390,6 @@ void dev_control_free(struct dev_control *control)
         free(container_of(at, struct wait, link));
     }
     event_free(control->timer);
+    service_memory_unref(control->memory);
     free(control);
 }

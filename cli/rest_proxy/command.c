@@ -32,8 +32,7 @@ static const char *open_proxy(struct service_process *process)
     }
     raise_file_limit();
     process->lends_client = true;
-    process->http.service =
-        rest_proxy_new(&process->props, &process->client, HTTP_STANDALONE_BUDGET_BYTES);
+    process->http.service = rest_proxy_new(&process->props, &process->client, process->http.memory);
     return process->http.service == NULL ? "The REST Proxy has not started" : NULL;
 }
 

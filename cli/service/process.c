@@ -20,6 +20,7 @@
 #include "client/zookeeper/brokers.h"
 #include "io/clock.h"
 #include "io/java_options.h"
+#include "io/service_memory.h"
 #include "schema/util/collections.h"
 #include "security/tls_context.h"
 
@@ -267,6 +268,7 @@ int service_main(const struct service_kind *kind, int count, char **words)
         return wants_help ? 0 : 2;
     }
     array_arena_init(&process.arena);
+    process.http.memory = service_memory_new(HTTP_STANDALONE_BUDGET_BYTES);
     const char *error = run(&process, count == 2 ? words[1] : NULL);
     if (error != NULL) {
         log_error(kind->log, "%s.", error);
@@ -279,6 +281,7 @@ int service_main(const struct service_kind *kind, int count, char **words)
         sasl_provider_free(process.client.sasl);
     }
     jmx_exporter_free(process.http.exporter);
+    service_memory_unref(process.http.memory);
     arena_free(&process.arena);
     return error != NULL;
 }

@@ -13,8 +13,7 @@
 
 enum { MAX_WAIT_MS = 250, LAST_FETCH_BY_NAME = 12, RECONNECT_MS = 500, MAX_THROTTLE_MS = 60000 };
 enum { MAX_FETCH_BYTES = 4 << 20, PARTITION_BYTES = 1 << 20 };
-/* Responses are in the channel's buffer, in the broker's, and in appends with their overhead. */
-enum { RESPONSE_COPIES = 4, THROTTLED_FETCHES_PER_S = 4, THROTTLE_CREDIT_US = 250000 };
+enum { THROTTLED_FETCHES_PER_S = 4, THROTTLE_CREDIT_US = 250000 };
 enum { EMPTY_FETCHES_OF_A_GAP = 8 };
 
 static bool must_verify(const struct copy *copy)
@@ -33,7 +32,7 @@ static int64_t fetch_offset(const struct copy *copy)
 static int32_t fetch_bytes(const struct copier *copier)
 {
     const struct mirror_host *host = copier->session.host;
-    uint64_t bytes = host->memory_bytes / RESPONSE_COPIES;
+    uint64_t bytes = host->memory_bytes / MIRROR_BATCH_COPIES;
     uint64_t throttled = (uint64_t)host->mirror->throttle / THROTTLED_FETCHES_PER_S;
     assert(copier->broker_count > 0);
     bytes = host->mirror->throttle > 0 && throttled < bytes ? throttled : bytes;

@@ -15,7 +15,7 @@
 
 #define PROPERTIES "ottla.rest.proxy.properties"
 
-enum { REQUEST_MAX_MS = 18000, MUTE_WAIT_MS = 1000, INSTANCES_PART = 8 };
+enum { REQUEST_MAX_MS = 18000, MUTE_WAIT_MS = 1000 };
 
 static void open_session(struct rest_exchange *exchange)
 {
@@ -111,19 +111,19 @@ static void close_proxy(void *service)
     free(proxy);
 }
 
-static struct rest_proxy *new_unconfigured(size_t budget_bytes)
+static struct rest_proxy *new_unconfigured(struct service_memory *memory)
 {
     struct rest_proxy *proxy = memory_new_zero(1, sizeof *proxy);
     array_arena_init(&proxy->arena);
     proxy->lookups = lookup_cache_new();
-    proxy->instances = rest_instances_new(&proxy->settings, budget_bytes / INSTANCES_PART);
+    proxy->instances = rest_instances_new(&proxy->settings, memory);
     return proxy;
 }
 
 struct rest_proxy *rest_proxy_new(struct props *props, const struct client_config *client,
-                                  size_t budget_bytes)
+                                  struct service_memory *memory)
 {
-    struct rest_proxy *proxy = new_unconfigured(budget_bytes);
+    struct rest_proxy *proxy = new_unconfigured(memory);
     const char *error =
         rest_settings_read(&proxy->arena, props, "http://localhost:8081", &proxy->settings);
     proxy->client = client;
@@ -137,7 +137,7 @@ struct rest_proxy *rest_proxy_new(struct props *props, const struct client_confi
 
 static void *open_in_broker(const struct service_settings *given)
 {
-    struct rest_proxy *proxy = new_unconfigured(given->budget_bytes);
+    struct rest_proxy *proxy = new_unconfigured(given->memory);
     struct arena *arena = &proxy->arena;
     struct props props = {0};
     const char *list = text_of(arena, given->proxy_properties);

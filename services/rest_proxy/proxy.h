@@ -13,6 +13,6 @@ extern const struct http_api rest_proxy_api;
 /* A proxy outside a broker. It takes the properties that it knows, and borrows their strings and
  * `client`. Null after it has logged an invalid one. rest_proxy_api.close frees it. */
 struct rest_proxy *rest_proxy_new(struct props *props, const struct client_config *client,
-                                  size_t budget_bytes);
+                                  struct service_memory *memory);
 
 #endif

@@ -16,6 +16,7 @@
 
 struct dial_security;
 struct http_gateway;
+struct service_memory;
 
 /* A row of the node's key table. The texts are static. */
 struct setting_info {
@@ -111,7 +112,7 @@ struct service_settings {
 
     /* For the REST Proxy. */
     struct view proxy_properties; /* may be null */
-    size_t budget_bytes;
+    struct service_memory *memory;
     void *registry;
 };
 

@@ -16,11 +16,11 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/api/records/schema_lookup.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/describe.h"
 #include "broker/config/value.h"
-#include "broker/http/api/memory_pool.h"
 #include "broker/http/api/session_pool.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/local_socket.h"
@@ -33,7 +33,7 @@
 #include "messages/errors.h"
 
 enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 4 * 1024 * 1024 };
-enum { UNSENT_PART = 8, SMALL_RESPONSE_BYTES = 64 * 1024 }; /* of the memory budget */
+enum { SMALL_RESPONSE_BYTES = 64 * 1024, MEMORY_WAIT_MS = 10000 };
 /* With the handler's own time, these stay below HTTP_PARKED_S. */
 enum { QUEUE_MAX_MS = 20000, REPEATED_MAX_MS = 30000, DELAY_MAX_MS = 10000 };
 enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000, PACER_MAX_MS = 50 };
@@ -56,10 +56,10 @@ struct http_gateway {
     const struct job *pacer; /* the running job that others with SHORTCUT_LATER wait for */
     atomic_bool is_crowded;
     bool is_stopped;
-    struct memory_pool memory;
-    atomic_size_t unsent_bytes; /* of responses */
-    size_t unsent_max_bytes;
-    struct event *watch; /* runs while there are jobs */
+    struct service_memory *memory;
+    enum memory_service kind;
+    struct memory_pool *unsent; /* the responses of the service on all its ports */
+    struct event *watch;        /* runs while there are jobs */
     atomic_uint next_shard;
     int done_fd;
     int interrupt_fd;
@@ -84,7 +84,8 @@ struct job {
     struct event *delay; /* null: none */
     uint64_t arrival_ms;
     uint64_t blocked_max_ms;
-    struct memory_account memory;
+    struct memory_reservation memory;
+    uint64_t waited_ms; /* for that */
 };
 
 static int connect_as(struct http_gateway *gateway, const struct principal *principal)
@@ -131,13 +132,20 @@ static void audit(const struct http_api_call *call, const char *route, const cha
 static bool is_crowded(const struct http_api_call *call)
 {
     const struct http_gateway *gateway = call->gateway;
-    return atomic_load(&gateway->is_crowded) || atomic_load(&gateway->memory.waiter_count) > 0;
+    return atomic_load(&gateway->is_crowded) ||
+           service_memory_is_wanted(gateway->memory, gateway->kind);
 }
 
+/* The waits of a request add up, so that it fails here while it still has time for its work. One
+ * that tries again after that gets the whole time again. */
 static bool reserve(struct http_api_call *call, size_t bytes)
 {
     struct job *job = (struct job *)(call->outer != NULL ? call->outer : call);
-    return memory_pool_reserve(&job->gateway->memory, &job->memory, bytes, &job->call.is_abandoned);
+    uint64_t start_ms = clock_monotonic_ms();
+    uint64_t wait_ms = MEMORY_WAIT_MS - min_u64(job->waited_ms, MEMORY_WAIT_MS);
+    bool is_reserved = memory_reserve(&job->memory, bytes, (int)wait_ms, &job->call.is_abandoned);
+    job->waited_ms = is_reserved ? job->waited_ms + clock_monotonic_ms() - start_ms : 0;
+    return is_reserved;
 }
 
 static void step_aside(struct http_api_call *call)
@@ -153,10 +161,14 @@ static void step_aside(struct http_api_call *call)
     eventfd_write(gateway->done_fd, 1);
 }
 
+static bool has_too_much_unsent(const struct http_gateway *gateway)
+{
+    return gateway->unsent->used_bytes >= memory_pool_limit(gateway->unsent);
+}
+
 static bool has_room_for(const struct http_api_call *call, size_t bytes)
 {
-    return bytes < SMALL_RESPONSE_BYTES ||
-           call->gateway->unsent_bytes < call->gateway->unsent_max_bytes;
+    return bytes < SMALL_RESPONSE_BYTES || !has_too_much_unsent(call->gateway);
 }
 
 static bool authorize(const struct http_api_call *call, const char *route,
@@ -206,7 +218,7 @@ static void *run_job(void *argument)
     struct job *job = argument;
     int done_fd = job->gateway->done_fd;
     job->gateway->api->handle(&job->call);
-    memory_pool_release(&job->gateway->memory, &job->memory);
+    memory_release(&job->memory);
     atomic_store(&job->is_done, true);
     eventfd_write(done_fd, 1);
     return NULL;
@@ -224,18 +236,16 @@ static void free_job(struct job *job)
     if (job->delay != NULL) {
         event_free(job->delay);
     }
-    job->gateway->unsent_bytes -= job->call.response.length;
+    memory_pool_remove(job->gateway->unsent, job->call.response.length);
     buffer_free(&job->call.response);
     free(job->call.next_cursor);
     arena_free(&job->arena);
     free(job);
 }
 
-static void body_sent(const void *bytes, size_t length, void *argument)
+static void body_sent(const void *bytes, size_t length, void *unsent)
 {
-    struct http_gateway *gateway = argument;
-    assert(gateway->unsent_bytes >= length);
-    gateway->unsent_bytes -= length;
+    memory_pool_remove(unsent, length);
     free((void *)(uintptr_t)bytes); // NOLINT(performance-no-int-to-ptr): evbuffer adds the const
 }
 
@@ -254,7 +264,7 @@ static void send_result(struct job *job, struct evhttp_request *request)
     }
     if (call->response.length > 0) {
         evbuffer_add_reference(evhttp_request_get_output_buffer(request), call->response.data,
-                               call->response.length, body_sent, job->gateway);
+                               call->response.length, body_sent, job->gateway->unsent);
         call->response = (struct buffer){0};
     }
     http_respond(request, call->status, call->content_type);
@@ -318,7 +328,7 @@ static bool take_shortcut(struct job *job)
     assert(job->shortcut != SHORTCUT_TAKEN && !job->has_thread);
     if (job->shortcut == SHORTCUT_LATER) {
         job->shortcut = job->gateway->api->try_shortcut(&job->call);
-        job->gateway->unsent_bytes += job->call.response.length;
+        memory_pool_add(job->gateway->unsent, job->call.response.length);
     }
     return job->shortcut == SHORTCUT_TAKEN;
 }
@@ -335,7 +345,7 @@ static void start_waiting(struct http_gateway *gateway)
         if (!is_stopping(gateway) && follows_pacer(job)) {
             continue;
         }
-        bool lacks_room = job->is_repeated && gateway->unsent_bytes >= gateway->unsent_max_bytes;
+        bool lacks_room = job->is_repeated && has_too_much_unsent(gateway);
         if (job->lookup == NULL && !http_request_is_parked(gateway->connections, job)) {
             free_job(job);
         } else if (is_stopping(gateway)) {
@@ -382,7 +392,7 @@ static void join(struct job *job)
     job->has_thread = false;
     job->gateway->running--;
     job->gateway->aside -= job->is_aside;
-    job->is_aside = false;
+    job->is_aside = job->memory.is_extra = false;
     job->gateway->pacer = job->gateway->pacer != job ? job->gateway->pacer : NULL;
 }
 
@@ -416,7 +426,7 @@ static void finish(struct job *job)
         repeat_later(job);
         return;
     }
-    gateway->unsent_bytes += call->response.length;
+    memory_pool_add(gateway->unsent, call->response.length);
     if (!has_room) {
         reject(job, "Other clients have not read their responses yet.");
         return;
@@ -453,16 +463,33 @@ static void jobs_done(evutil_socket_t fd, short what, void *argument)
     start_waiting(gateway);
 }
 
+static enum memory_service memory_service_of(enum http_service kind)
+{
+    static const enum memory_service services[] = {[HTTP_SERVICE_API] = MEMORY_HTTP_API,
+                                                   [HTTP_SERVICE_REGISTRY] = MEMORY_REGISTRY,
+                                                   [HTTP_SERVICE_PROXY] = MEMORY_REST_PROXY};
+    assert(kind < HTTP_SERVICE_NONE);
+    return services[kind];
+}
+
+struct memory_pool *http_gateway_bodies(struct service_memory *memory, enum http_service kind)
+{
+    return kind != HTTP_SERVICE_NONE
+               ? service_memory_pool(memory, memory_service_of(kind), MEMORY_INPUT)
+               : NULL;
+}
+
 struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *base,
                                       struct http_connections *connections,
                                       const struct http_api *api, void *service,
-                                      size_t budget_bytes)
+                                      struct service_memory *memory, enum http_service kind)
 {
     struct http_gateway *gateway = memory_new_zero(1, sizeof *gateway);
     *gateway =
         (struct http_gateway){broker, base, connections, api, session_pool_new(base, api), service};
-    memory_pool_init(&gateway->memory, budget_bytes);
-    gateway->unsent_max_bytes = budget_bytes / UNSENT_PART;
+    gateway->memory = memory;
+    gateway->kind = memory_service_of(kind);
+    gateway->unsent = service_memory_pool(memory, gateway->kind, MEMORY_OUTPUT);
     gateway->watch = evtimer_new(base, watch, gateway);
     list_init(&gateway->waiting);
     list_init(&gateway->started);
@@ -521,12 +548,13 @@ static struct http_api_call derive(struct http_api_call *outer);
 
 static struct http_api_call new_call(struct http_gateway *gateway)
 {
+    struct memory_pool *large = service_memory_pool(gateway->memory, gateway->kind, MEMORY_LARGE);
     struct http_api_call call = {.arrival_ns = clock_monotonic_ns(),
                                  .is_crowded = is_crowded,
                                  .reserve = reserve,
                                  .step_aside = step_aside,
                                  .has_room = has_room_for,
-                                 .max_memory_bytes = gateway->memory.request_bytes,
+                                 .max_memory_bytes = large->max_bytes,
                                  .authorize = authorize,
                                  .host = gateway->host,
                                  .port = gateway->listener.advertised_port != 0
@@ -565,6 +593,7 @@ static struct job *add_job(struct http_gateway *gateway)
     job->arrival_ms = clock_monotonic_ms();
     job->blocked_max_ms = REGISTRY_BLOCKED_MAX_MS;
     job->call = new_call(gateway);
+    job->memory = (struct memory_reservation){gateway->memory, gateway->kind};
     arena_init(&job->arena, SIZE_MAX / 2);
     list_push_back(&gateway->waiting, &job->link);
     return job;
@@ -700,7 +729,6 @@ void http_gateway_free(struct http_gateway *gateway)
     }
     session_pool_free(gateway->sessions);
     event_free(gateway->watch);
-    memory_pool_destroy(&gateway->memory);
     free(gateway->host);
     free(gateway);
 }

@@ -5,16 +5,20 @@
 
 #include "broker/http/api/call.h"
 #include "broker/http/connections.h"
+#include "io/service_memory.h"
 
 struct broker;
 struct http_gateway;
 
-/* It takes its shares of the node's memory budget. Null if the system has no descriptor left.
- * Without a broker, calls have no way into a cluster, and no ACLs apply. */
+/* The pool for the bodies that arrive on a port of this kind; null for HTTP_SERVICE_NONE. */
+struct memory_pool *http_gateway_bodies(struct service_memory *memory, enum http_service kind);
+
+/* `memory` must outlive `base`, which frees unsent responses. Null if the system has no descriptor
+ * left. Without a broker, calls have no way into a cluster, and no ACLs apply. */
 struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *base,
                                       struct http_connections *connections,
                                       const struct http_api *api, void *service,
-                                      size_t budget_bytes);
+                                      struct service_memory *memory, enum http_service kind);
 
 /* Takes an authenticated request below the service's prefix, and responds later. */
 void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *request,

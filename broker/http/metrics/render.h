@@ -17,6 +17,8 @@ struct load_sample {
     struct histogram requests[COUNTED_API_KEYS];
 };
 
+struct service_memory;
+
 /* Two earlier scrapes, at least a minute apart. Quantiles and idle ratios cover the time since
  * the older one. */
 struct recent_load {
@@ -30,6 +32,9 @@ void render_process(struct exposition *out, int64_t started_wall_ms);
 /* The broker need not be open for these. */
 void render_readiness(struct exposition *out, const struct broker *broker);
 void render_disk_traffic(struct exposition *out);
+
+/* The use of the services' memory account. */
+void render_service_memory(struct exposition *out, const struct service_memory *memory);
 
 /* Controller, Raft, journal and disk. */
 void render_node(struct exposition *out, const struct snapshot *snapshot);

@@ -9,6 +9,7 @@
 #include "broker/http/health.h"
 #include "broker/version.h"
 #include "io/process.h"
+#include "io/service_memory.h"
 
 static double count_open_files(void)
 {
@@ -65,6 +66,23 @@ void render_readiness(struct exposition *out, const struct broker *broker)
 {
     metric_gauge(out, "ottla_ready", health_unready_reason(broker) == NULL,
                  "1 if /health/ready returns 200.");
+}
+
+void render_service_memory(struct exposition *out, const struct service_memory *memory)
+{
+    static const char *const labels[MEMORY_SERVICES] = {
+        [MEMORY_HTTP_API] = "service=\"http_api\"",
+        [MEMORY_REGISTRY] = "service=\"schema_registry\"",
+        [MEMORY_REST_PROXY] = "service=\"rest_proxy\"",
+        [MEMORY_MQTT] = "service=\"mqtt\"",
+        [MEMORY_REMOTE] = "service=\"remote_store\"",
+        [MEMORY_MIRROR] = "service=\"mirror\""};
+    metric_family(out, "ottla_service_memory_bytes", METRIC_GAUGE,
+                  "The memory that each service holds of their shared part of ottla.memory.bytes.");
+    for (enum memory_service service = 0; service < MEMORY_SERVICES; service++) {
+        metric_sample(out, view_text(labels[service]),
+                      (int64_t)service_memory_used(memory, service));
+    }
 }
 
 void render_disk_traffic(struct exposition *out)

@@ -119,6 +119,7 @@ static struct exposition render(struct scraper *scraper)
     render_readiness(&out, scraper->broker);
     size_t common_bytes = out.text.length;
     render_disk_traffic(&out);
+    render_service_memory(&out, scraper->sources.memory);
     if (scraper->snapshot != NULL) {
         render_snapshot(scraper, &out);
     }

@@ -20,6 +20,7 @@ struct scrape_sources {
     void *registry;
     struct jmx_exporter *exporter; /* may be null */
     bool is_exporter_only; /* its series replace the node's own, except those of the process */
+    const struct service_memory *memory;
 };
 
 /* Null if the process is out of file descriptors. */

@@ -7,14 +7,16 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/config/key_status.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/store/store_url.h"
 #include "io/clock.h"
+#include "io/service_memory.h"
 #include "io/threads.h"
 #include "storage/remote/layout.h"
 
-enum { LOG_INTERVAL_MS = 10000, MEMORY_PART = 8, CONTROL_THREADS = 6 };
+enum { LOG_INTERVAL_MS = 10000, CONTROL_THREADS = 6 };
 enum { SECOND_NS = 1000000000, BURST_NS = SECOND_NS / 4 };
 
 static void job_returned(struct shard *shard, struct mail *mail)
@@ -49,7 +51,13 @@ static void finish(struct list_link *link, enum status status)
 static enum status run_job(struct log_job *work)
 {
     struct remote_job *job = container_of(work, struct remote_job, work);
-    return job->run(job);
+    struct memory_pool *objects = job->node->objects;
+    size_t bytes =
+        job->lane == REMOTE_COPY ? min_u64(job->node->object_bytes, objects->max_bytes) : 0;
+    memory_pool_add(objects, bytes);
+    enum status status = job->run(job);
+    memory_pool_remove(objects, bytes);
+    return status;
 }
 
 void remote_job_submit(struct shard *shard, struct remote_job *job)
@@ -81,12 +89,28 @@ static void set_rate(struct remote_rate *rate, int64_t bytes_per_second)
     }
 }
 
+static void fit_copy_threads(struct remote_node *node)
+{
+    uint64_t objects = max_u64(memory_pool_limit(node->objects) / node->object_bytes, 1);
+    node->threads[REMOTE_COPY] = (int)min_u64(min_u64(objects, THREAD_POOL_MAX_THREADS),
+                                              (uint64_t)node->wanted_copy_threads);
+}
+
+/* A cache that ottla.remote.cache.bytes makes larger has the excess outside the budget. */
+void remote_node_update_memory(struct remote_node *node)
+{
+    if (node != NULL) {
+        memory_pool_charge(node->cache, &node->charged_cache_bytes,
+                           min_u64((uint64_t)node->cached_bytes, node->cache->max_bytes));
+        fit_copy_threads(node);
+    }
+}
+
 void remote_node_configure(struct remote_node *node, const struct config *config)
 {
-    int copiers = config_int(config, CONFIG_REMOTE_LOG_MANAGER_COPIER_THREAD_POOL_SIZE);
-    assert(node->max_copy_threads > 0);
-    node->threads[REMOTE_COPY] =
-        copiers < node->max_copy_threads ? copiers : node->max_copy_threads;
+    node->wanted_copy_threads =
+        config_int(config, CONFIG_REMOTE_LOG_MANAGER_COPIER_THREAD_POOL_SIZE);
+    fit_copy_threads(node);
     node->threads[REMOTE_READ] = config_int(config, CONFIG_REMOTE_LOG_READER_THREADS);
     node->threads[REMOTE_CONTROL] = CONTROL_THREADS;
     set_rate(&node->rates[REMOTE_COPY],
@@ -112,7 +136,7 @@ static enum status check_without_store(const struct config *config, bool restore
     return STATUS_OK;
 }
 
-enum status remote_node_open(struct broker *broker, uint64_t memory_bytes)
+enum status remote_node_open(struct broker *broker, struct service_memory *memory)
 {
     static const char *const names[REMOTE_LANES] = {"remote-read", "remote-copy", "remote-control"};
     const struct config *config = broker->config;
@@ -139,10 +163,9 @@ enum status remote_node_open(struct broker *broker, uint64_t memory_bytes)
     broker->remote = node;
     node->url = url != NULL ? url : source;
     node->object_bytes = (size_t)config_int(config, CONFIG_OTTLA_REMOTE_OBJECT_BYTES);
-    node->cache_bytes = cache_bytes > 0 ? (size_t)cache_bytes : memory_bytes / MEMORY_PART;
-    uint64_t objects = memory_bytes / MEMORY_PART / node->object_bytes;
-    node->max_copy_threads =
-        objects > THREAD_POOL_MAX_THREADS ? THREAD_POOL_MAX_THREADS : (int)objects + (objects == 0);
+    node->objects = service_memory_pool(memory, MEMORY_REMOTE, MEMORY_WORK);
+    node->cache = service_memory_pool(memory, MEMORY_REMOTE, MEMORY_CACHE);
+    node->cache_bytes = cache_bytes > 0 ? (size_t)cache_bytes : node->cache->max_bytes;
     remote_node_configure(node, config);
     for (int lane = 0; lane < REMOTE_LANES; lane++) {
         node->pools[lane] =

@@ -7,6 +7,8 @@
 #include "storage/log_writer.h"
 #include "storage/remote/object_store.h"
 
+struct service_memory;
+
 /* Each has its own threads, so that none waits behind another. */
 enum remote_lane { REMOTE_READ, REMOTE_COPY, REMOTE_CONTROL, REMOTE_LANES };
 
@@ -20,7 +22,9 @@ struct remote_node {
     struct object_store *source; /* of ottla.restore.url, or null */
     const char *url;
     struct thread_pool *pools[REMOTE_LANES];
-    int max_copy_threads; /* by the memory budget */
+    struct memory_pool *objects; /* the memory of the copy threads */
+    struct memory_pool *cache;
+    size_t charged_cache_bytes;
     size_t object_bytes;
     size_t cache_bytes;
     struct backups *backups;   /* broker/backup/ */
@@ -41,7 +45,8 @@ struct remote_node {
     _Atomic int64_t max_metadata_offset;
 
     /* Dynamic settings. */
-    atomic_int threads[REMOTE_LANES];
+    atomic_int wanted_copy_threads;
+    atomic_int threads[REMOTE_LANES]; /* the copy threads are those that have memory */
     struct remote_rate rates[REMOTE_CONTROL];
     _Atomic int64_t fetch_wait_ms;
     _Atomic int64_t search_timeout_ms;
@@ -75,7 +80,11 @@ struct remote_job {
 };
 
 /* Sets broker->remote if the configuration has a store. A failure is logged. */
-MUST_USE enum status remote_node_open(struct broker *broker, uint64_t memory_bytes);
+MUST_USE enum status remote_node_open(struct broker *broker, struct service_memory *memory);
+
+/* On shard 0: counts the cache's bytes, and fits the copy threads to the memory that other services
+ * leave. Null is allowed. */
+void remote_node_update_memory(struct remote_node *node);
 
 /* Takes over the dynamic settings. */
 void remote_node_configure(struct remote_node *node, const struct config *config);

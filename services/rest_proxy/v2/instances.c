@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/service_memory.h"
 #include "io/threads.h"
 
 enum { TICK_MS = 1000, WORKER_DELAY_MS = 10, WORKERS_MAX = 1024, STACK_BYTES = 1024 * 1024 };
@@ -29,7 +30,7 @@ struct worker {
 
 struct rest_instances {
     const struct rest_settings *settings;
-    size_t max_bytes;
+    struct memory_pool *memory; /* changes under the lock */
     size_t max_count;
     int stop_fd; /* -1 until the keeper runs */
     pthread_t keeper;
@@ -40,15 +41,16 @@ struct rest_instances {
     pthread_cond_t released;
     struct rest_instance *by_key;
     struct list due;
-    size_t bytes;
 };
 
-struct rest_instances *rest_instances_new(const struct rest_settings *settings, size_t max_bytes)
+struct rest_instances *rest_instances_new(const struct rest_settings *settings,
+                                          struct service_memory *memory)
 {
     struct rest_instances *table = memory_new(sizeof *table);
     struct rlimit files = {0};
     (void)getrlimit(RLIMIT_NOFILE, &files);
-    *table = (struct rest_instances){settings, max_bytes, files.rlim_cur / FILES_PART, -1};
+    struct memory_pool *pool = service_memory_pool(memory, MEMORY_REST_PROXY, MEMORY_CLIENTS);
+    *table = (struct rest_instances){settings, pool, files.rlim_cur / FILES_PART, -1};
     list_init(&table->workers);
     list_init(&table->due);
     pthread_mutex_init(&table->lock, NULL);
@@ -81,7 +83,7 @@ void rest_instance_unsubscribe(struct rest_instance *instance)
     open_consumer(instance);
 }
 
-/* False if the instance has grown beyond the table's room. */
+/* False if the instance has grown beyond the table's max. Other services do not lower that. */
 static bool account(struct rest_instances *table, struct rest_instance *instance)
 {
     /* An arena's chunks have up to twice the bytes that are used. */
@@ -90,10 +92,9 @@ static bool account(struct rest_instances *table, struct rest_instance *instance
                         instance->manual.arena.used_bytes + instance->session->arena.used_bytes);
     bytes = bytes > MIN_INSTANCE_BYTES ? bytes : MIN_INSTANCE_BYTES;
     pthread_mutex_lock(&table->lock);
-    bool fits = table->bytes - instance->bytes + bytes <= table->max_bytes;
+    bool fits = table->memory->used_bytes - instance->bytes + bytes <= table->memory->max_bytes;
     if (fits) {
-        table->bytes += bytes - instance->bytes;
-        instance->bytes = bytes;
+        memory_pool_charge(table->memory, &instance->bytes, bytes);
     }
     pthread_mutex_unlock(&table->lock);
     return fits;
@@ -116,7 +117,7 @@ static void release(struct rest_instances *table, struct rest_instance *instance
     if (is_closed) {
         assert(table->by_key != NULL);
         HASH_DEL(table->by_key, instance); // NOLINT(clang-analyzer-unix.Malloc): uthash's list
-        table->bytes -= instance->bytes;
+        memory_pool_remove(table->memory, instance->bytes);
     }
     pthread_cond_broadcast(&table->released);
     pthread_mutex_unlock(&table->lock);
@@ -256,7 +257,7 @@ void rest_instances_free(struct rest_instances *table)
         }
         close(table->stop_fd);
     }
-    assert(table->bytes == 0);
+    assert(table->memory->used_bytes == 0);
     pthread_cond_destroy(&table->released);
     pthread_mutex_destroy(&table->lock);
     free(table);
@@ -289,10 +290,10 @@ void rest_instance_create(struct rest_exchange *exchange, const struct consumer_
     pthread_mutex_lock(&table->lock);
     unsigned count = HASH_COUNT(table->by_key);
     bool is_taken = find(table, key) != NULL;
-    bool has_room =
-        count < table->max_count &&
-        table->bytes + MIN_INSTANCE_BYTES <= table->max_bytes - table->max_bytes / GROWTH_PART &&
-        start_keeper(table);
+    size_t limit = memory_pool_limit(table->memory);
+    bool has_room = count < table->max_count &&
+                    table->memory->used_bytes + MIN_INSTANCE_BYTES <= limit - limit / GROWTH_PART &&
+                    start_keeper(table);
     if (!is_taken && has_room) {
         struct rest_instance *instance = memory_new(sizeof *instance);
         *instance = (struct rest_instance){
@@ -303,7 +304,7 @@ void rest_instance_create(struct rest_exchange *exchange, const struct consumer_
         client_settings(instance->session->client)->backoff_ms = BACKOFF_MS;
         open_consumer(instance);
         HASH_ADD_KEYPTR(hh, table->by_key, key.data, key.length, instance);
-        table->bytes += instance->bytes;
+        memory_pool_add(table->memory, instance->bytes);
     }
     pthread_mutex_unlock(&table->lock);
     if (is_taken) {

@@ -39,7 +39,8 @@ struct rest_instance {
 };
 
 /* An empty table, which has no thread before its first instance. */
-struct rest_instances *rest_instances_new(const struct rest_settings *settings, size_t max_bytes);
+struct rest_instances *rest_instances_new(const struct rest_settings *settings,
+                                          struct service_memory *memory);
 
 /* After the last request. For a few seconds, the instances commit and leave their groups. */
 void rest_instances_free(struct rest_instances *table);
