@@ -5,7 +5,7 @@
 
 #include "base/losses.h"
 #include "broker/backup/catalog.h"
-#include "broker/replica/tiering/restore_source.h"
+#include "broker/store/restore_source.h"
 
 struct inspection {
     struct object_store *store;

@@ -4,7 +4,7 @@
 #define OTTLA_BROKER_BACKUP_METADATA_COPY_H
 
 #include "broker/controller/command.h"
-#include "broker/replica/tiering/restore_source.h"
+#include "broker/store/restore_source.h"
 #include "messages/backups.h"
 
 /* All but the topics and the epoch. The arena has no limit. */

@@ -4,7 +4,7 @@
 #ifndef OTTLA_BROKER_BACKUP_PUBLISHER_H
 #define OTTLA_BROKER_BACKUP_PUBLISHER_H
 
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 
 /* Start it zeroed. */
 struct publisher {

@@ -7,7 +7,7 @@
 #include "broker/backup/state.h"
 #include "broker/config/describe.h"
 #include "broker/quorum/metadata_state.h"
-#include "broker/replica/tiering/restore_source.h"
+#include "broker/store/restore_source.h"
 #include "io/clock.h"
 
 enum { POLL_MS = 100, REPORT_MS = 5000, WARN_MS = 30000 };

@@ -9,7 +9,7 @@
 #include "broker/backup/store_check.h"
 #include "broker/config/topic_name.h"
 #include "broker/quorum/metadata_log.h"
-#include "broker/replica/tiering/restore_source.h"
+#include "broker/store/restore_source.h"
 #include "messages/errors.h"
 
 /* ConfigRecords of this private resource type hold the cluster's ids and backup state. */

@@ -4,7 +4,7 @@
 #define OTTLA_BROKER_BACKUP_STORE_CHECK_H
 
 #include "broker/quorum/metadata_log.h"
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 #include "storage/remote/store_history.h"
 
 struct backups;

@@ -5,7 +5,7 @@
 
 #include "broker/balance/planner.h"
 #include "broker/metadata/image.h"
-#include "broker/replica/leadership/flap_guard.h"
+#include "broker/peer/flap_guard.h"
 #include "messages/balance.h"
 
 struct broker_sample {

@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "broker/diagnostics/address_hints.h"
 #include "broker/net/shard.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"

@@ -5,7 +5,7 @@
  * for what was in it is told. Nothing here can fail: a group that cannot be opened is there,
  * offline. A round is shared by all shards and freed on shard 0. */
 #include "broker/quorum/metadata_state.h"
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 

@@ -45,7 +45,7 @@
 #include "broker/replica/repair/repair.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/space/full_disk.h"
-#include "broker/replica/tiering/restore_source.h"
+#include "broker/store/restore_source.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/topic_logs.h"
 #include "broker/replica/recovery/unread.h"

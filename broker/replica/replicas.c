@@ -24,7 +24,7 @@
 #include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/grants/superseded.h"
 #include "broker/replica/grants/voters.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/group_journal.h"

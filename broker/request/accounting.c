@@ -4,7 +4,7 @@
 #include "broker/diagnostics/address_hints.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/net/clients/error_counts.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"

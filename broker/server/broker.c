@@ -26,7 +26,7 @@
 #include "broker/api/admin/group_moves.h"
 #include "broker/api/grants/handlers.h"
 #include "broker/replica/grants/voters.h"
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 #include "broker/request/parking.h"
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/records/fetch_session.h"

@@ -14,7 +14,6 @@ Violation = tuple[str, int, str]
 # the layer of its parent unless it is listed.
 LAYERS = (
     "broker/config/",
-    "broker/store/",
     "broker/metadata/",
     "broker/security/",
     "broker/authorizer/",
@@ -29,6 +28,7 @@ LAYERS = (
     "broker/node.h",
     "broker/net/",
     "broker/peer/",
+    "broker/store/",
     "broker/replica/",
     "broker/diagnostics/",
     "broker/coordinator/",

@@ -8,7 +8,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/net/connection.h"
 #include "broker/node.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"

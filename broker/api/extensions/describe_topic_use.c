@@ -1,7 +1,7 @@
 /* DescribeTopicUse: the guards of topics, their last write and read, and their held records. The
  * request visits the shards in turn, and each adds its own figures. */
 #include "broker/api/extensions/handlers.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/read/log_info.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/retention/hold.h"

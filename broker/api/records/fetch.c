@@ -18,7 +18,7 @@
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/legacy/versions.h"
 #include "broker/node.h"
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
 #include "broker/config/topic_name.h"

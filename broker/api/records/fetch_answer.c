@@ -6,7 +6,7 @@
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/records/fetch_state.h"
 #include "broker/api/records/splice.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/accounting.h"
 #include "broker/request/request.h"

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/request/authorize.h"
 #include "broker/request/confirmed_part.h"

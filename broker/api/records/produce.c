@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "broker/net/detail_counters.h"
 #include "broker/node.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/faults/injection.h"

@@ -7,7 +7,7 @@
 #include "broker/api/share/fetch_state.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/accounting.h"
 #include "broker/request/request_quota.h"

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 
 static void render_sizes(struct exposition *out, const struct snapshot *snapshot, bool is_backlog)
 {

@@ -21,7 +21,7 @@
 #include "broker/net/shard.h"
 #include "broker/replica/compaction/cleaner.h"
 #include "storage/log_writer.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "raft/raft.h"
 
 /* A partition group. The first three fields are valid without a local replica too. */

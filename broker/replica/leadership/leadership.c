@@ -4,7 +4,7 @@
 #include "base/memory.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
-#include "broker/replica/leadership/flap_guard.h"
+#include "broker/peer/flap_guard.h"
 #include "broker/replica/leadership/slow_disk.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/space/full_disk.h"

@@ -16,7 +16,7 @@
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/space/full_disk.h"
 #include "broker/replica/producers/past_producers.h"
-#include "broker/replica/tiering/restore_source.h"
+#include "broker/store/restore_source.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 #include "protocol/control.h"

@@ -6,7 +6,7 @@
 #define OTTLA_BROKER_REPLICA_TIERING_REMOTE_LEADER_H
 
 #include "broker/replica/tiering/chunk_cache.h"
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 
 struct remote_shard {
     struct shard *shard;

@@ -5,7 +5,7 @@
 #include "broker/coordinator/group/coordinator.h"
 #include "broker/net/connection.h"
 #include "broker/net/detail_counters.h"
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 
 enum { COUNTED_SOFTWARE = 64 }; /* clients choose these names; further ones are left out */
 

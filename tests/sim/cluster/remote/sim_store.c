@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 #include "storage/remote/reference_index.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"

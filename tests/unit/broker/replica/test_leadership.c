@@ -1,7 +1,7 @@
 /* Flap damping, and the statistics by which disks are compared. */
 #include <stdlib.h>
 
-#include "broker/replica/leadership/flap_guard.h"
+#include "broker/peer/flap_guard.h"
 #include "broker/replica/leadership/write_latency.h"
 #include "tests/unit/runner.h"
 

@@ -1,7 +1,7 @@
 /* The topic config ottla.restore.source. While a topic has it, its leaders fill it from a backup,
  * and it serves no client. The active controller sets and removes it. */
-#ifndef OTTLA_BROKER_REPLICA_TIERING_RESTORE_SOURCE_H
-#define OTTLA_BROKER_REPLICA_TIERING_RESTORE_SOURCE_H
+#ifndef OTTLA_BROKER_STORE_RESTORE_SOURCE_H
+#define OTTLA_BROKER_STORE_RESTORE_SOURCE_H
 
 #include <inttypes.h>
 

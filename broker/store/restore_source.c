@@ -1,5 +1,5 @@
 /* The value is the fields in order, each followed by a colon. Release 0.3.0 has the first six. */
-#include "broker/replica/tiering/restore_source.h"
+#include "broker/store/restore_source.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* Client traffic by topic: a hash table on each shard. */
-#include "broker/replica/metrics/topic_traffic.h"
+#include "broker/diagnostics/topic_traffic.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Threads start with their first job. Each copy thread holds one object in memory. */
-#include "broker/replica/tiering/remote_node.h"
+#include "broker/store/remote_node.h"
 
 #include <assert.h>
 #include <stdlib.h>

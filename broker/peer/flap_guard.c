@@ -1,5 +1,5 @@
 /* Elapsed time is divided by the number of units, because a configured unit may be huge. */
-#include "broker/replica/leadership/flap_guard.h"
+#include "broker/peer/flap_guard.h"
 
 enum { MAX_FAILURES = 5, FORGET_UNITS = 12 };
 

@@ -1,7 +1,7 @@
 /* A node's access to the remote store: the threads that call it, the cluster's folder in it, rate
  * limits and counters. It exists only if a store is configured, and all shards share it. */
-#ifndef OTTLA_BROKER_REPLICA_TIERING_REMOTE_NODE_H
-#define OTTLA_BROKER_REPLICA_TIERING_REMOTE_NODE_H
+#ifndef OTTLA_BROKER_STORE_REMOTE_NODE_H
+#define OTTLA_BROKER_STORE_REMOTE_NODE_H
 
 #include "broker/net/shard.h"
 #include "storage/log_writer.h"

@@ -1,7 +1,7 @@
 /* Client traffic by topic, counted by the shard that sends the response. The counters outlive
  * leader changes and reassignments, so they only grow until their topic is deleted. */
-#ifndef OTTLA_BROKER_REPLICA_METRICS_TOPIC_TRAFFIC_H
-#define OTTLA_BROKER_REPLICA_METRICS_TOPIC_TRAFFIC_H
+#ifndef OTTLA_BROKER_DIAGNOSTICS_TOPIC_TRAFFIC_H
+#define OTTLA_BROKER_DIAGNOSTICS_TOPIC_TRAFFIC_H
 
 #include <stdint.h>
 

@@ -3,8 +3,8 @@
  *
  * The first failure costs no wait. Further ones cost 1, 2, 4 and then 8 units of time, counted from
  * the end of the failure. After 12 healthy units, the failures are forgotten. */
-#ifndef OTTLA_BROKER_REPLICA_LEADERSHIP_FLAP_GUARD_H
-#define OTTLA_BROKER_REPLICA_LEADERSHIP_FLAP_GUARD_H
+#ifndef OTTLA_BROKER_PEER_FLAP_GUARD_H
+#define OTTLA_BROKER_PEER_FLAP_GUARD_H
 
 #include <stdbool.h>
 #include <stdint.h>
