@@ -54,7 +54,7 @@ struct move {
 
 struct rewinds {
     struct shard *shard;
-    struct buffer tails;        /* struct tail; the first has the number `dropped` + 1 */
+    struct buffer tails; /* struct tail; the first has the number `dropped` + 1 */
     uint64_t dropped;
     struct buffer positions[2]; /* struct position *, by partition; [1]: of share groups */
     struct move *moves;         /* a ring of MAX_MOVES, or null */
@@ -261,10 +261,11 @@ static void end_late_holds(struct rewinds *rewinds, uint64_t now_ms)
     }
     if (late > replicas->released_report) {
         const struct tail *tail = tail_at(rewinds, late);
-        log_warn("rewind",
-                 "The log of %.*s-%d may have lost its tail, and not all groups could be checked in "
-                 "%d s. Producers go on, and this broker moves the other groups when it can.",
-                 VIEW_PRINT(tail->topic->name), tail->partition, HOLD_MS / 1000);
+        log_warn(
+            "rewind",
+            "The log of %.*s-%d may have lost its tail, and not all groups could be checked in "
+            "%d s. Producers go on, and this broker moves the other groups when it can.",
+            VIEW_PRINT(tail->topic->name), tail->partition, HOLD_MS / 1000);
         lost_tail_release(replicas, late);
     }
 }

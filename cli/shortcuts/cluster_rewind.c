@@ -79,10 +79,10 @@ int people_rewind(struct command *command)
     struct group_moves moves = rewind_await(command, brokers, clock_monotonic_ms(), true);
     json_t *rows = json_array();
     EACH(move, moves) {
-        json_array_append_new(rows, json_pack("{sososisIsI}", "group", json_of_text(move->group),
-                                              "topic", json_of_text(move->topic), "partition",
-                                              move->partition, "from", (json_int_t)move->from_offset,
-                                              "to", (json_int_t)move->to_offset));
+        json_array_append_new(
+            rows, json_pack("{sososisIsI}", "group", json_of_text(move->group), "topic",
+                            json_of_text(move->topic), "partition", move->partition, "from",
+                            (json_int_t)move->from_offset, "to", (json_int_t)move->to_offset));
     }
     report_print(command, rows, "No group was moved.");
     if (offline.partitions_count > 0) {

@@ -154,7 +154,8 @@ void peer_rewind_handle(struct request *request)
     own->shard = broker_shard_of(request->home->broker, own->partition_group);
     own->rewind = (struct rewind){message, &own->arena};
     own->message = &own->rewind;
-    own->search.operation = (struct share_operation){.api = API_PEER_REWIND, .rewind = own->message};
+    own->search.operation =
+        (struct share_operation){.api = API_PEER_REWIND, .rewind = own->message};
     own->search.call = (struct coordinator_call){
         .type = message->is_share ? &share_coordinator_type : &group_coordinator_type,
         .api = API_PEER_REWIND,

@@ -30,7 +30,7 @@ struct share_operation {
     /* A write needs exactly the stored epochs. That also fences a leader that read the state before
      * it was deleted and initialized again with the same state epoch. */
     bool is_strict;
-    struct arena *arena; /* for the batches of a result */
+    struct arena *arena;   /* for the batches of a result */
     struct rewind *rewind; /* PeerRewind, which uses no other field; it gets the moves */
 
     int16_t error;

@@ -30,8 +30,8 @@ void lost_tail_lead(struct group *group)
 {
     struct group_lost_tail *state = &group->lost_tail;
     uint32_t unclean_term = (uint32_t)raft_unclean_term(group->raft);
-    bool is_likely = raft_election_may_have_lost(group->raft) ||
-                     raft_term(group->raft) == unclean_term;
+    bool is_likely =
+        raft_election_may_have_lost(group->raft) || raft_term(group->raft) == unclean_term;
     int64_t quiet_term = state->crash_term > 0 ? (int64_t)state->crash_term + 1 : -1;
     if (state->unclean_term != unclean_term && unclean_term > quiet_term) {
         quiet_term = unclean_term;

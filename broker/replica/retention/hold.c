@@ -17,8 +17,8 @@
 #include "messages/errors.h"
 
 struct retention_hold {
-    int32_t epoch;       /* of the last check */
-    int64_t safe_offset; /* deletions below it are consumed, or were logged */
+    int32_t epoch;           /* of the last check */
+    int64_t safe_offset;     /* deletions below it are consumed, or were logged */
     int64_t consumed_offset; /* by the slowest group; -1: none, or unknown */
     int64_t held_bytes;
     size_t group_length;

@@ -38,8 +38,8 @@ static struct contents contents[2];
 static void acknowledged(int64_t offset)
 {
     world_require(state.count < MAX_RECORDS, "too many records for the model");
-    state.records[state.count++] =
-        (struct acknowledgement){scenario.serial, scenario.unclean_term, offset, scenario.partition};
+    state.records[state.count++] = (struct acknowledgement){scenario.serial, scenario.unclean_term,
+                                                            offset, scenario.partition};
 }
 
 static void ignore(void *owner, const void *response)

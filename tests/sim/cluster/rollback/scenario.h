@@ -19,9 +19,9 @@ struct contents {
 /* Zero outside scenario_run. */
 struct scenario {
     struct caller caller;
-    uint64_t serial; /* of the request in flight */
-    int partition;   /* likewise */
-    uint64_t term;   /* likewise: of its leader */
+    uint64_t serial;       /* of the request in flight */
+    int partition;         /* likewise */
+    uint64_t term;         /* likewise: of its leader */
     uint64_t unclean_term; /* likewise: of the grant that its leader knows */
     int16_t replication_factor;
     bool logs_may_differ;

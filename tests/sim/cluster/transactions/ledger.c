@@ -34,8 +34,8 @@ void ledger_later(uint64_t most_ms, void (*next)(void *context, uint64_t tag), v
 void ledger_ask_position(struct caller *caller, int node, int pipeline, answered *done)
 {
     int32_t partition = 0;
-    struct offset_fetch_request_offset_fetch_request_topic topic = {
-        VIEW_LITERAL(COUNTER_TOPIC), &partition, 1};
+    struct offset_fetch_request_offset_fetch_request_topic topic = {VIEW_LITERAL(COUNTER_TOPIC),
+                                                                    &partition, 1};
     struct offset_fetch_request request = offset_fetch_request_default;
     request.group_id = ledger_name(pipeline);
     request.topics = &topic;
