@@ -9,11 +9,11 @@
 #include "broker/api/handlers.h"
 #include "broker/config/topic_name.h"
 #include "broker/controller/controller.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/quorum/auto_create_call.h"
 #include "broker/quorum/brokers_to_come.h"
 #include "broker/quorum/metadata_log.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/request_quota.h"
 #include "broker/request/authorize.h"
 #include "broker/security/audit.h"
@@ -55,7 +55,7 @@ static void audit_creation(const struct request *request, struct view name)
 static void charge_quota(struct request *request, struct view name)
 {
     const struct topic_image *topic =
-        request->quota != NULL ? replicas_topic(request->home->replicas, name) : NULL;
+        request->quota != NULL ? metadata_topic(request->home->metadata, name) : NULL;
     if (topic != NULL && !topic->is_internal && topic->partition_count > 0) {
         request_quota_charge_partitions(request, topic->partition_count);
     }

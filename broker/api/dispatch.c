@@ -17,7 +17,7 @@
 #include "broker/api/security/sasl_login.h"
 #include "broker/api/share/handlers.h"
 #include "broker/config/listeners.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/request/authorize.h"
 #include "broker/request/parking.h"
 #include "broker/request/request_quota.h"
@@ -365,7 +365,7 @@ static void dispatch(struct request *request)
     if (service->changes && !service->is_routine && audit_output_is_on()) {
         request->audit = change_audit;
     }
-    bool has_quotas = record_table_count(request->home->replicas->cluster->security.quotas) > 0;
+    bool has_quotas = record_table_count(request->home->metadata->cluster->security.quotas) > 0;
     if (has_quotas && !request->connection->is_service && !request_quota_begin(request)) {
         return;
     }

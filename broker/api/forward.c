@@ -8,6 +8,7 @@
 
 #include "broker/api/legacy/versions.h"
 #include "broker/api/peer/peer_access.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/handlers.h"
@@ -17,7 +18,6 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/metadata_log.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -70,7 +70,7 @@ void forward_to_controller(struct request *request)
     assert(service->refuse != NULL);
     /* An older controller does not take the principal. Its cluster has no ACLs either, so one
      * decision holds for all resources. */
-    bool keeps_sender = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_SECURITY;
+    bool keeps_sender = request->home->metadata->cluster->format_level >= FORMAT_LEVEL_SECURITY;
     if (!keeps_sender && !request_may_on_cluster(request, request->home, ACL_ALTER)) {
         service->refuse(request, KAFKA_CLUSTER_AUTHORIZATION_FAILED);
         return;

@@ -5,6 +5,7 @@
 
 #include <assert.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/net/connection.h"
@@ -31,7 +32,7 @@ bool leader_is_coming(const struct request *request, const struct partition_grou
     for (int32_t i = 0; i < group->replica_count; i++) {
         there += is_there(request, group->replicas[i]) ? 1 : 0;
     }
-    bool is_pair = group->replica_count == 2 && request->home->replicas->cluster->has_pair_failover;
+    bool is_pair = group->replica_count == 2 && request->home->metadata->cluster->has_pair_failover;
     return there > (is_pair ? 0 : group->replica_count / 2);
 }
 

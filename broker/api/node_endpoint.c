@@ -5,11 +5,11 @@
 #include <assert.h>
 
 #include "broker/config/listeners.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/routes/reach.h"
 #include "messages/errors.h"
@@ -42,8 +42,8 @@ static struct node_endpoint node_endpoint_for(const struct request *request)
 
 static const struct cluster_image *cluster_of(const struct request *request)
 {
-    assert(request->home->replicas->cluster != NULL);
-    return request->home->replicas->cluster;
+    assert(request->home->metadata->cluster != NULL);
+    return request->home->metadata->cluster;
 }
 
 /* The broker on the client's listener; false when it has none of that name. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
@@ -152,7 +153,7 @@ static void responded(struct node_call *call, const void *message)
 
 void round_send(struct round *round)
 {
-    const struct cluster_image *cluster = round->shard->replicas->cluster;
+    const struct cluster_image *cluster = round->shard->metadata->cluster;
     assert(round->calls == 0);
     round->has_problem = false;
     for (int32_t i = 0; i < cluster->broker_count; i++) {

@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "broker/backup/state.h"
 #include "broker/quorum/metadata_state.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "io/random.h"
 

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/balance/commands.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
@@ -94,7 +95,7 @@ static void responded(struct node_call *call, const void *message)
 static void start_round(struct balancer *balancer)
 {
     struct shard *shard = &balancer->broker->shards[0];
-    const struct cluster_image *cluster = shard->replicas->cluster;
+    const struct cluster_image *cluster = shard->metadata->cluster;
     assert(balancer->calls == 0);
     samples_begin(&balancer->samples, shard->broker->metadata->image);
     for (int32_t i = 0; i < cluster->broker_count; i++) {

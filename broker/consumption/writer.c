@@ -7,10 +7,10 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/quorum/auto_create_call.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "protocol/records.h"
@@ -110,7 +110,7 @@ static void send_due(struct shard_timer *timer)
     struct queue *queue = container_of(timer, struct queue, timer);
     struct shard *shard = queue->writer->shard;
     const struct topic_image *topic =
-        replicas_topic(shard->replicas, VIEW_LITERAL(CONSUMPTION_TOPIC));
+        metadata_topic(shard->metadata, VIEW_LITERAL(CONSUMPTION_TOPIC));
     struct batch_header header;
     assert(!queue->is_calling);
     if (topic == NULL || topic->partition_count == 0) {

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/coordinator/hosted.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
@@ -68,8 +69,8 @@ int32_t coordinator_partition_for_transaction(struct view id, int32_t partition_
 int32_t coordinator_partition_of_group(const struct shard *shard, struct view group_id,
                                        int32_t partition_count)
 {
-    assert(shard->replicas->cluster != NULL);
-    return shard->replicas->cluster->has_kafka_group_hash
+    assert(shard->metadata->cluster != NULL);
+    return shard->metadata->cluster->has_kafka_group_hash
                ? coordinator_partition_for_transaction(group_id, partition_count)
                : coordinator_partition_for(group_id, partition_count);
 }

@@ -141,7 +141,7 @@ void diagnostics_tick(struct shard *shard, uint64_t now_ms)
         address_hints_tick(broker->diagnostics->address_hints, now_ms);
     }
     if (now_ms >= times->marks_ms[1] + TRAFFIC_MARK_MS) {
-        topic_traffic_mark(shard->replicas);
+        topic_traffic_mark(shard);
         times->marks_ms[0] = times->marks_ms[1];
         times->marks_ms[1] = now_ms;
     }

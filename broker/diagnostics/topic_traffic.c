@@ -9,7 +9,8 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "broker/net/detail_counters.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/net/shard.h"
 
 _Static_assert((int)TRAFFIC_COUNTERS <= (int)COUNTED_TRAFFIC_KINDS, "room for deleted topics");
 
@@ -29,54 +30,54 @@ static unsigned hash_of(const struct uuid *topic_id)
     return load_be32(topic_id->bytes + UUID_BYTES - 4);
 }
 
-static struct topic_traffic *find(const struct replicas *replicas, struct uuid topic_id)
+static struct topic_traffic *find(const struct shard *shard, struct uuid topic_id)
 {
     struct topic_traffic *found = NULL;
-    HASH_FIND_BYHASHVALUE(hh, replicas->traffic, &topic_id, sizeof topic_id, hash_of(&topic_id),
+    HASH_FIND_BYHASHVALUE(hh, shard->traffic, &topic_id, sizeof topic_id, hash_of(&topic_id),
                           found);
     return found;
 }
 
-uint64_t *topic_traffic_find(const struct replicas *replicas, struct uuid topic_id)
+uint64_t *topic_traffic_find(const struct shard *shard, struct uuid topic_id)
 {
-    struct topic_traffic *traffic = find(replicas, topic_id);
+    struct topic_traffic *traffic = find(shard, topic_id);
     return traffic != NULL ? traffic->counters : NULL;
 }
 
-uint64_t *topic_traffic_get(struct replicas *replicas, struct uuid topic_id)
+uint64_t *topic_traffic_get(struct shard *shard, struct uuid topic_id)
 {
-    uint64_t *counters = topic_traffic_find(replicas, topic_id);
-    if (counters != NULL || replicas_topic_by_id(replicas, topic_id) == NULL) {
+    uint64_t *counters = topic_traffic_find(shard, topic_id);
+    if (counters != NULL || metadata_topic_by_id(shard->metadata, topic_id) == NULL) {
         return counters;
     }
     struct topic_traffic *traffic = memory_new_zero(1, sizeof *traffic);
     traffic->topic_id = topic_id;
-    HASH_ADD_BYHASHVALUE(hh, replicas->traffic, topic_id, sizeof topic_id, hash_of(&topic_id),
+    HASH_ADD_BYHASHVALUE(hh, shard->traffic, topic_id, sizeof topic_id, hash_of(&topic_id),
                          traffic);
     return traffic->counters;
 }
 
-void topic_traffic_add_all(const struct replicas *replicas, uint64_t *sums)
+void topic_traffic_add_all(const struct shard *shard, uint64_t *sums)
 {
-    for (const struct topic_traffic *at = replicas->traffic; at != NULL; at = at->hh.next) {
+    for (const struct topic_traffic *at = shard->traffic; at != NULL; at = at->hh.next) {
         for (int i = 0; i < TRAFFIC_COUNTERS; i++) {
             sums[i] += at->counters[i];
         }
     }
 }
 
-void topic_traffic_mark(struct replicas *replicas)
+void topic_traffic_mark(struct shard *shard)
 {
-    for (struct topic_traffic *at = replicas->traffic; at != NULL; at = at->hh.next) {
+    for (struct topic_traffic *at = shard->traffic; at != NULL; at = at->hh.next) {
         at->marks[0] = at->marks[1];
         at->marks[1].bytes_in = at->counters[TRAFFIC_BYTES_IN];
         at->marks[1].bytes_out = at->counters[TRAFFIC_BYTES_OUT];
     }
 }
 
-void topic_traffic_recent(const struct replicas *replicas, struct buffer *found)
+void topic_traffic_recent(const struct shard *shard, struct buffer *found)
 {
-    for (const struct topic_traffic *at = replicas->traffic; at != NULL; at = at->hh.next) {
+    for (const struct topic_traffic *at = shard->traffic; at != NULL; at = at->hh.next) {
         assert(at->counters[TRAFFIC_BYTES_IN] >= at->marks[0].bytes_in);
         const struct recent_traffic recent = {
             at->topic_id, at->counters[TRAFFIC_BYTES_IN] - at->marks[0].bytes_in,
@@ -87,24 +88,24 @@ void topic_traffic_recent(const struct replicas *replicas, struct buffer *found)
     }
 }
 
-void topic_traffic_drop(struct replicas *replicas, struct uuid topic_id)
+void topic_traffic_drop(struct shard *shard, struct uuid topic_id)
 {
-    struct topic_traffic *traffic = find(replicas, topic_id);
+    struct topic_traffic *traffic = find(shard, topic_id);
     if (traffic != NULL) {
-        assert(replicas->traffic != NULL);
-        struct detail_counters *details = detail_counters_of(replicas->shard);
+        assert(shard->traffic != NULL);
+        struct detail_counters *details = detail_counters_of(shard);
         for (int i = 0; details != NULL && i < TRAFFIC_COUNTERS; i++) {
             details->deleted_traffic[i] += traffic->counters[i];
         }
-        HASH_DEL(replicas->traffic, traffic);
+        HASH_DEL(shard->traffic, traffic);
         free(traffic);
     }
 }
 
-void topic_traffic_free(struct replicas *replicas)
+void topic_traffic_free(struct shard *shard)
 {
-    struct topic_traffic *traffic = replicas->traffic;
-    HASH_CLEAR(hh, replicas->traffic);
+    struct topic_traffic *traffic = shard->traffic;
+    HASH_CLEAR(hh, shard->traffic);
     while (traffic != NULL) {
         struct topic_traffic *next = traffic->hh.next;
         free(traffic);

@@ -8,7 +8,7 @@
 #include "base/uuid.h"
 
 struct buffer;
-struct replicas;
+struct shard;
 
 /* As in Kafka, a request counts once for each of its partitions. */
 enum traffic_counter {
@@ -26,13 +26,13 @@ enum traffic_counter {
 enum { TRAFFIC_WRITTEN_MS = TRAFFIC_COUNTERS, TRAFFIC_READ_MS, TRAFFIC_VALUES };
 
 /* The topic's TRAFFIC_VALUES values on this shard, or null if it had no traffic. */
-uint64_t *topic_traffic_find(const struct replicas *replicas, struct uuid topic_id);
+uint64_t *topic_traffic_find(const struct shard *shard, struct uuid topic_id);
 
 /* Likewise, but creates them. Null if the topic was deleted. */
-uint64_t *topic_traffic_get(struct replicas *replicas, struct uuid topic_id);
+uint64_t *topic_traffic_get(struct shard *shard, struct uuid topic_id);
 
 /* Adds the counters of all topics on this shard to the TRAFFIC_COUNTERS sums. */
-void topic_traffic_add_all(const struct replicas *replicas, uint64_t *sums);
+void topic_traffic_add_all(const struct shard *shard, uint64_t *sums);
 
 struct recent_traffic {
     struct uuid topic_id;
@@ -41,15 +41,15 @@ struct recent_traffic {
 };
 
 /* Remembers the current byte counts of all topics. */
-void topic_traffic_mark(struct replicas *replicas);
+void topic_traffic_mark(struct shard *shard);
 
 /* Appends a struct recent_traffic for each topic with traffic since the mark before the last. */
-void topic_traffic_recent(const struct replicas *replicas, struct buffer *found);
+void topic_traffic_recent(const struct shard *shard, struct buffer *found);
 
 /* Frees the topic's counters, if it has any. */
-void topic_traffic_drop(struct replicas *replicas, struct uuid topic_id);
+void topic_traffic_drop(struct shard *shard, struct uuid topic_id);
 
 /* Frees the counters of all topics. */
-void topic_traffic_free(struct replicas *replicas);
+void topic_traffic_free(struct shard *shard);
 
 #endif

@@ -1,6 +1,6 @@
 /* The cluster format level: which Raft entries, metadata records and files the nodes may write.
  * Code that writes a format newer than FORMAT_LEVEL_FIRST first checks
- * shard->replicas->cluster->format_level. The level of a cluster never decreases.
+ * shard->metadata->cluster->format_level. The level of a cluster never decreases.
  * Level 7 is frozen: anything that release 0.4.0 cannot read needs level 8.
  * A new level is one more line before FORMAT_LEVEL_END; nothing else names the latest one. */
 #ifndef OTTLA_BROKER_METADATA_FORMAT_LEVEL_H

@@ -8,10 +8,10 @@
 
 #include "base/memory.h"
 #include "broker/config/carried.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/local_socket.h"
 #include "broker/replica/import/import.h"
 #include "broker/replica/import/staged_delays.h"
-#include "broker/replica/replicas.h"
 #include "io/threads.h"
 #include "messages/errors.h"
 
@@ -65,7 +65,7 @@ static void import_arrived(struct shard *shard, struct mail *mail)
     struct runner_import *own = container_of(mail, struct runner_import, mail);
     const struct mirror_record *known = own->runner->host.mirror;
     const struct mirror_record *current =
-        mirror_image_find(&shard->replicas->cluster->mirrors, known->name);
+        mirror_image_find(&shard->metadata->cluster->mirrors, known->name);
     if (current == NULL || !uuid_equal(current->revision, known->revision) ||
         atomic_load(&shard->broker->stopping)) {
         own->import.error = KAFKA_NOT_LEADER_OR_FOLLOWER;

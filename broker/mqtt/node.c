@@ -7,9 +7,9 @@
 #include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/topic_name.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "broker/security/audit.h"
 #include "io/clock.h"
 #include "protocol/mqtt/topic.h"
@@ -37,15 +37,15 @@ bool mqtt_may_log(const struct shard *shard)
 
 bool mqtt_is_upgraded(const struct shard *shard)
 {
-    return shard->replicas->cluster->format_level >= FORMAT_LEVEL_MQTT_FLEETS;
+    return shard->metadata->cluster->format_level >= FORMAT_LEVEL_MQTT_FLEETS;
 }
 
 const struct topic_image *mqtt_state_topic(const struct shard *shard)
 {
     const struct topic_image *topic =
-        replicas_topic(shard->replicas, VIEW_LITERAL(TOPIC_MQTT_STATE));
+        metadata_topic(shard->metadata, VIEW_LITERAL(TOPIC_MQTT_STATE));
     return topic != NULL && topic->partition_count > 0 &&
-                   shard->replicas->cluster->format_level >= FORMAT_LEVEL_MQTT
+                   shard->metadata->cluster->format_level >= FORMAT_LEVEL_MQTT
                ? topic
                : NULL;
 }
@@ -75,10 +75,10 @@ static struct view denied_topic(struct shard *shard, const struct mqtt_question 
 static const struct mqtt_access *effective_rules(struct shard *shard)
 {
     struct mqtt_local *local = mqtt_local(shard);
-    if (local->cluster != shard->replicas->cluster) {
+    if (local->cluster != shard->metadata->cluster) {
         bool was_set = local->access.is_set;
         cluster_image_unref(local->cluster);
-        local->cluster = cluster_image_ref(shard->replicas->cluster);
+        local->cluster = cluster_image_ref(shard->metadata->cluster);
         arena_free(&local->access_arena);
         arena_init(&local->access_arena, SIZE_MAX);
         mqtt_access_parse(
@@ -102,7 +102,7 @@ bool mqtt_may(struct shard *shard, const struct mqtt_question *question, struct 
         return true;
     }
     const struct principal principal = {question->user, address};
-    const struct acl_question acl = {shard->replicas->cluster->security.acls, &principal,
+    const struct acl_question acl = {shard->metadata->cluster->security.acls, &principal,
                                      authorizer_policy(broker->authorizer, question->user),
                                      ACL_TOPIC};
     enum acl_operation operation = question->right == MQTT_READ ? ACL_READ : ACL_WRITE;
@@ -110,7 +110,7 @@ bool mqtt_may(struct shard *shard, const struct mqtt_question *question, struct 
         return true;
     }
     bool needs_acls = broker->authorizer != NULL &&
-                      (!access->is_set || shard->replicas->cluster->mqtt_needs_acls);
+                      (!access->is_set || shard->metadata->cluster->mqtt_needs_acls);
     struct view denied = !mqtt_rules_allow(access, question) ? question->name
                          : needs_acls ? denied_topic(shard, question, &acl, operation)
                                       : VIEW_NULL;

@@ -5,14 +5,14 @@
 #include <inttypes.h>
 
 #include "base/log.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 
 enum { MAX_UNPACKED_BYTES = 16 * 1024 * 1024 };
 
 void mqtt_walk_skip(const struct mqtt_walk *walk, int64_t offset, int64_t count, const char *cause)
 {
-    const struct topic_image *topic = replicas_topic_by_id(walk->shard->replicas, walk->topic_id);
+    const struct topic_image *topic = metadata_topic_by_id(walk->shard->metadata, walk->topic_id);
     mqtt_count(walk->shard, MQTT_METRIC_SKIPPED, count);
     if (topic != NULL && mqtt_may_log(walk->shard)) {
         log_warn("mqtt",

@@ -8,9 +8,9 @@
 #include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/auto_create_call.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "broker/request/declared_topics.h"
 #include "io/clock.h"
@@ -193,7 +193,7 @@ static void run_producer(struct mqtt_writer *writer, struct producer *producer)
 {
     struct list *oldest = producer->batch.length > 0 ? &producer->batched : &producer->queued;
     const struct topic_image *topic =
-        replicas_topic_by_id(writer->shard->replicas, producer->topic_id);
+        metadata_topic_by_id(writer->shard->metadata, producer->topic_id);
     if (list_is_empty(oldest)) {
         if (producer->is_single) {
             memory_free(producer);
@@ -358,7 +358,7 @@ static void create_topic(struct shard *shard, struct target *target)
 
 const struct topic_image *mqtt_require_topic(struct shard *shard, struct view name)
 {
-    const struct topic_image *topic = replicas_topic(shard->replicas, name);
+    const struct topic_image *topic = metadata_topic(shard->metadata, name);
     if (topic == NULL && !mqtt_local(shard)->is_stopped &&
         clock_monotonic_ms() >= target_of(shard, name)->next_create_ms &&
         !declared_topics_claim(shard->broker, name)) {

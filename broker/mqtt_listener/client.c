@@ -6,9 +6,9 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/mqtt/writer.h"
 #include "broker/quota/ledger.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 
 enum { MAX_LOGIN_PACKET_BYTES = 256 * 1024, POLL_MS = 5, EVICTION_MS = 500, LINGER_MS = 2000 };
@@ -55,7 +55,7 @@ void mqtt_client_account(struct mqtt_client *client)
 static bool has_quotas(const struct mqtt_client *client)
 {
     return client->state == CLIENT_ACTIVE &&
-           record_table_count(client->hub->shard->replicas->cluster->security.quotas) > 0;
+           record_table_count(client->hub->shard->metadata->cluster->security.quotas) > 0;
 }
 
 void mqtt_client_charge(struct mqtt_client *client, enum quota_type type, double amount)
@@ -64,7 +64,7 @@ void mqtt_client_charge(struct mqtt_client *client, enum quota_type type, double
     struct quota_limit limits[QUOTA_CLIENT_TYPES];
     assert(type <= QUOTA_REQUEST);
     if (!has_quotas(client) ||
-        !quota_rules_find(shard->replicas->cluster->security.quotas, client->user, client->id,
+        !quota_rules_find(shard->metadata->cluster->security.quotas, client->user, client->id,
                           limits) ||
         limits[type].rate == 0) {
         return;

@@ -6,10 +6,10 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/format_level.h"
 #include "broker/mqtt/host.h"
 #include "broker/mqtt_listener/client.h"
-#include "broker/replica/replicas.h"
 #include "broker/security/audit.h"
 #include "io/clock.h"
 #include "io/random.h"
@@ -113,7 +113,7 @@ void mqtt_connect_logged_in(struct mqtt_client *client, struct view auth_propert
     buffer_append(&client->handshake->properties, auth_properties.data, auth_properties.length);
     client->state = CLIENT_ATTACHING;
     mqtt_client_wake(client);
-    if (shard->replicas->cluster->format_level < FORMAT_LEVEL_MQTT) {
+    if (shard->metadata->cluster->format_level < FORMAT_LEVEL_MQTT) {
         if (mqtt_may_log(shard)) {
             log_warn("mqtt", "MQTT needs cluster format level %d. Upgrade all nodes.",
                      FORMAT_LEVEL_MQTT);

@@ -7,9 +7,9 @@
 
 #include "base/list_each.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt/writer.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -59,7 +59,7 @@ static void start_read(struct mqtt_feed *feed, struct feed_read *read,
                        struct mqtt_read_request request)
 {
     struct shard *shard = feed->feeds->shard;
-    const struct topic_image *image = replicas_topic_by_id(shard->replicas, feed->topic_id);
+    const struct topic_image *image = metadata_topic_by_id(shard->metadata, feed->topic_id);
     assert(!read->is_pending);
     request.topic_id = feed->topic_id;
     request.partition = feed->partition;
@@ -246,7 +246,7 @@ static void follow_metadata(struct mqtt_feeds *feeds, int index)
 {
     struct feed_topic *topic = &feeds->topics[index];
     const struct topic_image *image =
-        replicas_topic(feeds->shard->replicas, feeds->shard->broker->mqtt->rules.topics[index]);
+        metadata_topic(feeds->shard->metadata, feeds->shard->broker->mqtt->rules.topics[index]);
     while (topic->count > 0 && (image == NULL || !uuid_equal(image->id, topic->id))) {
         struct mqtt_feed *feed = topic->feeds[--topic->count];
         feed->topic_id = (struct uuid){0};
@@ -399,7 +399,7 @@ struct mqtt_feed *mqtt_feeds_next(const struct mqtt_feeds *feeds, uint64_t topic
 struct mqtt_feed *mqtt_feeds_find(struct mqtt_feeds *feeds, struct uuid topic_id, int32_t partition)
 {
     const struct mqtt_rules *rules = &feeds->shard->broker->mqtt->rules;
-    const struct topic_image *image = replicas_topic_by_id(feeds->shard->replicas, topic_id);
+    const struct topic_image *image = metadata_topic_by_id(feeds->shard->metadata, topic_id);
     for (int index = 0; image != NULL && index < rules->topic_count; index++) {
         if (view_equal(image->name, rules->topics[index])) {
             const struct feed_topic *topic = &feeds->topics[index];

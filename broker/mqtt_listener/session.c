@@ -3,9 +3,9 @@
  * packet are saved a little later. */
 #include <assert.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 
 enum { CHECKPOINT_MS = 30000, SHARE_POLL_MS = 400, BACKLOG_REPORT_MS = 2000 };
@@ -90,7 +90,7 @@ bool mqtt_session_restore(struct mqtt_client *client, struct view stored)
     mqtt_data_decode(&mqtt_progress_type, stored, &arena, &progress);
     for (int32_t i = 0; i < progress.positions_count; i++) {
         const struct topic_image *topic =
-            replicas_topic_by_id(client->hub->shard->replicas, progress.positions[i].topic_id);
+            metadata_topic_by_id(client->hub->shard->metadata, progress.positions[i].topic_id);
         is_current &= topic == NULL || topic_image_has(topic, progress.positions[i].partition);
     }
     if (is_current) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
 #include "broker/replica/replicas.h"
@@ -185,7 +186,7 @@ static void take(struct mqtt_client *client, struct mqtt_subscription *member, s
          taken++) {
         const struct mqtt_group_entry *entry = &group.entries[taken];
         const struct topic_image *topic =
-            replicas_topic_by_id(client->hub->shard->replicas, entry->topic_id);
+            metadata_topic_by_id(client->hub->shard->metadata, entry->topic_id);
         if (topic != NULL && !topic_image_has(topic, entry->partition)) {
             break;
         }

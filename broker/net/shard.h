@@ -45,8 +45,9 @@ struct shard {
     struct list background;      /* struct shard_task: long work, a step at each turn */
     void (*tick)(struct shard *shard);
     struct connections *connections; /* broker/net/connection.h */
-    struct replicas *replicas;       /* broker/replica/replicas.h: groups and topics of this
-                                      * shard */
+    struct metadata_cache *metadata; /* broker/metadata/cache/metadata_cache.h */
+    struct replicas *replicas;       /* broker/replica/replicas.h */
+    struct topic_traffic *traffic;   /* broker/diagnostics/topic_traffic.h; a hash table */
     struct fetch_sessions *sessions; /* broker/api/records/fetch_session.h */
     struct peers *peers;             /* broker/peer/peers.h: links to the other nodes */
     struct controller_calls *controller_calls; /* broker/quorum/controller_call.h */

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
@@ -246,7 +247,7 @@ void cluster_keep_voters(struct shard *shard, const struct cluster_image *before
 const struct quorum_voter *cluster_voters(const struct shard *shard, int *count)
 {
     const struct broker *broker = shard->broker;
-    const struct cluster_image *image = shard->replicas->cluster;
+    const struct cluster_image *image = shard->metadata->cluster;
     assert(image != NULL);
     *count = image->voter_count > 0 ? image->voter_count : broker->voter_count;
     return image->voter_count > 0 ? image->voters : broker->voters;

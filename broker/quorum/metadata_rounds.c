@@ -4,6 +4,7 @@
  * ends groups; the last one that has no group starting any more sends the round home; who waited
  * for what was in it is told. Nothing here can fail: a group that cannot be opened is there,
  * offline. A round is shared by all shards and freed on shard 0. */
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/store/remote_node.h"
 #include "broker/security/credentials.h"
@@ -176,7 +177,7 @@ static void update_visits(struct shard *shard, struct mail *mail)
         return;
     }
     if (update->cluster != NULL) {
-        metadata_members_link(shard, shard->replicas->cluster, update->cluster);
+        metadata_members_link(shard, shard->metadata->cluster, update->cluster);
         replicas_set_cluster(shard->replicas, update->cluster);
     }
     replicas_change(shard->replicas, &update->set.changes);

@@ -10,11 +10,11 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/replica/batch_limit.h"
-#include "broker/replica/replicas.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/broker_heartbeat.h"
 #include "messages/broker_registration.h"
@@ -53,7 +53,7 @@ static void tell_cordon(struct registration *registration);
 static bool is_known(const struct broker *broker)
 {
     const struct cluster_broker *known =
-        cluster_image_find(broker->shards[0].replicas->cluster, broker->node_id);
+        cluster_image_find(broker->shards[0].metadata->cluster, broker->node_id);
     assert(known != NULL);
     return known->is_cordoned_itself == broker->self.is_cordoned_itself;
 }

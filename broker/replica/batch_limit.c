@@ -33,7 +33,7 @@ static size_t limit_of(const struct replicas *replicas, bool is_replicated)
         return batch_bytes(journal_max_payload_bytes(journal));
     }
     size_t own = batch_limit_replicated_bytes(journal);
-    size_t others = replicas->cluster->max_batch_bytes;
+    size_t others = replicas->shard->metadata->cluster->max_batch_bytes;
     return own < others ? own : others;
 }
 

@@ -159,7 +159,7 @@ struct group {
     struct divergence divergence;
     struct group_grants grants;
     struct group_lost_tail lost_tail;
-    bool is_restoring;                /* serves no client (tiering/restore_source.h) */
+    bool is_restoring;                /* serves no client (broker/store/restore_source.h) */
     struct remote_leader *remote;     /* tiering/remote_leader.h; null as a rule */
     struct full_members *full;        /* space/full_disk.h; null: none */
     bool starting;                    /* counted in the shard's groups_starting */

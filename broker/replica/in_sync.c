@@ -276,7 +276,7 @@ bool in_sync_is_online(const struct shard *shard, int32_t node)
     if (node == shard->broker->node_id) {
         return true;
     }
-    const struct cluster_broker *found = cluster_image_find(shard->replicas->cluster, node);
+    const struct cluster_broker *found = cluster_image_find(shard->metadata->cluster, node);
     return found != NULL && !found->is_fenced && reach_is_serving(shard->broker, node);
 }
 

@@ -29,7 +29,7 @@ enum { LOG_EVERY_MS = 1000, GONE_EVERY_MS = 1000 };
 
 bool replicas_knows_node(const struct replicas *replicas, int32_t node)
 {
-    const struct cluster_image *cluster = replicas->cluster;
+    const struct cluster_image *cluster = replicas->shard->metadata->cluster;
     const struct broker *broker = replicas->shard->broker;
     const struct quorum_voter *voters = cluster->voter_count > 0 ? cluster->voters : broker->voters;
     int count = cluster->voter_count > 0 ? cluster->voter_count : broker->voter_count;

@@ -24,7 +24,6 @@
 #include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/grants/superseded.h"
 #include "broker/replica/grants/voters.h"
-#include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/group_journal.h"
@@ -179,9 +178,7 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
 {
     const struct config *config = shard->broker->config;
     *replicas = (struct replicas){.shard = shard, .listener = parts->listener};
-    topic_index_init(&replicas->topics_by_name, TOPIC_INDEX_NAME);
-    topic_index_init(&replicas->topics_by_id, TOPIC_INDEX_ID);
-    replicas->cluster = cluster_image_new(NULL, &shard->broker->self);
+    shard->metadata = metadata_cache_new(cluster_image_new(NULL, &shard->broker->self));
     replicas->raft_limits = group_limits(config);
     replicas->window_max_bytes = parts->raft_log_bytes;
     replicas->metadata_limits = metadata_limits(config);
@@ -234,14 +231,10 @@ void replicas_close(struct replicas *replicas)
 {
     assert(replicas->groups == NULL);
     replicas->listener->close(replicas->shard);
-    topic_traffic_free(replicas);
-    topic_refs_flush(&replicas->topic_refs);
     repair_free(replicas);
-    topic_index_free(&replicas->topics_by_name);
-    topic_index_free(&replicas->topics_by_id);
-    cluster_image_unref(replicas->cluster);
     drain_dirs(replicas);
     remote_shard_close(replicas);
+    metadata_cache_free(replicas->shard->metadata);
     dir_move_free(replicas);
     for (int i = 0; i < replicas->dir_count; i++) {
         cache_queue_free(&replicas->dirs[i].cache);
@@ -258,11 +251,11 @@ void replicas_close(struct replicas *replicas)
 
 void replicas_set_cluster(struct replicas *replicas, struct cluster_image *cluster)
 {
-    struct cluster_image *before = replicas->cluster;
+    struct cluster_image *before = replicas->shard->metadata->cluster;
     const struct cluster_broker *self =
         cluster_image_find(cluster, replicas->shard->broker->node_id);
     assert(self != NULL);
-    replicas->cluster = cluster_image_ref(cluster);
+    replicas->shard->metadata->cluster = cluster_image_ref(cluster);
     replicas->is_struck_off =
         !cluster->is_registered && (replicas->is_struck_off || before->is_registered);
     atomic_store(&replicas->shard->health.is_fenced, self->is_fenced || replicas->is_struck_off);
@@ -293,38 +286,6 @@ struct partition *replicas_partition(const struct replicas *replicas, uint64_t g
 {
     struct group *group = replicas_group(replicas, group_id);
     return group == NULL ? NULL : group_partition(group, partition);
-}
-
-struct topic_image *replicas_topic(const struct replicas *replicas, struct view name)
-{
-    return name.data == NULL ? NULL : topic_index_find(&replicas->topics_by_name, name);
-}
-
-struct topic_image *replicas_topic_by_id(const struct replicas *replicas, struct uuid id)
-{
-    return topic_index_find_id(&replicas->topics_by_id, id);
-}
-
-static int by_topic_name(const void *a, const void *b)
-{
-    return view_compare((*(struct topic_image *const *)a)->name,
-                        (*(struct topic_image *const *)b)->name);
-}
-
-void replicas_each_topic(struct replicas *replicas,
-                         void (*each)(void *context, struct topic_image *topic), void *context)
-{
-    size_t count = replicas->topics_by_name.count;
-    struct topic_image **sorted = memory_new_zero(count, sizeof(struct topic_image *));
-    uint32_t cursor = 0;
-    for (size_t i = 0; i < count; i++) {
-        sorted[i] = topic_index_next(&replicas->topics_by_name, &cursor);
-    }
-    qsort(sorted, count, sizeof(struct topic_image *), by_topic_name);
-    for (size_t i = 0; i < count; i++) {
-        each(context, sorted[i]);
-    }
-    free(sorted);
 }
 
 void replicas_add_group(struct replicas *replicas, struct group *group)
@@ -421,7 +382,7 @@ static void put_group(struct replicas *replicas, struct topic_image *topic,
 
 void replicas_update_group(struct replicas *replicas, struct uuid topic_id, uint64_t id)
 {
-    struct topic_image *topic = replicas_topic_by_id(replicas, topic_id);
+    struct topic_image *topic = metadata_topic_by_id(replicas->shard->metadata, topic_id);
     const struct partition_group *place = topic != NULL ? topic_image_find_group(topic, id) : NULL;
     struct group *group = replicas_group(replicas, id);
     if (place != NULL) {
@@ -433,7 +394,8 @@ void replicas_update_group(struct replicas *replicas, struct uuid topic_id, uint
 
 static void put_topic(struct replicas *replicas, struct topic_image *topic)
 {
-    replicas->has_retention_groups |= topic_image_settings(topic)->waits_for_groups;
+    replicas->shard->metadata->has_retention_groups |=
+        topic_image_settings(topic)->waits_for_groups;
     for (uint32_t i = 0; i < topic->group_count; i++) {
         uint64_t id = topic->groups[i].id;
         if (is_mine(replicas, id) && !disk_waits_is_held(replicas, id)) {
@@ -453,7 +415,6 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
     }
     replicas->listener->topic_deleted(replicas->shard, topic);
     remote_shard_topic_deleted(replicas);
-    topic_traffic_drop(replicas, topic->id);
 }
 
 /* After a failure the partition groups stay closed: the node stops or restarts. */
@@ -474,7 +435,7 @@ static void note_new_groups(struct replicas *replicas, const struct image_change
     enum { NEW_GROUP_MS = 5000 };
     uint32_t before = change->before != NULL ? change->before->group_count : 0;
     if (replicas->has_image && change->after->group_count > before) {
-        replicas->new_groups_until_ms = clock_monotonic_ms() + NEW_GROUP_MS;
+        replicas->shard->metadata->new_groups_until_ms = clock_monotonic_ms() + NEW_GROUP_MS;
     }
 }
 
@@ -490,13 +451,15 @@ void replicas_change(struct replicas *replicas, const struct image_changes *chan
         }
     }
     replicas->waits.min_starting = UINT_MAX;
-    image_changes_apply(changes, &replicas->topics_by_name);
-    image_changes_apply(changes, &replicas->topics_by_id);
+    image_changes_apply(changes, &replicas->shard->metadata->topics_by_name);
+    image_changes_apply(changes, &replicas->shard->metadata->topics_by_id);
     for (size_t i = 0; i < changes->count; i++) {
         const struct image_change *change = &changes->items[i];
         if (change->after != NULL) {
-            if (change->after->inherited_producer_ids > replicas->inherited_producer_ids) {
-                replicas->inherited_producer_ids = change->after->inherited_producer_ids;
+            if (change->after->inherited_producer_ids >
+                replicas->shard->metadata->inherited_producer_ids) {
+                replicas->shard->metadata->inherited_producer_ids =
+                    change->after->inherited_producer_ids;
             }
             put_topic(replicas, change->after);
             note_new_groups(replicas, change);
@@ -615,7 +578,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     disk_waits_tick(replicas, now_ms);
     metadata_lag_tick(replicas, now_ms);
     admission_tick(replicas, now_ms);
-    topic_refs_flush(&replicas->topic_refs);
+    topic_refs_flush(&replicas->shard->metadata->topic_refs);
     awaited_tick(replicas, now_ms);
     leadership_tick(replicas, now_ms);
     group_balance_tick(replicas, now_ms);

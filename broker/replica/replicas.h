@@ -1,5 +1,5 @@
-/* What a shard holds of the cluster's data: its partition groups, the topics by name and id, and
- * the storage they share. Only the shard's own thread touches it.
+/* What a shard holds of the cluster's data: its partition groups, and the storage that they
+ * share. Only the shard's own thread touches it.
  */
 #ifndef OTTLA_BROKER_REPLICA_REPLICAS_H
 #define OTTLA_BROKER_REPLICA_REPLICAS_H
@@ -10,10 +10,8 @@
 #include "base/status.h"
 #include "base/uuid.h"
 #include "base/view.h"
-#include "broker/metadata/cluster_image.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/image.h"
-#include "broker/metadata/topic_index.h"
-#include "broker/metadata/topic_refs.h"
 #include "broker/replica/admission.h"
 #include "broker/replica/compaction/cleaner.h"
 #include "broker/replica/delay/delay_leader.h"
@@ -77,12 +75,6 @@ struct replicas {
     struct shard *shard;
     const struct replicas_listener *listener;
     struct group *groups;             /* uthash by id */
-    struct topic_index topics_by_name;
-    struct topic_index topics_by_id;
-    struct topic_refs topic_refs;
-    struct topic_traffic *traffic;    /* uthash by topic id (metrics/topic_traffic.h) */
-    int64_t inherited_producer_ids; /* the highest of any topic so far */
-    struct cluster_image *cluster;    /* a reference; never null, always with this node */
     struct shard_dir *dirs;           /* one for each of the node's, in the same order */
     int dir_count;
     struct shard_task submit;         /* hands their writes over (group_journal.h) */
@@ -121,9 +113,7 @@ struct replicas {
     uint64_t checkpoint_interval_ms;
     uint64_t next_retention_ms;
     uint64_t last_retention_ms;
-    bool has_retention_groups;        /* a topic has had ottla.retention.groups */
     struct awaited *awaited;          /* broker/replica/awaited.h */
-    uint64_t new_groups_until_ms;     /* monotonic; until then, some partition groups are new */
     struct metadata_update *update;   /* is here until groups_starting is 0 again */
     const struct image_changes *deferred_changes; /* of the first update; see replicas_change */
     unsigned groups_starting;         /* not open yet, or without a leader */
@@ -157,14 +147,6 @@ struct group *replicas_group(const struct replicas *replicas, uint64_t id);
 /* The partition of a group of this shard, or null. */
 struct partition *replicas_partition(const struct replicas *replicas, uint64_t group_id,
                                      int32_t partition);
-
-/* A topic by name or id, or null. Every shard knows every topic. */
-struct topic_image *replicas_topic(const struct replicas *replicas, struct view name);
-struct topic_image *replicas_topic_by_id(const struct replicas *replicas, struct uuid id);
-
-/* Calls `each` for every topic, sorted by name. */
-void replicas_each_topic(struct replicas *replicas,
-                         void (*each)(void *context, struct topic_image *topic), void *context);
 
 /* Topics were added, changed or removed: brings the indexes up to date, opens the groups that
  * belong to this shard, ends those of topics that are gone and removes their data. No group holds

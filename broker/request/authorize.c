@@ -5,7 +5,7 @@
 
 #include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/security/audit.h"
 #include "messages/peer_controller.h"
 #include "protocol/api_table.h"
@@ -28,7 +28,7 @@ static struct acl_question question_of(const struct request *request, const stru
                                        enum acl_resource resource)
 {
     assert(request->sender.principal.user.data != NULL);
-    return (struct acl_question){.acls = here->replicas->cluster->security.acls,
+    return (struct acl_question){.acls = here->metadata->cluster->security.acls,
                                  .principal = &request->sender.principal,
                                  .policy = request->sender.policy,
                                  .resource = resource};
@@ -109,7 +109,7 @@ int32_t request_authorized_operations(const struct request *request, enum acl_re
 int16_t request_sender_forward(const struct request_sender *sender, const struct shard *here,
                                struct peer_forward_request *forward)
 {
-    if (sender == NULL || here->replicas->cluster->format_level < FORMAT_LEVEL_SECURITY) {
+    if (sender == NULL || here->metadata->cluster->format_level < FORMAT_LEVEL_SECURITY) {
         return 0;
     }
     assert(sender->principal.user.data != NULL);

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
@@ -147,7 +148,8 @@ struct partition *part_partition(const struct shard *shard, struct part *part)
     assert(part->leg != NULL);
     struct partition *partition = replicas_partition(replicas, part->group_id, part->partition);
     if (partition == NULL) {
-        const struct topic_image *topic = replicas_topic_by_id(replicas, part->topic_id);
+        const struct topic_image *topic =
+            metadata_topic_by_id(replicas->shard->metadata, part->topic_id);
         bool is_there = topic != NULL && topic_image_has(topic, part->partition);
         part->error = is_there ? KAFKA_NOT_LEADER_OR_FOLLOWER : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }

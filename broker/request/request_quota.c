@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/request/authorize.h"
 #include "io/clock.h"
 #include "protocol/api_table.h"
@@ -81,7 +81,7 @@ bool request_quota_begin(struct request *request)
         is_handshake(request->api_key)) {
         return true;
     }
-    if (!quota_rules_find(shard->replicas->cluster->security.quotas, user, request->client_id,
+    if (!quota_rules_find(shard->metadata->cluster->security.quotas, user, request->client_id,
                           limits)) {
         return true;
     }

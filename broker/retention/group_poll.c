@@ -8,6 +8,7 @@
 #include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/runtime.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/read/log_info.h"
 #include "broker/replica/read/read.h"
 #include "broker/replica/replicas.h"
@@ -85,7 +86,7 @@ static void release_topic(struct retention_poll *poll)
 /* The offsets count only if the list of groups is still the same. */
 static void finish_topic(struct retention_poll *poll)
 {
-    const struct topic_image *now = replicas_topic_by_id(poll->shard->replicas, poll->topic->id);
+    const struct topic_image *now = metadata_topic_by_id(poll->shard->metadata, poll->topic->id);
     bool is_same =
         now != NULL && view_equal(guard_retention_groups(now->overrides, now->override_count).text,
                                   poll->groups.text);
@@ -150,7 +151,7 @@ static void summary_done(struct share_state_call *call, const void *message)
 
 static void ask_share_state(struct retention_poll *poll)
 {
-    if (replicas_topic(poll->shard->replicas, VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE)) == NULL) {
+    if (metadata_topic(poll->shard->metadata, VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE)) == NULL) {
         hold_all(poll, true);
         return;
     }
@@ -205,7 +206,7 @@ static void ask_group(struct retention_poll *poll)
 {
     struct shard *shard = poll->shard;
     const struct topic_image *offsets =
-        replicas_topic(shard->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
+        metadata_topic(shard->metadata, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     if (offsets == NULL || offsets->partition_count == 0) {
         hold_all(poll, true);
         return;
@@ -244,7 +245,7 @@ static void next_topic(struct shard_task *task)
     while (poll->next_topic < poll->topic_ids.length / sizeof *ids &&
            !atomic_load(&poll->shard->broker->stopping)) {
         struct topic_image *topic =
-            replicas_topic_by_id(poll->shard->replicas, ids[poll->next_topic++]);
+            metadata_topic_by_id(poll->shard->metadata, ids[poll->next_topic++]);
         if (topic == NULL || !topic_image_settings(topic)->waits_for_groups) {
             continue;
         }
@@ -262,7 +263,7 @@ static void next_topic(struct shard_task *task)
 
 static void list_topics(struct retention_poll *poll)
 {
-    const struct topic_index *index = &poll->shard->replicas->topics_by_name;
+    const struct topic_index *index = &poll->shard->metadata->topics_by_name;
     const struct topic_image *topic;
     uint32_t cursor = 0;
     if (poll->topics_version == index->changes) {
@@ -279,7 +280,7 @@ static void list_topics(struct retention_poll *poll)
 
 void retention_poll_tick(struct shard *shard, uint64_t now_ms)
 {
-    if (!shard->replicas->has_retention_groups || !atomic_load(&shard->broker->serving)) {
+    if (!shard->metadata->has_retention_groups || !atomic_load(&shard->broker->serving)) {
         return;
     }
     if (shard->retention == NULL) {

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/hello.h"
 #include "broker/replica/partition.h"
@@ -168,8 +169,8 @@ static void responded(struct node_call *call, const void *message)
 /* A mirror copies the same records to the same offsets again. */
 static bool concerns_groups(const struct shard *shard, const struct tail *tail)
 {
-    return replicas_topic_by_id(shard->replicas, tail->topic->id) != NULL &&
-           mirror_image_topic(&shard->replicas->cluster->mirrors, tail->topic->id) == NULL;
+    return metadata_topic_by_id(shard->metadata, tail->topic->id) != NULL &&
+           mirror_image_topic(&shard->metadata->cluster->mirrors, tail->topic->id) == NULL;
 }
 
 /* While producers wait, every offset beyond the end is stale. Later only its epoch can show that an
@@ -278,7 +279,7 @@ void rewinds_tick(struct shard *shard, uint64_t now_ms)
         return;
     }
     const struct topic_image *offsets =
-        replicas_topic(shard->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
+        metadata_topic(shard->metadata, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     uint64_t passed = advance_all(rewinds, offsets, false, now_ms);
     uint64_t shares = advance_all(rewinds, share_state_topic(shard), true, now_ms);
     passed = shares < passed ? shares : passed;

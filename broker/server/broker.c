@@ -20,6 +20,8 @@
 #include "broker/backup/backups.h"
 #include "broker/balance/balancer.h"
 #include "broker/diagnostics/diagnostics.h"
+#include "broker/diagnostics/topic_traffic.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/mqtt_listener/service.h"
 #include "broker/quorum/controller_call.h"
@@ -184,7 +186,7 @@ static void stop_tick(struct shard *shard, uint64_t now_ms)
 /* The dynamic value for this broker, else the one for all brokers; the null view without either. */
 static struct view dynamic_setting(const struct broker *broker, enum config_key key)
 {
-    const struct cluster_image *cluster = broker->shards[0].replicas->cluster;
+    const struct cluster_image *cluster = broker->shards[0].metadata->cluster;
     char id[sizeof "-2147483648"];
     assert(cluster != NULL);
     snprintf(id, sizeof id, "%d", broker->node_id);
@@ -205,7 +207,7 @@ static void update_connection_quota(struct broker *broker)
                             dynamic_setting(broker, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
     pthread_mutex_unlock(&broker->connection_register->lock);
     connection_quota_set_address_rates(broker->connection_quota,
-                                       broker->shards[0].replicas->cluster->security.quotas);
+                                       broker->shards[0].metadata->cluster->security.quotas);
 }
 
 static void shard_tick(struct shard *shard)
@@ -234,7 +236,7 @@ static void shard_tick(struct shard *shard)
         backups_tick(shard->broker, now_ms);
         balancer_tick(shard->broker, now_ms);
         update_connection_quota(shard->broker);
-        mirrors_tick(shard->broker->mirrors, &shard->replicas->cluster->mirrors);
+        mirrors_tick(shard->broker->mirrors, &shard->metadata->cluster->mirrors);
         node_security_tick(shard->broker->security, now_ms);
     }
     stop_tick(shard, now_ms);
@@ -594,6 +596,7 @@ static void close_shards(struct broker *broker)
         consumption_close(shard);
         retention_poll_close(shard);
         rewinds_close(shard);
+        topic_traffic_free(shard);
         free(shard->replicas);
         free(shard->sessions);
         free(shard->producer_ids);

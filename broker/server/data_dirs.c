@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
 #include "broker/replica/caching/cached_boot.h"

@@ -4,6 +4,7 @@
 
 #include "broker/api/connection_handler.h"
 #include "broker/api/dispatch.h"
+#include "broker/diagnostics/topic_traffic.h"
 #include "broker/share/share_shard.h"
 #include "broker/api/transactions/host.h"
 #include "broker/api/groups/offsets_group.h"
@@ -56,7 +57,7 @@ static void prepare_group(struct shard *shard, struct group_start *start)
 static void topic_deleted(struct shard *shard, const struct topic_image *topic)
 {
     coordinators_topic_deleted(shard, topic);
-    share_shard_topic_deleted(shard, topic);
+    topic_traffic_drop(shard, topic->id);
 }
 
 const struct replicas_listener server_replicas_listener = {

@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/share/leader.h"
 #include "broker/share/shard_state.h"
 #include "broker/metadata/group_config.h"
@@ -66,7 +67,7 @@ static void finish(struct dead_letters *job)
 static struct view text_of(const struct share_leader *leader, enum config_key key)
 {
     const struct shard *shard = leader->shard;
-    return group_config_text(shard->replicas->cluster, shard->broker->config, leader->group, key);
+    return group_config_text(shard->metadata->cluster, shard->broker->config, leader->group, key);
 }
 
 static struct view topic_name(const struct share_leader *leader)
@@ -106,7 +107,7 @@ static void created(struct controller_call *call, int16_t error, struct view bod
     struct dead_letters *job = container_of(call, struct dead_letters, create);
     job->is_calling = false;
     if (job->leader == NULL ||
-        replicas_topic(job->leader->shard->replicas, topic_name(job->leader)) != NULL) {
+        metadata_topic(job->leader->shard->metadata, topic_name(job->leader)) != NULL) {
         finish(job);
         return;
     }
@@ -369,7 +370,7 @@ static void attempt(struct dead_letters *job)
         finish(job);
         return;
     }
-    const struct topic_image *topic = replicas_topic(leader->shard->replicas, topic_name(leader));
+    const struct topic_image *topic = metadata_topic(leader->shard->metadata, topic_name(leader));
     const char *problem = problem_of(leader, topic);
     if (problem != NULL) {
         fail(job, problem);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/share/dead_letters.h"
 #include "broker/share/shard_state.h"
 #include "broker/share/state_messages.h"
@@ -80,7 +81,7 @@ static struct view text_of(const struct share_leader *leader, enum config_key ke
 
 static void update_settings(struct share_leader *leader)
 {
-    struct cluster_image *cluster = leader->shard->replicas->cluster;
+    struct cluster_image *cluster = leader->shard->metadata->cluster;
     if (leader->cluster == cluster) {
         return;
     }

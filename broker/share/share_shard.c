@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/share/leader.h"
 #include "broker/share/session.h"
 #include "broker/share/shard_state.h"
@@ -11,7 +12,6 @@
 #include "broker/share/state_host.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 
 void share_shard_open(struct shard *shard)
 {
@@ -52,16 +52,9 @@ void share_shard_prepare(struct shard *shard, struct group_start *start)
     }
 }
 
-/* A share partition watches its partition, and so learns of the deletion itself. */
-void share_shard_topic_deleted(struct shard *shard, const struct topic_image *topic)
-{
-    (void)shard;
-    (void)topic;
-}
-
 bool share_groups_are_enabled(const struct shard *shard)
 {
-    return shard->replicas->cluster->format_level >= FORMAT_LEVEL_QUEUES;
+    return shard->metadata->cluster->format_level >= FORMAT_LEVEL_QUEUES;
 }
 
 struct share_stats share_stats_of(const struct shard *shard)

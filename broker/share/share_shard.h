@@ -19,7 +19,4 @@ void share_shard_close(struct shard *shard);
 /* Any partition group of the shard is about to open. */
 void share_shard_prepare(struct shard *shard, struct group_start *start);
 
-/* Any topic was deleted. */
-void share_shard_topic_deleted(struct shard *shard, const struct topic_image *topic);
-
 #endif

@@ -6,12 +6,12 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/share/shard_state.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/auto_create_call.h"
-#include "broker/replica/replicas.h"
 
 struct host {
     struct hosted *hosted;
@@ -30,7 +30,7 @@ struct catch_up {
 struct topic_image *share_state_topic(const struct shard *shard)
 {
     struct topic_image *topic =
-        replicas_topic(shard->replicas, VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE));
+        metadata_topic(shard->metadata, VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE));
     return topic != NULL && topic->partition_count > 0 && share_groups_are_enabled(shard) ? topic
                                                                                           : NULL;
 }
@@ -51,7 +51,7 @@ int32_t share_state_partition(const struct topic_image *state_topic, struct view
 
 bool share_partition_exists(const struct shard *shard, struct uuid topic_id, int32_t partition)
 {
-    const struct topic_image *topic = replicas_topic_by_id(shard->replicas, topic_id);
+    const struct topic_image *topic = metadata_topic_by_id(shard->metadata, topic_id);
     return topic != NULL && topic_image_has(topic, partition);
 }
 

@@ -13,9 +13,9 @@
 #include "broker/config/listeners.h"
 #include "broker/config/value.h"
 #include "broker/controller/topic_change.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/errors.h"
 
@@ -61,7 +61,7 @@ static struct view fault_of(struct request *request, int8_t type, struct view re
     enum status status = cordon_check(broker->config, value, &request->arena, &why);
     assert(status == STATUS_OK || why.data != NULL);
     if (status != STATUS_OK && id != broker->node_id) {
-        struct view current = cluster_image_setting(request->home->replicas->cluster, resource,
+        struct view current = cluster_image_setting(request->home->metadata->cluster, resource,
                                                     CONFIG_CORDONED_LOG_DIRS);
         if (current.data != NULL && cordon_is_subset(value, current)) {
             return VIEW_NULL; /* the broker checked these, and may be down now */

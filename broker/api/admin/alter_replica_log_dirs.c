@@ -6,6 +6,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/config/syntax/dir_path.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/dirs/dir_move.h"
@@ -54,7 +55,7 @@ static struct TOPIC_RESULT add_topic(struct request *request, const struct TOPIC
                                      enum kafka_error error_of_all)
 {
     struct alter_state *state = request->state;
-    struct topic_image *topic = replicas_topic(request->home->replicas, from->name);
+    struct topic_image *topic = metadata_topic(request->home->metadata, from->name);
     size_t count = from->partitions_count < 0 ? 0 : (size_t)from->partitions_count;
     struct TOPIC_RESULT out = {.topic_name = from->name};
     out.partitions = request_take(request, count + 1, sizeof *out.partitions);

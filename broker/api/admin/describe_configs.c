@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "broker/api/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/request/name_set.h"
 #include "broker/request/authorize.h"
@@ -10,14 +11,13 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/group_config_table.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 
 #define RESULT describe_configs_response_describe_configs_result
 
 static bool find_topic(void *context, struct view name, const struct topic_override **overrides,
                        uint32_t *count)
 {
-    struct topic_image *topic = replicas_topic(context, name);
+    struct topic_image *topic = metadata_topic(context, name);
     if (topic == NULL) {
         return false;
     }
@@ -28,14 +28,14 @@ static bool find_topic(void *context, struct view name, const struct topic_overr
 
 static struct view find_setting(void *context, struct view broker, enum config_key key)
 {
-    const struct replicas *replicas = context;
-    return cluster_image_setting(replicas->cluster, broker, key);
+    const struct metadata_cache *metadata = context;
+    return cluster_image_setting(metadata->cluster, broker, key);
 }
 
 static struct view find_group_value(void *context, struct view group, enum config_key key)
 {
-    const struct replicas *replicas = context;
-    return group_config_table_find(replicas->cluster->group_configs, group, key);
+    const struct metadata_cache *metadata = context;
+    return group_config_table_find(metadata->cluster->group_configs, group, key);
 }
 
 /* Type and name as one key. */
@@ -108,11 +108,11 @@ void describe_configs_handle(struct request *request)
     int32_t denied_count = 0;
     struct RESULT *results = take_denied(request, &denied_count);
     struct describe_configs_response response = describe_configs_response_default;
-    const struct cluster_image *cluster = request->home->replicas->cluster;
+    const struct cluster_image *cluster = request->home->metadata->cluster;
     struct describe_sources sources = {.find_topic = find_topic,
                                        .find_setting = find_setting,
                                        .find_group_value = find_group_value,
-                                       .context = request->home->replicas,
+                                       .context = request->home->metadata,
                                        .store_settings = cluster->store_settings,
                                        .store_setting_count = cluster->store_setting_count};
     assert(request->message != NULL);

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "broker/config/syntax/dir_path.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/dirs/dir_move.h"
@@ -179,12 +180,12 @@ void describe_log_dirs_handle(struct request *request)
     state->request = request;
     state->fan = fan_out_begin(request, measure, measured);
     if (message->topics_count < 0) {
-        replicas_each_topic(request->home->replicas, add_whole, state);
+        metadata_each_topic(request->home->metadata, add_whole, state);
     }
     for (int32_t t = 0; t < message->topics_count; t++) {
         const struct describe_log_dirs_request_describable_log_dir_topic *asked =
             &message->topics[t];
-        struct topic_image *topic = replicas_topic(request->home->replicas, asked->topic);
+        struct topic_image *topic = metadata_topic(request->home->metadata, asked->topic);
         if (topic == NULL) {
             continue;
         }

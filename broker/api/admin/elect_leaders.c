@@ -9,6 +9,7 @@
 
 #include "broker/api/grants/survey.h"
 #include "broker/api/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/cluster_image.h"
@@ -78,7 +79,7 @@ static void refuse_unclean(struct RESULT *result)
 static bool is_there(const struct request *request, int32_t node)
 {
     const struct cluster_broker *found =
-        cluster_image_find(request->home->replicas->cluster, node);
+        cluster_image_find(request->home->metadata->cluster, node);
     return found != NULL && !found->is_fenced && peers_is_alive(request->home->broker, node);
 }
 
@@ -386,7 +387,7 @@ static void add_asked(struct elect_state *state)
     for (size_t t = 0; t < count; t++) {
         const struct elect_leaders_request_topic_partitions *asked = &message->topic_partitions[t];
         struct TOPIC_RESULT *out = &state->response.replica_election_results[t];
-        struct topic_image *topic = replicas_topic(request->home->replicas, asked->topic);
+        struct topic_image *topic = metadata_topic(request->home->metadata, asked->topic);
         out->topic = asked->topic;
         out->partition_result_count = asked->partitions_count;
         out->partition_result = request_take(request, (size_t)asked->partitions_count + 1,
@@ -422,9 +423,9 @@ static void add_topic(void *context, struct topic_image *topic)
 
 static void add_all(struct elect_state *state)
 {
-    struct replicas *replicas = state->request->home->replicas;
+    const struct metadata_cache *metadata = state->request->home->metadata;
     struct elect_leaders_response *response = &state->response;
-    replicas_each_topic(replicas, count_topic, state);
+    metadata_each_topic(metadata, count_topic, state);
     state->elections = request_take(state->request, state->count + 1, sizeof *state->elections);
     response->replica_election_results =
         request_take(state->request, (size_t)response->replica_election_results_count + 1,
@@ -432,7 +433,7 @@ static void add_all(struct elect_state *state)
     state->count = 0;
     response->replica_election_results_count = 0;
     state->hides_not_needed = true;
-    replicas_each_topic(replicas, add_topic, state);
+    metadata_each_topic(metadata, add_topic, state);
 }
 
 void elect_leaders_handle(struct request *request)

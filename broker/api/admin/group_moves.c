@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/forward.h"
@@ -72,7 +73,7 @@ void group_moves_tell(struct shard *shard, uint64_t now_ms)
     group_moves_each_done(shard->replicas, now_ms, add_move, &list);
     struct peer_moved_request_move *moves = (void *)list.data;
     size_t count = list.length / sizeof *moves;
-    size_t step = shard->replicas->cluster->format_level >= FORMAT_LEVEL_PLANS ? MAX_BATCH : 1;
+    size_t step = shard->metadata->cluster->format_level >= FORMAT_LEVEL_PLANS ? MAX_BATCH : 1;
     for (size_t i = 0; i < count; i += step) {
         send_batch(shard, moves + i, count - i < step ? count - i : step);
     }

@@ -5,12 +5,12 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/node_endpoint.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/request/request.h"
 #include "broker/config/describe.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/group_config_table.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "messages/errors.h"
 #include "messages/list_config_resources.h"
 
@@ -55,7 +55,7 @@ static void add_brokers(struct lister *lister, enum config_resource type)
 
 static void add_groups(struct lister *lister)
 {
-    const struct record_table *configs = lister->request->home->replicas->cluster->group_configs;
+    const struct record_table *configs = lister->request->home->metadata->cluster->group_configs;
     struct view group = VIEW_NULL;
     for (size_t cursor = 0; group_config_table_next(configs, &cursor, &group);) {
         add(lister, arena_copy(&lister->request->arena, group), CONFIG_RESOURCE_GROUP);
@@ -67,7 +67,7 @@ static bool add_type(struct lister *lister, int8_t type)
 {
     switch (type) {
     case CONFIG_RESOURCE_TOPIC:
-        replicas_each_topic(lister->request->home->replicas, add_topic, lister);
+        metadata_each_topic(lister->request->home->metadata, add_topic, lister);
         return true;
     case CONFIG_RESOURCE_BROKER:
     case CONFIG_RESOURCE_BROKER_LOGGER:
@@ -88,8 +88,8 @@ static void make_room(struct lister *lister)
     int32_t brokers;
     (void)node_endpoint_all(request, false, &brokers);
     lister->capacity = 2 * (size_t)brokers +
-                       record_table_count(request->home->replicas->cluster->group_configs);
-    replicas_each_topic(request->home->replicas, count_topic, lister);
+                       record_table_count(request->home->metadata->cluster->group_configs);
+    metadata_each_topic(request->home->metadata, count_topic, lister);
     lister->response.config_resources = request_take(
         request, lister->capacity + 1, sizeof *lister->response.config_resources);
 }

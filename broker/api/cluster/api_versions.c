@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <stdio.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/feature_levels.h"
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/versions.h"
@@ -15,7 +16,6 @@
 #include "broker/api/dispatch.h"
 #include "broker/config/listeners.h"
 #include "broker/quorum/metadata_log.h"
-#include "broker/replica/replicas.h"
 #include "messages/api_versions.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
@@ -66,7 +66,7 @@ static void list_features(struct request *request, struct api_versions_response 
 {
     const struct broker *broker = request->home->broker;
     struct feature features[FEATURE_COUNT];
-    features_list(broker->changes_voters, request->home->replicas->cluster->format_level, features);
+    features_list(broker->changes_voters, request->home->metadata->cluster->format_level, features);
     response->supported_features =
         request_take(request, FEATURE_COUNT, sizeof *response->supported_features);
     response->finalized_features =

@@ -8,8 +8,8 @@
 #include "broker/api/cluster/metadata.h"
 #include "broker/api/handlers.h"
 #include "broker/config/topic_name.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/describe_topic_partitions.h"
 #include "messages/errors.h"
@@ -56,15 +56,15 @@ static void add_existing(void *context, struct topic_image *topic)
 static void collect_names(struct page *page)
 {
     const struct describe_topic_partitions_request *message = page->request->message;
-    struct replicas *replicas = page->request->home->replicas;
+    const struct metadata_cache *metadata = page->request->home->metadata;
     size_t count =
-        message->topics_count > 0 ? (size_t)message->topics_count : replicas->topics_by_name.count;
+        message->topics_count > 0 ? (size_t)message->topics_count : metadata->topics_by_name.count;
     page->names = request_take(page->request, count + 1, sizeof *page->names);
     for (int32_t i = 0; i < message->topics_count; i++) {
         add_name(page, message->topics[i].name);
     }
     if (message->topics_count <= 0) {
-        replicas_each_topic(replicas, add_existing, page);
+        metadata_each_topic(metadata, add_existing, page);
     }
     assert(page->name_count <= count);
     qsort(page->names, page->name_count, sizeof *page->names, compare_names);
@@ -122,7 +122,7 @@ static void add_partitions(struct page *page, const struct topic_image *topic, s
 static void describe_topic(struct page *page, struct view name)
 {
     struct request *request = page->request;
-    const struct topic_image *topic = replicas_topic(request->home->replicas, name);
+    const struct topic_image *topic = metadata_topic(request->home->metadata, name);
     struct TOPIC *out = add_topic(page, name, request_authorize_topic(request, ACL_DESCRIBE, name));
     struct view why;
     if (out->error_code != KAFKA_NONE) {

@@ -13,6 +13,7 @@
 #include "broker/api/auto_create.h"
 #include "broker/api/handlers.h"
 #include "broker/api/leader_wait.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/request/name_set.h"
 #include "broker/api/node_endpoint.h"
@@ -236,9 +237,9 @@ static struct topic_image *find_asked(const struct request *request,
                                       const struct metadata_request_metadata_request_topic *asked)
 {
     const struct metadata_state *state = request->state;
-    const struct replicas *replicas = request->home->replicas;
-    return state->is_by_id ? replicas_topic_by_id(replicas, asked->topic_id)
-                           : replicas_topic(replicas, asked->name);
+    const struct metadata_cache *metadata = request->home->metadata;
+    return state->is_by_id ? metadata_topic_by_id(metadata, asked->topic_id)
+                           : metadata_topic(metadata, asked->name);
 }
 
 static bool may_create(const struct request *request)
@@ -325,7 +326,7 @@ static void answer(struct request *request)
             request_authorized_operations(request, ACL_CLUSTER, ACL_CLUSTER_NAME);
     }
     if (asks_for_all(request)) {
-        replicas_each_topic(request->home->replicas, add_if_visible, request);
+        metadata_each_topic(request->home->metadata, add_if_visible, request);
     } else {
         add_asked(request);
     }
@@ -345,11 +346,11 @@ static bool is_electing(const struct request *request, const struct topic_image 
 static bool is_any_topic_electing(const struct request *request)
 {
     struct metadata_state *state = request->state;
-    const struct replicas *replicas = request->home->replicas;
-    const struct topic_image *topic = replicas_topic_by_id(replicas, state->electing_topic);
+    const struct metadata_cache *metadata = request->home->metadata;
+    const struct topic_image *topic = metadata_topic_by_id(metadata, state->electing_topic);
     uint32_t cursor = 0;
     while (!is_electing(request, topic)) {
-        topic = topic_index_next(&replicas->topics_by_id, &cursor);
+        topic = topic_index_next(&metadata->topics_by_id, &cursor);
         if (topic == NULL) {
             return false;
         }
@@ -364,7 +365,7 @@ static bool is_any_topic_electing(const struct request *request)
 static bool lacks_leader(struct request *request)
 {
     const struct metadata_request *message = request->message;
-    bool has_new_groups = clock_monotonic_ms() < request->home->replicas->new_groups_until_ms;
+    bool has_new_groups = clock_monotonic_ms() < request->home->metadata->new_groups_until_ms;
     if (asks_for_all(request)) {
         return has_new_groups && is_any_topic_electing(request);
     }
@@ -399,7 +400,7 @@ void metadata_handle(struct request *request)
         name_set_init(&seen, (size_t)message->topics_count, &request->arena);
         for (int32_t i = 0; i < message->topics_count; i++) {
             struct view name = message->topics[i].name;
-            if (name.data != NULL && replicas_topic(request->home->replicas, name) == NULL &&
+            if (name.data != NULL && metadata_topic(request->home->metadata, name) == NULL &&
                 is_visible(request, name) &&
                 (may_create_any(request) ||
                  request_may_quietly(request, request->home, ACL_CREATE, ACL_TOPIC, name)) &&

@@ -4,13 +4,13 @@
 #include <assert.h>
 
 #include "broker/api/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"
 #include "messages/unregister_controller.h"
@@ -48,7 +48,7 @@ static bool forget(struct shard *shard, int32_t id)
     if (has_connected && !peers_is_alive(broker, id)) {
         liveness_forget_controller(broker->liveness, id);
     }
-    return has_connected || id == shard->replicas->cluster->removed_voter;
+    return has_connected || id == shard->metadata->cluster->removed_voter;
 }
 
 void unregister_controller_handle(struct request *request)

@@ -2,10 +2,10 @@
  * everything else is refused, with Kafka's sentences. Any node can say so. */
 #include <assert.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/feature_levels.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"
 #include "messages/update_features.h"
@@ -94,7 +94,7 @@ void update_features_handle(struct request *request)
     struct feature features[FEATURE_COUNT];
     response.error_message = VIEW_NULL;
     features_list(request->home->broker->changes_voters,
-                  request->home->replicas->cluster->format_level, features);
+                  request->home->metadata->cluster->format_level, features);
     for (int32_t i = 0; i < message->feature_updates_count; i++) {
         const struct UPDATE *update = &message->feature_updates[i];
         struct view why = judge(request, update, features_find(features, update->feature));

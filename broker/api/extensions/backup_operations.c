@@ -5,7 +5,7 @@
 #include "broker/api/extensions/handlers.h"
 #include "broker/api/forward.h"
 #include "broker/backup/backups.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/request/authorize.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -50,7 +50,7 @@ bool backup_operations_check(struct request *request)
         access_respond_with_error(request, KAFKA_CLUSTER_AUTHORIZATION_FAILED);
         return false;
     }
-    bool is_supported = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_REMOTE;
+    bool is_supported = request->home->metadata->cluster->format_level >= FORMAT_LEVEL_REMOTE;
     if (!is_supported) {
         access_respond_with_error(request, KAFKA_UNSUPPORTED_VERSION);
     }

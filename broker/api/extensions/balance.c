@@ -6,7 +6,7 @@
 #include "broker/api/extensions/handlers.h"
 #include "broker/balance/balancer.h"
 #include "broker/balance/commands.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "messages/api_keys.h"
 
 #define NEEDS_UPGRADE VIEW_LITERAL("Balancing needs cluster format level 6. Upgrade all nodes.")
@@ -97,7 +97,7 @@ static void describe_locally(struct shard *shard, struct mail *mail)
  * image, and count partitions. */
 bool balance_check(struct request *request)
 {
-    if (request->home->replicas->cluster->format_level >= FORMAT_LEVEL_BALANCE) {
+    if (request->home->metadata->cluster->format_level >= FORMAT_LEVEL_BALANCE) {
         return true;
     }
     if (request->api_key == API_DESCRIBE_BALANCE) {

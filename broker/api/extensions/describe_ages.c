@@ -1,8 +1,8 @@
 /* DescribeAges: the lag of offsets in time. A slow disk leaves an age unknown. */
 #include "broker/api/access.h"
 #include "broker/api/extensions/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/read/read.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "messages/errors.h"
@@ -80,7 +80,7 @@ void describe_ages_handle(struct request *request)
     request->state = response;
     for (size_t i = 0; i < count; i++) {
         const struct describe_ages_request_offset *asked = &message->offsets[i];
-        const struct topic_image *topic = replicas_topic(home->replicas, asked->topic);
+        const struct topic_image *topic = metadata_topic(home->metadata, asked->topic);
         if (topic == NULL || !topic_image_has(topic, asked->partition) ||
             !request_may_quietly(request, home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
             continue;

@@ -5,9 +5,9 @@
 #include "broker/api/extensions/handlers.h"
 #include "broker/diagnostics/address_hints.h"
 #include "broker/diagnostics/diagnostics.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/clients/error_counts.h"
 #include "broker/net/clients/history.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "io/clock.h"
@@ -90,7 +90,7 @@ static void copy_topics(struct clients_part *part, const struct client_activity 
     out->topics = arena_take(&part->arena, activity->topic_count, sizeof *out->topics);
     for (int i = 0; i < activity->topic_count; i++) {
         const struct client_topic *used = &activity->topics[i];
-        const struct topic_image *topic = replicas_topic_by_id(part->shard->replicas, used->id);
+        const struct topic_image *topic = metadata_topic_by_id(part->shard->metadata, used->id);
         if (topic != NULL && may_describe(part, ACL_TOPIC, topic->name)) {
             out->topics[out->topics_count++] = (struct describe_clients_response_topic){
                 .name = arena_copy(&part->arena, topic->name),
@@ -212,7 +212,7 @@ void describe_clients_handle(struct request *request)
             access_respond_with_error(request, KAFKA_TOPIC_AUTHORIZATION_FAILED);
             return;
         }
-        topic = replicas_topic(request->home->replicas, filter->topic);
+        topic = metadata_topic(request->home->metadata, filter->topic);
     }
     int count = request->home->broker->shard_count;
     struct clients_part *parts = request_take(request, (size_t)count, sizeof *parts);

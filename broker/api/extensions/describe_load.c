@@ -5,11 +5,11 @@
 #include "broker/api/extensions/handlers.h"
 #include "broker/config/endpoint.h"
 #include "broker/diagnostics/diagnostics.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/connection.h"
 #include "broker/node.h"
 #include "broker/diagnostics/topic_traffic.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/security/credentials.h"
@@ -35,7 +35,7 @@ static void sample(struct shard *shard, struct part *base)
     diagnostics_read_shard(shard, &part->reading);
     part->connections = atomic_load(&shard->connections->count);
     if (wanted->include_topics && shard->broker->diagnostics != NULL) {
-        topic_traffic_recent(shard->replicas, &part->topics);
+        topic_traffic_recent(shard, &part->topics);
         part->window_ms = diagnostics_traffic_window_ms(shard, clock_monotonic_ms());
     }
     part_done(shard, base);
@@ -87,7 +87,7 @@ static void add_topics(struct request *request, struct arena *arena,
         assert(part->topics.length % sizeof *all == 0);
         for (size_t i = 0; i < part->topics.length / sizeof *all; i++) {
             const struct topic_image *topic =
-                replicas_topic_by_id(request->home->replicas, all[i].topic_id);
+                metadata_topic_by_id(request->home->metadata, all[i].topic_id);
             if (topic != NULL &&
                 request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
                 response->topics[response->topics_count++] = (struct describe_load_response_topic){
@@ -151,7 +151,7 @@ static void respond(struct request *request)
     response.pinned_bytes = pinned_bytes_read(broker->data_path);
     response.diverged_groups = atomic_load(&broker->diverged_groups);
     response.diverged_copies = data_dirs_diverged_copies(broker->dirs, broker->dir_count);
-    response.has_pair_failover = request->home->replicas->cluster->has_pair_failover;
+    response.has_pair_failover = request->home->metadata->cluster->has_pair_failover;
     diagnostics_read_space(broker, &node);
     response.disk_free_bytes = node.disk_free_bytes;
     response.disk_size_bytes = node.disk_size_bytes;

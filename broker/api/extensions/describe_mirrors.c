@@ -2,9 +2,9 @@
 #include <assert.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/mirror/mirrors.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 
 static struct describe_mirrors_response_topic
@@ -38,12 +38,12 @@ describe_topic(struct request *request, const struct topic_image *topic,
 
 static void add_topics(struct request *request, struct describe_mirrors_response_mirror *out)
 {
-    const struct replicas *replicas = request->home->replicas;
-    const struct record_table *table = replicas->cluster->mirrors.topics;
+    const struct metadata_cache *metadata = request->home->metadata;
+    const struct record_table *table = metadata->cluster->mirrors.topics;
     out->topics = request_take(request, record_table_count(table), sizeof *out->topics);
     for (size_t i = 0; i < record_table_count(table); i++) {
         const struct mirror_topic_record *record = record_table_at(table, i);
-        const struct topic_image *topic = replicas_topic_by_id(replicas, record->topic_id);
+        const struct topic_image *topic = metadata_topic_by_id(metadata, record->topic_id);
         if (topic != NULL && view_equal(record->mirror, out->name)) {
             out->topics[out->topics_count++] = describe_topic(request, topic, record);
         }
@@ -71,7 +71,7 @@ static struct describe_mirrors_response_mirror describe(struct request *request,
         .synced_ms = coordinator->synced_ms,
         .source_id = mirror->source_id,
         .can_check = true,
-        .has_level7 = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_CUTOVER,
+        .has_level7 = request->home->metadata->cluster->format_level >= FORMAT_LEVEL_CUTOVER,
         .check_id = coordinator->check_id,
         .is_incomplete = coordinator->is_incomplete,
         .losses = is_over ? mirror->losses : coordinator->losses.items,
@@ -96,7 +96,7 @@ void describe_mirrors_handle(struct request *request)
 {
     const struct describe_mirrors_request *message = request->message;
     const struct broker *broker = request->home->broker;
-    const struct cluster_image *cluster = request->home->replicas->cluster;
+    const struct cluster_image *cluster = request->home->metadata->cluster;
     size_t count = record_table_count(cluster->mirrors.mirrors);
     struct describe_mirrors_response response = {
         .is_coordinator = mirrors_is_coordinator(broker, cluster),

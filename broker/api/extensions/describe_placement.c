@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"
@@ -38,8 +39,8 @@ static struct describe_placement_response_topic describe_topic(struct request *r
 
 void describe_placement_handle(struct request *request)
 {
-    const struct cluster_image *cluster = request->home->replicas->cluster;
-    const struct topic_index *topics = &request->home->replicas->topics_by_name;
+    const struct cluster_image *cluster = request->home->metadata->cluster;
+    const struct topic_index *topics = &request->home->metadata->topics_by_name;
     struct describe_placement_response response = describe_placement_response_default;
     assert(cluster->broker_count > 0);
     response.brokers =

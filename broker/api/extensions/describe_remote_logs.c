@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/request/fan_out.h"
@@ -46,7 +47,7 @@ static void respond(struct request *request)
         const struct remote_size *sizes = (const void *)parts[s].sizes.data;
         for (size_t i = 0; i < parts[s].sizes.length / sizeof *sizes; i++) {
             const struct topic_image *topic =
-                replicas_topic_by_id(request->home->replicas, sizes[i].topic_id);
+                metadata_topic_by_id(request->home->metadata, sizes[i].topic_id);
             if (topic != NULL) {
                 const struct describe_remote_logs_response_log log = {
                     .topic = topic->name,

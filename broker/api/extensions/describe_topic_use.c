@@ -2,6 +2,7 @@
  * request visits the shards in turn, and each adds its own figures. */
 #include "broker/api/extensions/handlers.h"
 #include "broker/diagnostics/topic_traffic.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/read/log_info.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/retention/hold.h"
@@ -51,11 +52,11 @@ static void add_hold(struct request *request, struct shard *shard, struct held_r
 
 static void add_use(struct request *request, struct shard *shard, struct TOPIC_USE *out)
 {
-    const struct topic_image *topic = replicas_topic(shard->replicas, out->name);
+    const struct topic_image *topic = metadata_topic(shard->metadata, out->name);
     if (topic == NULL) {
         return;
     }
-    const uint64_t *traffic = topic_traffic_find(shard->replicas, topic->id);
+    const uint64_t *traffic = topic_traffic_find(shard, topic->id);
     if (traffic != NULL) {
         raise_to(&out->written_ms, (int64_t)traffic[TRAFFIC_WRITTEN_MS]);
         raise_to(&out->read_ms, (int64_t)traffic[TRAFFIC_READ_MS]);
@@ -91,7 +92,7 @@ static void add_topic(struct request *request, const struct topic_image *topic)
 {
     struct describe_topic_use_response *response = request->state;
     const struct topic_settings *settings = topic_image_settings(topic);
-    const struct mirror_image *mirrors = &request->home->replicas->cluster->mirrors;
+    const struct mirror_image *mirrors = &request->home->metadata->cluster->mirrors;
     if (request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
         response->topics[response->topics_count++] =
             (struct TOPIC_USE){.name = arena_copy(&request->arena, topic->name),
@@ -107,9 +108,9 @@ static void add_topic(struct request *request, const struct topic_image *topic)
 void describe_topic_use_handle(struct request *request)
 {
     const struct describe_topic_use_request *message = request->message;
-    const struct replicas *replicas = request->home->replicas;
+    const struct metadata_cache *metadata = request->home->metadata;
     struct describe_topic_use_response *response = request_take(request, 1, sizeof *response);
-    size_t room = replicas->topics_by_name.count;
+    size_t room = metadata->topics_by_name.count;
     const struct topic_image *topic;
     struct name_set seen;
     uint32_t cursor = 0;
@@ -120,13 +121,13 @@ void describe_topic_use_handle(struct request *request)
     request->state = response;
     name_set_init(&seen, room, &request->arena);
     for (int32_t i = 0; i < message->names_count; i++) {
-        topic = replicas_topic(replicas, message->names[i]);
+        topic = metadata_topic(metadata, message->names[i]);
         if (topic != NULL && name_set_add(&seen, topic->name)) {
             add_topic(request, topic);
         }
     }
     while (message->names_count < 0 &&
-           (topic = topic_index_next(&replicas->topics_by_name, &cursor)) != NULL) {
+           (topic = topic_index_next(&metadata->topics_by_name, &cursor)) != NULL) {
         if (topic_image_settings(topic)->waits_for_groups) {
             add_topic(request, topic);
         }

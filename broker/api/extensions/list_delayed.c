@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/delay/delay_store.h"
@@ -48,7 +49,7 @@ static void add_topics(struct request *request, const struct buffer *found,
     assert(found->length % sizeof *all == 0);
     for (size_t i = 0; i < found->length / sizeof *all; i++) {
         const struct topic_image *topic =
-            replicas_topic_by_id(request->home->replicas, all[i].topic_id);
+            metadata_topic_by_id(request->home->metadata, all[i].topic_id);
         if (topic != NULL &&
             request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
             response->topics[response->topics_count++] =

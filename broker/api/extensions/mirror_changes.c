@@ -4,7 +4,7 @@
 #include "broker/api/controller_request.h"
 #include "broker/api/extensions/handlers.h"
 #include "broker/controller/mirrors.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "messages/api_keys.h"
 
 static enum status alter(const struct controller *controller, struct request *request,
@@ -25,7 +25,7 @@ static void fail_alter(void *response, int16_t error)
 
 bool alter_mirror_check(struct request *request)
 {
-    if (request->home->replicas->cluster->format_level >= FORMAT_LEVEL_MIRRORS) {
+    if (request->home->metadata->cluster->format_level >= FORMAT_LEVEL_MIRRORS) {
         return true;
     }
     const struct alter_mirror_response response = {

@@ -1,6 +1,7 @@
 /* ReadDelayed: the waiting records of one partition, for a mirror. It needs the rights of a
  * mirror's user, because a plain consumer must not see a record before its time. */
 #include "broker/api/extensions/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/delay/delay_export.h"
@@ -57,7 +58,7 @@ void read_delayed_handle(struct request *request)
 {
     const struct read_delayed_request *message = request->message;
     const struct topic_image *topic =
-        replicas_topic_by_id(request->home->replicas, message->topic_id);
+        metadata_topic_by_id(request->home->metadata, message->topic_id);
     struct read_delayed_response response = read_delayed_response_default;
     response.error_code = topic != NULL ? check(request, topic) : KAFKA_UNKNOWN_TOPIC_ID;
     if (response.error_code != KAFKA_NONE) {

@@ -6,8 +6,8 @@
 
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/security/message_walk.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "messages/offset_commit.h"
 #include "messages/produce.h"
 #include "protocol/api_table.h"
@@ -29,13 +29,13 @@ struct view fault_topic_name(const struct request *request, struct view name, st
     if (name.length > 0) {
         return name;
     }
-    const struct topic_image *topic = replicas_topic_by_id(request->home->replicas, id);
+    const struct topic_image *topic = metadata_topic_by_id(request->home->metadata, id);
     return topic != NULL ? topic->name : VIEW_EMPTY;
 }
 
 static void mention(struct listing *listing, struct view name, struct uuid id, int32_t partition)
 {
-    const struct topic_image *topic = replicas_topic(listing->request->home->replicas,
+    const struct topic_image *topic = metadata_topic(listing->request->home->metadata,
                                                      fault_topic_name(listing->request, name, id));
     if (topic != NULL && partition >= 0 && partition < topic->partition_count) {
         const struct mention found = {{topic->name, partition}, listing->is_forgetting};

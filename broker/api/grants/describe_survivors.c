@@ -1,6 +1,7 @@
 /* DescribeSurvivors: what an unclean election of all partitions would do. It changes nothing. */
 #include "broker/api/grants/handlers.h"
 #include "broker/api/grants/survey.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/replicas.h"
@@ -61,6 +62,6 @@ void describe_survivors_handle(struct request *request)
 {
     struct survey *survey = request_take(request, 1, sizeof *survey);
     survey->request = request;
-    replicas_each_topic(request->home->replicas, add_topic, survey);
+    metadata_each_topic(request->home->metadata, add_topic, survey);
     survey_run(survey, respond);
 }

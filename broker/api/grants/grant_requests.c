@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "broker/api/grants/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/replica/replicas.h"
@@ -71,7 +72,7 @@ static void responded(struct controller_call *call, int16_t error, struct view b
 static void send_request(struct shard *shard, bool is_probe)
 {
     struct replicas *replicas = shard->replicas;
-    const struct cluster_image *cluster = replicas->cluster;
+    const struct cluster_image *cluster = replicas->shard->metadata->cluster;
     if (atomic_load(&shard->broker->stopping) || !cluster->has_pair_failover ||
         !cluster->is_registered || replicas->requests_grants) {
         return;

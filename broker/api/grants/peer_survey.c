@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "broker/api/grants/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/replica/grants/replica_state.h"
 #include "broker/replica/replicas.h"
@@ -60,7 +61,7 @@ void peer_survey_handle(struct request *request)
     struct fan_out *fan = fan_out_begin(request, describe, respond);
     request->state = response;
     response->broker_epoch =
-        cluster_image_find(home->replicas->cluster, home->broker->node_id)->epoch;
+        cluster_image_find(home->metadata->cluster, home->broker->node_id)->epoch;
     response->replicas = request_take(request, count + 1, sizeof *response->replicas);
     response->replicas_count = message->groups_count;
     for (size_t i = 0; i < count; i++) {

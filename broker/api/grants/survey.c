@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/api/grants/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/replica/grants/replica_state.h"
 #include "broker/replica/replicas.h"
@@ -226,7 +227,7 @@ void survey_run(struct survey *survey, void (*done)(struct survey *survey))
     struct shard *home = survey->request->home;
     struct survey_call *calls = NULL;
     remove_repeats(survey);
-    if (home->replicas->cluster->format_level < FORMAT_LEVEL_GRANTS) {
+    if (home->metadata->cluster->format_level < FORMAT_LEVEL_GRANTS) {
         for (size_t i = 0; i < survey->count; i++) {
             survey->groups[i].obstacle = "An unclean election needs cluster format level 7.";
         }

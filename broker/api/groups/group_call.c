@@ -11,6 +11,7 @@
 #include "broker/api/legacy/zookeeper_offsets.h"
 #include "broker/api/transactions/verification.h"
 #include "broker/config/topic_name.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/node.h"
@@ -68,7 +69,7 @@ struct coordinator_context group_call_context(struct request *request)
 struct topic_image *group_call_topic(const struct request *request)
 {
     struct topic_image *topic =
-        replicas_topic(request->home->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
+        metadata_topic(request->home->metadata, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     return topic != NULL && topic->partition_count > 0 ? topic : NULL;
 }
 
@@ -103,7 +104,7 @@ static void reject_commit(struct group_request *group, int16_t error)
         struct txn_offset_commit_response_txn_offset_commit_response_topic *out =
             &response.topics[t];
         const struct topic_image *by_id =
-            replicas_topic_by_id(group->shard->replicas, out->topic_id);
+            metadata_topic_by_id(group->shard->metadata, out->topic_id);
         struct view name = by_id != NULL ? by_id->name : out->name;
         bool is_denied =
             name.length > 0 && !group_call_may_use_topic(&group->call, group->shard, name);

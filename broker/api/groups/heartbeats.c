@@ -4,9 +4,9 @@
 #include "broker/api/groups/group_call.h"
 #include "broker/api/groups/handlers.h"
 #include "broker/api/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/format_level.h"
 #include "broker/node.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/alter_share_group_offsets.h"
 #include "messages/consumer_group_heartbeat.h"
@@ -30,7 +30,7 @@ static bool has_protocol(const struct request *request, const char *name)
 bool group_call_is_enabled(struct request *request)
 {
     int16_t key = request->api_key;
-    bool is_enabled = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_QUEUES;
+    bool is_enabled = request->home->metadata->cluster->format_level >= FORMAT_LEVEL_QUEUES;
     if (key == API_CONSUMER_GROUP_HEARTBEAT || key == API_CONSUMER_GROUP_DESCRIBE) {
         is_enabled &= has_protocol(request, "consumer");
     } else if (key == API_STREAMS_GROUP_HEARTBEAT || key == API_STREAMS_GROUP_DESCRIBE) {

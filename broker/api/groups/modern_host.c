@@ -7,12 +7,12 @@
 
 #include "base/memory.h"
 #include "broker/api/groups/offsets_group.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/share/state_call.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/group_config.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "protocol/api_table.h"
 
@@ -31,20 +31,20 @@ struct remote {
 static int64_t number(void *owner, struct view group, enum config_key key)
 {
     const struct shard *shard = hosted_shard(owner);
-    return group_config_number(shard->replicas->cluster, shard->broker->config, group, key);
+    return group_config_number(shard->metadata->cluster, shard->broker->config, group, key);
 }
 
 static struct view text(void *owner, struct view group, enum config_key key)
 {
     const struct shard *shard = hosted_shard(owner);
-    return group_config_text(shard->replicas->cluster, shard->broker->config, group, key);
+    return group_config_text(shard->metadata->cluster, shard->broker->config, group, key);
 }
 
 static bool find_topic(void *owner, struct view name, struct uuid id, struct coordinator_topic *out)
 {
-    const struct replicas *replicas = hosted_shard(owner)->replicas;
+    const struct metadata_cache *metadata = hosted_shard(owner)->metadata;
     const struct topic_image *topic =
-        name.data != NULL ? replicas_topic(replicas, name) : replicas_topic_by_id(replicas, id);
+        name.data != NULL ? metadata_topic(metadata, name) : metadata_topic_by_id(metadata, id);
     if (topic == NULL || topic->partition_count == 0) {
         return false;
     }
@@ -55,13 +55,13 @@ static bool find_topic(void *owner, struct view name, struct uuid id, struct coo
 static struct view next_topic(void *owner, uint32_t *cursor)
 {
     const struct topic_image *topic =
-        topic_index_next(&hosted_shard(owner)->replicas->topics_by_name, cursor);
+        topic_index_next(&hosted_shard(owner)->metadata->topics_by_name, cursor);
     return topic != NULL ? topic->name : VIEW_NULL;
 }
 
 static uint64_t topics_version(void *owner)
 {
-    return hosted_shard(owner)->replicas->topics_by_name.changes;
+    return hosted_shard(owner)->metadata->topics_by_name.changes;
 }
 
 static const struct request *request_of(void *token)
@@ -81,7 +81,7 @@ static void finish(struct remote *remote, const void *response)
 {
     assert(remote->ticket != 0);
     const struct topic_image *topic =
-        replicas_topic(remote->shard->replicas, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
+        metadata_topic(remote->shard->metadata, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     struct coordinator *coordinator = NULL;
     if (topic != NULL && topic->partition_count > 0) {
         int32_t partition =

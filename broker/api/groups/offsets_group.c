@@ -7,9 +7,9 @@
 #include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
 #include "broker/consumption/events.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/replica/replicas.h"
 #include "io/random.h"
 #include "protocol/api_table.h"
 
@@ -19,9 +19,9 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
 {
     struct hosted *owner = context;
     struct coordinator_call *call = token;
-    struct replicas *replicas = hosted_shard(owner)->replicas;
-    struct topic_image *topic = name.data != NULL ? replicas_topic(replicas, name)
-                                                  : replicas_topic_by_id(replicas, id);
+    const struct metadata_cache *metadata = hosted_shard(owner)->metadata;
+    struct topic_image *topic = name.data != NULL ? metadata_topic(metadata, name)
+                                                  : metadata_topic_by_id(metadata, id);
     struct view known_as = topic != NULL ? topic->name : name;
     if (known_as.data != NULL && call->may_use_topic != NULL &&
         !call->may_use_topic(call, hosted_shard(owner), known_as)) {
@@ -46,7 +46,7 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
 static void host_offset_moved(void *hosted, const struct offset_move *move)
 {
     struct shard *shard = hosted_shard(hosted);
-    const struct topic_image *topic = replicas_topic(shard->replicas, move->topic);
+    const struct topic_image *topic = metadata_topic(shard->metadata, move->topic);
     if (consumption_is_archived(topic)) {
         const struct consumption_source source = {shard, topic, move->partition, move->group,
                                                   move->origin};
@@ -56,7 +56,7 @@ static void host_offset_moved(void *hosted, const struct offset_move *move)
 
 static bool host_keeps_offsets(void *hosted, struct view group, struct view name)
 {
-    const struct topic_image *topic = replicas_topic(hosted_shard(hosted)->replicas, name);
+    const struct topic_image *topic = metadata_topic(hosted_shard(hosted)->metadata, name);
     if (topic == NULL || !topic_image_settings(topic)->waits_for_groups) {
         return false;
     }

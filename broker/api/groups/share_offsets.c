@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/share/state_call.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
@@ -123,7 +124,7 @@ static void summary_done(struct share_state_call *call, const void *message)
     struct lagging *at = describer->partitions;
     for (int32_t t = 0; t < response->results_count; t++) {
         const struct topic_image *topic =
-            replicas_topic_by_id(home->replicas, response->results[t].topic_id);
+            metadata_topic_by_id(home->metadata, response->results[t].topic_id);
         for (int32_t p = 0; p < response->results[t].partitions_count; p++, at++) {
             const struct read_share_group_state_summary_response_partition_result *state =
                 &response->results[t].partitions[p];
@@ -149,7 +150,7 @@ static void add_topic(struct describer *describer, const struct OUT_TOPIC *out,
                       struct read_share_group_state_summary_request *summary)
 {
     struct request *request = describer->request;
-    const struct topic_image *topic = replicas_topic_by_id(request->home->replicas, out->topic_id);
+    const struct topic_image *topic = metadata_topic_by_id(request->home->metadata, out->topic_id);
     struct read_share_group_state_summary_request_read_state_summary_data one = {
         out->topic_id,
         request_take(request, (size_t)out->partitions_count, sizeof *one.partitions)};

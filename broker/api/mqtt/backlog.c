@@ -4,11 +4,11 @@
 
 #include "base/memory.h"
 #include "broker/api/mqtt/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt/filter_tree.h"
 #include "broker/mqtt/spans.h"
 #include "broker/mqtt/walk.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
@@ -89,7 +89,7 @@ static void next_partition(struct count *count)
     struct mqtt_walk *walk = &count->walk;
     for (; count->topics != 0; count->topics &= count->topics - 1, walk->partition = -1) {
         const struct topic_image *topic =
-            replicas_topic(walk->shard->replicas,
+            metadata_topic(walk->shard->metadata,
                            walk->shard->broker->mqtt->rules.topics[__builtin_ctzll(count->topics)]);
         if (topic != NULL && topic_image_has(topic, ++walk->partition)) {
             walk->topic_id = topic->id;
@@ -110,7 +110,7 @@ static void next_partition(struct count *count)
 static void step(struct count *count)
 {
     struct shard *shard = count->walk.shard;
-    const struct topic_image *topic = replicas_topic_by_id(shard->replicas, count->walk.topic_id);
+    const struct topic_image *topic = metadata_topic_by_id(shard->metadata, count->walk.topic_id);
     struct mqtt_read_request read = {.offset = -1};
     if (count->topics == 0 || topic == NULL || count->response.queued >= MAX_COUNTED ||
         clock_monotonic_ms() >= count->deadline_ms) {

@@ -5,10 +5,10 @@
 
 #include "base/memory.h"
 #include "broker/api/mqtt/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt/indexer.h"
 #include "broker/replica/read/read.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/confirmed_part.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -227,7 +227,7 @@ void mqtt_read_handle(struct request *request)
                                 .task.run = resume};
     request->state = reading;
     confirmed_part_add(fan, &reading->base,
-                       replicas_topic_by_id(request->home->replicas, message->topic_id),
+                       metadata_topic_by_id(request->home->metadata, message->topic_id),
                        message->partition);
     fan_out_go(fan);
 }

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "broker/config/listeners.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/connection.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
@@ -80,7 +81,7 @@ static bool holds_replica(const struct replicas *replicas, int32_t node)
 {
     uint32_t cursor = 0;
     const struct topic_image *topic;
-    while ((topic = topic_index_next(&replicas->topics_by_id, &cursor)) != NULL) {
+    while ((topic = topic_index_next(&replicas->shard->metadata->topics_by_id, &cursor)) != NULL) {
         for (uint32_t i = 0; i < topic->group_count; i++) {
             if (partition_group_has(&topic->groups[i], node)) {
                 return true;
@@ -127,7 +128,8 @@ bool peer_access_allows_partitions(const struct connection *connection)
         return true;
     }
     int32_t node = liveness_id(connection->peer);
-    const struct cluster_broker *sender = cluster_image_find(replicas->cluster, node);
+    const struct cluster_broker *sender =
+        cluster_image_find(replicas->shard->metadata->cluster, node);
     return sender != NULL
                ? sender->is_legacy
                : !atomic_load(&connection->shard->broker->serving) || holds_replica(replicas, node);
@@ -156,7 +158,7 @@ bool peer_access_allows_request(const struct request *request)
 
 bool peer_access_allows_acting(const struct shard *shard, struct uuid incarnation)
 {
-    const struct cluster_image *cluster = shard->replicas->cluster;
+    const struct cluster_image *cluster = shard->metadata->cluster;
     for (int32_t i = 0; i < cluster->broker_count; i++) {
         const struct cluster_broker *other = &cluster->brokers[i];
         if (uuid_is_zero(incarnation) ? other->is_legacy && peers_is_alive(shard->broker, other->id)

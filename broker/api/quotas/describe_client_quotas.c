@@ -2,8 +2,8 @@
 #include <assert.h>
 
 #include "broker/api/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quota/rules.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 #include "messages/describe_client_quotas.h"
 #include "messages/errors.h"
@@ -104,7 +104,7 @@ void describe_client_quotas_handle(struct request *request)
     int16_t error = KAFKA_INVALID_REQUEST;
     const char *why = check_filter(request->message, &error);
     if (why == NULL) {
-        describe(request, request->home->replicas->cluster->security.quotas, &response);
+        describe(request, request->home->metadata->cluster->security.quotas, &response);
     } else {
         response.error_code = error;
         response.error_message = view_text(why);

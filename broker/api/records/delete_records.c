@@ -2,6 +2,7 @@
  * it survives a restart and holds on every replica. */
 #include <assert.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/read/log_info.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
@@ -106,7 +107,7 @@ static int16_t check_topic(const struct request *request, const struct topic_ima
     if (topic->is_internal) {
         return KAFKA_INVALID_TOPIC_EXCEPTION;
     }
-    if (mirror_image_topic(&request->home->replicas->cluster->mirrors, topic->id) != NULL) {
+    if (mirror_image_topic(&request->home->metadata->cluster->mirrors, topic->id) != NULL) {
         return KAFKA_POLICY_VIOLATION;
     }
     /* A compacted topic alone keeps what its keys say (Kafka's rule). */
@@ -136,7 +137,7 @@ void delete_records_handle(struct request *request)
         const struct delete_records_request_delete_records_topic *asked = &message->topics[t];
         struct delete_records_response_delete_records_topic_result *out =
             &state->response.topics[t];
-        struct topic_image *topic = replicas_topic(request->home->replicas, asked->name);
+        struct topic_image *topic = metadata_topic(request->home->metadata, asked->name);
         int16_t denial = request_authorize_topic(request, ACL_DELETE, asked->name);
         out->name = asked->name;
         out->partitions_count = asked->partitions_count;

@@ -17,6 +17,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/legacy/versions.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/authorize.h"
@@ -438,9 +439,9 @@ static bool may_read(struct fetch *fetch, struct view topic)
 
 static void find_topic(struct fetch *fetch, struct fetch_part *part, bool by_id)
 {
-    struct replicas *replicas = fetch->request->home->replicas;
-    struct topic_image *topic = by_id ? replicas_topic_by_id(replicas, part->topic_id)
-                                      : replicas_topic(replicas, part->topic_name);
+    const struct metadata_cache *metadata = fetch->request->home->metadata;
+    struct topic_image *topic = by_id ? metadata_topic_by_id(metadata, part->topic_id)
+                                      : metadata_topic(metadata, part->topic_name);
     if ((topic != NULL || !by_id) && !may_read(fetch, by_id ? topic->name : part->topic_name)) {
         part->part.error = KAFKA_TOPIC_AUTHORIZATION_FAILED;
     } else if (topic == NULL) {
@@ -453,7 +454,7 @@ static void find_topic(struct fetch *fetch, struct fetch_part *part, bool by_id)
             injected_error(fetch->request, topic->name, part->asked.partition, FAULT_BEFORE);
     }
     if (part->part.error == KAFKA_NONE) {
-        part->topic = topic_refs_take(&fetch->request->home->replicas->topic_refs, topic);
+        part->topic = topic_refs_take(&fetch->request->home->metadata->topic_refs, topic);
     }
 }
 
@@ -513,7 +514,7 @@ static void fetch_release(struct request *request)
     struct fetch *fetch = fetch_of(request);
     for (int32_t i = 0; i < fetch->part_count; i++) {
         release_read(&fetch->parts[i]);
-        topic_refs_return(&request->home->replicas->topic_refs, fetch->parts[i].topic);
+        topic_refs_return(&request->home->metadata->topic_refs, fetch->parts[i].topic);
     }
     if (fetch->conversion != NULL) {
         fetch_conversion_release(fetch);

@@ -7,7 +7,6 @@
 #include "broker/api/records/fetch_state.h"
 #include "broker/api/records/splice.h"
 #include "broker/diagnostics/topic_traffic.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/accounting.h"
 #include "broker/request/request.h"
 #include "broker/request/request_quota.h"
@@ -194,7 +193,7 @@ static void count_traffic(const struct fetch *fetch)
         if (part->topic != topic) {
             topic = part->topic;
             counters =
-                topic != NULL ? topic_traffic_get(fetch->request->home->replicas, topic->id) : NULL;
+                topic != NULL ? topic_traffic_get(fetch->request->home, topic->id) : NULL;
         }
         if (counters != NULL) {
             counters[TRAFFIC_FETCHES]++;

@@ -2,6 +2,7 @@
  * doubt is read from the leader. */
 #include "broker/api/records/fetch_replica.h"
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/cluster_image.h"
@@ -49,7 +50,7 @@ static bool can_serve(const struct group *group, int32_t replica, struct view ra
                       struct raft_peer_info *info)
 {
     const struct cluster_broker *broker =
-        cluster_image_find(group->shard->replicas->cluster, replica);
+        cluster_image_find(group->shard->metadata->cluster, replica);
     return broker != NULL && !broker->is_fenced && view_equal(broker->rack, rack) &&
            peers_is_alive(group->shard->broker, replica) &&
            raft_peer_info(group->raft, replica, info) &&

@@ -6,12 +6,12 @@
 
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/request/authorize.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/producer_ids.h"
 #include "broker/quorum/metadata_log.h"
-#include "broker/replica/replicas.h"
 #include "messages/allocate_producer_ids.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -95,7 +95,7 @@ static void ask(struct shard *shard, struct producer_ids *ids)
 
 static void drop_block_before_gap(const struct shard *shard, struct producer_ids *ids)
 {
-    if (producer_id_is_before_gap(ids->next, shard->replicas->cluster->next_producer_id)) {
+    if (producer_id_is_before_gap(ids->next, shard->metadata->cluster->next_producer_id)) {
         ids->next = ids->end;
     }
 }
@@ -104,7 +104,7 @@ void producer_ids_take(struct shard *shard, struct producer_ids *ids,
                        struct producer_id_wait *wait)
 {
     drop_block_before_gap(shard, ids);
-    if (ids->next < shard->replicas->inherited_producer_ids) {
+    if (ids->next < shard->metadata->inherited_producer_ids) {
         ids->next = ids->end; /* a recreated topic counts this block among its past producers */
     }
     list_push_back(&ids->waiting, &wait->link);

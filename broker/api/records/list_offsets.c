@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/store/remote_node.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/request/authorize.h"
@@ -12,7 +13,6 @@
 #include "broker/api/handlers.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/read/read.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/list_offsets.h"
@@ -283,7 +283,7 @@ static void limit_boundaries(struct request *request)
 static void begin_part(struct request *request, struct fan_out *fan, struct list_part *part)
 {
     const struct list_offsets_request *message = request->message;
-    struct topic_image *topic = replicas_topic(request->home->replicas, part->topic_name);
+    struct topic_image *topic = metadata_topic(request->home->metadata, part->topic_name);
     int32_t partition = part->asked->partition_index;
     part->out->partition_index = partition;
     part->confirmed.leader_epoch = part->asked->current_leader_epoch;

@@ -1,13 +1,13 @@
 /* OffsetForLeaderEpoch: where an epoch ends, for consumers that look for truncation (KIP-320). */
 #include <assert.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/request/authorize.h"
 #include "broker/request/confirmed_part.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/partition.h"
-#include "broker/replica/replicas.h"
 #include "messages/offset_for_leader_epoch.h"
 
 struct epoch_part {
@@ -74,7 +74,7 @@ void offset_for_leader_epoch_handle(struct request *request)
             &message->topics[t];
         struct offset_for_leader_epoch_response_offset_for_leader_topic_result *out =
             &state->response.topics[t];
-        struct topic_image *topic = replicas_topic(request->home->replicas, asked->topic);
+        struct topic_image *topic = metadata_topic(request->home->metadata, asked->topic);
         int16_t denial =
             is_node ? KAFKA_NONE : request_authorize_topic(request, ACL_DESCRIBE, asked->topic);
         out->topic = asked->topic;

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/detail_counters.h"
 #include "broker/node.h"
 #include "broker/diagnostics/topic_traffic.h"
@@ -131,9 +132,9 @@ static int16_t check_batch(const struct request *request, struct produce_part *p
 static struct topic_image *find_topic(const struct request *request,
                                       const struct produce_request_topic_produce_data *data)
 {
-    const struct replicas *replicas = request->home->replicas;
-    return request->api_version >= 13 ? replicas_topic_by_id(replicas, data->topic_id)
-                                      : replicas_topic(replicas, data->name);
+    const struct metadata_cache *metadata = request->home->metadata;
+    return request->api_version >= 13 ? metadata_topic_by_id(metadata, data->topic_id)
+                                      : metadata_topic(metadata, data->name);
 }
 
 /* Producers take NOT_LEADER_OR_FOLLOWER as a promise that the batch was not written, and may reuse
@@ -314,7 +315,7 @@ static void count_traffic(struct request *request)
     for (int32_t i = 0; i < state->part_count; i++) {
         const struct produce_part *part = &state->parts[i];
         uint64_t *counters = part->topic != NULL && part->forward == NULL
-                                 ? topic_traffic_get(request->home->replicas, part->topic->id)
+                                 ? topic_traffic_get(request->home, part->topic->id)
                                  : NULL;
         if (counters == NULL) {
             continue;
@@ -556,7 +557,7 @@ static const char *why_read_only(const struct request *request, const struct top
     if (topic_image_settings(topic)->is_read_only) {
         return "The topic has ottla.read.only=true";
     }
-    return mirror_image_topic(&request->home->replicas->cluster->mirrors, topic->id) != NULL
+    return mirror_image_topic(&request->home->metadata->cluster->mirrors, topic->id) != NULL
                ? "The topic is read-only until its mirror is promoted"
                : NULL;
 }
@@ -577,7 +578,7 @@ static void begin_part(struct request *request, struct produce_part *part,
                                                       : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
         return;
     }
-    topic_refs_take(&request->home->replicas->topic_refs, part->topic);
+    topic_refs_take(&request->home->metadata->topic_refs, part->topic);
     if (data->index < 0 || data->index >= part->topic->partition_count) {
         part->part.error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
         return;
@@ -612,7 +613,7 @@ static void begin_part(struct request *request, struct produce_part *part,
         check->settings = topic_image_settings(part->topic);
         check->now_ms = clock_wall_ms();
         check->prefix_bytes = GROUP_PAYLOAD_PREFIX;
-        check->may_delay = request->home->replicas->cluster->format_level >= FORMAT_LEVEL_QUEUES;
+        check->may_delay = request->home->metadata->cluster->format_level >= FORMAT_LEVEL_QUEUES;
         check->opens_compressed =
             config_bool(request->home->broker->config, CONFIG_OTTLA_VALIDATE_COMPRESSED_RECORDS);
         if (topic_settings_validate_schemas(check->settings)) {
@@ -707,7 +708,7 @@ static void produce_release(struct request *request)
 {
     struct produce_state *state = request->state;
     for (int32_t i = 0; i < state->part_count; i++) {
-        topic_refs_return(&request->home->replicas->topic_refs, state->parts[i].topic);
+        topic_refs_return(&request->home->metadata->topic_refs, state->parts[i].topic);
         block_unref(state->parts[i].check->converted);
         block_unref(state->parts[i].check->repacked);
         block_unref(state->parts[i].check->delayed);

@@ -5,7 +5,7 @@
 #include "broker/api/handlers.h"
 #include "broker/authorizer/acl_filter.h"
 #include "broker/controller/acls.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "messages/describe_acls.h"
 
 #define RESOURCE describe_acls_response_describe_acls_resource
@@ -33,7 +33,7 @@ static bool is_of_resource(const struct access_control_entry_record *acl,
 static void describe(struct request *request, const struct access_control_entry_record *filter,
                      struct describe_acls_response *response)
 {
-    const struct record_table *acls = request->home->replicas->cluster->security.acls;
+    const struct record_table *acls = request->home->metadata->cluster->security.acls;
     struct acl_range range = acl_filter_range(filter, acls);
     size_t count = 0;
     for (size_t at = range.first; at < range.end; at++) {
@@ -88,7 +88,7 @@ static int16_t change_error(const struct request *request)
     if (request->home->broker->authorizer == NULL) {
         return KAFKA_SECURITY_DISABLED;
     }
-    return request->home->replicas->cluster->format_level < FORMAT_LEVEL_SECURITY
+    return request->home->metadata->cluster->format_level < FORMAT_LEVEL_SECURITY
                ? KAFKA_UNSUPPORTED_VERSION
                : KAFKA_NONE;
 }

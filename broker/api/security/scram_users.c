@@ -5,7 +5,7 @@
 
 #include "broker/api/controller_request.h"
 #include "broker/api/handlers.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/security/credentials.h"
 #include "messages/alter_user_scram_credentials.h"
 #include "messages/describe_user_scram_credentials.h"
@@ -66,7 +66,7 @@ static void describe_user(
 void describe_user_scram_credentials_handle(struct request *request)
 {
     const struct describe_user_scram_credentials_request *message = request->message;
-    const struct record_table *table = request->home->replicas->cluster->security.credentials;
+    const struct record_table *table = request->home->metadata->cluster->security.credentials;
     struct describe_user_scram_credentials_response response = {.error_message = VIEW_EMPTY};
     bool wants_all = message->users_count <= 0;
     size_t count = wants_all ? record_table_count(table) : (size_t)message->users_count;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "broker/api/handlers.h"
-#include "broker/replica/replicas.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/request/authorize.h"
 #include "broker/security/credentials.h"
 #include "io/clock.h"
@@ -109,7 +109,7 @@ static void list_tokens(struct request *request,
                         struct describe_delegation_token_response *response)
 {
     const struct describe_delegation_token_request *message = request->message;
-    const struct record_table *tokens = request->home->replicas->cluster->security.tokens;
+    const struct record_table *tokens = request->home->metadata->cluster->security.tokens;
     struct view owners[OWNERS_MOST] = {{0}};
     struct view requester = token_requester(request);
     int64_t now_ms = clock_wall_ms();

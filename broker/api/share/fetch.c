@@ -9,7 +9,6 @@
 #include "broker/api/share/fetch_state.h"
 #include "broker/consumption/events.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 
 static void probe_round(struct share_fetch *fetch);

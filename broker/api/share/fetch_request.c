@@ -6,9 +6,9 @@
 #include "broker/api/access.h"
 #include "broker/api/share/fetch_state.h"
 #include "broker/api/share/handlers.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/share/shard_state.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
 
@@ -143,7 +143,7 @@ static void find_topics(struct share_fetch *fetch)
     for (size_t i = 0; i < fetch->part_count; i++) {
         struct share_part *part = &fetch->parts[i];
         if (i == 0 || !uuid_equal(part->key.topic_id, part[-1].key.topic_id)) {
-            topic = replicas_topic_by_id(request->home->replicas, part->key.topic_id);
+            topic = metadata_topic_by_id(request->home->metadata, part->key.topic_id);
             topic_error = topic != NULL ? request_authorize_topic(request, ACL_READ, topic->name)
                                         : (int16_t)KAFKA_UNKNOWN_TOPIC_ID;
         }

@@ -5,10 +5,10 @@
 #include "broker/api/node_endpoint.h"
 #include "broker/api/records/splice.h"
 #include "broker/api/share/fetch_state.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/diagnostics/topic_traffic.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/accounting.h"
 #include "broker/request/request_quota.h"
 
@@ -36,7 +36,7 @@ static bool find_leader(const struct share_part *part, struct told_nodes *nodes,
 static int32_t lock_timeout_ms(const struct share_fetch *fetch)
 {
     const struct shard *home = fetch->request->home;
-    return (int32_t)group_config_number(home->replicas->cluster, home->broker->config, fetch->group,
+    return (int32_t)group_config_number(home->metadata->cluster, home->broker->config, fetch->group,
                                         GROUP_CONFIG_SHARE_RECORD_LOCK_DURATION_MS);
 }
 
@@ -62,7 +62,7 @@ static void fill_partition(const struct share_part *part, struct told_nodes *nod
 
 static void count_traffic(const struct share_part *part)
 {
-    uint64_t *counters = topic_traffic_get(part->fetch->request->home->replicas, part->topic->id);
+    uint64_t *counters = topic_traffic_get(part->fetch->request->home, part->topic->id);
     if (counters != NULL) {
         accounting_read(part->fetch->request, part->topic->id, counters, part->record_bytes);
     }

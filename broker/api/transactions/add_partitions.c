@@ -5,8 +5,8 @@
 #include "broker/api/access.h"
 #include "broker/api/handlers.h"
 #include "broker/api/transactions/calls.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/add_partitions_to_txn.h"
 
@@ -23,7 +23,7 @@ static int16_t partition_error_of(const struct request *request, struct view nam
     if (request->connection == NULL) {
         return KAFKA_NONE;
     }
-    const struct topic_image *topic = replicas_topic(request->home->replicas, name);
+    const struct topic_image *topic = metadata_topic(request->home->metadata, name);
     if (topic != NULL && topic->is_internal && request->api_version < BATCHED_VERSION) {
         return KAFKA_TOPIC_AUTHORIZATION_FAILED;
     }

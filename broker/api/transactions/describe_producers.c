@@ -5,9 +5,9 @@
 #include "broker/api/handlers.h"
 #include "broker/api/transactions/calls.h"
 #include "broker/config/topic_name.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/read/log_info.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/describe_producers.h"
 
@@ -96,7 +96,7 @@ static void add_topic(struct request *request, struct fan_out *fan,
                       struct describe_producers_response_topic_response *out)
 {
     struct producers_state *state = request->state;
-    const struct topic_image *topic = replicas_topic(request->home->replicas, in->name);
+    const struct topic_image *topic = metadata_topic(request->home->metadata, in->name);
     struct view why = VIEW_NULL;
     bool is_valid = topic != NULL || in->partition_indexes_count == 0 ||
                     topic_name_check(in->name, &request->arena, &why) == STATUS_OK;

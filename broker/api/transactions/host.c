@@ -9,6 +9,7 @@
 #include "broker/api/records/producer_ids.h"
 #include "broker/api/transactions/marker_writer.h"
 #include "broker/config/topic_name.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
@@ -25,13 +26,13 @@ struct host {
 
 bool transactions_are_enabled(const struct shard *shard)
 {
-    return shard->replicas->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS;
+    return shard->metadata->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS;
 }
 
 struct topic_image *transaction_topic(const struct shard *shard)
 {
     struct topic_image *topic =
-        replicas_topic(shard->replicas, VIEW_LITERAL(TOPIC_TRANSACTION_STATE));
+        metadata_topic(shard->metadata, VIEW_LITERAL(TOPIC_TRANSACTION_STATE));
     return topic != NULL && topic->partition_count > 0 && transactions_are_enabled(shard) ? topic
                                                                                           : NULL;
 }

@@ -9,11 +9,11 @@
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/quorum/auto_create_call.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
@@ -195,7 +195,7 @@ static void catch_up(struct marker_job *job)
 static const struct topic_image *image_of(const struct marker_job *job, struct view name,
                                           int32_t partition)
 {
-    const struct topic_image *image = replicas_topic(job->shard->replicas, name);
+    const struct topic_image *image = metadata_topic(job->shard->metadata, name);
     return image != NULL && topic_image_has(image, partition) ? image : NULL;
 }
 

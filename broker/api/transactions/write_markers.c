@@ -3,8 +3,8 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/transactions/calls.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/transactions/marker.h"
 #include "broker/request/authorize.h"
 #include "messages/write_txn_markers.h"
@@ -59,7 +59,7 @@ static void add_part(struct request *request, const struct IN_MARKER *in, struct
 {
     struct markers_state *state = request->state;
     struct marker_part *part = &state->parts[state->count++];
-    const struct topic_image *topic = replicas_topic(request->home->replicas, name);
+    const struct topic_image *topic = metadata_topic(request->home->metadata, name);
     part->out = out;
     part->append.marker = (struct transaction_marker){.producer_id = in->producer_id,
                                                       .epoch = in->producer_epoch,
@@ -78,7 +78,7 @@ static void add_part(struct request *request, const struct IN_MARKER *in, struct
         part->part.error = KAFKA_UNKNOWN_SERVER_ERROR; /* as in Kafka */
     } else if (!transactions_are_enabled(request->home)) {
         part->part.error = KAFKA_UNSUPPORTED_FOR_MESSAGE_FORMAT;
-    } else if (mirror_image_topic(&request->home->replicas->cluster->mirrors, topic->id) != NULL) {
+    } else if (mirror_image_topic(&request->home->metadata->cluster->mirrors, topic->id) != NULL) {
         /* A local transaction has no batch here, and its marker would take an offset. */
         part->part.error = request->connection != NULL ? KAFKA_POLICY_VIOLATION : KAFKA_NONE;
     } else {

@@ -13,6 +13,7 @@
 #include "broker/http/metrics/exposition.h"
 #include "broker/http/metrics/jmx/details.h"
 #include "broker/http/metrics/snapshot.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/connection.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/lag.h"
@@ -59,12 +60,12 @@ static bool metadata_slice(struct shard_job *job)
     const struct group *metadata = replicas_group(replicas, METADATA_GROUP_ID);
     uint32_t cursor = 0;
     assert(job->shard->number == 0);
-    snapshot->cluster = cluster_image_ref(replicas->cluster);
-    snapshot->topic_count = replicas->topics_by_name.count;
+    snapshot->cluster = cluster_image_ref(replicas->shard->metadata->cluster);
+    snapshot->topic_count = replicas->shard->metadata->topics_by_name.count;
     snapshot->topics = memory_new_zero(snapshot->topic_count + 1, sizeof *snapshot->topics);
     for (size_t i = 0; i < snapshot->topic_count; i++) {
         snapshot->topics[i].image =
-            topic_image_ref(topic_index_next(&replicas->topics_by_name, &cursor));
+            topic_image_ref(topic_index_next(&replicas->shard->metadata->topics_by_name, &cursor));
     }
     snapshot->quorum = (struct quorum_sample){.state = "unattached", .leader = -1, .voted_for = -1};
     if (metadata != NULL && metadata->raft != NULL) {
@@ -143,7 +144,7 @@ static void sample_partition(const struct shard *shard, struct topic_sample *top
 
 static void sample_traffic(const struct shard *shard, struct topic_sample *topic)
 {
-    const uint64_t *counters = topic_traffic_find(shard->replicas, topic->image->id);
+    const uint64_t *counters = topic_traffic_find(shard, topic->image->id);
     for (int i = 0; counters != NULL && i < TRAFFIC_COUNTERS; i++) {
         atomic_fetch_add_explicit(&topic->traffic[i], counters[i], memory_order_relaxed);
     }
@@ -272,7 +273,7 @@ static void sample_share(struct shard_sample *sample, const struct share_snapsho
                          int64_t start_offset)
 {
     const struct topic_image *image =
-        replicas_topic_by_id(sample->job.shard->replicas, key->topic_id);
+        metadata_topic_by_id(sample->job.shard->metadata, key->topic_id);
     struct topic_sample *topic =
         image != NULL ? snapshot_topic(sample->job.snapshot, image->name) : NULL;
     if (start_offset < 0 || topic == NULL || !topic_image_has(topic->image, key->partition)) {

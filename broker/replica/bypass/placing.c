@@ -107,7 +107,7 @@ bool placing_is_possible(const struct group *group)
            !claims_is_held(&group->claims, CLAIM_CATCH_UP) && !group->copying &&
            group->loss == NULL && group->placing.truncations == 0 &&
            group->placing.failure == STATUS_OK &&
-           group->shard->replicas->cluster->format_level >= FORMAT_LEVEL_RUNS;
+           group->shard->metadata->cluster->format_level >= FORMAT_LEVEL_RUNS;
 }
 
 /* The checkpoints start together, so that the log writer can group their syncs. */

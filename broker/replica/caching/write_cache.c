@@ -37,7 +37,7 @@ static bool is_enabled(const struct group *group)
 {
     return group->topic != NULL && topic_image_settings(group->topic)->caches_writes &&
            group->log_settings.flush_ms > 0 && group->log_settings.flush_messages > 1 &&
-           group->shard->replicas->cluster->format_level >= FORMAT_LEVEL_CACHING &&
+           group->shard->metadata->cluster->format_level >= FORMAT_LEVEL_CACHING &&
            !is_always_synced(group);
 }
 
@@ -208,7 +208,7 @@ static bool takes_entries(const struct group *group)
     return can_save(group) && cache->token != 0 && cache->is_enabled && !cache->is_stopping &&
            has_only_voters(group->raft) && !claims_is_held(&group->claims, CLAIM_CATCH_UP) &&
            !disk_space_is_full(group->dir->data->disk_space) &&
-           mirror_image_topic(&group->shard->replicas->cluster->mirrors, group->topic->id) == NULL;
+           mirror_image_topic(&group->shard->metadata->cluster->mirrors, group->topic->id) == NULL;
 }
 
 bool write_cache_append(struct group *group, uint64_t first, uint64_t last, uint64_t term)
@@ -254,7 +254,7 @@ void write_cache_abstain(const struct group *group, const struct raft_message *m
 {
     if ((message->kind != RAFT_PRE_VOTE && message->kind != RAFT_VOTE) || message->term == 0 ||
         group->topic == NULL ||
-        group->shard->replicas->cluster->format_level < FORMAT_LEVEL_CACHING) {
+        group->shard->metadata->cluster->format_level < FORMAT_LEVEL_CACHING) {
         return;
     }
     if (group->storage == STATUS_CORRUPT || group->storage == STATUS_UNSUPPORTED ||

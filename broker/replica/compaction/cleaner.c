@@ -229,7 +229,7 @@ static void scan(struct replicas *replicas, unsigned scope)
                                   .failures = cleaner->stats.failures,
                                   .cleaning_ms = cleaner->stats.cleaning_ms};
     bool polls = (scope & SCAN_POLLS) != 0 && list_is_empty(&cleaner->polls);
-    assert(replicas->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS);
+    assert(replicas->shard->metadata->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS);
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         if (!group->log_settings.compact) {
             continue;
@@ -272,7 +272,7 @@ void cleaner_tick(struct replicas *replicas, uint64_t now_ms)
 {
     struct cleaner *cleaner = &replicas->cleaner;
     struct log_shard_stats logs;
-    if (replicas->cluster->format_level < FORMAT_LEVEL_TRANSACTIONS ||
+    if (replicas->shard->metadata->cluster->format_level < FORMAT_LEVEL_TRANSACTIONS ||
         replicas_journals_closed(replicas)) {
         return;
     }

@@ -42,7 +42,7 @@ bool delay_leader_is_held(const struct delay_store *store)
 {
     const struct group *group = group_of(store);
     return group->is_restoring ||
-           mirror_image_topic(&group->shard->replicas->cluster->mirrors, group->topic->id) != NULL;
+           mirror_image_topic(&group->shard->metadata->cluster->mirrors, group->topic->id) != NULL;
 }
 
 static void enqueue(struct delay_store *store)

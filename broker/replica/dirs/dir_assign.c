@@ -31,8 +31,8 @@ bool dir_assign_is_cordoned(const struct replicas *replicas, const struct shard_
     const struct broker *broker = replicas->shard->broker;
     char id[sizeof "-2147483648"];
     snprintf(id, sizeof id, "%d", broker->node_id);
-    struct view value =
-        cluster_image_setting(replicas->cluster, view_text(id), CONFIG_CORDONED_LOG_DIRS);
+    struct view value = cluster_image_setting(replicas->shard->metadata->cluster, view_text(id),
+                                              CONFIG_CORDONED_LOG_DIRS);
     value = value.data != NULL ? value : config_text(broker->config, CONFIG_CORDONED_LOG_DIRS);
     return cordon_covers(value, view_text(dir->data->path));
 }

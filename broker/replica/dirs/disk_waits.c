@@ -43,7 +43,7 @@ void disk_waits_release(struct replicas *replicas, struct group_hold *hold)
     HASH_DELETE(hh, replicas->waits.holds, hold);
     const struct group *group = replicas_group(replicas, hold->id);
     if (group != NULL && !is_closing(replicas) && !disk_waits_is_held(replicas, hold->id) &&
-        group->topic != replicas_topic_by_id(replicas, hold->topic->id)) {
+        group->topic != metadata_topic_by_id(replicas->shard->metadata, hold->topic->id)) {
         replicas_update_group(replicas, hold->topic->id, hold->id);
     }
     for (int i = 0; i < 2 && hold->is_deleted; i++) {

@@ -8,7 +8,8 @@
 
 static bool is_stopping(const struct replicas *replicas, int32_t node)
 {
-    const struct cluster_broker *broker = cluster_image_find(replicas->cluster, node);
+    const struct cluster_broker *broker =
+        cluster_image_find(replicas->shard->metadata->cluster, node);
     return broker != NULL && broker->is_stopping;
 }
 
@@ -28,7 +29,7 @@ static int32_t partner_of(const struct group *group)
             others++;
         }
     }
-    bool has_failover = group->topic != NULL && group->shard->replicas->cluster->has_pair_failover;
+    bool has_failover = group->topic != NULL && group->shard->metadata->cluster->has_pair_failover;
     return has_failover && votes && others == 1 ? partner : RAFT_NO_NODE;
 }
 
@@ -101,8 +102,8 @@ bool voters_adjust(struct group *group, const struct partition_group *place)
 void voters_demote_stopping(struct replicas *replicas)
 {
     bool has_stopping = false;
-    for (int32_t i = 0; i < replicas->cluster->broker_count; i++) {
-        const struct cluster_broker *broker = &replicas->cluster->brokers[i];
+    for (int32_t i = 0; i < replicas->shard->metadata->cluster->broker_count; i++) {
+        const struct cluster_broker *broker = &replicas->shard->metadata->cluster->brokers[i];
         has_stopping = has_stopping || broker->is_stopping;
     }
     for (struct group *group = replicas->groups; has_stopping && group != NULL;

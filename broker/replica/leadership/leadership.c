@@ -54,7 +54,7 @@ void leadership_peer_lost(struct replicas *replicas, int32_t node)
 
 bool leadership_is_eligible(const struct group *group, int32_t node)
 {
-    const struct cluster_broker *broker = cluster_image_find(group->shard->replicas->cluster, node);
+    const struct cluster_broker *broker = cluster_image_find(group->shard->metadata->cluster, node);
     const struct liveness_node *peer = liveness_find(group->shard->broker->liveness, node);
     return broker != NULL && !broker->is_fenced && !broker->is_stopping && peer != NULL &&
            !atomic_load(&peer->is_disk_slow) && !full_disk_on(group, node);

@@ -53,7 +53,7 @@ static void add_producers_with_state(struct partition *partition)
 
 static void add_allocated_ids(struct partition *partition)
 {
-    const struct cluster_image *cluster = partition->group->shard->replicas->cluster;
+    const struct cluster_image *cluster = partition->group->shard->metadata->cluster;
     id_ranges_add(&partition->past_producers, 0, cluster->next_producer_id);
 }
 
@@ -87,12 +87,12 @@ void past_producers_open(struct partition *partition, const struct checkpoint_pa
 
 bool past_producers_is_foreign(const struct partition *partition, int64_t producer_id)
 {
-    return producer_id >= partition->group->shard->replicas->cluster->next_producer_id;
+    return producer_id >= partition->group->shard->metadata->cluster->next_producer_id;
 }
 
 bool past_producers_has(const struct partition *partition, int64_t producer_id)
 {
-    bool is_only_broker = partition->group->shard->replicas->cluster->broker_count == 1;
+    bool is_only_broker = partition->group->shard->metadata->cluster->broker_count == 1;
     for (const struct partition *log = partition; log != NULL; log = log->next_log) {
         if (id_ranges_has(&log->past_producers, producer_id)) {
             return true;

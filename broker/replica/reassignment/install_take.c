@@ -434,7 +434,7 @@ static void read_more(struct install *install, const struct partition *partition
         .offset = end_offset < log_start ? log_start : end_offset,
         .max_bytes = (int32_t)most,
     };
-    int16_t level = install->group->shard->replicas->cluster->format_level;
+    int16_t level = install->group->shard->metadata->cluster->format_level;
     int16_t version = level >= FORMAT_LEVEL_TRANSACTIONS ? 1 : 0;
     enum status status = message_encode_to(&peer_read_request_type, version, &request, &body);
     assert(status == STATUS_OK);

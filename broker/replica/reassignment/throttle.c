@@ -57,7 +57,7 @@ static uint64_t kafka_rate(const struct group *group, int32_t partition, enum th
     const struct broker *broker = group->shard->broker;
     const struct topic_image *topic = group->topic;
     const struct cluster_broker *self =
-        cluster_image_find(group->shard->replicas->cluster, broker->node_id);
+        cluster_image_find(group->shard->metadata->cluster, broker->node_id);
     assert(self != NULL);
     if (side == THROTTLE_DIRS) {
         return (uint64_t)self->dir_move_rate;
@@ -87,7 +87,7 @@ static uint64_t rate_of(const struct group *group, int32_t partition, enum throt
         return rate;
     }
     int64_t own =
-        cluster_image_find(group->shard->replicas->cluster, broker->node_id)->balance_rate;
+        cluster_image_find(group->shard->metadata->cluster, broker->node_id)->balance_rate;
     own = own > 0 ? own : config_long(broker->config, CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND);
     assert(own > 0);
     return rate > 0 && rate < (uint64_t)own ? rate : (uint64_t)own;

@@ -11,7 +11,7 @@ static void report(struct partition *partition, bool is_likely)
     struct group *group = partition->group;
     if (is_likely) {
         partition->lost_tail = (struct partition_lost_tail){
-            partition_log_end(partition->log), group->shard->replicas->cluster->next_producer_id};
+            partition_log_end(partition->log), group->shard->metadata->cluster->next_producer_id};
     }
     if (group->machine == NULL && !group->is_restoring) {
         group->lost_tail.report =

@@ -50,7 +50,7 @@ void peer_read_start(struct peer_read *read)
                                         .offset = read->offset,
                                         .max_bytes = read->max_bytes};
     int16_t version =
-        read->shard->replicas->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS ? 1 : 0;
+        read->shard->metadata->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS ? 1 : 0;
     struct buffer body = {0};
     enum status status = message_encode_to(&peer_read_request_type, version, &request, &body);
     assert(status == STATUS_OK);

@@ -80,7 +80,7 @@ bool source_check_is_possible(const struct group *group)
 {
     bool commits_on_both =
         group->topic == NULL ||
-        (!group->shard->replicas->cluster->has_pair_failover && grants_latest(group).term == 0);
+        (!group->shard->metadata->cluster->has_pair_failover && grants_latest(group).term == 0);
     int32_t voters[RAFT_MEMBERS_MAX];
     return raft_role(group->raft) != RAFT_LEADER &&
            (other_leader(group) >= 0 ||

@@ -293,9 +293,9 @@ static int64_t setting(const struct shard *shard, enum config_key key)
     char id[16];
     int64_t number;
     snprintf(id, sizeof id, "%d", (int)shard->broker->node_id);
-    struct view value = cluster_image_setting(shard->replicas->cluster, view_text(id), key);
+    struct view value = cluster_image_setting(shard->metadata->cluster, view_text(id), key);
     if (value.data == NULL) {
-        value = cluster_image_setting(shard->replicas->cluster, VIEW_EMPTY, key);
+        value = cluster_image_setting(shard->metadata->cluster, VIEW_EMPTY, key);
     }
     bool is_set = value.data != NULL && config_number_parse(config_trim(value), &number);
     return is_set && number >= 0 ? number : config_long(shard->broker->config, key);

@@ -198,7 +198,7 @@ static struct hole add_stored(struct group_backup *backup, const struct partitio
     if (end > offset && !hole.had_records && offset < partition_log_start(log->log)) {
         advance(backup, end); /* offsets without a batch, between the tiers */
     } else if (end > offset &&
-               log->group->shard->replicas->cluster->format_level >= FORMAT_LEVEL_PARTIAL) {
+               log->group->shard->metadata->cluster->format_level >= FORMAT_LEVEL_PARTIAL) {
         manifest_log_add_gap(made, offset, end);
         advance(backup, end);
     }

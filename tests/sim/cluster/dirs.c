@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/replica/dirs/dir_move.h"
+#include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
 #include "io/file_watch.h"

@@ -395,7 +395,7 @@ static void cut_off_leader(void)
     for (int i = 0; i < cluster.count && topic == NULL; i++) {
         struct broker *broker = cluster.nodes[i].broker;
         topic = broker == NULL ? NULL
-                               : replicas_topic(broker->shards[0].replicas,
+                               : metadata_topic(broker->shards[0].metadata,
                                                 VIEW_LITERAL(WORK_TOPIC));
     }
     if (topic == NULL) {

@@ -26,6 +26,7 @@
 
 #include "base/log.h"
 #include "base/planted.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check.h"
@@ -173,7 +174,7 @@ static bool is_fenced_by_others(void)
 {
     bool is_fenced = true;
     for (int i = 0; i < cluster.count; i++) {
-        const struct cluster_image *image = cluster.nodes[i].broker->shards[0].replicas->cluster;
+        const struct cluster_image *image = cluster.nodes[i].broker->shards[0].metadata->cluster;
         is_fenced &= &cluster.nodes[i] == away || cluster_image_find(image, away->id)->is_fenced;
     }
     return is_fenced;

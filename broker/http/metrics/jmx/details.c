@@ -43,7 +43,7 @@ void details_sample(const struct shard *shard, struct detail_sample *sample)
     const struct list *all = &shard->connections->all;
     sample->counters = shard->broker->details[shard->number];
     memcpy(sample->traffic, sample->counters.deleted_traffic, sizeof sample->traffic);
-    topic_traffic_add_all(shard->replicas, sample->traffic);
+    topic_traffic_add_all(shard, sample->traffic);
     for (struct list_link *at = list_first(all); at != NULL; at = list_next(all, at)) {
         const struct connection *connection = container_of(at, struct connection, link);
         int listener = counted_listener(shard->broker, connection->listener);

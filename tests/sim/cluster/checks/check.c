@@ -568,7 +568,7 @@ bool check_is_known(int32_t id, bool fenced)
         const struct broker *broker = cluster.nodes[n].broker;
         for (int i = 0; broker != NULL && i < broker->shard_count; i++) {
             const struct cluster_broker *known =
-                cluster_image_find(broker->shards[i].replicas->cluster, id);
+                cluster_image_find(broker->shards[i].metadata->cluster, id);
             if (known == NULL || known->is_fenced != fenced) {
                 return false;
             }
@@ -607,7 +607,7 @@ static void check_place(struct roll_call *call, const struct partition_group *pl
 static void check_places(struct roll_call *call, const struct sim_node *node)
 {
     const struct topic_image *topic =
-        replicas_topic(node->broker->shards[0].replicas, VIEW_LITERAL(WORK_TOPIC));
+        metadata_topic(node->broker->shards[0].metadata, VIEW_LITERAL(WORK_TOPIC));
     for (uint32_t i = 0; topic != NULL && i < topic->group_count; i++) {
         check_place(call, &topic->groups[i]);
     }
@@ -624,7 +624,7 @@ static void check_directory(void *context, const struct log_dir_partition *found
     const struct inventory *inventory = context;
     const struct sim_node *node = inventory->node;
     struct view name = view_text(found->topic);
-    const struct topic_image *topic = replicas_topic(node->broker->shards[0].replicas, name);
+    const struct topic_image *topic = metadata_topic(node->broker->shards[0].metadata, name);
     bool is_wanted = view_is(name, TOPIC_CLUSTER_METADATA) ||
                      (topic != NULL && topic_image_has(topic, found->partition) &&
                       partition_group_has(topic_image_group(topic, found->partition), node->id));

@@ -144,14 +144,14 @@ static void copy_on(const struct sim_node *node)
         return;
     }
     const struct topic_image *topic =
-        replicas_topic(broker->shards[0].replicas, VIEW_LITERAL(IMPORT_TOPIC));
+        metadata_topic(broker->shards[0].metadata, VIEW_LITERAL(IMPORT_TOPIC));
     if (topic == NULL) {
         return;
     }
     struct shard *shard = broker_shard_of(broker, topic->groups[0].id);
     const struct group *group = replicas_group(shard->replicas, topic->groups[0].id);
     if (group == NULL || !group->leads ||
-        shard->replicas->cluster->format_level < FORMAT_LEVEL_IMPORT) {
+        shard->metadata->cluster->format_level < FORMAT_LEVEL_IMPORT) {
         return;
     }
     int64_t end_offset = copier->import.end_offset;

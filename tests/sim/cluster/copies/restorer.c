@@ -110,7 +110,7 @@ static void request_on(struct broker *broker)
         .backup = VIEW_EMPTY,
         .topic = view_text(topics[world_random(sizeof topics / sizeof *topics)]),
         .new_name = view_text(name)};
-    if (replicas_topic(broker->shards[0].replicas, request.topic) != NULL) {
+    if (metadata_topic(broker->shards[0].metadata, request.topic) != NULL) {
         node_enter_place(broker->node_id);
         backups_start(broker, &request);
         node_leave_place(broker->node_id);
@@ -147,7 +147,7 @@ bool restorer_is_done(void)
         const struct broker *broker = cluster.nodes[n].broker;
         for (int i = 0; broker != NULL && i < restore_count; i++) {
             const struct topic_image *topic =
-                replicas_topic(broker->shards[0].replicas, view_text(restores[i].name));
+                metadata_topic(broker->shards[0].metadata, view_text(restores[i].name));
             if (topic != NULL && topic_image_settings(topic)->is_restoring) {
                 world_say("node %d: %s is not restored yet", broker->node_id, restores[i].name);
                 return false;

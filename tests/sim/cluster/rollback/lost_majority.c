@@ -92,7 +92,7 @@ static void note_survivors(void)
 static const struct partition_group *assignment_of(int partition)
 {
     const struct topic_image *topic =
-        replicas_topic(cluster.nodes[0].broker->shards[0].replicas, VIEW_LITERAL(TOPIC));
+        metadata_topic(cluster.nodes[0].broker->shards[0].metadata, VIEW_LITERAL(TOPIC));
     return topic != NULL ? topic_image_group(topic, partition) : NULL;
 }
 

@@ -31,7 +31,7 @@ struct partition *scenario_replica_on(const struct sim_node *node, int partition
     const struct topic_image *topic =
         node->broker == NULL
             ? NULL
-            : replicas_topic(node->broker->shards[0].replicas, VIEW_LITERAL(TOPIC));
+            : metadata_topic(node->broker->shards[0].metadata, VIEW_LITERAL(TOPIC));
     if (topic == NULL) {
         return NULL;
     }
