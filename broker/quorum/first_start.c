@@ -112,7 +112,7 @@ void first_start_open(struct broker *broker)
 static void go_on(struct metadata_log *log, uint64_t now_ms)
 {
     struct group *group = log->group;
-    bool is_untold = group->loss != NULL && group->catch_up_to == UINT64_MAX;
+    bool is_untold = group->recovery.loss != NULL && group->recovery.catch_up_to == UINT64_MAX;
     if (log->first_start == FIRST_START_NEW) {
         /* A tick after it was known: by now the others know it too, and vote. */
         log->first_start = FIRST_START_OVER;
@@ -132,7 +132,7 @@ static void tell_lost_disks(struct metadata_log *log, uint64_t now_ms)
 {
     const struct broker *broker = log->broker;
     bool is_late = now_ms - log->first_start_ms >= WAIT_FOR_LEADER_MS;
-    if (log->ready || log->is_loss_told || !is_late || log->group->loss != NULL ||
+    if (log->ready || log->is_loss_told || !is_late || log->group->recovery.loss != NULL ||
         !is_voter(broker) || raft_leader(log->group->raft) != RAFT_NO_NODE) {
         return;
     }

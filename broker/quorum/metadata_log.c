@@ -98,7 +98,7 @@ static void read_on(struct metadata_log *log)
     enum status status;
     while ((status = log_reader_step(&log->reader, READ_STEP_BYTES)) == STATUS_OK) {
     }
-    if (status == STATUS_CORRUPT && !log->ready && log->group->member_count > 0 &&
+    if (status == STATUS_CORRUPT && !log->ready && log->group->members.count > 0 &&
         repair_has_corruption(log->group)) {
         log->awaits_repair = true;
         image_changes_free(&log->changes);
@@ -169,8 +169,8 @@ static bool has_caught_up(const struct metadata_log *log)
     const struct group *group = log->group;
     uint64_t last = raft_last_index(group->raft);
     uint64_t wanted = last < log->opened_index ? last : log->opened_index;
-    bool is_told = group->catch_up_to != UINT64_MAX;
-    if (is_told ? group->applied_index < group->catch_up_to : log->opened_index == 0) {
+    bool is_told = group->recovery.catch_up_to != UINT64_MAX;
+    if (is_told ? group->applied_index < group->recovery.catch_up_to : log->opened_index == 0) {
         return false;
     }
     return raft_leader(group->raft) != RAFT_NO_NODE && group->applied_index >= wanted;
@@ -293,7 +293,7 @@ static void open_group_with(struct metadata_log *log, struct shard *shard, bool 
     if (log->group->storage != STATUS_OK) {
         log_error("metadata", "This node cannot serve clients while __cluster_metadata is offline. "
                   "%s",
-                  log->group->member_count > 0 ? "Waiting for a good copy on the other nodes."
+                  log->group->members.count > 0 ? "Waiting for a good copy on the other nodes."
                                                : "Restore the data directory from a backup.");
     }
 }
@@ -359,8 +359,8 @@ void metadata_log_start(struct broker *broker)
 static void keep_history(struct metadata_log *log)
 {
     struct group *group = log->group;
-    if (!log->broker->in_cluster && log->announced && group->marked_index == 0 &&
-        !group->checkpointing && !log->is_history_kept) {
+    if (!log->broker->in_cluster && log->announced && group->checkpoint.marked_index == 0 &&
+        !group->checkpoint.is_running && !log->is_history_kept) {
         log->is_history_kept = true; /* the index of an empty log stays 0 */
         group_checkpoint(group);
     }

@@ -41,35 +41,35 @@ static bool is_full(const struct group *group)
         return false;
     }
     uint64_t share = usual / (unsigned)broker->shard_count / here->groups;
-    return all > 2 * usual || group->under_way_bytes > share;
+    return all > 2 * usual || group->admission.bytes > share;
 }
 
 bool admission_holds(struct append *append)
 {
     struct group *group = append->partition->group;
     if (!append->is_client || append->is_admitted ||
-        (list_is_empty(&group->held) && !is_full(group))) {
+        (list_is_empty(&group->admission.held) && !is_full(group))) {
         return false;
     }
     assert(!group->closed);
-    if (list_is_empty(&group->held)) {
-        list_push_back(&group->shard->replicas->admissions.waiting, &group->waiting);
+    if (list_is_empty(&group->admission.held)) {
+        list_push_back(&group->shard->replicas->admissions.waiting, &group->admission.link);
     }
-    list_push_back(&group->held, &append->proposal.link);
+    list_push_back(&group->admission.held, &append->proposal.link);
     return true;
 }
 
 static struct append *first_held(const struct group *group)
 {
-    struct list_link *link = list_first(&group->held);
+    struct list_link *link = list_first(&group->admission.held);
     return link == NULL ? NULL : container_of(link, struct append, proposal.link);
 }
 
 static void take(struct group *group, struct append *append)
 {
     list_remove(&append->proposal.link);
-    if (list_is_empty(&group->held)) {
-        list_remove(&group->waiting);
+    if (list_is_empty(&group->admission.held)) {
+        list_remove(&group->admission.link);
     }
 }
 
@@ -82,10 +82,10 @@ static void admit(struct group *group, struct append *append)
 
 static void end_late(struct group *group, uint64_t now_ms)
 {
-    struct list_link *link = list_first(&group->held);
+    struct list_link *link = list_first(&group->admission.held);
     while (link != NULL) {
         struct append *append = container_of(link, struct append, proposal.link);
-        link = list_next(&group->held, link);
+        link = list_next(&group->admission.held, link);
         if (append->proposal.deadline_ms != 0 && append->proposal.deadline_ms <= now_ms) {
             take(group, append);
             partition_refuse(append, CAUSE_TIMEOUT);
@@ -100,10 +100,10 @@ void admission_tick(struct replicas *replicas, uint64_t now_ms)
     struct list_link *link;
     list_init(&visited);
     while ((link = list_pop_front(waiting)) != NULL) {
-        struct group *group = container_of(link, struct group, waiting);
+        struct group *group = container_of(link, struct group, admission.link);
         list_push_back(&visited, link);
         end_late(group, now_ms);
-        while (!list_is_empty(&group->held) && !is_full(group)) {
+        while (!list_is_empty(&group->admission.held) && !is_full(group)) {
             admit(group, first_held(group));
         }
     }
@@ -129,7 +129,7 @@ void admission_count(struct group *group)
     struct admissions *here = &group->shard->replicas->admissions;
     bool counts = raft_role(group->raft) == RAFT_LEADER && group_is_replicated(group) &&
                   !group->closed;
-    uint64_t before = group->under_way_bytes;
+    uint64_t before = group->admission.bytes;
     /* Followers can commit an entry without the leader, which holds it until its own sync. */
     uint64_t durable = raft_durable_index(group->raft);
     uint64_t done = durable < group->applied_index ? durable : group->applied_index;
@@ -137,7 +137,7 @@ void admission_count(struct group *group)
     if (now == before) {
         return;
     }
-    group->under_way_bytes = now;
+    group->admission.bytes = now;
     here->bytes += now - before;
     here->groups += (now > 0) - (before > 0);
     here->unpublished_bytes += (int64_t)(now - before);

@@ -24,8 +24,16 @@
 #include "broker/replica/memory/usage.h"
 
 struct append;
-struct group;
 struct replicas;
+
+struct group;
+
+/* A replica's part in the limit. */
+struct group_admission {
+    uint64_t bytes; /* proposed by this leader and in flight; counted in the shard's */
+    struct list held; /* struct append: those that wait */
+    struct list_link link; /* in the shard's `waiting`, while some do */
+};
 
 /* Of a node. */
 struct admission {

@@ -6,6 +6,7 @@
 
 #include <assert.h>
 
+#include "broker/replica/group.h"
 #include "broker/replica/group_journal.h"
 #include "broker/replica/group_members.h"
 #include "raft/raft.h"
@@ -19,8 +20,8 @@ static void end(struct confirm *confirm, bool leads)
 /* The oldest one of a round that is not answered. */
 static struct confirm *first_waiting(const struct group *group, uint64_t round)
 {
-    for (struct list_link *at = list_first(&group->confirms); at != NULL;
-         at = list_next(&group->confirms, at)) {
+    for (struct list_link *at = list_first(&group->confirms.waiting); at != NULL;
+         at = list_next(&group->confirms.waiting, at)) {
         struct confirm *confirm = container_of(at, struct confirm, link);
         if (confirm->round == round && !confirm->is_answered) {
             return confirm;
@@ -31,7 +32,7 @@ static struct confirm *first_waiting(const struct group *group, uint64_t round)
 
 static bool is_under_way(const struct group *group)
 {
-    return group->confirm_round > group->confirm_ended;
+    return group->confirms.round > group->confirms.ended;
 }
 
 static bool is_alike(const struct confirm *one, const struct confirm *other)
@@ -42,8 +43,8 @@ static bool is_alike(const struct confirm *one, const struct confirm *other)
 /* Those who ask for another node, or for none, wait for the next round. */
 static void leave_alike(struct group *group, uint64_t round, const struct confirm *first)
 {
-    for (struct list_link *at = list_first(&group->confirms); at != NULL;
-         at = list_next(&group->confirms, at)) {
+    for (struct list_link *at = list_first(&group->confirms.waiting); at != NULL;
+         at = list_next(&group->confirms.waiting, at)) {
         struct confirm *confirm = container_of(at, struct confirm, link);
         confirm->round += confirm->round == round && !is_alike(confirm, first) ? 1 : 0;
     }
@@ -51,10 +52,10 @@ static void leave_alike(struct group *group, uint64_t round, const struct confir
 
 static void begin_round(struct group *group, const struct confirm *first)
 {
-    assert(first->round == group->confirm_round + 1);
+    assert(first->round == group->confirms.round + 1);
     const struct raft_event event = {
         .kind = RAFT_EVENT_READ,
-        .read = {++group->confirm_round, first->has_asker, first->asker}};
+        .read = {++group->confirms.round, first->has_asker, first->asker}};
     leave_alike(group, event.read.context, first);
     if (group_step(group, &event) != RAFT_OK) {
         confirms_failed(group, event.read.context); /* it may have ended in the step */
@@ -64,7 +65,7 @@ static void begin_round(struct group *group, const struct confirm *first)
 /* Unless one is under way, and if somebody waits for it. */
 static void begin_next(struct group *group)
 {
-    const struct confirm *first = first_waiting(group, group->confirm_round + 1);
+    const struct confirm *first = first_waiting(group, group->confirms.round + 1);
     if (!is_under_way(group) && first != NULL) {
         begin_round(group, first);
     }
@@ -83,23 +84,23 @@ void group_confirm(struct group *group, struct confirm *confirm)
         confirm->done(confirm, leads_for(group, confirm) && !group->closed);
         return;
     }
-    confirm->round = group->confirm_round + 1;
+    confirm->round = group->confirms.round + 1;
     confirm->is_answered = false;
-    list_push_back(&group->confirms, &confirm->link);
+    list_push_back(&group->confirms.waiting, &confirm->link);
     begin_next(group);
 }
 
 void confirms_ready(struct group *group, uint64_t round, uint64_t index)
 {
     struct confirm *confirm;
-    if (round <= group->confirm_ended) {
+    if (round <= group->confirms.ended) {
         return; /* leadership was lost meanwhile */
     }
     while ((confirm = first_waiting(group, round)) != NULL) {
         confirm->is_answered = true;
         confirm->index = index;
     }
-    group->confirm_ended = round;
+    group->confirms.ended = round;
     begin_next(group);
     confirms_applied(group);
 }
@@ -107,10 +108,10 @@ void confirms_ready(struct group *group, uint64_t round, uint64_t index)
 void confirms_failed(struct group *group, uint64_t round)
 {
     struct confirm *confirm;
-    if (round <= group->confirm_ended) {
+    if (round <= group->confirms.ended) {
         return;
     }
-    group->confirm_ended = round;
+    group->confirms.ended = round;
     while ((confirm = first_waiting(group, round)) != NULL) {
         end(confirm, false); /* may ask again, which begins the next round */
     }
@@ -120,8 +121,8 @@ void confirms_failed(struct group *group, uint64_t round)
 /* The first one that is ready and whose index is applied. */
 static struct confirm *next_ready(const struct group *group)
 {
-    for (struct list_link *at = list_first(&group->confirms); at != NULL;
-         at = list_next(&group->confirms, at)) {
+    for (struct list_link *at = list_first(&group->confirms.waiting); at != NULL;
+         at = list_next(&group->confirms.waiting, at)) {
         struct confirm *confirm = container_of(at, struct confirm, link);
         if (confirm->is_answered && confirm->index <= group->applied_index) {
             return confirm;
@@ -141,8 +142,8 @@ void confirms_applied(struct group *group)
 void confirms_end(struct group *group)
 {
     struct list_link *at;
-    group->confirm_ended = group->confirm_round;
-    while ((at = list_first(&group->confirms)) != NULL) {
+    group->confirms.ended = group->confirms.round;
+    while ((at = list_first(&group->confirms.waiting)) != NULL) {
         end(container_of(at, struct confirm, link), false);
     }
 }

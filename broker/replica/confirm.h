@@ -15,7 +15,15 @@
 #include <stdint.h>
 
 #include "base/list.h"
-#include "broker/replica/group.h"
+
+struct group;
+
+/* A replica's ReadIndex rounds, which are numbered from 1. */
+struct group_confirms {
+    struct list waiting; /* struct confirm, oldest first */
+    uint64_t round; /* the latest that has begun */
+    uint64_t ended; /* the latest that has ended */
+};
 
 struct confirm {
     struct list_link link;

@@ -37,7 +37,7 @@ static void begin(struct shard_task *task)
     struct list_link *link;
     while (elections->running < elections->most &&
            (link = list_pop_front(&elections->waiting)) != NULL) {
-        struct group *group = container_of(link, struct group, election);
+        struct group *group = container_of(link, struct group, election.link);
         if (raft_awaits_election(group->raft) && !group->shard->stop_asked) {
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_CAMPAIGN});
         }
@@ -80,8 +80,8 @@ static void look(struct elections *elections, struct shard *shard)
 static void end(struct group *group)
 {
     struct elections *elections = elections_of(group);
-    group->is_electing = false;
-    if (group->counts_election && !planted(PLANT_ELECTION_NOT_ENDED)) {
+    group->election.is_electing = false;
+    if (group->election.is_counted && !planted(PLANT_ELECTION_NOT_ENDED)) {
         assert(elections->running > 0);
         elections->running--;
     }
@@ -95,27 +95,27 @@ void elections_stepped(struct group *group)
     if (group->closed) {
         return;
     }
-    if (is_electing && !group->is_electing) {
-        group->is_electing = true;
-        group->counts_election = may_win(group);
-        elections->running += group->counts_election ? 1 : 0;
-    } else if (!is_electing && group->is_electing) {
+    if (is_electing && !group->election.is_electing) {
+        group->election.is_electing = true;
+        group->election.is_counted = may_win(group);
+        elections->running += group->election.is_counted ? 1 : 0;
+    } else if (!is_electing && group->election.is_electing) {
         end(group);
         look(elections, group->shard);
     }
     if (role == RAFT_FOLLOWER && raft_awaits_election(group->raft) &&
-        !list_contains(&group->election)) {
-        list_push_back(&elections->waiting, &group->election);
+        !list_contains(&group->election.link)) {
+        list_push_back(&elections->waiting, &group->election.link);
         look(elections, group->shard);
     }
 }
 
 void elections_leave(struct group *group)
 {
-    if (list_contains(&group->election)) {
-        list_remove(&group->election);
+    if (list_contains(&group->election.link)) {
+        list_remove(&group->election.link);
     }
-    if (group->is_electing) {
+    if (group->election.is_electing) {
         end(group);
         look(elections_of(group), group->shard);
     }

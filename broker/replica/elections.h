@@ -12,11 +12,19 @@
 #define OTTLA_BROKER_REPLICA_ELECTIONS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/list.h"
 #include "broker/net/shard.h"
 
 struct group;
+
+/* A replica's place among the shard's elections. */
+struct group_election {
+    struct list_link link; /* in the shard's `waiting` */
+    bool is_electing; /* it is a candidate */
+    bool is_counted; /* in the shard's `running` */
+};
 
 /* Of a shard. */
 struct elections {

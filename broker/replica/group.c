@@ -88,14 +88,6 @@ int16_t group_error(const struct group *group)
     return group->leads && !group->closed ? KAFKA_NONE : KAFKA_NOT_LEADER_OR_FOLLOWER;
 }
 
-void group_mark_dirty(struct group *group)
-{
-    if (!list_contains(&group->dirty)) {
-        group->dirty_since_ms = clock_monotonic_ms();
-        list_push_back(&group->dir->dirty, &group->dirty);
-    }
-}
-
 /* STATUS_BUSY: the entry is for a partition that this node has yet to hear of. Where others write
  * too, they may know of it first. */
 static enum status apply_payload(struct group *group, struct slice payload, int64_t now_ms)
@@ -199,7 +191,7 @@ static void send_out(struct group *group, struct raft_action *action)
 {
     switch ((enum raft_action_kind)action->kind) {
     case RAFT_ACTION_SEND:
-        action->message.note = group->move;
+        action->message.note = group->move.id;
         if (group->topic != NULL) { /* for the metadata log, PeerHello has compared it */
             action->message.unclean_term = (uint32_t)raft_unclean_term(group->raft);
         }
@@ -296,7 +288,7 @@ static enum raft_result step(struct group *group, const struct raft_event *event
         group->leads) {
         apply_up_to(group, event->persisted.index);
     }
-    if (event->kind == RAFT_EVENT_PERSISTED || !list_is_empty(&group->copy_waits)) {
+    if (event->kind == RAFT_EVENT_PERSISTED || !list_is_empty(&group->proposals.copy_waits)) {
         proposals_complete(group);
     }
     replicas->depth--;
@@ -352,6 +344,11 @@ void group_fail(struct group *group, enum status status)
         partition_wake(group->partitions[i]);
     }
     group_started(group);
+}
+
+void group_io_begin(struct group *group)
+{
+    group->io_pending++;
 }
 
 void group_io_done(struct group *group)
@@ -425,19 +422,19 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
 {
     struct replicas *replicas = replicas_of(group);
     struct raft_member self = {.id = group->shard->broker->node_id, .flags = RAFT_VOTER};
-    bool alone = group->member_count == 0;
-    bool has_past = group->existed || boot != NULL || checkpoint->index > 0;
+    bool alone = group->members.count == 0;
+    bool has_past = group->unread.existed || boot != NULL || checkpoint->index > 0;
     struct raft_config config = {
         .id = self.id,
         .seed = group->id * 1000003u + (uint64_t)self.id,
         .limits = group->topic == NULL ? &replicas->metadata_limits : &replicas->raft_limits,
         .voted_for = RAFT_NO_NODE,
-        .members = alone ? &self : group->members,
-        .member_count = alone ? 1 : group->member_count,
-        .members_index = group->members_index,
+        .members = alone ? &self : group->members.items,
+        .member_count = alone ? 1 : group->members.count,
+        .members_index = group->members.index,
         .grant = grants_latest(group),
         .withdrawn = group->storage != STATUS_OK,
-        .forgot = group->loss != NULL,
+        .forgot = group->recovery.loss != NULL,
         .tail_nonce =
             boot != NULL && boot->cache_token != 0 ? 1 + (uint32_t)random_below(UINT32_MAX) : 0,
         .min_term = has_past ? divergence_min_term() : 0,
@@ -447,7 +444,7 @@ static void create_raft(struct group *group, const struct checkpoint *checkpoint
     group->raft = raft_create(&config);
     group->applied_index = config.start_index;
     group->applied_term = config.start_term;
-    group->marked_index = config.start_index;
+    group->checkpoint.marked_index = config.start_index;
     if (boot != NULL) {
         boot->used = true;
         enum status status = boot->damaged ? STATUS_CORRUPT : boot_restore(boot, group->raft);
@@ -496,16 +493,16 @@ static enum status read_checkpoint(struct group *group, const struct group_start
 static bool is_first(const struct group *group)
 {
     uint32_t i = 0;
-    while (i < group->member_count &&
-           !peers_is_alive(group->shard->broker, group->members[i].id)) {
+    while (i < group->members.count &&
+           !peers_is_alive(group->shard->broker, group->members.items[i].id)) {
         i++;
     }
-    return i < group->member_count && group->members[i].id == raft_id(group->raft);
+    return i < group->members.count && group->members.items[i].id == raft_id(group->raft);
 }
 
 void group_campaign_first(struct group *group)
 {
-    if (is_first(group) && group->storage == STATUS_OK && group->loss == NULL) {
+    if (is_first(group) && group->storage == STATUS_OK && group->recovery.loss == NULL) {
         group_step(group, &(struct raft_event){.kind = RAFT_EVENT_CAMPAIGN,
                                                .hold = elections_hold(group)});
     }
@@ -528,7 +525,8 @@ static void begin(struct group *group)
         replicas_raft_message(replicas, group->id, &message);
     }
     /* A sole member gets no ticks, so its start deadline would never pass. */
-    bool cannot_lead = group->topic != NULL && (group->loss != NULL || raft_is_superseded(raft));
+    bool cannot_lead =
+        group->topic != NULL && (group->recovery.loss != NULL || raft_is_superseded(raft));
     if (group->storage != STATUS_OK || (cannot_lead && !group_is_replicated(group))) {
         group_tell_role(group);
         group_started(group);
@@ -544,14 +542,14 @@ static void could_not_open(struct group *group)
     bool is_corrupt = status == STATUS_CORRUPT || status == STATUS_UNSUPPORTED;
     log_error("replica", "Cannot open the replica of %s: %s. %s", GROUP_LABEL(group),
               status_text(status),
-              group->is_unread ? "It is offline and keeps its data; retrying."
-              : is_corrupt && group->member_count > 0
+              group->unread.is_unread ? "It is offline and keeps its data; retrying."
+              : is_corrupt && group->members.count > 0
                   ? "It is offline until it is repaired from other replicas."
                   : "It stays offline; see the errors above for the cause.");
     if (is_corrupt) {
         repair_offline_group(group);
     }
-    if (group->is_unread && group->topic == NULL) {
+    if (group->unread.is_unread && group->topic == NULL) {
         unread_metadata(group, status);
     } else if (status != STATUS_CORRUPT &&
                log_dir_probe(group->dir->data->log_dir, 0) != STATUS_OK) {
@@ -565,7 +563,7 @@ static void could_not_open(struct group *group)
 static bool comes_again(const struct group *group, const struct checkpoint *checkpoint,
                         const struct journal_boot *boot)
 {
-    bool has_others = group->member_count > 0;
+    bool has_others = group->members.count > 0;
     bool is_unpromised = checkpoint->index == 0 && (boot == NULL || boot->mark == 0);
     return boot_is_whole(boot) || (has_others && is_unpromised);
 }
@@ -589,7 +587,7 @@ static void start_raft(struct group *group, const struct group_start *start,
     write_cache_open(group, boot);
     placed_boot_settle(group, boot);
     if (group->takes_no_part) {
-        group->boot = boot;
+        group->unread.boot = boot;
     } else if (boot != NULL) {
         boot_release(boot);
     }
@@ -627,14 +625,14 @@ static void open_placeholder(struct group *group, const struct group_start *star
     assert(group->topic != NULL);
     group->storage = STATUS_IO;
     group->takes_no_part = true;
-    group->catch_up_to = UINT64_MAX;
+    group->recovery.catch_up_to = UINT64_MAX;
     group_members_begin(group, start, &none);
     open_partitions(group, &none, NULL, false);
     create_raft(group, &none, NULL);
     if (start->boot != NULL) {
         start->boot->used = true;
     }
-    if (group->member_count == 0 && replicas_may_log(replicas_of(group), REPLICAS_LOG_LOSS)) {
+    if (group->members.count == 0 && replicas_may_log(replicas_of(group), REPLICAS_LOG_LOSS)) {
         log_error("replica", "The only replica of %s, and possibly of other partitions, is in an "
                   "offline data directory. Restore the directory, or delete the topic.",
                   GROUP_LABEL(group));
@@ -647,14 +645,14 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     group->id = start->id;
     group->shard = shard;
     group->dir = start->dir;
-    group->existed = start->existed && start->topic != NULL;
+    group->unread.existed = start->existed && start->topic != NULL;
     group->machine = start->machine;
     group->machine_state = start->machine_state;
-    group->start_deadline_ms = clock_monotonic_ms() + GROUP_START_MS;
+    group->role.start_deadline_ms = clock_monotonic_ms() + GROUP_START_MS;
     proposals_init(group);
-    list_init(&group->held);
-    list_init(&group->confirms);
-    list_init(&group->writes);
+    list_init(&group->admission.held);
+    list_init(&group->confirms.waiting);
+    list_init(&group->journal.writes);
     list_init(&group->installs);
     placing_init(group);
     topic_log_adopt(group, start->topic);
@@ -666,7 +664,7 @@ enum status group_open(struct shard *shard, const struct group_start *start, str
     } else {
         open_stored(group, start);
     }
-    group->starting = true;
+    group->role.is_starting = true;
     shard->replicas->groups_starting++;
     replicas_add_group(shard->replicas, group);
     *out = group;
@@ -719,7 +717,7 @@ void group_free(struct group *group)
     free(group->partitions);
     topic_image_unref(group->topic);
     free(group->topic_name);
-    free(group->members);
+    free(group->members.items);
     free(group->full);
     write_cache_free(group);
     free(group);
@@ -744,7 +742,8 @@ void group_close(struct group *group, bool deleted)
     group->closed = true;
     elections_leave(group);
     linger_leave(group);
-    group->io_pending++; /* held: what ends with the logs must not free the group under our hands */
+    group_io_begin(
+        group); /* held: what ends with the logs must not free the group under our hands */
     write_cache_drain(group);
     placing_close(group);
     install_end_pause(group);
@@ -753,8 +752,8 @@ void group_close(struct group *group, bool deleted)
     admission_count(group);
     group_window_end(group);
     replay_limit_forget(group);
-    if (deleted && group->boot != NULL) {
-        boot_release(group->boot);
+    if (deleted && group->unread.boot != NULL) {
+        boot_release(group->unread.boot);
     }
     replicas_drop_group(replicas_of(group), group);
     if (deleted) {

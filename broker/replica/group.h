@@ -21,12 +21,23 @@
 #include "base/status.h"
 #include "broker/metadata/partition_label.h"
 #include "broker/net/shard.h"
+#include "broker/replica/admission.h"
 #include "broker/replica/bypass/placing.h"
 #include "broker/replica/claims/claims.h"
+#include "broker/replica/confirm.h"
 #include "broker/replica/dirs/shard_dir.h"
 #include "broker/replica/divergence/divergence.h"
+#include "broker/replica/elections.h"
 #include "broker/replica/grants/grants.h"
+#include "broker/replica/group_checkpoint.h"
+#include "broker/replica/group_journal.h"
+#include "broker/replica/group_members.h"
+#include "broker/replica/group_role.h"
+#include "broker/replica/proposals.h"
+#include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/recovery/lost_tail.h"
+#include "broker/replica/recovery/unread.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 #include "storage/partition_log.h"
@@ -75,10 +86,9 @@ struct group_machine {
     void (*close)(struct group *group);
 };
 
-/* A partition group's state in the limits of memory/. */
-struct group_memory {
-    int64_t replay_bytes; /* applied since its last checkpoint started */
-    bool is_waiting;      /* for room in the follower's backlog */
+/* A follower's state in memory/backlog.h. */
+struct group_backlog {
+    bool is_waiting;      /* for room */
     bool awaits_catch_up; /* backlog_begin_catch_up has rejected the latest one */
     uint64_t waiting_since_ms;
 };
@@ -96,65 +106,23 @@ struct group {
     int32_t partition_count;
     const struct group_machine *machine; /* may be null */
     void *machine_state;
-    struct list proposals;            /* struct proposal, in order of index */
-    struct list durable_waits;        /* those that wait for durability alone, likewise */
-    struct list copy_waits;           /* those that are applied and lack copies, likewise */
-    struct list confirms;             /* struct confirm, oldest first */
-    uint64_t confirm_round;           /* the latest one begun, from 1 */
-    uint64_t confirm_ended;           /* the latest one that is over */
-    uint64_t deadline_ms;             /* no proposal's is before; UINT64_MAX: there is none */
-    struct list_link dirty;           /* in the shard's groups with something to checkpoint */
     struct list_link ticking;         /* in the shard's groups that need ticks */
-    struct list_link election;        /* in the shard's groups whose election waits (elections.h) */
     struct list_link lingering;       /* in the shard's groups with entries for spares (linger.h) */
-    struct list_link moving;          /* in the shard's groups that move (group_move.h) */
     struct in_sync *in_sync;          /* of the replicas, while it is led here (in_sync.h) */
-    int32_t move;                     /* the number of its move; 0: it stays */
-    uint64_t move_told_ms;            /* that the move is over */
-    struct raft_member *members;      /* as of applied_index (group_members.h); null: this node */
-    uint64_t members_index;
-    uint32_t member_count;
     uint32_t steps;                   /* nested ones under way */
     uint64_t window_bytes;            /* counted in the shard's */
-    uint64_t under_way_bytes;         /* likewise; of proposals of this leader (admission.h) */
-    struct group_memory memory;
-    struct list held;                 /* appends that wait for less to be so */
-    struct list_link waiting;         /* in the shard's groups that have such */
-    uint64_t catch_up_to;             /* what the leader had at first contact, or when confirmed;
-                                       * UINT64_MAX: none yet. Of the metadata group, and of one
-                                       * with a loss */
-    struct group_loss *loss;          /* its votes and entries are gone: it does not vote yet;
-                                       * null: nothing is lost (group_loss.h) */
-    bool is_rejoining;                /* that is over, and its vote not on the disk yet */
-    bool records_loss;                /* the latest vote in the journal says that it is held back */
-    uint64_t start_deadline_ms;       /* counts as started then, whatever happens */
+    struct group_backlog backlog;
+    int64_t replay_bytes;             /* applied since its last checkpoint began (replay_limit.h) */
     uint64_t applied_index;
     uint64_t applied_term;
     uint64_t written_bytes;           /* appended to its logs since it was opened */
-    uint64_t marked_index;            /* of the last checkpoint */
-    uint64_t lead_index;              /* leader: applied up to here means that all is there */
-    uint64_t dirty_since_ms;
     enum status storage;              /* STATUS_OK, or why the group is offline */
     struct list installs;             /* of replicas, asked for by this leader (install.h) */
-    struct list writes;               /* under way to the journal, of a group with peers */
     struct placing placing;
     struct write_cache *cache;        /* caching/write_cache.h; null unless it has cached */
-    unsigned awaited_writes;          /* in the journal, and not in the background */
     unsigned io_pending;              /* journal and writer operations under way */
-    struct list_link unread;          /* in the shard's groups that are to be opened again */
-    struct journal_boot *boot;        /* of one that takes no part */
-    uint32_t turn;                    /* of its votes (group_kept.h) */
     bool takes_no_part;               /* it could not be opened: its Raft is never stepped */
-    bool existed;                     /* the same of its start (unread.h) */
-    bool is_unread;                   /* it takes no part because of a read */
-    uint64_t unread_ms;               /* when a read failed last; 0: never */
     bool leads;                       /* leader, and all that came before is applied */
-    bool is_electing;                 /* asks for votes */
-    bool counts_election;             /* and is counted among those that do */
-    bool checkpointing;
-    bool checkpoint_again;            /* asked for while one was under way */
-    bool copying;                     /* in the journal: what it has and no checkpoint can cover */
-    bool damaged;                     /* stored bytes are lost: offline until repaired */
     struct claims claims;             /* on its files */
     struct divergence divergence;
     struct group_grants grants;
@@ -162,8 +130,20 @@ struct group {
     bool is_restoring;                /* serves no client (broker/store/restore_source.h) */
     struct remote_leader *remote;     /* tiering/remote_leader.h; null as a rule */
     struct full_members *full;        /* space/full_disk.h; null: none */
-    bool starting;                    /* counted in the shard's groups_starting */
     bool closed;                      /* deleted; freed when io_pending is 0 */
+
+    /* Each of these is written only by the file of its type. */
+    struct group_proposals proposals;
+    struct group_confirms confirms;
+    struct group_admission admission;
+    struct group_election election;
+    struct group_members members;
+    struct group_role role;
+    struct group_checkpoint checkpoint;
+    struct group_journal journal;
+    struct group_move move;
+    struct group_recovery recovery;
+    struct group_unread unread;
 };
 
 /* The group's topic and partitions as a string, valid within the calling statement. */
@@ -217,16 +197,6 @@ struct partition *group_partition(const struct group *group, int32_t number);
 
 /* Adds the partitions that a newer image of the topic gives to this group. */
 void group_update_topic(struct group *group, struct topic_image *topic);
-
-/* The group needs a checkpoint. */
-void group_mark_dirty(struct group *group);
-
-/* Writes a checkpoint in the background: the logs are synced, then the journal is told. */
-void group_checkpoint(struct group *group);
-
-/* The journal's ring waits for the group: checkpoints it, or has what is not committed written once
- * more, where that alone is what the journal keeps of it. */
-void group_make_room(struct group *group);
 
 /* The storage failed: withdraw, fail who waits. */
 void group_fail(struct group *group, enum status status);

@@ -5,6 +5,8 @@
  * What is not applied no checkpoint covers. A group that has lost its majority, or whose logs are
  * brought up to date first, would keep the journal's oldest files with it: so that part is written
  * on in the journal instead. */
+#include "broker/replica/group_checkpoint.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -24,6 +26,7 @@
 #include "broker/replica/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
+#include "io/clock.h"
 #include "storage/checkpoint.h"
 #include "storage/log_dir.h"
 
@@ -37,23 +40,50 @@ struct checkpoint_run {
     enum status status;
 };
 
+void group_mark_dirty(struct group *group)
+{
+    if (!list_contains(&group->checkpoint.dirty)) {
+        group->checkpoint.dirty_since_ms = clock_monotonic_ms();
+        list_push_back(&group->dir->dirty, &group->checkpoint.dirty);
+    }
+}
+
+void group_mark_clean(struct group *group)
+{
+    if (list_contains(&group->checkpoint.dirty)) {
+        list_remove(&group->checkpoint.dirty);
+    }
+}
+
+void group_checkpoint_lock(struct group *group)
+{
+    assert(!group->checkpoint.is_running);
+    group->checkpoint.is_running = true;
+}
+
+bool group_checkpoint_unlock(struct group *group)
+{
+    bool is_due = group->checkpoint.is_due_again;
+    assert(group->checkpoint.is_running);
+    group->checkpoint.is_running = false;
+    group->checkpoint.is_due_again = false;
+    return is_due;
+}
+
 static void run_ended(struct checkpoint_run *run)
 {
     struct group *group = run->group;
     struct replicas *replicas = group->shard->replicas;
     if (run->status == STATUS_OK && !group->closed && group->dir->journal != NULL) {
         journal_mark(group->dir->journal, group->id, run->checkpoint.index);
-        group->marked_index = run->checkpoint.index;
+        group->checkpoint.marked_index = run->checkpoint.index;
         placing_release(group, run->checkpoint.index);
         group_loss_checkpointed(group);
     } else if (run->status != STATUS_OK &&
                (run->status != STATUS_CLOSED || group->dir->journal != NULL)) {
         group_fail(group, run->status); /* a checkpoint cut short by shutdown is no failure */
     }
-    bool again = group->checkpoint_again && run->status == STATUS_OK;
-    assert(group->checkpointing);
-    group->checkpointing = false;
-    group->checkpoint_again = false;
+    bool again = group_checkpoint_unlock(group) && run->status == STATUS_OK;
     replicas->checkpoints_pending--;
     replay_limit_release(group, run->replay_bytes);
     placing_checkpoint_ended(group);
@@ -114,17 +144,15 @@ static void flushed(void *context, enum status status, int64_t synced_offset)
 void group_checkpoint(struct group *group)
 {
     struct replicas *replicas = group->shard->replicas;
-    if (list_contains(&group->dirty)) {
-        list_remove(&group->dirty);
-    }
+    group_mark_clean(group);
     if (group->takes_no_part && group->topic != NULL) {
         group_kept_write(group);
         return;
     }
-    if (group->checkpointing || group->storage != STATUS_OK || group->closed ||
+    if (group->checkpoint.is_running || group->storage != STATUS_OK || group->closed ||
         !group_loss_lets_checkpoint(group)) {
-        group->checkpoint_again = group->checkpointing;
-        if (!group->checkpointing) {
+        group->checkpoint.is_due_again = group->checkpoint.is_running;
+        if (!group->checkpoint.is_running) {
             replay_limit_forget(group);
         }
         return;
@@ -133,7 +161,7 @@ void group_checkpoint(struct group *group)
     struct checkpoint_run *run = memory_new_zero(1, sizeof *run);
     run->group = group;
     run->replay_bytes = replay_limit_cover(group);
-    assert(group->applied_index >= group->marked_index);
+    assert(group->applied_index >= group->checkpoint.marked_index);
     run->groups_path = log_dir_groups_path(group->dir->data->log_dir);
     run->checkpoint.group = group->id;
     run->checkpoint.index = held_batches_stable(group).index;
@@ -147,8 +175,8 @@ void group_checkpoint(struct group *group)
     run->checkpoint.unclean_term = raft_log_unclean_term(group->raft, run->checkpoint.term);
     run->checkpoint.has_unclean_term = true;
     group_members_save(group, &run->checkpoint);
-    group->checkpointing = true;
-    group->io_pending++;
+    group_checkpoint_lock(group);
+    group_io_begin(group);
     replicas->checkpoints_pending++;
     run->waiting = 1; /* held until every flush is asked for */
     for (int32_t i = 0; i < group->partition_count && !planted(PLANT_CHECKPOINT_WITHOUT_FLUSH);
@@ -163,12 +191,13 @@ void group_checkpoint(struct group *group)
 
 void group_make_room(struct group *group)
 {
-    bool is_covered = group->applied_index == group->marked_index && !group->checkpointing;
+    bool is_covered =
+        group->applied_index == group->checkpoint.marked_index && !group->checkpoint.is_running;
     bool is_more = raft_last_index(group->raft) > group->applied_index &&
                    raft_start_index(group->raft) <= group->applied_index;
     if (group->takes_no_part || group->storage != STATUS_OK || !is_covered || !is_more) {
         group_checkpoint(group);
-    } else if (!group->copying) {
+    } else if (!group->journal.is_copying) {
         group_journal_copy(group);
     }
 }

@@ -59,7 +59,7 @@ static struct group_write *write_new(struct group *group, size_t record_count)
     write->dir = group->dir;
     write->count = record_count;
     write->capacity = record_count;
-    group->io_pending++;
+    group_io_begin(group);
     return write;
 }
 
@@ -91,7 +91,7 @@ static void end_ordered(const struct group_write *write)
 {
     struct group *group = write->group;
     const struct journal_record *last = &write->records[write->count - 1];
-    group->awaited_writes -= write->is_background ? 0 : 1;
+    group->journal.awaited_writes -= write->is_background ? 0 : 1;
     if (group->cache == NULL || group->closed) {
         return;
     }
@@ -262,12 +262,12 @@ static void submit(struct group_write *write)
     struct group *group = write->group;
     if (!write->is_background) {
         write_cache_drain(group);
-        group->awaited_writes++;
+        group->journal.awaited_writes++;
     }
     group_journal_dispatch(group, SIZE_MAX);
     if (group_is_replicated(group)) {
         write->begun_ms = write->cost > 0 ? write->begun_ms : clock_monotonic_ms();
-        list_push_back(&group->writes, &write->under_way);
+        list_push_back(&group->journal.writes, &write->under_way);
     }
     write->is_ordered = true;
     enqueue(write);
@@ -331,14 +331,19 @@ static void queue(struct group_write *write)
         queued->follower_bytes += write->follower_bytes;
         placing->queued = queued;
         memory_free(write);
-        group->io_pending--;
+        group_io_done(group);
     }
     run_queue_add(group);
 }
 
+void group_journal_set_turn(struct group *group, uint32_t turn)
+{
+    group->journal.turn = turn;
+}
+
 uint64_t group_journal_oldest_ms(const struct group *group)
 {
-    struct list_link *link = list_first(&group->writes);
+    struct list_link *link = list_first(&group->journal.writes);
     return link == NULL ? UINT64_MAX : container_of(link, struct group_write, under_way)->begun_ms;
 }
 
@@ -412,8 +417,8 @@ void group_journal_write_entries(struct group *group, const struct group_entries
 static void copied(void *context, enum status status)
 {
     struct group *group = context;
-    assert(group->copying);
-    group->copying = false;
+    assert(group->journal.is_copying);
+    group->journal.is_copying = false;
     if (status == STATUS_OK && !group->closed) { /* a failure has taken the group offline */
         placing_drop(group, 0);
         placing_release(group, UINT64_MAX); /* a recovered log is ahead of the applied index */
@@ -424,7 +429,7 @@ void group_journal_copy(struct group *group)
 {
     uint64_t first = group->applied_index + 1;
     uint64_t last = raft_last_index(group->raft);
-    assert(first <= last && !group->copying);
+    assert(first <= last && !group->journal.is_copying);
     if (planted(PLANT_COPY_LACKS_LAST)) {
         last--;
     }
@@ -434,7 +439,7 @@ void group_journal_copy(struct group *group)
     write->records[count] = (struct journal_record){.kind = JOURNAL_COPIED, .group = group->id};
     write->done = copied;
     write->context = group;
-    group->copying = true;
+    group->journal.is_copying = true;
     submit(write);
 }
 
@@ -445,7 +450,7 @@ static struct journal_record hard_state(struct group *group, uint64_t term, int3
         .kind = JOURNAL_VOTE, .group = group->id, .term = term, .voted_for = voted_for};
     group_loss_fill(group, &record);
     write_cache_fill_vote(group, &record);
-    record.tag |= group->turn << BOOT_TURN_SHIFT;
+    record.tag |= group->journal.turn << BOOT_TURN_SHIFT;
     return record;
 }
 
@@ -474,7 +479,7 @@ void group_journal_return(struct group *group, const struct journal_record *reco
             block_ref(records[i].payload.block);
         }
     }
-    group->turn++;
+    group->journal.turn++;
     write->records[count + 1] = hard_state(group, term, voted_for);
     write->done = done;
     write->context = context;

@@ -3,9 +3,24 @@
 #ifndef OTTLA_BROKER_REPLICA_GROUP_JOURNAL_H
 #define OTTLA_BROKER_REPLICA_GROUP_JOURNAL_H
 
-#include "broker/replica/group.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/list.h"
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
+
+struct shard_task;
+struct shard_dir;
+struct group;
+
+/* A replica's writes to the journal. */
+struct group_journal {
+    struct list writes; /* in flight, oldest first; only with peers */
+    unsigned awaited_writes; /* in flight, and not in the background */
+    uint32_t turn; /* stored with each vote (recovery/group_kept.h) */
+    bool is_copying; /* group_journal_copy is in flight */
+};
 
 /* Submits entries first..last of the group's window; RAFT_EVENT_PERSISTED follows. */
 void group_journal_append(struct group *group, uint64_t first, uint64_t last, uint64_t term);
@@ -41,6 +56,9 @@ void group_journal_save_loss(struct group *group, bool anew,
 void group_journal_return(struct group *group, const struct journal_record *records, size_t count,
                           void (*done)(void *context, enum status status), void *context);
 
+/* Sets the turn that the votes from now on have, when the replica opens. */
+void group_journal_set_turn(struct group *group, uint32_t turn);
+
 /* Submits a truncation; nothing follows. */
 void group_journal_truncate(struct group *group, uint64_t index);
 
@@ -60,6 +78,10 @@ void group_journal_submit(struct shard_task *task);
 
 /* Takes an event to Raft and carries out what follows; what became of it. In group.c. */
 enum raft_result group_step(struct group *group, const struct raft_event *event);
+
+/* An operation of the journal or the log writer begins. A closed replica is not freed before it has
+ * ended. */
+void group_io_begin(struct group *group);
 
 /* One operation of the journal or the log writer ended; a closed group goes with its last. */
 void group_io_done(struct group *group);

@@ -10,6 +10,7 @@
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/group.h"
 #include "raft/members.h"
 
 void group_members_set(struct group *group, const struct raft_member *members, size_t count,
@@ -23,10 +24,10 @@ void group_members_set(struct group *group, const struct raft_member *members, s
         copy = memory_new(count * sizeof *copy);
         memcpy(copy, members, count * sizeof *copy);
     }
-    free(group->members);
-    group->members = copy;
-    group->member_count = alone ? 0 : (uint32_t)count;
-    group->members_index = index;
+    free(group->members.items);
+    group->members.items = copy;
+    group->members.count = alone ? 0 : (uint32_t)count;
+    group->members.index = index;
 }
 
 static void take_checkpoint(struct group *group, const struct checkpoint *checkpoint)
@@ -89,14 +90,14 @@ void group_members_apply(struct group *group, const struct raft_entry *entry)
 void group_members_save(const struct group *group, struct checkpoint *checkpoint)
 {
     assert(checkpoint->members == NULL);
-    bool is_first = group->member_count == 0 && group->members_index == 0;
+    bool is_first = group->members.count == 0 && group->members.index == 0;
     if (is_first || planted(PLANT_MEMBERS_NOT_SAVED)) {
         return;
     }
     struct raft_member alone = {.id = group->shard->broker->node_id, .flags = RAFT_VOTER};
-    const struct raft_member *members = group->member_count > 0 ? group->members : &alone;
-    checkpoint->member_count = group->member_count > 0 ? group->member_count : 1;
-    checkpoint->members_index = group->members_index;
+    const struct raft_member *members = group->members.count > 0 ? group->members.items : &alone;
+    checkpoint->member_count = group->members.count > 0 ? group->members.count : 1;
+    checkpoint->members_index = group->members.index;
     checkpoint->members =
         memory_new(checkpoint->member_count * sizeof *checkpoint->members);
     for (size_t i = 0; i < checkpoint->member_count; i++) {

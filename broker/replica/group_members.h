@@ -10,9 +10,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "broker/replica/group.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
+
+struct group_start;
+struct group;
+
+/* The members as of the applied index. */
+struct group_members {
+    struct raft_member *items; /* null: only this node */
+    uint64_t index; /* of the entry that made them */
+    uint32_t count; /* 0: only this node */
+};
 
 /* At the opening: the checkpoint's members, else those of the group's creation: the start's, or the
  * replicas that the topic names. */

@@ -45,8 +45,8 @@ void group_tell_role(struct group *group)
 
 void group_started(struct group *group)
 {
-    if (group->starting) {
-        group->starting = false;
+    if (group->role.is_starting) {
+        group->role.is_starting = false;
         replicas_group_started(group->shard->replicas);
     }
 }
@@ -89,7 +89,7 @@ static void begin_leading_log(struct partition *partition)
 
 static void begin_leading(struct group *group)
 {
-    assert(!group->leads && list_is_empty(&group->proposals));
+    assert(!group->leads && list_is_empty(&group->proposals.pending));
     group->leads = true;
     group->shard->counters.elections_won++;
     atomic_fetch_add(&group->shard->health.led_groups, group->topic != NULL ? 1 : 0);
@@ -119,7 +119,7 @@ void group_lead_when_ready(struct group *group)
 {
     bool is_leader = raft_role(group->raft) == RAFT_LEADER && group->storage == STATUS_OK;
     if (is_leader && !group->leads && !group->closed &&
-        group->applied_index >= group->lead_index) {
+        group->applied_index >= group->role.lead_index) {
         begin_leading(group);
     }
 }
@@ -181,7 +181,7 @@ void group_role_changed(struct group *group, enum raft_role role)
                                   : role == RAFT_FOLLOWER ? "a follower" : "a candidate",
               raft_term(group->raft), leader);
     if (role == RAFT_LEADER) {
-        group->lead_index = raft_last_index(group->raft);
+        group->role.lead_index = raft_last_index(group->raft);
         group_tell_role(group); /* nobody leads yet, until all that came before is applied */
         return;
     }

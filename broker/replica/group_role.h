@@ -2,8 +2,19 @@
 #ifndef OTTLA_BROKER_REPLICA_GROUP_ROLE_H
 #define OTTLA_BROKER_REPLICA_GROUP_ROLE_H
 
-#include "broker/replica/group.h"
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "raft/raft.h"
+
+struct group;
+
+/* A replica's way to its first role, and to serving as a leader. */
+struct group_role {
+    uint64_t lead_index; /* a new leader serves when it has applied this index */
+    uint64_t start_deadline_ms; /* it counts as started then, with or without a leader */
+    bool is_starting; /* counted in the shard's groups_starting */
+};
 
 /* Raft said that its role, term or leader changed. */
 void group_role_changed(struct group *group, enum raft_role role);

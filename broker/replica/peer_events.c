@@ -207,7 +207,7 @@ void replicas_keep_time(struct replicas *replicas)
 
 static void tick_group(struct group *group, uint64_t now_ms)
 {
-    if (group->starting && now_ms >= group->start_deadline_ms) {
+    if (group->role.is_starting && now_ms >= group->role.start_deadline_ms) {
         if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_START)) {
             log_warn("replica", "No leader yet for %s, and possibly other partitions: a majority "
                      "of the replicas is unreachable. Check that their nodes are running.",

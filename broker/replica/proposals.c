@@ -12,18 +12,18 @@
 
 void proposals_init(struct group *group)
 {
-    list_init(&group->proposals);
-    list_init(&group->durable_waits);
-    list_init(&group->copy_waits);
-    group->deadline_ms = UINT64_MAX;
+    list_init(&group->proposals.pending);
+    list_init(&group->proposals.durable_waits);
+    list_init(&group->proposals.copy_waits);
+    group->proposals.deadline_ms = UINT64_MAX;
 }
 
 /* The deadline counts in groups with peers only. */
 static void note_deadline(struct group *group, const struct proposal *proposal)
 {
-    if (proposal->deadline_ms != 0 && proposal->deadline_ms < group->deadline_ms &&
+    if (proposal->deadline_ms != 0 && proposal->deadline_ms < group->proposals.deadline_ms &&
         group_is_replicated(group)) {
-        group->deadline_ms = proposal->deadline_ms;
+        group->proposals.deadline_ms = proposal->deadline_ms;
     }
 }
 
@@ -36,7 +36,8 @@ void proposals_add(struct group *group, struct proposal *proposal, uint64_t inde
     proposal->index = index;
     proposal->term = raft_term(group->raft);
     bool is_durable_enough = proposal->when_durable && group_is_replicated(group);
-    list_push_back(is_durable_enough ? &group->durable_waits : &group->proposals, &proposal->link);
+    list_push_back(is_durable_enough ? &group->proposals.durable_waits : &group->proposals.pending,
+                   &proposal->link);
     note_deadline(group, proposal);
 }
 
@@ -67,7 +68,7 @@ static bool has_copies(const struct group *group, const struct proposal *proposa
 static void complete_copied(struct group *group)
 {
     struct list_link *link;
-    while ((link = list_first(&group->copy_waits)) != NULL) {
+    while ((link = list_first(&group->proposals.copy_waits)) != NULL) {
         struct proposal *proposal = container_of(link, struct proposal, link);
         assert(proposal->index <= group->applied_index || planted(PLANT_ACK_BEFORE_COMMIT));
         bool is_copied = has_copies(group, proposal);
@@ -88,7 +89,7 @@ void proposals_add_applied(struct group *group, struct proposal *proposal)
         proposal->done(proposal, STATUS_OK);
         return;
     }
-    list_push_back(&group->copy_waits, &proposal->link);
+    list_push_back(&group->proposals.copy_waits, &proposal->link);
     note_deadline(group, proposal);
     complete_copied(group);
 }
@@ -103,7 +104,7 @@ static void complete(struct group *group, struct list *proposals, uint64_t index
         }
         list_remove(link);
         if (proposal->copies > 0) {
-            list_push_back(&group->copy_waits, link);
+            list_push_back(&group->proposals.copy_waits, link);
         } else {
             proposal->done(proposal, STATUS_OK);
         }
@@ -112,13 +113,13 @@ static void complete(struct group *group, struct list *proposals, uint64_t index
 
 void proposals_complete(struct group *group)
 {
-    if (!list_is_empty(&group->durable_waits)) {
+    if (!list_is_empty(&group->proposals.durable_waits)) {
         uint64_t durable = raft_durable_index(group->raft);
-        complete(group, &group->durable_waits,
+        complete(group, &group->proposals.durable_waits,
                  durable > group->applied_index ? durable : group->applied_index);
     }
-    complete(group, &group->proposals, group->applied_index);
-    if (!list_is_empty(&group->copy_waits)) {
+    complete(group, &group->proposals.pending, group->applied_index);
+    if (!list_is_empty(&group->proposals.copy_waits)) {
         complete_copied(group);
     }
 }
@@ -137,8 +138,8 @@ static void take_expired(struct group *group, struct list *from, uint64_t now_ms
         if (proposal->deadline_ms <= now_ms) {
             list_remove(link);
             list_push_back(expired, link);
-        } else if (proposal->deadline_ms < group->deadline_ms) {
-            group->deadline_ms = proposal->deadline_ms;
+        } else if (proposal->deadline_ms < group->proposals.deadline_ms) {
+            group->proposals.deadline_ms = proposal->deadline_ms;
         }
         link = next;
     }
@@ -156,22 +157,22 @@ static void end_all(struct list *proposals, enum status status)
 void proposals_expire(struct group *group, uint64_t now_ms)
 {
     struct list expired;
-    if (now_ms < group->deadline_ms) {
+    if (now_ms < group->proposals.deadline_ms) {
         return;
     }
     list_init(&expired);
-    group->deadline_ms = UINT64_MAX;
-    take_expired(group, &group->proposals, now_ms, &expired);
-    take_expired(group, &group->durable_waits, now_ms, &expired);
-    take_expired(group, &group->copy_waits, now_ms, &expired);
+    group->proposals.deadline_ms = UINT64_MAX;
+    take_expired(group, &group->proposals.pending, now_ms, &expired);
+    take_expired(group, &group->proposals.durable_waits, now_ms, &expired);
+    take_expired(group, &group->proposals.copy_waits, now_ms, &expired);
     end_all(&expired, STATUS_TIMEOUT);
 }
 
 void proposals_fail(struct group *group, enum status status)
 {
     assert(status != STATUS_OK);
-    group->deadline_ms = UINT64_MAX;
-    end_all(&group->copy_waits, status);
-    end_all(&group->durable_waits, status);
-    end_all(&group->proposals, status);
+    group->proposals.deadline_ms = UINT64_MAX;
+    end_all(&group->proposals.copy_waits, status);
+    end_all(&group->proposals.durable_waits, status);
+    end_all(&group->proposals.pending, status);
 }

@@ -2,10 +2,22 @@
 #ifndef OTTLA_BROKER_REPLICA_PROPOSALS_H
 #define OTTLA_BROKER_REPLICA_PROPOSALS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
+#include "base/list.h"
 #include "base/status.h"
-#include "broker/replica/group.h"
+
+struct proposal;
+struct group;
+
+/* The proposals that wait in a replica. Each list has struct proposal, in the order of index. */
+struct group_proposals {
+    struct list pending; /* for their commit */
+    struct list durable_waits; /* for the leader's own sync */
+    struct list copy_waits; /* applied, and waiting for more copies */
+    uint64_t deadline_ms; /* no deadline is earlier; UINT64_MAX: there is none */
+};
 
 /* Nobody waits. */
 void proposals_init(struct group *group);
@@ -19,7 +31,7 @@ void proposals_add(struct group *group, struct proposal *proposal, uint64_t inde
 void proposals_add_applied(struct group *group, struct proposal *proposal);
 
 /* Tells those whose entries are applied, or durable where that is enough, and have the copies that
- * they are to have, or cannot get them now. While group->copy_waits has any, each step of the group
+ * they are to have, or cannot get them now. While `copy_waits` has any, each step of the group
  * may change that. */
 void proposals_complete(struct group *group);
 

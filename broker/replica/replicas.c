@@ -117,7 +117,7 @@ static void checkpoint_dir(struct shard_dir *dir)
 {
     struct list_link *link;
     while ((link = list_first(&dir->dirty)) != NULL) {
-        group_checkpoint(container_of(link, struct group, dirty));
+        group_checkpoint(container_of(link, struct group, checkpoint.dirty));
     }
 }
 
@@ -296,9 +296,7 @@ void replicas_add_group(struct replicas *replicas, struct group *group)
 void replicas_drop_group(struct replicas *replicas, struct group *group)
 {
     HASH_DELETE(by_id, replicas->groups, group);
-    if (list_contains(&group->dirty)) {
-        list_remove(&group->dirty);
-    }
+    group_mark_clean(group);
 }
 
 void replicas_group_started(struct replicas *replicas)
@@ -530,7 +528,7 @@ static void checkpoint_ahead(struct replicas *replicas, struct shard_dir *dir)
     most *= (unsigned)replicas->dir_count;
     while (replicas->checkpoints_pending < most &&
            (link = list_first(&dir->dirty)) != NULL) {
-        group_checkpoint(container_of(link, struct group, dirty));
+        group_checkpoint(container_of(link, struct group, checkpoint.dirty));
     }
 }
 
@@ -541,8 +539,8 @@ static void checkpoint_due(struct replicas *replicas, struct shard_dir *dir, uin
         if (link == NULL) {
             return;
         }
-        struct group *group = container_of(link, struct group, dirty);
-        if (now_ms - group->dirty_since_ms < replicas->checkpoint_interval_ms) {
+        struct group *group = container_of(link, struct group, checkpoint.dirty);
+        if (now_ms - group->checkpoint.dirty_since_ms < replicas->checkpoint_interval_ms) {
             return;
         }
         group_checkpoint(group);

@@ -103,7 +103,7 @@ static void shard_pressed(struct shard *shard, struct mail *mail)
     for (size_t i = 0; i < pressure->count; i++) {
         struct group *group = replicas_group(shard->replicas, pressure->groups[i]);
         /* A running checkpoint usually frees the files, and the journal asks again if not. */
-        if (group != NULL && (pressure->is_stalled || !group->checkpointing)) {
+        if (group != NULL && (pressure->is_stalled || !group->checkpoint.is_running)) {
             group_make_room(group);
         }
     }

@@ -74,9 +74,9 @@ static bool is_being_promoted(const struct group *group, int32_t node)
     }
     uint8_t voter = RAFT_VOTER;
     uint8_t applied = 0;
-    for (uint32_t i = 0; i < group->member_count; i++) {
-        voter = (group->members[i].flags & RAFT_OLD_VOTER) != 0 ? RAFT_OLD_VOTER : voter;
-        applied = group->members[i].id == node ? group->members[i].flags : applied;
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        voter = (group->members.items[i].flags & RAFT_OLD_VOTER) != 0 ? RAFT_OLD_VOTER : voter;
+        applied = group->members.items[i].id == node ? group->members.items[i].flags : applied;
     }
     return (applied & voter) == 0;
 }

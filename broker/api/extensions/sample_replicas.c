@@ -5,6 +5,7 @@
 #include "broker/node.h"
 #include "broker/replica/read/log_info.h"
 #include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/replicas.h"
 #include "broker/request/fan_out.h"
 #include "messages/balance.h"
 #include "messages/errors.h"

@@ -101,7 +101,7 @@ static void sample_group(const struct shard *shard, const struct partition_group
         sample->is_local = true;
         sample->is_led = group->leads;
         sample->is_offline = group->storage != STATUS_OK;
-        sample->is_recovering = group->loss != NULL;
+        sample->is_recovering = group->recovery.loss != NULL;
         sample->is_quiesced = !sample->is_offline && !raft_needs_ticks(group->raft);
     }
 }

@@ -83,7 +83,7 @@ void placed_boot_keep(const struct group *group, const struct journal_boot *boot
     const struct boot_place *places = places_of(boot, &count);
     assert(recovery->placed_bytes == 0);
     recovery->is_only_copy =
-        group->member_count == 0 && (recovery->next_offset < 0 || boot == NULL || boot->damaged);
+        group->members.count == 0 && (recovery->next_offset < 0 || boot == NULL || boot->damaged);
     for (size_t i = 0; i < count; i++) {
         const struct run_reference *reference = &places[i].reference;
         int64_t segment = reference->location.segment;

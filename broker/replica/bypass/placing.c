@@ -104,8 +104,8 @@ bool placing_is_possible(const struct group *group)
 {
     return group->machine == NULL && group->topic != NULL && group->partition_count > 0 &&
            !group->log_settings.compact && group->storage == STATUS_OK && !group->closed &&
-           !claims_is_held(&group->claims, CLAIM_CATCH_UP) && !group->copying &&
-           group->loss == NULL && group->placing.truncations == 0 &&
+           !claims_is_held(&group->claims, CLAIM_CATCH_UP) && !group->journal.is_copying &&
+           group->recovery.loss == NULL && group->placing.truncations == 0 &&
            group->placing.failure == STATUS_OK &&
            group->shard->metadata->cluster->format_level >= FORMAT_LEVEL_RUNS;
 }
@@ -121,11 +121,12 @@ void placing_make_room(struct shard_dir *dir)
          link = list_next(&dir->runs.holders, link)) {
         struct group *group = container_of(link, struct group, placing.holding);
         assert(!group->placing.is_releasing);
-        if (!group->checkpointing && group->applied_index > group->marked_index) {
+        if (!group->checkpoint.is_running &&
+            group->applied_index > group->checkpoint.marked_index) {
             group_checkpoint(group);
         }
-        group->placing.is_releasing = group->checkpointing;
-        dir->runs.checkpoints += group->checkpointing;
+        group->placing.is_releasing = group->checkpoint.is_running;
+        dir->runs.checkpoints += group->checkpoint.is_running;
     }
 }
 

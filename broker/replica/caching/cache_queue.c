@@ -264,7 +264,7 @@ static void add_group(struct cache_queue *queue, struct write_cache *cache)
     cache->writing_end = cache->end;
     list_remove(&cache->waiting);
     list_push_back(&queue->writing, &cache->writing);
-    group->io_pending++;
+    group_io_begin(group);
 }
 
 /* An entry may be acknowledged only after all earlier records of its group. */
@@ -272,7 +272,7 @@ static bool may_write(const struct write_cache *cache, uint64_t now_ms)
 {
     uint64_t age_ms = now_ms - cached_entry_at(cache, cache->first)->appended_ms;
     bool is_late = cache->first < cache->written && age_ms > cache_flush_ms(cache) / 8 * 7;
-    return cache->group->awaited_writes == 0 && !is_late;
+    return cache->group->journal.awaited_writes == 0 && !is_late;
 }
 
 static void start_write(struct shard_dir *dir)

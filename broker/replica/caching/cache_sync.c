@@ -188,7 +188,7 @@ void write_cache_sync(struct group *group)
     }
     cache->syncs = 1; /* held until every sync has started */
     group->dir->cache.syncs++;
-    group->io_pending++;
+    group_io_begin(group);
     sync_logs(cache);
     for (int32_t i = 0; i < group->partition_count; i++) {
         group->partitions[i]->run_bytes = 0;

@@ -66,7 +66,7 @@ void write_cache_free(struct group *group)
 static bool needs_token(const struct group *group)
 {
     bool caches = group->cache != NULL && group->cache->is_enabled && !group->cache->is_stopping;
-    return group->loss == NULL && (caches || raft_may_lack_tail(group->raft));
+    return group->recovery.loss == NULL && (caches || raft_may_lack_tail(group->raft));
 }
 
 void write_cache_fill_vote(struct group *group, struct journal_record *vote)
@@ -84,7 +84,7 @@ void write_cache_fill_vote(struct group *group, struct journal_record *vote)
 static bool can_save(const struct group *group)
 {
     return group->cache != NULL && group->storage == STATUS_OK && !group->closed &&
-           group->loss == NULL && raft_term(group->raft) > 0 &&
+           group->recovery.loss == NULL && raft_term(group->raft) > 0 &&
            !claims_is_held(&group->claims, CLAIM_FROZEN);
 }
 
@@ -267,7 +267,7 @@ void write_cache_abstain(const struct group *group, const struct raft_message *m
 void write_cache_tick(struct group *group, uint64_t now_ms)
 {
     if (raft_may_lack_tail(group->raft) && raft_leader(group->raft) == RAFT_NO_NODE &&
-        now_ms >= group->start_deadline_ms + LEADERLESS_WARNING_MS &&
+        now_ms >= group->role.start_deadline_ms + LEADERLESS_WARNING_MS &&
         replicas_may_log(group->shard->replicas, REPLICAS_LOG_LOSS)) {
         log_warn("replica",
                  "No leader for %s, and possibly other partitions with write caching: this broker "
@@ -280,7 +280,7 @@ void write_cache_tick(struct group *group, uint64_t now_ms)
 static void stopped(void *context, enum status status)
 {
     struct group *group = context;
-    if (status == STATUS_OK && !group->closed && list_contains(&group->dirty)) {
+    if (status == STATUS_OK && !group->closed && list_contains(&group->checkpoint.dirty)) {
         group_checkpoint(group);
     }
     group->shard->replicas->checkpoints_pending--;

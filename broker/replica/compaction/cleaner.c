@@ -181,7 +181,7 @@ static void start(const struct candidate *candidate, bool is_internal)
     list_push_back(&cleaner->runs, &run->link);
     struct cleaner_limits limits = limits_of(settings, is_internal);
     claims_take(&group->claims, CLAIM_COMPACTION);
-    group->io_pending++;
+    group_io_begin(group);
     log_cleaner_start(partition->log, &candidate->plan, &limits, cleaned, run);
 }
 

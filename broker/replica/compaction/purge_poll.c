@@ -44,10 +44,10 @@ static int64_t clean_offset_of(struct partition *partition)
     if (offset > 0 && group->applied_index > 0 && raft_start_index(group->raft) == 0) {
         raft_release(group->raft, 1);
     }
-    if (offset > 0 && group->marked_index == 0 && !group->checkpointing) {
+    if (offset > 0 && group->checkpoint.marked_index == 0 && !group->checkpoint.is_running) {
         group_checkpoint(group);
     }
-    return raft_start_index(group->raft) > 0 && group->marked_index > 0 ? offset : 0;
+    return raft_start_index(group->raft) > 0 && group->checkpoint.marked_index > 0 ? offset : 0;
 }
 
 static int64_t offset_in(enum status status, struct slice body, int64_t *allowed_offset)

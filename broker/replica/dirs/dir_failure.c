@@ -103,7 +103,7 @@ static void rebuild_if_due(struct group *group)
     if (dir_assign_accepts(replicas, dir) && disk_waits_dir_is_ready(dir, group->topic)) {
         dir_table_set(broker->dir_table, group->id,
                       (struct dir_entry){dir->data->index, DIR_NONE, true});
-        group->io_pending++;
+        group_io_begin(group);
         dir_assign_save(replicas, reassigned, group);
     }
 }
@@ -148,7 +148,7 @@ static struct probe *new_probe(struct group *group)
     assert(group->io_pending == 0);
     struct probe *probe = memory_new_zero(1, sizeof *probe);
     probe->group = group;
-    group->io_pending++;
+    group_io_begin(group);
     return probe;
 }
 
@@ -177,12 +177,12 @@ static void partner_read(struct peer_read *read, int16_t error, struct view batc
 /* One of two voters cannot be elected, but has every commit. A read shows that it is online. */
 static void ask_partner(struct group *group)
 {
-    assert(group->member_count == 2 && group->partition_count > 0);
+    assert(group->members.count == 2 && group->partition_count > 0);
     struct probe *probe = new_probe(group);
     probe->read = (struct peer_read){
         .shard = group->shard,
         .group = group->id,
-        .node = group->members[group->members[0].id == raft_id(group->raft) ? 1 : 0].id,
+        .node = group->members.items[group->members.items[0].id == raft_id(group->raft) ? 1 : 0].id,
         .log = group->partitions[0]->number,
         .max_bytes = 1,
         .done = partner_read,
@@ -196,7 +196,7 @@ static void probe_others(struct group *group)
     int32_t leader = directory_get(broker->directory, group->id).leader;
     if (leader >= 0 && leader != broker->node_id && peers_is_alive(broker, leader)) {
         ask_leader(group, leader);
-    } else if (group->member_count == 2 && !group->dir->data->is_listed) {
+    } else if (group->members.count == 2 && !group->dir->data->is_listed) {
         /* The partner may be recovering from this replica, so the operator must have given up the
          * directory. */
         ask_partner(group);
@@ -215,7 +215,7 @@ void dir_failure_tick(struct replicas *replicas, uint64_t now_ms)
     }
     replicas->next_rebuild_ms = now_ms + PROBE_EVERY_MS;
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        if (group->dir->is_detached && group->member_count > 0 && group->io_pending == 0) {
+        if (group->dir->is_detached && group->members.count > 0 && group->io_pending == 0) {
             probe_others(group);
         }
     }

@@ -197,7 +197,7 @@ static void committed(void *context, enum status status)
         group_close(group, true);
         replicas_open_group(replicas, &start);
         topic_image_unref(start.topic);
-        if (replicas_group(replicas, move->id)->boot == NULL) {
+        if (replicas_group(replicas, move->id)->unread.boot == NULL) {
             boot_forget(&replicas->mover->boot, move->id);
         }
     }
@@ -326,8 +326,8 @@ static void begin_pass(struct move *move)
 
 static bool is_settled(const struct group *group)
 {
-    return group->storage == STATUS_OK && group->loss == NULL && !group->is_rejoining &&
-           !raft_may_lack_tail(group->raft);
+    return group->storage == STATUS_OK && group->recovery.loss == NULL &&
+           !group->recovery.is_rejoining && !raft_may_lack_tail(group->raft);
 }
 
 static void end_pass(struct move *move)
@@ -352,7 +352,7 @@ static void drain(struct move *move)
 {
     struct group *group = move->group;
     bool is_busy = group->leads && (group->applied_index < raft_last_index(group->raft) ||
-                                    !list_is_empty(&group->copy_waits));
+                                    !list_is_empty(&group->proposals.copy_waits));
     if (claims_renew(&group->claims, CLAIM_DRAIN) || !is_settled(group) ||
         claims_must_wait(&group->claims, CLAIM_FROZEN)) {
         change_claim(move, CLAIM_STABLE);
@@ -375,8 +375,8 @@ static void await_checkpoint(struct move *move)
         abandon(move, STATUS_TIMEOUT);
         return;
     }
-    if (group->io_pending == 0 &&
-        (group->marked_index != group->applied_index || list_contains(&group->dirty))) {
+    if (group->io_pending == 0 && (group->checkpoint.marked_index != group->applied_index ||
+                                   list_contains(&group->checkpoint.dirty))) {
         group_checkpoint(group);
     } else if (group->io_pending == 0 && disk_waits_dir_is_ready(move->target, group->topic)) {
         enter(move, PHASE_FINAL_PASS);

@@ -21,8 +21,8 @@ struct handover {
 bool raft_handover_capture(const struct group *group, struct boot *boot)
 {
     const struct raft *raft = group->raft;
-    assert(claims_is_held(&group->claims, CLAIM_FROZEN) && group->loss == NULL);
-    assert(group->marked_index == group->applied_index);
+    assert(claims_is_held(&group->claims, CLAIM_FROZEN) && group->recovery.loss == NULL);
+    assert(group->checkpoint.marked_index == group->applied_index);
     assert(raft_start_index(raft) <= group->applied_index);
     if (raft_bytes_behind(raft, group->applied_index) >
         journal_max_payload_bytes(group->dir->journal)) {
@@ -32,7 +32,7 @@ bool raft_handover_capture(const struct group *group, struct boot *boot)
                                                .group = group->id,
                                                .term = raft_term(raft),
                                                .voted_for = raft_voted_for(raft),
-                                               .tag = group->turn << BOOT_TURN_SHIFT});
+                                               .tag = group->journal.turn << BOOT_TURN_SHIFT});
     boot_replay(boot, &(struct journal_record){
                           .kind = JOURNAL_MARK, .group = group->id, .index = group->applied_index});
     for (uint64_t index = group->applied_index + 1; index <= raft_last_index(raft); index++) {

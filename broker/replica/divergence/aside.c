@@ -165,7 +165,7 @@ void aside_start(struct group *group, void (*failed)(struct group *group, enum s
     struct aside *aside = memory_new(sizeof *aside);
     *aside = (struct aside){
         .job = {.run = prepare, .done = prepared}, .group = group, .failed = failed, .flushes = 1};
-    group->io_pending++;
+    group_io_begin(group);
     held_batches_release(group);
     for (uint64_t index = raft_last_index(group->raft);
          index > group->applied_index && index > raft_start_index(group->raft); index--) {

@@ -11,6 +11,7 @@
 #include "broker/replica/group_role.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/recovery/group_loss.h"
+#include "broker/replica/replicas.h"
 
 /* A stall must outlast an election, and the transfer from a leader whose disk hangs. */
 enum { STALL_MIN_MS = 3000, STALL_ELECTION_TIMEOUTS = 3, OWN_DISK_MS = 1000 };
@@ -95,6 +96,13 @@ void grants_update(struct group *group, struct raft_grant before)
     }
 }
 
+bool grants_begin_leaving(struct group *group)
+{
+    bool was_leaving = group->grants.is_leaving;
+    group->grants.is_leaving = true;
+    return !was_leaving;
+}
+
 void grants_tick(struct group *group, uint64_t now_ms)
 {
     const struct raft *raft = group->raft;
@@ -109,7 +117,7 @@ void grants_tick(struct group *group, uint64_t now_ms)
         state->commit_index = commit;
     }
     /* The grant comes with the next metadata round, which waits for starting groups. */
-    if (group->starting && grants_wanted_term(group, now_ms) > 0) {
+    if (group->role.is_starting && grants_wanted_term(group, now_ms) > 0) {
         group_started(group);
     }
 }

@@ -32,6 +32,9 @@ void grants_pass_epoch(struct group *group);
 /* The topic image has changed; `before` is the grant that the previous one had. */
 void grants_update(struct group *group, struct raft_grant before);
 
+/* Notes that a superseded replica moves its data aside. False if it does already. */
+bool grants_begin_leaving(struct group *group);
+
 /* Notes the progress. Call it at each Raft tick. */
 void grants_tick(struct group *group, uint64_t now_ms);
 

@@ -19,7 +19,7 @@ struct peer_survey_response_replica replica_state_of(const struct group *group)
     size_t count;
     const struct raft_member *members = raft_members(group->raft, &count);
     struct peer_survey_response_replica state = {
-        .can_vote = group->loss == NULL && !raft_is_superseded(group->raft),
+        .can_vote = group->recovery.loss == NULL && !raft_is_superseded(group->raft),
         .lost_tail = raft_may_lack_tail(group->raft),
         .term = (int64_t)raft_term(group->raft),
         .last_term = (int64_t)raft_last_term(group->raft),

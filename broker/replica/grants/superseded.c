@@ -46,8 +46,7 @@ bool superseded_keep(struct group *group, struct topic_image *topic)
     if (topic != group->topic) {
         group_update_topic(group, topic);
     }
-    if (!group->grants.is_leaving) {
-        group->grants.is_leaving = true;
+    if (grants_begin_leaving(group)) {
         aside_start(group, failed);
     }
     return true;

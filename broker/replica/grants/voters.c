@@ -87,8 +87,8 @@ static bool promote(struct group *group, const struct partition_group *place)
 static bool awaits_checkpoint(struct group *group, const struct partition_group *place)
 {
     bool waits = place->grant.unclean_term > 0 && !group_is_replicated(group) &&
-                 group->marked_index < raft_members_index(group->raft);
-    if (waits && !group->checkpointing) {
+                 group->checkpoint.marked_index < raft_members_index(group->raft);
+    if (waits && !group->checkpoint.is_running) {
         group_checkpoint(group);
     }
     return waits;

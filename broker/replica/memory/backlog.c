@@ -32,8 +32,8 @@ static bool is_exempt(const struct group *group)
 
 static bool has_room(struct group *group, double fraction)
 {
-    if (group->memory.is_waiting) {
-        double waited_ms = (double)(clock_monotonic_ms() - group->memory.waiting_since_ms);
+    if (group->backlog.is_waiting) {
+        double waited_ms = (double)(clock_monotonic_ms() - group->backlog.waiting_since_ms);
         fraction += (1 - fraction) * waited_ms / (waited_ms + HALF_WAY_MS);
     }
     backlog_count_unwritten(group->dir);
@@ -45,10 +45,10 @@ static bool has_room(struct group *group, double fraction)
 static bool admit(struct group *group, double fraction)
 {
     bool is_admitted = has_room(group, fraction);
-    if (!is_admitted && !group->memory.is_waiting) {
-        group->memory.waiting_since_ms = clock_monotonic_ms();
+    if (!is_admitted && !group->backlog.is_waiting) {
+        group->backlog.waiting_since_ms = clock_monotonic_ms();
     }
-    group->memory.is_waiting = !is_admitted;
+    group->backlog.is_waiting = !is_admitted;
     return is_admitted;
 }
 
@@ -65,9 +65,9 @@ static bool blocks_catch_up(const struct group *group)
 
 bool backlog_begin_catch_up(struct group *group)
 {
-    group->memory.awaits_catch_up = blocks_catch_up(group);
-    group->dir->catch_ups += !group->memory.awaits_catch_up;
-    return !group->memory.awaits_catch_up;
+    group->backlog.awaits_catch_up = blocks_catch_up(group);
+    group->dir->catch_ups += !group->backlog.awaits_catch_up;
+    return !group->backlog.awaits_catch_up;
 }
 
 void backlog_end_catch_up(struct group *group)
@@ -77,8 +77,8 @@ void backlog_end_catch_up(struct group *group)
 
 bool backlog_blocks_appends(struct group *group)
 {
-    return (group->memory.is_waiting && !has_room(group, APPEND_FRACTION)) ||
-           (group->memory.awaits_catch_up && blocks_catch_up(group));
+    return (group->backlog.is_waiting && !has_room(group, APPEND_FRACTION)) ||
+           (group->backlog.awaits_catch_up && blocks_catch_up(group));
 }
 
 /* An append after a gap adds nothing: Raft rejects it, which stops the leader's pipeline. */
@@ -122,7 +122,7 @@ static void deliver_copy(struct group *group, const struct raft_message *message
  * disks. So entries that are likely to wait long are copied. */
 void backlog_receive(struct group *group, const struct raft_message *message)
 {
-    bool has_waited = group->memory.is_waiting;
+    bool has_waited = group->backlog.is_waiting;
     if (!adds_records(group, message)) {
         deliver(group, message);
     } else if (admit(group, APPEND_FRACTION)) {

@@ -23,15 +23,15 @@ void replay_limit_add(struct group *group, size_t payload_bytes)
 {
     int64_t copies = payload_bytes < COPIED_BELOW_BYTES ? 2 : 1;
     int64_t bytes = ENTRY_BYTES + copies * (int64_t)payload_bytes;
-    group->memory.replay_bytes += bytes;
+    group->replay_bytes += bytes;
     memory_usage_add(&group->dir->replay, bytes);
     checkpoint_if_near(group);
 }
 
 int64_t replay_limit_cover(struct group *group)
 {
-    int64_t bytes = group->memory.replay_bytes;
-    group->memory.replay_bytes = 0;
+    int64_t bytes = group->replay_bytes;
+    group->replay_bytes = 0;
     group->dir->covered_bytes += bytes;
     return bytes;
 }
@@ -50,8 +50,8 @@ void replay_limit_release(struct group *group, int64_t bytes)
 
 void replay_limit_forget(struct group *group)
 {
-    memory_usage_add(&group->dir->replay, -group->memory.replay_bytes);
-    group->memory.replay_bytes = 0;
+    memory_usage_add(&group->dir->replay, -group->replay_bytes);
+    group->replay_bytes = 0;
 }
 
 bool replay_limit_is_near(const struct shard_dir *dir)

@@ -38,10 +38,10 @@ void group_move_note(struct group *group)
      * else with it meanwhile. */
     bool may_differ = place != NULL && group->raft != NULL && group->leads;
     int32_t move = moves ? partition_group_move(place) : 0;
-    group->move_told_ms = move == group->move ? group->move_told_ms : 0;
-    group->move = move;
-    if ((moves || may_differ) && !list_contains(&group->moving)) {
-        list_push_back(&replicas->moving, &group->moving);
+    group->move.told_ms = move == group->move.id ? group->move.told_ms : 0;
+    group->move.id = move;
+    if ((moves || may_differ) && !list_contains(&group->move.link)) {
+        list_push_back(&replicas->moving, &group->move.link);
     } else if (!moves && !may_differ) {
         group_move_end(group);
     }
@@ -50,8 +50,8 @@ void group_move_note(struct group *group)
 
 void group_move_end(struct group *group)
 {
-    if (list_contains(&group->moving)) {
-        list_remove(&group->moving);
+    if (list_contains(&group->move.link)) {
+        list_remove(&group->move.link);
     }
 }
 
@@ -146,7 +146,7 @@ bool group_is_near(const struct group *group, int32_t node)
 bool group_move_is_unknown(const struct group *group, const struct raft_message *message)
 {
     bool is_answer = message->kind == RAFT_APPEND_REPLY || message->kind == RAFT_HEARTBEAT_REPLY;
-    return is_answer && message->note != group->move &&
+    return is_answer && message->note != group->move.id &&
            (group_member_flags(group, message->from) & RAFT_VOTER) == 0 &&
            !planted(PLANT_EARLIER_STAY_COUNTS);
 }
@@ -185,7 +185,7 @@ void group_moves_tick(struct replicas *replicas)
     struct list_link *link = list_first(&replicas->moving);
     while (link != NULL) {
         struct list_link *next = list_next(&replicas->moving, link);
-        take_step(container_of(link, struct group, moving));
+        take_step(container_of(link, struct group, move.link));
         link = next;
     }
 }
@@ -196,13 +196,13 @@ void group_moves_each_done(struct replicas *replicas, uint64_t now_ms,
 {
     struct list_link *link = list_first(&replicas->moving);
     for (; link != NULL; link = list_next(&replicas->moving, link)) {
-        struct group *group = container_of(link, struct group, moving);
+        struct group *group = container_of(link, struct group, move.link);
         const struct partition_group *place = group_place(group);
         assert(place != NULL);
         if (partition_group_moves(place) && group->leads &&
-            now_ms - group->move_told_ms >= TELL_EVERY_MS &&
+            now_ms - group->move.told_ms >= TELL_EVERY_MS &&
             (is_there(group, place) || planted(PLANT_MOVE_ENDED_EARLY))) {
-            group->move_told_ms = now_ms;
+            group->move.told_ms = now_ms;
             each(context, group, partition_group_move(place));
         }
     }

@@ -13,9 +13,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/list.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/group.h"
-#include "broker/replica/replicas.h"
+
+struct replicas;
+struct group;
+
+/* A replica's part in a reassignment. */
+struct group_move {
+    struct list_link link; /* in the shard's `moving` */
+    uint64_t told_ms; /* when the controller was last told of its completion */
+    int32_t id; /* of the reassignment; 0: there is none */
+};
 
 /* The group's place in its topic's image; null: it has no topic, or is none of it. */
 const struct partition_group *group_place(const struct group *group);

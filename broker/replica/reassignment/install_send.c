@@ -95,8 +95,8 @@ static void fill_members(const struct group *group, struct arena *arena,
                          struct peer_install_request *request)
 {
     struct raft_member alone = {.id = group->shard->broker->node_id, .flags = RAFT_VOTER};
-    const struct raft_member *members = group->member_count > 0 ? group->members : &alone;
-    size_t count = group->member_count > 0 ? group->member_count : 1;
+    const struct raft_member *members = group->members.count > 0 ? group->members.items : &alone;
+    size_t count = group->members.count > 0 ? group->members.count : 1;
     request->members = arena_take(arena, count, sizeof *request->members);
     request->members_count = (int32_t)count;
     for (size_t i = 0; i < count; i++) {

@@ -122,10 +122,7 @@ static void checkpoint_written(struct log_job *job, enum status status)
 {
     struct install *install = container_of(job, struct install, job);
     struct group *group = install->group;
-    bool again = group->checkpoint_again;
-    assert(group->checkpointing);
-    group->checkpointing = false;
-    group->checkpoint_again = false;
+    bool again = group_checkpoint_unlock(group);
     if (status != STATUS_OK || group->closed) {
         end(install, KAFKA_KAFKA_STORAGE_ERROR);
         return;
@@ -185,7 +182,7 @@ static void all_flushed(struct install *install)
         end(install, KAFKA_KAFKA_STORAGE_ERROR);
         return;
     }
-    if (group->checkpointing) {
+    if (group->checkpoint.is_running) {
         end(install, KAFKA_OPERATION_NOT_ATTEMPTED); /* its index would replace this one's */
         return;
     }
@@ -196,7 +193,7 @@ static void all_flushed(struct install *install)
     for (int32_t i = 0; i < group->partition_count; i++) {
         log_cleaner_save_allowed(group->partitions[i]->log);
     }
-    group->checkpointing = true;
+    group_checkpoint_lock(group);
     fill_checkpoint(install);
     install->groups_path = log_dir_groups_path(group->dir->data->log_dir);
     install->job = (struct log_job){.run = write_checkpoint, .done = checkpoint_written,
@@ -333,7 +330,7 @@ static void discard(struct install *install, const struct partition *partition,
              "it again.", topic_log_name(group), partition->number,
              partition_log_end(partition->log), install->order->leader, allowed_offset,
              GROUP_LABEL(group));
-    group->io_pending++;
+    group_io_begin(group);
     end(install, KAFKA_OFFSET_OUT_OF_RANGE);
     bool is_still_behind = !group->closed && group->storage == STATUS_OK &&
                            raft_role(group->raft) != RAFT_LEADER &&
@@ -535,7 +532,7 @@ void install_take(struct group *group, struct install_order *order)
     install->order = order;
     install->unclean_term = (uint32_t)raft_unclean_term(group->raft);
     claims_take(&group->claims, CLAIM_CATCH_UP);
-    group->io_pending++;
+    group_io_begin(group);
     log_debug("replica", "Starting the catch-up of %s from node %d, up to Raft index %" PRIu64 ".",
               GROUP_LABEL(group), order->leader, order->index);
     advance(install);

@@ -132,7 +132,7 @@ void group_discard_to(struct group *group, const char *folder)
     disk_waits_hold(&discard->hold, group, group->dir);
     discard->hold.dir_failed = reopen;
     atomic_fetch_add(&group->shard->broker->groups_catching_up, 1);
-    group->io_pending++;
+    group_io_begin(group);
     group_close(group, false);
     for (size_t i = 0; i < count; i++) {
         discard->partitions[i] = group->partitions[i]->number;

@@ -93,7 +93,7 @@ static void returned(void *context, enum status status)
     struct removal *removal = memory_new_zero(1, sizeof *removal);
     removal->group = group;
     removal->job = (struct log_job){.run = remove_file, .done = removed};
-    group->io_pending++;
+    group_io_begin(group);
     log_writer_submit(group->dir->writer, group->dir->logs, &removal->job);
 }
 
@@ -102,7 +102,7 @@ void group_kept_return(struct group *group, struct journal_boot *boot, bool is_v
     if (boot == NULL) {
         return;
     }
-    group->turn = boot->turn + (boot->is_kept && is_void ? 1 : 0);
+    group_journal_set_turn(group, boot->turn + (boot->is_kept && is_void ? 1 : 0));
     if (group->takes_no_part) {
         return;
     }
@@ -147,12 +147,12 @@ static void file_written(struct log_job *job, enum status status)
 {
     struct aside *aside = container_of(job, struct aside, job);
     struct group *group = aside->group;
-    assert(group->checkpointing && group->takes_no_part);
-    group->checkpointing = false;
+    assert(group->takes_no_part);
+    group_checkpoint_unlock(group);
     if (status == STATUS_OK) {
         log_info("replica", "Spilled %zu journal records of the offline replica of %s to a file, "
                  "so that the journal can advance.", aside->kept.count, GROUP_LABEL(group));
-        group->boot->is_kept = true;
+        group->unread.boot->is_kept = true;
         let_go(group);
     } else if (status != STATUS_CLOSED) {
         log_warn("replica", "Cannot spill the journal records of the offline replica of %s: %s. "
@@ -166,9 +166,9 @@ static void file_written(struct log_job *job, enum status status)
 
 void group_kept_write(struct group *group)
 {
-    const struct journal_boot *boot = group->boot;
+    const struct journal_boot *boot = group->unread.boot;
     assert(group->takes_no_part && !group->closed);
-    if (boot == NULL || boot->is_unread || group->checkpointing) {
+    if (boot == NULL || boot->is_unread || group->checkpoint.is_running) {
         return;
     }
     if (boot->is_kept || planted(PLANT_LET_GO_UNKEPT)) {
@@ -190,7 +190,7 @@ void group_kept_write(struct group *group)
         }
     }
     aside->job = (struct log_job){.run = write_file, .done = file_written};
-    group->checkpointing = true;
-    group->io_pending++;
+    group_checkpoint_lock(group);
+    group_io_begin(group);
     log_writer_submit(group->dir->writer, group->dir->logs, &aside->job);
 }

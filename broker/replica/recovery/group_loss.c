@@ -47,10 +47,10 @@ struct group_loss {
 static bool has_several_voters(const struct group *group)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < group->member_count; i++) {
-        count += (group->members[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        count += (group->members.items[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
     }
-    assert(count <= group->member_count);
+    assert(count <= group->members.count);
     /* The checkpoint may be from a time when the others had left the voters. */
     int32_t replica_count = 0;
     if (group_place(group) != NULL) {
@@ -82,7 +82,7 @@ bool group_loss_is_total(struct group *group, const struct group_start *start)
         return false;
     }
     group_members_begin(group, start, &(struct checkpoint){.group = group->id});
-    return group->member_count == 0;
+    return group->members.count == 0;
 }
 
 /* Whoever finds the voters by asking does so in a cluster that is not new: the only voter can only
@@ -106,7 +106,7 @@ static bool is_only_voter(const struct group *group)
 static bool has_others(const struct group *group, const struct group_start *start)
 {
     const struct partition_group *place = group_place(group);
-    bool has = group->member_count > 0 || (place != NULL && partition_group_moves(place));
+    bool has = group->members.count > 0 || (place != NULL && partition_group_moves(place));
     for (size_t i = 0; i < start->latest_count; i++) {
         has = has || start->latest[i].id != group->shard->broker->node_id;
     }
@@ -121,14 +121,14 @@ static enum status begin_with_latest(struct group *group, const struct group_sta
         status = start->begin_with_latest(start->machine_state);
         group_members_set(group, start->latest, start->latest_count, 0);
     }
-    return status == STATUS_OK && group->member_count == 0 ? STATUS_CORRUPT : status;
+    return status == STATUS_OK && group->members.count == 0 ? STATUS_CORRUPT : status;
 }
 
 bool group_loss_of_checkpoint(struct group *group, const struct group_start *start,
                               enum status status)
 {
     struct journal_boot *boot = start->boot;
-    assert(group->raft == NULL && group->loss == NULL);
+    assert(group->raft == NULL && group->recovery.loss == NULL);
     if (start->is_discarded) {
         if (status == STATUS_NOT_FOUND && start->begin_with_latest != NULL) {
             group->storage = begin_with_latest(group, start);
@@ -183,9 +183,9 @@ static bool is_newcomer(const struct group *group)
 static void hold(struct group *group)
 {
     struct group_loss *loss = memory_new_zero(1, sizeof *loss);
-    assert(group->loss == NULL);
+    assert(group->recovery.loss == NULL);
     loss->group = group;
-    group->loss = loss;
+    group->recovery.loss = loss;
     atomic_fetch_add(&group->shard->broker->groups_catching_up, 1);
 }
 
@@ -193,18 +193,18 @@ static void hold(struct group *group)
 static void hold_again(struct group *group, const struct journal_boot *boot)
 {
     hold(group);
-    group->loss->is_marked = true;
-    group->records_loss = true;
+    group->recovery.loss->is_marked = true;
+    group->recovery.is_recorded = true;
     if (boot->loss == BOOT_TOLD) {
-        group->loss->term = boot->vote_term;
-        group->catch_up_to = boot->catch_up_to;
+        group->recovery.loss->term = boot->vote_term;
+        group->recovery.catch_up_to = boot->catch_up_to;
     }
 }
 
 void group_loss_begin(struct group *group, const struct group_start *start,
                       const struct journal_boot *boot, bool checkpoint_is_lost)
 {
-    group->catch_up_to = UINT64_MAX;
+    group->recovery.catch_up_to = UINT64_MAX;
     if (checkpoint_is_lost && start->boot != NULL) {
         leave_boot(group, start->boot);
     }
@@ -225,7 +225,7 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         return;
     }
     hold(group);
-    group->loss->lacks_checkpoint = checkpoint_is_lost && !planted(PLANT_BROKEN_LEFT);
+    group->recovery.loss->lacks_checkpoint = checkpoint_is_lost && !planted(PLANT_BROKEN_LEFT);
     if (is_lost && group->topic != NULL &&
         replicas_may_log(group->shard->replicas, REPLICAS_LOG_LOSS)) {
         log_warn("replica", "No local data for %s, and possibly other partitions; recovering from "
@@ -236,47 +236,47 @@ void group_loss_begin(struct group *group, const struct group_start *start,
 static void marked(void *context, enum status status)
 {
     struct group *group = context;
-    if (status != STATUS_OK || group->loss == NULL) {
+    if (status != STATUS_OK || group->recovery.loss == NULL) {
         return;
     }
-    group->loss->is_marked = true;
-    if (group->loss->lacks_checkpoint) {
+    group->recovery.loss->is_marked = true;
+    if (group->recovery.loss->lacks_checkpoint) {
         group_checkpoint(group);
     }
 }
 
 bool group_loss_lets_checkpoint(const struct group *group)
 {
-    return group->loss == NULL || group->loss->is_marked;
+    return group->recovery.loss == NULL || group->recovery.loss->is_marked;
 }
 
 void group_loss_checkpointed(struct group *group)
 {
-    if (group->loss != NULL) {
-        assert(group->loss->is_marked);
-        group->loss->lacks_checkpoint = false;
+    if (group->recovery.loss != NULL) {
+        assert(group->recovery.loss->is_marked);
+        group->recovery.loss->lacks_checkpoint = false;
     }
 }
 
 void group_loss_record(struct group *group)
 {
-    if (group->loss != NULL && !group->loss->is_marked) {
-        assert(raft_role(group->raft) == RAFT_FOLLOWER && !group->records_loss);
+    if (group->recovery.loss != NULL && !group->recovery.loss->is_marked) {
+        assert(raft_role(group->raft) == RAFT_FOLLOWER && !group->recovery.is_recorded);
         group_journal_save_loss(group, true, marked, group);
     }
 }
 
 void group_loss_fill(struct group *group, struct journal_record *vote)
 {
-    const struct group_loss *loss = group->loss;
-    group->records_loss = loss != NULL;
+    const struct group_loss *loss = group->recovery.loss;
+    group->recovery.is_recorded = loss != NULL;
     if (loss == NULL || planted(PLANT_LOSS_NOT_KEPT)) {
         return;
     }
     bool is_told = loss->term > 0 && vote->term >= loss->term;
-    assert(!is_told || group->catch_up_to != UINT64_MAX);
+    assert(!is_told || group->recovery.catch_up_to != UINT64_MAX);
     vote->tag = is_told ? BOOT_TOLD : BOOT_LOST;
-    vote->index = is_told ? group->catch_up_to : 0;
+    vote->index = is_told ? group->recovery.catch_up_to : 0;
 }
 
 static bool read_answer(struct view body, struct peer_confirm_response *response)
@@ -301,7 +301,7 @@ static void answered(struct peer_call *call, enum status status, struct slice bo
         return;
     }
     loss->term = (uint64_t)response.term;
-    loss->group->catch_up_to = (uint64_t)response.last_index;
+    loss->group->recovery.catch_up_to = (uint64_t)response.last_index;
     if (raft_term(loss->group->raft) >= loss->term) {
         group_journal_save_loss(loss->group, false, NULL, NULL);
     }
@@ -330,7 +330,7 @@ static bool may_ask(const struct group_loss *loss)
 
 void group_loss_tick(struct group *group, uint64_t now_ms)
 {
-    struct group_loss *loss = group->loss;
+    struct group_loss *loss = group->recovery.loss;
     if (loss == NULL || loss->term > 0 || now_ms < loss->next_ask_ms) {
         return;
     }
@@ -357,8 +357,8 @@ static bool asks_for_vote(const struct raft_message *message)
 
 bool group_loss_lets_pass(struct group *group, const struct raft_message *message)
 {
-    struct group_loss *loss = group->loss;
-    bool is_untold = group->catch_up_to == UINT64_MAX;
+    struct group_loss *loss = group->recovery.loss;
+    bool is_untold = group->recovery.catch_up_to == UINT64_MAX;
     assert(loss == NULL || loss->group == group);
     if (loss != NULL && !planted(PLANT_LEADER_BELIEVED)) {
         if (message->term > loss->term && may_ask(loss) && is_leaders(message)) {
@@ -368,14 +368,15 @@ bool group_loss_lets_pass(struct group *group, const struct raft_message *messag
     }
     bool wants = is_untold && (loss != NULL || group->topic == NULL);
     if (wants && message->kind == RAFT_APPEND && message->term >= raft_term(group->raft)) {
-        group->catch_up_to = message->index + message->entry_count;
+        group->recovery.catch_up_to = message->index + message->entry_count;
     }
     return true;
 }
 
 bool group_loss_lets_lead(const struct group *group, uint64_t term)
 {
-    return group->loss == NULL || (group->loss->term > 0 && term >= group->loss->term) ||
+    return group->recovery.loss == NULL ||
+           (group->recovery.loss->term > 0 && term >= group->recovery.loss->term) ||
            planted(PLANT_LEADER_BELIEVED);
 }
 
@@ -383,20 +384,20 @@ bool group_loss_lets_lead(const struct group *group, uint64_t term)
 static void uncount(struct group *group)
 {
     int before = atomic_fetch_sub(&group->shard->broker->groups_catching_up, 1);
-    assert(group->loss == NULL && before > 0);
+    assert(group->recovery.loss == NULL && before > 0);
     (void)before;
-    group->is_rejoining = false;
+    group->recovery.is_rejoining = false;
 }
 
 static void leave(struct group *group)
 {
-    assert(group->loss != NULL && !group->is_rejoining);
-    group->is_rejoining = true;
-    if (group->loss->is_asking) {
-        peers_cancel(group->shard, &group->loss->call);
+    assert(group->recovery.loss != NULL && !group->recovery.is_rejoining);
+    group->recovery.is_rejoining = true;
+    if (group->recovery.loss->is_asking) {
+        peers_cancel(group->shard, &group->recovery.loss->call);
     }
-    free(group->loss);
-    group->loss = NULL;
+    free(group->recovery.loss);
+    group->recovery.loss = NULL;
 }
 
 /* All entries in its log are of the confirmed leader or of later ones, which have what is
@@ -404,19 +405,20 @@ static void leave(struct group *group)
  * lost. */
 static bool has_caught_up(const struct group *group)
 {
-    bool is_heard = raft_term(group->raft) >= group->loss->term || planted(PLANT_CAUGHT_UP_UNHEARD);
+    bool is_heard =
+        raft_term(group->raft) >= group->recovery.loss->term || planted(PLANT_CAUGHT_UP_UNHEARD);
     uint64_t durable = planted(PLANT_COMPLETE_UNSYNCED) ? raft_last_index(group->raft)
                                                         : raft_durable_index(group->raft);
-    return is_heard && durable >= group->catch_up_to;
+    return is_heard && durable >= group->recovery.catch_up_to;
 }
 
 bool group_loss_is_over(struct group *group)
 {
-    if (group->is_rejoining &&
+    if (group->recovery.is_rejoining &&
         (raft_is_saved(group->raft) || planted(PLANT_COMPLETE_UNSYNCED))) {
         uncount(group);
     }
-    if (group->loss == NULL || group->storage != STATUS_OK || !has_caught_up(group)) {
+    if (group->recovery.loss == NULL || group->storage != STATUS_OK || !has_caught_up(group)) {
         return false;
     }
     leave(group);
@@ -427,7 +429,7 @@ bool group_loss_is_over(struct group *group)
 
 void group_loss_rejoined(struct group *group)
 {
-    if (group->records_loss && group->loss == NULL && !group->closed) {
+    if (group->recovery.is_recorded && group->recovery.loss == NULL && !group->closed) {
         group_journal_save_loss(group, false, NULL, NULL);
     }
 }
@@ -441,15 +443,16 @@ void group_loss_none(struct group *group)
 
 bool group_loss_is_recorded(const struct group *group)
 {
-    return group->loss != NULL && group->loss->is_marked && !group->loss->lacks_checkpoint;
+    return group->recovery.loss != NULL && group->recovery.loss->is_marked &&
+           !group->recovery.loss->lacks_checkpoint;
 }
 
 void group_loss_end(struct group *group)
 {
-    if (group->loss != NULL) {
+    if (group->recovery.loss != NULL) {
         leave(group);
     }
-    if (group->is_rejoining) {
+    if (group->recovery.is_rejoining) {
         uncount(group);
     }
 }

@@ -22,9 +22,26 @@
 #ifndef OTTLA_BROKER_REPLICA_RECOVERY_GROUP_LOSS_H
 #define OTTLA_BROKER_REPLICA_RECOVERY_GROUP_LOSS_H
 
-#include "broker/replica/group.h"
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
+
+struct journal_boot;
+struct group_start;
+struct group;
+
+/* The state of a recovering replica. */
+struct group_recovery {
+    /* null unless it has lost its votes and entries, and does not vote yet. */
+    struct group_loss *loss;
+    /* the leader's last index at the first contact or the confirmation; UINT64_MAX: unknown.
+     * The metadata log has it without a loss too. */
+    uint64_t catch_up_to;
+    bool is_rejoining; /* it has caught up, and its vote is not synced yet */
+    bool is_recorded; /* its latest vote in the journal says that it is recovering */
+};
 
 /* Whether the replica was lost with its directory, and has become the only one before its rebuild
  * began. It must stay offline. */

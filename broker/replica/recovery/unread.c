@@ -15,6 +15,7 @@
 #include "broker/replica/group_journal.h"
 #include "broker/replica/group_members.h"
 #include "broker/replica/partition.h"
+#include "broker/replica/replicas.h"
 #include "broker/replica/topic_logs.h"
 #include "io/clock.h"
 
@@ -29,12 +30,12 @@ bool unread_at_opening(const struct group *group)
 void unread_note(struct group *group, const struct group_start *start)
 {
     struct replicas *replicas = group->shard->replicas;
-    assert(group->storage != STATUS_OK && !list_contains(&group->unread));
-    group->is_unread = true;
+    assert(group->storage != STATUS_OK && !list_contains(&group->unread.link));
+    group->unread.is_unread = true;
     /* What it lacks, if it lacks something, is not known yet: the directory is not whole before. */
     atomic_fetch_add(&group->shard->broker->groups_catching_up, 1);
-    group->existed = start->existed;
-    group->boot = start->boot;
+    group->unread.existed = start->existed;
+    group->unread.boot = start->boot;
     if (start->boot != NULL) {
         start->boot->used = true; /* and kept for the next time */
     }
@@ -43,17 +44,17 @@ void unread_note(struct group *group, const struct group_start *start)
         group->partitions[i]->damaged = true;
     }
     if (group->topic != NULL && !planted(PLANT_UNREAD_STAYS)) {
-        group->unread_ms = clock_monotonic_ms();
-        list_push_back(&replicas->unread, &group->unread);
+        group->unread.failed_ms = clock_monotonic_ms();
+        list_push_back(&replicas->unread, &group->unread.link);
     }
 }
 
 void unread_end(struct group *group)
 {
-    if (list_contains(&group->unread)) {
-        list_remove(&group->unread);
+    if (list_contains(&group->unread.link)) {
+        list_remove(&group->unread.link);
     }
-    if (group->is_unread) {
+    if (group->unread.is_unread) {
         int before = atomic_fetch_sub(&group->shard->broker->groups_catching_up, 1);
         assert(before > 0);
         (void)before;
@@ -66,7 +67,7 @@ static void open_again(struct replicas *replicas, struct group *group,
     assert(group->topic != NULL && group->io_pending == 0);
     struct topic_image *topic = topic_image_ref(group->topic);
     struct group_start start = {.id = group->id, .dir = group->dir, .topic = topic,
-                                .boot = group->boot, .existed = group->existed};
+                                .boot = group->unread.boot, .existed = group->unread.existed};
     group_close(group, false);
     if (start.boot != NULL) {
         start.boot->used = false; /* it has all that the journal had */
@@ -80,13 +81,13 @@ void unread_tick(struct replicas *replicas, uint64_t now_ms,
 {
     struct list_link *link;
     while ((link = list_first(&replicas->unread)) != NULL) {
-        struct group *group = container_of(link, struct group, unread);
-        assert(group->is_unread && !group->closed);
-        if (now_ms - group->unread_ms < UNREAD_EVERY_MS) {
+        struct group *group = container_of(link, struct group, unread.link);
+        assert(group->unread.is_unread && !group->closed);
+        if (now_ms - group->unread.failed_ms < UNREAD_EVERY_MS) {
             return; /* those behind it are younger */
         }
         if (group->io_pending > 0) { /* its records are being set aside */
-            group->unread_ms = now_ms;
+            group->unread.failed_ms = now_ms;
             list_remove(link);
             list_push_back(&replicas->unread, link);
             continue;
@@ -99,13 +100,14 @@ void unread_log(struct group *group, enum status status)
 {
     struct raft_event transfer = {.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE};
     uint64_t now_ms = clock_monotonic_ms();
-    assert(!group->closed && now_ms >= group->unread_ms);
-    bool is_due = group->unread_ms == 0 || now_ms - group->unread_ms >= HAND_OVER_EVERY_MS;
+    assert(!group->closed && now_ms >= group->unread.failed_ms);
+    bool is_due =
+        group->unread.failed_ms == 0 || now_ms - group->unread.failed_ms >= HAND_OVER_EVERY_MS;
     bool is_local = status == STATUS_IO || status == STATUS_CORRUPT;
     if (!is_local || !is_due || !group->leads || !group_is_replicated(group)) {
         return;
     }
-    group->unread_ms = now_ms;
+    group->unread.failed_ms = now_ms;
     log_warn("replica", "Cannot read the log of %s; transferring its leadership to another "
              "replica. Check the disk.", GROUP_LABEL(group));
     group_step(group, &transfer);

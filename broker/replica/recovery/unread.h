@@ -9,8 +9,25 @@
 #ifndef OTTLA_BROKER_REPLICA_RECOVERY_UNREAD_H
 #define OTTLA_BROKER_REPLICA_RECOVERY_UNREAD_H
 
-#include "broker/replica/group.h"
-#include "broker/replica/replicas.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/list.h"
+#include "base/status.h"
+
+struct shard;
+struct replicas;
+struct group_start;
+struct group;
+
+/* The state of a replica whose files could not be read. */
+struct group_unread {
+    struct list_link link; /* in the shard's `unread`, until it is opened again */
+    uint64_t failed_ms; /* when a read last failed; 0: never */
+    struct journal_boot *boot; /* the journal's records of a replica that takes no part */
+    bool is_unread; /* it takes no part because of a failed read */
+    bool existed; /* as in its struct group_start */
+};
 
 enum { UNREAD_EVERY_MS = 5000 };
 

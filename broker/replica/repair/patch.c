@@ -74,8 +74,8 @@ static bool ask_next_member(struct patch *patch, struct group *group)
 {
     const struct broker *broker = group->shard->broker;
     const struct partition *partition = group_log(group, patch->read.log, false);
-    while (partition != NULL && partition->log != NULL && patch->member < group->member_count) {
-        int32_t node = group->members[patch->member++].id;
+    while (partition != NULL && partition->log != NULL && patch->member < group->members.count) {
+        int32_t node = group->members.items[patch->member++].id;
         if (node != broker->node_id && peers_is_alive(broker, node)) {
             int64_t start = partition_log_start(partition->log);
             patch->read.node = node;

@@ -204,7 +204,7 @@ static void reset_raft(struct group *group)
     struct group_start start = {.id = group->id,
                                 .dir = group->dir,
                                 .topic = topic_image_ref(group->topic),
-                                .boot = group->boot,
+                                .boot = group->unread.boot,
                                 .existed = true,
                                 .is_discarded = true};
     group_close(group, false);
@@ -226,8 +226,8 @@ static void reset(struct repair *repair)
         reset_raft(group);
         return;
     }
-    if (group->boot != NULL) {
-        boot_release(group->boot);
+    if (group->unread.boot != NULL) {
+        boot_release(group->unread.boot);
     }
     group_discard(group);
 }
@@ -253,7 +253,7 @@ static void advance(struct repair *repair, uint64_t now_ms)
         if (group->topic != NULL) {
             reset(repair);
         }
-    } else if (now_ms < repair->next_ms || group->member_count == 0) {
+    } else if (now_ms < repair->next_ms || group->members.count == 0) {
         return;
     } else if (is_offline(group)) {
         check_sources(repair);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
@@ -60,9 +61,9 @@ static size_t list_voters(const struct group *group, int32_t voters[RAFT_MEMBERS
         }
         return count;
     }
-    for (uint32_t i = 0; i < group->member_count; i++) {
-        if (is_voter(&group->members[i])) {
-            voters[count++] = group->members[i].id;
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        if (is_voter(&group->members.items[i])) {
+            voters[count++] = group->members.items[i].id;
         }
     }
     return count;

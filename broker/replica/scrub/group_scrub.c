@@ -152,9 +152,9 @@ static enum status step_difference(struct group_scrub *scrub, const struct parti
     struct range_scrub *range = &scrub->range;
     struct group *group = log->group;
     uint32_t voters = 0;
-    for (uint32_t i = 0; i < group->member_count; i++) {
-        int32_t node = group->members[i].id;
-        bool votes = (group->members[i].flags & RAFT_LEARNER) == 0;
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        int32_t node = group->members.items[i].id;
+        bool votes = (group->members.items[i].flags & RAFT_LEARNER) == 0;
         voters += votes;
         if (votes && i >= range->member && node != range->leader && node != raft_id(group->raft)) {
             range->member = i + 1;

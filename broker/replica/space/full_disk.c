@@ -126,7 +126,7 @@ static void refreshed(struct confirm *confirm, bool leads)
 /* A quiesced group would never learn that its followers have space again. */
 static void refresh_followers(struct group *group)
 {
-    if (group_is_replicated(group) && list_is_empty(&group->confirms)) {
+    if (group_is_replicated(group) && list_is_empty(&group->confirms.waiting)) {
         struct confirm *confirm = memory_new_zero(1, sizeof *confirm);
         confirm->done = refreshed;
         group_confirm(group, confirm);

@@ -546,7 +546,7 @@ void node_press(struct sim_node *node)
         const struct group *group = node->broker->shards[i].replicas->groups;
         for (; group != NULL && count < PRESSED_MOST; group = group->by_id.next) {
             /* A journal names only groups that it has records of. */
-            if (group->raft == NULL || group->loss != NULL || raft_term(group->raft) > 0) {
+            if (group->raft == NULL || group->recovery.loss != NULL || raft_term(group->raft) > 0) {
                 ids[count++] = group->id;
             }
         }

@@ -20,7 +20,7 @@ bool caching_lacks_tail(struct sim_node *node)
         const struct group *group = node->broker->shards[i].replicas->groups;
         for (; group != NULL; group = group->by_id.next) {
             if (raft_may_lack_tail(group->raft) || group->storage != STATUS_OK ||
-                group->loss != NULL) {
+                group->recovery.loss != NULL) {
                 return true;
             }
         }

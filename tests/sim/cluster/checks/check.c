@@ -143,8 +143,9 @@ bool check_may_have(int32_t id, uint64_t group, uint64_t index)
 {
     const struct sim_node *node = node_find(id);
     const struct group *here = node == NULL ? NULL : group_on(node, group);
-    return here == NULL || here->storage != STATUS_OK || here->loss != NULL || node->lost_disk ||
-           raft_may_lack_tail(here->raft) || raft_durable_index(here->raft) >= index;
+    return here == NULL || here->storage != STATUS_OK || here->recovery.loss != NULL ||
+           node->lost_disk || raft_may_lack_tail(here->raft) ||
+           raft_durable_index(here->raft) >= index;
 }
 
 static bool majority_may_have(const struct term_leader *leader, uint8_t flag, uint64_t index)

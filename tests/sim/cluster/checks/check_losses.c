@@ -137,12 +137,12 @@ static size_t order_of(const struct group *group)
 {
     for (size_t i = 0; i < moves.count; i++) {
         const struct move *move = growing_at(&moves, i);
-        if (move->group == group->id && move->number == group->move) {
+        if (move->group == group->id && move->number == group->move.id) {
             return i + 1;
         }
     }
     struct move *move = growing_add(&moves);
-    *move = (struct move){.group = group->id, .number = group->move};
+    *move = (struct move){.group = group->id, .number = group->move.id};
     return moves.count;
 }
 
@@ -167,7 +167,7 @@ void __wrap_group_move_note(struct group *group)
 {
     __real_group_move_note(group);
     struct known_move *known = known_move_of(node_current(), group->id);
-    if (group->move != 0) {
+    if (group->move.id != 0) {
         known->order = order_of(group);
     } else if (known->order > 0) {
         struct move *move = growing_at(&moves, known->order - 1);
@@ -196,7 +196,7 @@ static bool is_of_before(const struct sim_node *node, const struct group *group)
     const struct broker *broker = node->broker;
     const struct replicas *replicas =
         broker == NULL ? NULL : broker->shards[group->id % (unsigned)broker->shard_count].replicas;
-    return group->move != 0 && replicas != NULL && replicas_group(replicas, group->id) != NULL &&
+    return group->move.id != 0 && replicas != NULL && replicas_group(replicas, group->id) != NULL &&
            !partition_group_was_on(group_place(group), node->id) &&
            known_move_of(node, group->id)->order < first_move_of(group);
 }
@@ -281,12 +281,12 @@ bool __wrap_group_loss_lets_pass(struct group *group, const struct raft_message 
 {
     bool passes = __real_group_loss_lets_pass(group, message);
     struct loss *loss = loss_of(node_current()->id, group->id);
-    if (passes && loss != NULL && group->loss != NULL) {
+    if (passes && loss != NULL && group->recovery.loss != NULL) {
         loss->is_written = true;
     }
     bool is_leaders = message->kind == RAFT_APPEND || message->kind == RAFT_HEARTBEAT;
     bool is_fresh = raft_last_index(group->raft) == 0 && raft_term(group->raft) == 0;
-    bool is_wary = group->loss != NULL || (is_fresh && comes_by_move(group));
+    bool is_wary = group->recovery.loss != NULL || (is_fresh && comes_by_move(group));
     world_require(!passes || !is_leaders || !is_wary || was_confirmed(group->id, message->term),
                   "group %" PRIu64 ": node %d, which lost its part, believes node %d in term %"
                   PRIu64, group->id, node_current()->id, message->from, message->term);
@@ -316,9 +316,11 @@ bool __wrap_group_loss_is_over(struct group *group)
                   "group %" PRIu64 ": node %d, which lost its part, votes again in term %" PRIu64
                   ", before that of every leader it may believe", group->id, node_current()->id,
                   raft_term(group->raft));
-    world_require(!is_over || raft_durable_index(group->raft) >= group->catch_up_to,
-                  "group %" PRIu64 ": node %d, which lost its part, votes again before entry %"
-                  PRIu64 " is on its disk", group->id, node_current()->id, group->catch_up_to);
+    world_require(!is_over || raft_durable_index(group->raft) >= group->recovery.catch_up_to,
+                  "group %" PRIu64
+                  ": node %d, which lost its part, votes again before entry %" PRIu64
+                  " is on its disk",
+                  group->id, node_current()->id, group->recovery.catch_up_to);
     if (is_over) {
         check_checkpoint(group);
     }

@@ -31,8 +31,8 @@ static size_t history_count;
 static uint64_t checksum(const struct group *group)
 {
     struct raft_member alone = {.id = node_current()->id, .flags = RAFT_VOTER};
-    const struct raft_member *members = group->member_count > 0 ? group->members : &alone;
-    size_t count = group->member_count > 0 ? group->member_count : 1;
+    const struct raft_member *members = group->members.count > 0 ? group->members.items : &alone;
+    size_t count = group->members.count > 0 ? group->members.count : 1;
     uint64_t sum = 0;
     for (size_t i = 0; i < count; i++) {
         uint64_t member = (uint64_t)(uint32_t)members[i].id << 8 | members[i].flags;
@@ -88,7 +88,7 @@ void __wrap_group_members_apply(struct group *group, const struct raft_entry *en
 void __wrap_group_members_apply(struct group *group, const struct raft_entry *entry)
 {
     __real_group_members_apply(group, entry);
-    assert(group->members_index == entry->index);
+    assert(group->members.index == entry->index);
     note(group->id, entry->index, checksum(group));
 }
 

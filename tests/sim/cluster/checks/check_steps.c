@@ -400,14 +400,16 @@ void __wrap_journal_mark(struct journal *journal, uint64_t group, uint64_t index
 static void check_caught_up(const struct group *group)
 {
     bool is_new = group->topic == NULL && raft_last_index(group->raft) == 0; /* so is the cluster */
-    bool is_told = check_losses_ended_here(group->id) && group->catch_up_to != UINT64_MAX;
+    bool is_told = check_losses_ended_here(group->id) && group->recovery.catch_up_to != UINT64_MAX;
     if (is_new || !is_told) {
-        world_require(is_new || group->loss == NULL, "node %d counts as complete before group %"
-                      PRIu64 " has caught up", node_current()->id, group->id);
+        world_require(is_new || group->recovery.loss == NULL,
+                      "node %d counts as complete before group %" PRIu64 " has caught up",
+                      node_current()->id, group->id);
         return;
     }
-    uint64_t wanted =
-        group->catch_up_to < group->applied_index ? group->catch_up_to : group->applied_index;
+    uint64_t wanted = group->recovery.catch_up_to < group->applied_index
+                          ? group->recovery.catch_up_to
+                          : group->applied_index;
     world_require(raft_durable_index(group->raft) >= wanted,
                   "node %d counts as complete before entry %" PRIu64 " of group %" PRIu64
                   " is on its disk", node_current()->id, wanted, group->id);

@@ -44,8 +44,8 @@ void bit_flips_check(const struct sim_node *node)
 static bool has_other_copies(const struct group *group)
 {
     int voters = 0;
-    for (uint32_t i = 0; i < group->member_count; i++) {
-        voters += (group->members[i].flags & RAFT_VOTER) != 0;
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        voters += (group->members.items[i].flags & RAFT_VOTER) != 0;
     }
     return voters >= MIN_VOTERS;
 }

@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "messages/alter_partition_reassignments.h"
 #include "messages/elect_leaders.h"

@@ -37,7 +37,7 @@ static struct world *world_new(void)
         group->topic = &world->topic;
         group->shard = &world->benches[0]->shard;
         list_init(&group->installs);
-        list_init(&group->confirms);
+        list_init(&group->confirms.waiting);
     }
     world->shard = &world->benches[0]->shard;
     struct replicas *replicas = world->shard->replicas;
