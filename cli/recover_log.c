@@ -7,7 +7,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/metadata/image.h"
 #include "broker/quorum/history_guard.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/recovery/boot.h"
 #include "io/file.h"
 #include "io/file_whole.h"

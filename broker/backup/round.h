@@ -5,7 +5,7 @@
 
 #include "broker/backup/defaults.h"
 #include "broker/metadata/image.h"
-#include "broker/replica/tiering/group_backup.h"
+#include "broker/replica/jobs/tiering/group_backup.h"
 #include "messages/backups.h"
 
 struct round_topic {

@@ -9,7 +9,7 @@
 #include "base/planted.h"
 #include "broker/coordinator/hosted.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 

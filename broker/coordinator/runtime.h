@@ -15,8 +15,8 @@
 #include "base/view.h"
 #include "broker/coordinator/common/exchange.h"
 #include "broker/net/shard.h"
-#include "broker/replica/confirm.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/confirm.h"
+#include "broker/replica/core/group.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 

@@ -5,8 +5,8 @@
 #include "base/memory.h"
 #include "broker/coordinator/hosted.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/batch_limit.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/batch_limit.h"
+#include "broker/replica/core/partition.h"
 #include "io/clock.h"
 #include "protocol/records.h"
 

@@ -13,7 +13,7 @@
 #include "broker/peer/liveness.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/routes/reach.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/replicas.h"
 #include "messages/errors.h"

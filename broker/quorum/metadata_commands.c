@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/peer/histories.h"
-#include "broker/replica/batch_limit.h"
+#include "broker/replica/core/batch_limit.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/records.h"

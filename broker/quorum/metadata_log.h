@@ -14,7 +14,7 @@
 
 #include "base/list.h"
 #include "broker/metadata/image.h"
-#include "broker/replica/confirm.h"
+#include "broker/replica/core/confirm.h"
 #include "broker/net/shard.h"
 
 struct broker;

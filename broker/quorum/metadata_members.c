@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/config/listeners.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"

@@ -17,7 +17,7 @@
 #include "base/memory.h"
 #include "broker/metadata/change_set.h"
 #include "broker/replica/replicas.h"
-#include "broker/quorum/leftovers.h"
+#include "broker/replica/recovery/leftovers.h"
 #include "broker/quorum/metadata_members.h"
 #include "messages/errors.h"
 

@@ -12,7 +12,7 @@
 #include "broker/replica/log_reader.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/quorum/format_upgrade.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/quorum/lag/metadata_progress.h"
 #include "broker/quorum/quorum_times.h"

@@ -12,15 +12,15 @@
 #include "base/view.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/image.h"
-#include "broker/replica/admission.h"
-#include "broker/replica/compaction/cleaner.h"
+#include "broker/replica/core/admission.h"
+#include "broker/replica/jobs/compaction/cleaner.h"
 #include "broker/replica/delay/delay_leader.h"
 #include "broker/replica/dirs/disk_waits.h"
-#include "broker/replica/early.h"
-#include "broker/replica/elections.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/early.h"
+#include "broker/replica/core/elections.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/leadership/leadership.h"
-#include "broker/replica/linger.h"
+#include "broker/replica/core/linger.h"
 #include "broker/replica/leadership/metadata_lag.h"
 #include "broker/net/shard.h"
 #include "raft/raft.h"
@@ -113,7 +113,7 @@ struct replicas {
     uint64_t checkpoint_interval_ms;
     uint64_t next_retention_ms;
     uint64_t last_retention_ms;
-    struct awaited *awaited;          /* broker/replica/awaited.h */
+    struct awaited *awaited;          /* broker/replica/core/awaited.h */
     struct metadata_update *update;   /* is here until groups_starting is 0 again */
     const struct image_changes *deferred_changes; /* of the first update; see replicas_change */
     unsigned groups_starting;         /* not open yet, or without a leader */

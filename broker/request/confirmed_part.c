@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "messages/errors.h"
 
 void confirmed_part_add(struct fan_out *fan, struct confirmed_part *part,

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "broker/request/fan_out.h"
-#include "broker/replica/confirm.h"
+#include "broker/replica/core/confirm.h"
 
 struct topic_image;
 

@@ -12,7 +12,7 @@
 #include "broker/replica/read/log_info.h"
 #include "broker/replica/read/read.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/retention/hold.h"
+#include "broker/replica/jobs/retention/hold.h"
 #include "broker/request/node_call.h"
 #include "broker/share/state_call.h"
 #include "messages/offset_fetch.h"

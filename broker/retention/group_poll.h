@@ -1,5 +1,5 @@
 /* Reads the offsets of the groups in ottla.retention.groups, for the partitions that a shard leads,
- * and passes them to broker/replica/retention/hold.h. */
+ * and passes them to broker/replica/jobs/retention/hold.h. */
 #ifndef OTTLA_BROKER_RETENTION_GROUP_POLL_H
 #define OTTLA_BROKER_RETENTION_GROUP_POLL_H
 

@@ -13,7 +13,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/hello.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "broker/share/leader.h"

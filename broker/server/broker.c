@@ -43,7 +43,7 @@
 #include "broker/config/cordon.h"
 #include "broker/config/value.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/scrub/scrubber.h"
+#include "broker/replica/jobs/scrub/scrubber.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quota/ledger.h"
@@ -72,7 +72,7 @@ enum {
     STOP_DEADLINE_MS = 1500,
     CHECKPOINTS_MS = 800,        /* of it, at least */
     RETURN_MS = 100,             /* clients may come back once */
-    ADMITTED_PART = 16,          /* of the journal (broker/replica/admission.h) */
+    ADMITTED_PART = 16,          /* of the journal (broker/replica/core/admission.h) */
 };
 
 /* On shard 0, or after it has ended. */

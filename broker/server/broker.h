@@ -13,7 +13,7 @@
 #include "broker/config/listeners.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
-#include "broker/replica/admission.h"
+#include "broker/replica/core/admission.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/producers/first_sequences.h"

@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/replica/dirs/dir_failure.h"
+#include "broker/replica/jobs/dirs/dir_failure.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/replicas.h"
 #include "broker/server/broker.h"

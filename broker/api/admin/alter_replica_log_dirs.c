@@ -9,7 +9,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/replica/dirs/dir_assign.h"
-#include "broker/replica/dirs/dir_move.h"
+#include "broker/replica/jobs/dirs/dir_move.h"
 #include "broker/request/authorize.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/replicas.h"

@@ -7,7 +7,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/replica/dirs/dir_assign.h"
-#include "broker/replica/dirs/dir_move.h"
+#include "broker/replica/jobs/dirs/dir_move.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/cluster_image.h"

@@ -15,7 +15,7 @@
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/controller/controller.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "messages/errors.h"
 #include "messages/peer_placement.h"

@@ -10,7 +10,7 @@
 #include "broker/config/listeners.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/image.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/liveness.h"

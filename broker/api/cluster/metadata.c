@@ -22,7 +22,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/in_sync.h"
+#include "broker/replica/core/in_sync.h"
 #include "broker/peer/lag.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/replicas.h"

@@ -9,7 +9,7 @@
 #include "broker/metadata/image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/replicas.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/voters/voter_address.h"

@@ -9,7 +9,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/tiering/group_backup.h"
+#include "broker/replica/jobs/tiering/group_backup.h"
 #include "broker/request/fan_out.h"
 #include "io/clock.h"
 #include "messages/backups.h"

@@ -5,7 +5,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/read/log_info.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/retention/hold.h"
+#include "broker/replica/jobs/retention/hold.h"
 #include "broker/config/guards.h"
 #include "broker/request/authorize.h"
 #include "broker/request/name_set.h"

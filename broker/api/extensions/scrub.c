@@ -3,7 +3,7 @@
 
 #include "broker/api/extensions/handlers.h"
 #include "broker/node.h"
-#include "broker/replica/scrub/scrubber.h"
+#include "broker/replica/jobs/scrub/scrubber.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"

@@ -16,7 +16,7 @@
 #include "broker/api/groups/offsets_group.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/accounting.h"
 #include "broker/request/authorize.h"

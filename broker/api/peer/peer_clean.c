@@ -1,13 +1,13 @@
 /* PeerClean: a replica asks how far this one has compacted a partition, and below which offset
- * tombstones may be purged (broker/replica/compaction/purge_poll.h). */
+ * tombstones may be purged (broker/replica/jobs/compaction/purge_poll.h). */
 #include <assert.h>
 
 #include "broker/api/handlers.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
-#include "broker/replica/compaction/purge_poll.h"
-#include "broker/replica/group_members.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/jobs/compaction/purge_poll.h"
+#include "broker/replica/core/group_members.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"

@@ -3,7 +3,7 @@
 #include "broker/api/handlers.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
-#include "broker/replica/confirm.h"
+#include "broker/replica/core/confirm.h"
 #include "broker/replica/divergence/compare.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request.h"

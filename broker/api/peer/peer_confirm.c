@@ -4,7 +4,7 @@
 
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
-#include "broker/replica/confirm.h"
+#include "broker/replica/core/confirm.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/liveness.h"
 #include "messages/errors.h"

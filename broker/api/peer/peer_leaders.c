@@ -10,7 +10,7 @@
 #include "broker/node.h"
 #include "broker/request/request.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/awaited.h"
+#include "broker/replica/core/awaited.h"
 #include "broker/replica/replicas.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"

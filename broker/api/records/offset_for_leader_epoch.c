@@ -7,7 +7,7 @@
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "messages/offset_for_leader_epoch.h"
 
 struct epoch_part {

@@ -14,7 +14,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/tiering/group_backup.h"
+#include "broker/replica/jobs/tiering/group_backup.h"
 
 enum { MARKER_COUNT_BITS = 40 }; /* for the markers of one machine */
 

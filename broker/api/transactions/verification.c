@@ -5,7 +5,7 @@
 
 #include "broker/api/transactions/host.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "messages/add_partitions_to_txn.h"
 
 /* The coordinator may itself wait for the markers of the previous transaction. */

@@ -9,7 +9,7 @@
 #include "broker/peer/only_voter.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/quorum/recovery/recovery_file.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "io/random.h"
 #include "messages/errors.h"
 #include "messages/ottla_records.h"

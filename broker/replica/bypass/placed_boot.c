@@ -10,12 +10,12 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/bypass/placing.h"
 #include "broker/replica/bypass/run_record.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "broker/replica/recovery/boot.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 #include "io/file_whole.h"
 
 struct boot_place {

@@ -7,8 +7,8 @@
 #include "base/bytes.h"
 #include "broker/replica/bypass/run_record.h"
 #include "broker/replica/delay/multi_entry.h"
-#include "broker/replica/group_journal.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 
 enum { SEARCHED_ENTRIES_MOST = 4096, CHECKPOINT_PERCENT = 66 };

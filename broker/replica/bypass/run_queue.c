@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "broker/config/config.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
 

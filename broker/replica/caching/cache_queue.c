@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "base/min_max.h"
 #include "broker/replica/caching/cache_state.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "io/file.h"

@@ -7,7 +7,7 @@
 #include "base/buffer.h"
 #include "broker/replica/bypass/run_record.h"
 #include "broker/replica/caching/write_cache.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 
 struct cached_entry {
     struct journal_record record; /* owns its payload */

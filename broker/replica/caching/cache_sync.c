@@ -4,8 +4,8 @@
 
 #include "base/memory.h"
 #include "broker/replica/caching/cache_state.h"
-#include "broker/replica/group_journal.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/partition.h"
 #include "storage/cache/log_cache.h"
 
 enum { MIN_SYNC_BATCHES = 8 }; /* times the run queue's `min_batch_bytes` */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "broker/replica/bypass/run_record.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "storage/cache/cache_file.h"
 
 static uint64_t last_index(const struct journal_boot *part)

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "broker/replica/caching/cache_state.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "storage/cache/log_cache.h"
 
 struct held_batch {

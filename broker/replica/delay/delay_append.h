@@ -3,7 +3,7 @@
 #ifndef OTTLA_BROKER_REPLICA_DELAY_DELAY_APPEND_H
 #define OTTLA_BROKER_REPLICA_DELAY_DELAY_APPEND_H
 
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "protocol/records.h"
 
 /* producer_state_check for any partition. A duplicate that has only delayed records has the base

@@ -2,7 +2,7 @@
 #ifndef OTTLA_BROKER_REPLICA_DELAY_DELAY_EXPORT_H
 #define OTTLA_BROKER_REPLICA_DELAY_DELAY_EXPORT_H
 
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "messages/mirrors.h"
 #include "storage/log_prefetch.h"
 

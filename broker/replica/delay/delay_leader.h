@@ -3,7 +3,7 @@
 #ifndef OTTLA_BROKER_REPLICA_DELAY_DELAY_LEADER_H
 #define OTTLA_BROKER_REPLICA_DELAY_DELAY_LEADER_H
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "storage/delay/schedule_format.h"
 #include "storage/log_prefetch.h"
 

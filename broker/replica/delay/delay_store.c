@@ -10,7 +10,7 @@
 #include "base/min_max.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/tiering/tier_log.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 
 /* Disk space is freed a segment at a time, and these logs turn over quickly. */
 enum { SEGMENT_MAX_BYTES = 16 * 1024 * 1024, SEGMENT_MAX_MS = 60 * 60 * 1000 };

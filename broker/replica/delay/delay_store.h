@@ -9,7 +9,7 @@
 #define OTTLA_BROKER_REPLICA_DELAY_DELAY_STORE_H
 
 #include "broker/replica/delay/delay_leader.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 
 /* The top byte of a log's number; the lower three are the number of its owner. A delay store has
  * the first LOG_ROLES, and LOG_TIERS is the tier log (tiering/tier_log.h). */

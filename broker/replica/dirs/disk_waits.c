@@ -10,7 +10,7 @@
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/dirs/dir_assign.h"
-#include "broker/replica/group_role.h"
+#include "broker/replica/core/group_role.h"
 #include "broker/replica/replicas.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/pending_deletions.h"

@@ -4,7 +4,7 @@
 #ifndef OTTLA_BROKER_REPLICA_DIVERGENCE_ASIDE_H
 #define OTTLA_BROKER_REPLICA_DIVERGENCE_ASIDE_H
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 
 enum { ASIDE_MAX_COPIES = 3 };
 

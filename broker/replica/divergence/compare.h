@@ -4,7 +4,7 @@
 #define OTTLA_BROKER_REPLICA_DIVERGENCE_COMPARE_H
 
 #include "broker/peer/peers.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "messages/peer_install.h"
 #include "storage/log_prefetch.h"
 

@@ -12,8 +12,8 @@
 #include "broker/peer/hello.h"
 #include "broker/replica/divergence/aside.h"
 #include "broker/replica/divergence/compare.h"
-#include "broker/replica/group_journal.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"
 

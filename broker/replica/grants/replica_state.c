@@ -5,7 +5,7 @@
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/divergence/compare.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "messages/errors.h"
 
 struct peer_survey_response_replica replica_state_of(const struct group *group)

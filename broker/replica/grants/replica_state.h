@@ -2,7 +2,7 @@
 #ifndef OTTLA_BROKER_REPLICA_GRANTS_REPLICA_STATE_H
 #define OTTLA_BROKER_REPLICA_GRANTS_REPLICA_STATE_H
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "messages/peer_placement.h"
 
 /* `group` is null if it is not open. The caller frees the two arrays of the result. */

@@ -3,7 +3,7 @@
 #include "broker/replica/memory/backlog.h"
 
 #include "base/memory.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/replicas.h"
 #include "io/clock.h"

@@ -6,7 +6,7 @@
 #ifndef OTTLA_BROKER_REPLICA_MEMORY_BACKLOG_H
 #define OTTLA_BROKER_REPLICA_MEMORY_BACKLOG_H
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 
 /* Passes a received message to Raft, unless it has new records for which there is no room. */
 void backlog_receive(struct group *group, const struct raft_message *message);

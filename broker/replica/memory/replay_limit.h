@@ -3,7 +3,7 @@
 #ifndef OTTLA_BROKER_REPLICA_MEMORY_REPLAY_LIMIT_H
 #define OTTLA_BROKER_REPLICA_MEMORY_REPLAY_LIMIT_H
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 
 /* Counts an applied entry. */
 void replay_limit_add(struct group *group, size_t payload_bytes);

@@ -4,7 +4,7 @@
 
 #include "broker/controller/controller.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 #include "storage/checkpoint.h"
 

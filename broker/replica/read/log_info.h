@@ -3,7 +3,7 @@
 #ifndef OTTLA_BROKER_REPLICA_READ_LOG_INFO_H
 #define OTTLA_BROKER_REPLICA_READ_LOG_INFO_H
 
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 
 /* The values are those of Kafka's protocol. */
 enum isolation_level { READ_UNCOMMITTED = 0, READ_COMMITTED = 1 };

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "broker/replica/group_members.h"
+#include "broker/replica/core/group_members.h"
 #include "broker/replica/read/batches.h"
 #include "broker/replica/read/remote_read.h"
 #include "broker/replica/recovery/unread.h"

@@ -3,9 +3,9 @@
 
 #include <assert.h>
 
-#include "broker/replica/batch_limit.h"
+#include "broker/replica/core/batch_limit.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/tiering/remote_leader.h"
+#include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "protocol/records.h"
 #include "storage/remote/local_tier.h"

@@ -11,8 +11,8 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
 #include "broker/replica/grants/voters.h"
-#include "broker/replica/group_journal.h"
-#include "broker/replica/group_members.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/group_members.h"
 #include "broker/peer/peers.h"
 #include "messages/errors.h"
 

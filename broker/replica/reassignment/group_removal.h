@@ -2,7 +2,7 @@
 #ifndef OTTLA_BROKER_REPLICA_REASSIGNMENT_GROUP_REMOVAL_H
 #define OTTLA_BROKER_REPLICA_REASSIGNMENT_GROUP_REMOVAL_H
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 
 /* Begins it, and ends the partitions; the group is being closed. No replica of a topic with that
  * name opens in the directory until the files are gone. */

@@ -19,7 +19,7 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "raft/raft.h"
 
 /* How far a partition reaches in the state to be installed. */

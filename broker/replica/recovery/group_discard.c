@@ -9,8 +9,8 @@
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/replica/group_journal.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 #include "storage/log_dir.h"
 

@@ -4,7 +4,7 @@
 #ifndef OTTLA_BROKER_REPLICA_RECOVERY_GROUP_DISCARD_H
 #define OTTLA_BROKER_REPLICA_RECOVERY_GROUP_DISCARD_H
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 
 /* Closes the partition group, which must not lead. Its metadata changes wait until it is open
  * again. */

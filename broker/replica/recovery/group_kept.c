@@ -13,9 +13,9 @@
 #include "base/planted.h"
 #include "broker/node.h"
 #include "broker/replica/recovery/boot.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
 

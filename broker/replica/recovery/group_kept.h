@@ -13,7 +13,7 @@
 #ifndef OTTLA_BROKER_REPLICA_RECOVERY_GROUP_KEPT_H
 #define OTTLA_BROKER_REPLICA_RECOVERY_GROUP_KEPT_H
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 
 /* At the opening, before anything is judged by the journal's part: sees to it that it is whole.
  * With an error other than STATUS_OK the group cannot begin now. */

@@ -3,7 +3,7 @@
  * partitions that have had no record since. */
 #include "broker/replica/recovery/lost_tail.h"
 
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
 
 static void report(struct partition *partition, bool is_likely)

@@ -12,11 +12,11 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/recovery/boot.h"
-#include "broker/replica/group_journal.h"
-#include "broker/replica/group_members.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/group_members.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 #include "io/clock.h"
 
 enum { HAND_OVER_EVERY_MS = 10 * 1000 };

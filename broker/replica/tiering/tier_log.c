@@ -9,8 +9,8 @@
 #include "base/memory.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/log_reader.h"
-#include "broker/replica/tiering/remote_leader.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/jobs/tiering/remote_leader.h"
+#include "broker/replica/core/topic_logs.h"
 #include "io/clock.h"
 
 enum { SEGMENT_BYTES = 1024 * 1024 };

@@ -7,7 +7,7 @@
 
 #include "base/memory.h"
 #include "broker/replica/delay/delay_store.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "messages/errors.h"
 
 struct gated_producer {

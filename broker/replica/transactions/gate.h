@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "base/list.h"
-#include "broker/replica/append_outcome.h"
+#include "broker/replica/core/append_outcome.h"
 #include "protocol/records.h"
 
 struct partition;

@@ -2,7 +2,7 @@
 #ifndef OTTLA_BROKER_REPLICA_TRANSACTIONS_MARKER_H
 #define OTTLA_BROKER_REPLICA_TRANSACTIONS_MARKER_H
 
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/transactions/gate.h"
 
 /* The caller zeroes it and sets the first three fields. */

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "broker/replica/dirs/dir_move.h"
+#include "broker/replica/jobs/dirs/dir_move.h"
 #include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"

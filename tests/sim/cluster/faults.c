@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/replicas.h"
 #include "broker/quorum/metadata_state.h"
 #include "tests/sim/cluster/caching/caching.h"

@@ -13,7 +13,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/replicas.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/replica/group.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/replicas.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"

@@ -2,9 +2,9 @@
  * was committed (tests/sim/log_oracle.h). */
 #include <inttypes.h>
 
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 #include "io/clock.h"
 #include "storage/compaction/log_cleaner.h"
 #include "tests/sim/cluster/checks/check.h"

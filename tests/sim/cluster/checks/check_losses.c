@@ -4,8 +4,8 @@
 #include <inttypes.h>
 
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/confirm.h"
-#include "broker/replica/group_members.h"
+#include "broker/replica/core/confirm.h"
+#include "broker/replica/core/group_members.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/reassignment/group_move.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/replica/group.h"
-#include "broker/replica/group_members.h"
+#include "broker/replica/core/group.h"
+#include "broker/replica/core/group_members.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"

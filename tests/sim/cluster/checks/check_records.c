@@ -6,7 +6,7 @@
 
 #include "base/memory.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 #include "storage/log_content.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"

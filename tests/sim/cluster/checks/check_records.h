@@ -2,7 +2,7 @@
 #ifndef OTTLA_TESTS_SIM_CLUSTER_CHECKS_CHECK_RECORDS_H
 #define OTTLA_TESTS_SIM_CLUSTER_CHECKS_CHECK_RECORDS_H
 
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "tests/sim/log_oracle.h"
 
 /* The history of a log, by the number in its struct partition. Valid until the run ends. */

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 
 #include "broker/replica/bypass/placed_boot.h"
-#include "broker/replica/group.h"
-#include "broker/replica/partition.h"
+#include "broker/replica/core/group.h"
+#include "broker/replica/core/partition.h"
 #include "storage/bypass/log_places.h"
 #include "storage/log_content.h"
 #include "tests/sim/cluster/node.h"

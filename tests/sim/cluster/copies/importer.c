@@ -7,10 +7,10 @@
 
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/import/import.h"
+#include "broker/replica/jobs/import/import.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/tier_log.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 #include "messages/errors.h"
 #include "protocol/control.h"
 #include "protocol/records.h"

@@ -11,7 +11,7 @@
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/tiering/tier_log.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 #include "protocol/control.h"
 #include "protocol/records.h"
 #include "storage/remote/partition_manifest.h"

@@ -7,9 +7,9 @@
 
 #include "base/bytes.h"
 #include "broker/backup/catalog.h"
-#include "broker/replica/tiering/remote_leader.h"
+#include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
-#include "broker/replica/topic_logs.h"
+#include "broker/replica/core/topic_logs.h"
 #include "protocol/control.h"
 #include "protocol/records.h"
 #include "storage/log_content.h"

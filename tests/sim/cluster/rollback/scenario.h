@@ -3,7 +3,7 @@
 #ifndef OTTLA_TESTS_SIM_CLUSTER_ROLLBACK_SCENARIO_H
 #define OTTLA_TESTS_SIM_CLUSTER_ROLLBACK_SCENARIO_H
 
-#include "broker/replica/partition.h"
+#include "broker/replica/core/partition.h"
 #include "tests/sim/cluster/caller.h"
 #include "tests/sim/cluster/node.h"
 

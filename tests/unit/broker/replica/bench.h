@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "broker/replica/group_window.h"
-#include "broker/replica/proposals.h"
+#include "broker/replica/core/group_window.h"
+#include "broker/replica/core/proposals.h"
 #include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
 #include "tests/unit/runner.h"

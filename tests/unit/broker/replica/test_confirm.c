@@ -1,8 +1,8 @@
 /* Who asks whether this node leads is told after a round that began later; all that ask meanwhile
  * share the next one. Raft's step is replaced: the test says what becomes of a round. */
-#include "broker/replica/confirm.h"
+#include "broker/replica/core/confirm.h"
 
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "tests/unit/broker/replica/bench.h"
 
 struct asker {

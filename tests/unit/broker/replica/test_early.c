@@ -1,6 +1,6 @@
 /* Messages that come before their group wait for it, in order, but neither for ever nor without
  * bound. */
-#include "broker/replica/early.h"
+#include "broker/replica/core/early.h"
 
 #include "tests/unit/runner.h"
 

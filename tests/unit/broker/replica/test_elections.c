@@ -1,9 +1,9 @@
 /* So many elections run at a time; the others begin in their order as those end. */
-#include "broker/replica/elections.h"
+#include "broker/replica/core/elections.h"
 
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peers.h"
 #include "io/clock.h"

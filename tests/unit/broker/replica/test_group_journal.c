@@ -1,6 +1,6 @@
 /* What a turn wants written goes to the journal at its end; by then Raft may have dropped it. The
  * journal and Raft's step are the test's own. */
-#include "broker/replica/group_journal.h"
+#include "broker/replica/core/group_journal.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* What a replica tells of who leads: an epoch has one leader, and who does not hear it any more
  * does not take that back. */
-#include "broker/replica/group_role.h"
+#include "broker/replica/core/group_role.h"
 
 #include "broker/peer/directory.h"
 #include "tests/unit/broker/replica/bench.h"

@@ -1,6 +1,6 @@
 /* A group without peers keeps nothing behind what it applied; others keep a bounded tail, and one
  * at rest nothing. */
-#include "broker/replica/group_window.h"
+#include "broker/replica/core/group_window.h"
 
 #include "tests/unit/broker/replica/bench.h"
 

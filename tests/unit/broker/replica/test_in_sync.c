@@ -1,6 +1,6 @@
 /* A replica is in sync as long as it keeps up, by what the leader knows of it; what is told follows
  * each change. */
-#include "broker/replica/in_sync.h"
+#include "broker/replica/core/in_sync.h"
 
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"

@@ -1,6 +1,6 @@
 /* Who waits for an entry is told when it is committed, or durable where that is enough; nobody
  * waits beyond the deadline. */
-#include "broker/replica/proposals.h"
+#include "broker/replica/core/proposals.h"
 
 #include "tests/unit/broker/replica/bench.h"
 

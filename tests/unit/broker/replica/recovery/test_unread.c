@@ -5,7 +5,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/recovery/group_loss.h"
-#include "broker/replica/group_members.h"
+#include "broker/replica/core/group_members.h"
 #include "broker/server/broker.h"
 #include "tests/unit/runner.h"
 

@@ -1,0 +1,203 @@
+/* Checkpoints: the logs of a group are flushed, then the file that vouches for them is replaced,
+ * then the journal is told that it may forget. Each step waits for the one before; all of it runs
+ * in the background. A failure takes the group offline; the journal still has everything.
+ *
+ * What is not applied no checkpoint covers. A group that has lost its majority, or whose logs are
+ * brought up to date first, would keep the journal's oldest files with it: so that part is written
+ * on in the journal instead. */
+#include "broker/replica/core/group_checkpoint.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "base/planted.h"
+#include "broker/node.h"
+#include "broker/replica/caching/held_batches.h"
+#include "broker/replica/caching/write_cache.h"
+#include "broker/replica/core/group.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/recovery/group_kept.h"
+#include "broker/replica/recovery/group_loss.h"
+#include "broker/replica/core/group_members.h"
+#include "broker/replica/memory/replay_limit.h"
+#include "broker/replica/core/partition.h"
+#include "broker/replica/replicas.h"
+#include "broker/replica/core/topic_logs.h"
+#include "io/clock.h"
+#include "storage/checkpoint.h"
+#include "storage/log_dir.h"
+
+struct checkpoint_run {
+    struct log_job job;
+    struct group *group;
+    const char *groups_path;
+    struct checkpoint checkpoint;
+    int64_t replay_bytes;
+    unsigned waiting;
+    enum status status;
+};
+
+void group_mark_dirty(struct group *group)
+{
+    if (!list_contains(&group->checkpoint.dirty)) {
+        group->checkpoint.dirty_since_ms = clock_monotonic_ms();
+        list_push_back(&group->dir->dirty, &group->checkpoint.dirty);
+    }
+}
+
+void group_mark_clean(struct group *group)
+{
+    if (list_contains(&group->checkpoint.dirty)) {
+        list_remove(&group->checkpoint.dirty);
+    }
+}
+
+void group_checkpoint_lock(struct group *group)
+{
+    assert(!group->checkpoint.is_running);
+    group->checkpoint.is_running = true;
+}
+
+bool group_checkpoint_unlock(struct group *group)
+{
+    bool is_due = group->checkpoint.is_due_again;
+    assert(group->checkpoint.is_running);
+    group->checkpoint.is_running = false;
+    group->checkpoint.is_due_again = false;
+    return is_due;
+}
+
+static void run_ended(struct checkpoint_run *run)
+{
+    struct group *group = run->group;
+    struct replicas *replicas = group->shard->replicas;
+    if (run->status == STATUS_OK && !group->closed && group->dir->journal != NULL) {
+        journal_mark(group->dir->journal, group->id, run->checkpoint.index);
+        group->checkpoint.marked_index = run->checkpoint.index;
+        placing_release(group, run->checkpoint.index);
+        group_loss_checkpointed(group);
+    } else if (run->status != STATUS_OK &&
+               (run->status != STATUS_CLOSED || group->dir->journal != NULL)) {
+        group_fail(group, run->status); /* a checkpoint cut short by shutdown is no failure */
+    }
+    bool again = group_checkpoint_unlock(group) && run->status == STATUS_OK;
+    replicas->checkpoints_pending--;
+    replay_limit_release(group, run->replay_bytes);
+    placing_checkpoint_ended(group);
+    checkpoint_free(&run->checkpoint);
+    free(run);
+    if (again && !group->closed) {
+        group_checkpoint(group);
+    }
+    group_io_done(group);
+}
+
+/* On the log writer's thread. */
+static enum status write_file(struct log_job *job)
+{
+    struct checkpoint_run *run = container_of(job, struct checkpoint_run, job);
+    return checkpoint_write(run->groups_path, &run->checkpoint);
+}
+
+static void file_written(struct log_job *job, enum status status)
+{
+    struct checkpoint_run *run = container_of(job, struct checkpoint_run, job);
+    run->status = status;
+    run_ended(run);
+}
+
+static bool is_still_needed(struct log_job *job)
+{
+    return !container_of(job, struct checkpoint_run, job)->group->closed;
+}
+
+static void all_flushed(struct checkpoint_run *run)
+{
+    struct group *group = run->group;
+    if (run->status != STATUS_OK || group->closed) {
+        run_ended(run);
+        return;
+    }
+    run->checkpoint.partition_count =
+        topic_log_checkpoint_partitions(group, &run->checkpoint.partitions);
+    run->job = (struct log_job){.run = write_file, .done = file_written,
+                                .waits_for_space = is_still_needed, .fatal = true};
+    log_writer_submit(group->dir->writer, group->dir->logs, &run->job);
+}
+
+static void flushed(void *context, enum status status, int64_t synced_offset)
+{
+    (void)synced_offset;
+    struct checkpoint_run *run = context;
+    if (status != STATUS_OK) {
+        run->status = status;
+    }
+    assert(run->waiting > 0);
+    if (--run->waiting == 0) {
+        all_flushed(run);
+    }
+}
+
+void group_checkpoint(struct group *group)
+{
+    struct replicas *replicas = group->shard->replicas;
+    group_mark_clean(group);
+    if (group->takes_no_part && group->topic != NULL) {
+        group_kept_write(group);
+        return;
+    }
+    if (group->checkpoint.is_running || group->storage != STATUS_OK || group->closed ||
+        !group_loss_lets_checkpoint(group)) {
+        group->checkpoint.is_due_again = group->checkpoint.is_running;
+        if (!group->checkpoint.is_running) {
+            replay_limit_forget(group);
+        }
+        return;
+    }
+    write_cache_sync(group);
+    struct checkpoint_run *run = memory_new_zero(1, sizeof *run);
+    run->group = group;
+    run->replay_bytes = replay_limit_cover(group);
+    assert(group->applied_index >= group->checkpoint.marked_index);
+    run->groups_path = log_dir_groups_path(group->dir->data->log_dir);
+    run->checkpoint.group = group->id;
+    run->checkpoint.index = held_batches_stable(group).index;
+    if (planted(PLANT_CHECKPOINT_AHEAD)) {
+        run->checkpoint.index = raft_last_index(group->raft);
+    }
+    if (planted(PLANT_MARK_WITHOUT_CHECKPOINT) && group->dir->journal != NULL) {
+        journal_mark(group->dir->journal, group->id, group->applied_index);
+    }
+    run->checkpoint.term = held_batches_stable(group).term;
+    run->checkpoint.unclean_term = raft_log_unclean_term(group->raft, run->checkpoint.term);
+    run->checkpoint.has_unclean_term = true;
+    group_members_save(group, &run->checkpoint);
+    group_checkpoint_lock(group);
+    group_io_begin(group);
+    replicas->checkpoints_pending++;
+    run->waiting = 1; /* held until every flush is asked for */
+    for (int32_t i = 0; i < group->partition_count && !planted(PLANT_CHECKPOINT_WITHOUT_FLUSH);
+         i++) {
+        for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            run->waiting++;
+            partition_log_flush(at->log, flushed, run);
+        }
+    }
+    flushed(run, STATUS_OK, 0);
+}
+
+void group_make_room(struct group *group)
+{
+    bool is_covered =
+        group->applied_index == group->checkpoint.marked_index && !group->checkpoint.is_running;
+    bool is_more = raft_last_index(group->raft) > group->applied_index &&
+                   raft_start_index(group->raft) <= group->applied_index;
+    if (group->takes_no_part || group->storage != STATUS_OK || !is_covered || !is_more) {
+        group_checkpoint(group);
+    } else if (!group->journal.is_copying) {
+        group_journal_copy(group);
+    }
+}

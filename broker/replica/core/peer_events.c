@@ -1,0 +1,267 @@
+/* What the other nodes and time bring to a shard's groups: Raft messages, lost nodes, ticks.
+ *
+ * A message for a group that is not here waits a while: the group may be about to be opened. One
+ * that breaks the rules is dropped by Raft, and said so in the log about once a second. */
+#include <assert.h>
+#include <inttypes.h>
+
+#include "base/log.h"
+#include "broker/config/config.h"
+#include "broker/node.h"
+#include "broker/peer/liveness.h"
+#include "broker/replica/caching/write_cache.h"
+#include "broker/replica/core/elections.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/recovery/group_loss.h"
+#include "broker/replica/core/group_members.h"
+#include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/core/group_role.h"
+#include "broker/replica/core/in_sync.h"
+#include "broker/replica/leadership/slow_disk.h"
+#include "broker/replica/memory/backlog.h"
+#include "broker/replica/core/proposals.h"
+#include "broker/replica/replicas.h"
+#include "broker/peer/peers.h"
+#include "broker/replica/space/full_disk.h"
+#include "io/clock.h"
+
+enum { LOG_EVERY_MS = 1000, GONE_EVERY_MS = 1000 };
+
+bool replicas_knows_node(const struct replicas *replicas, int32_t node)
+{
+    const struct cluster_image *cluster = replicas->shard->metadata->cluster;
+    const struct broker *broker = replicas->shard->broker;
+    const struct quorum_voter *voters = cluster->voter_count > 0 ? cluster->voters : broker->voters;
+    int count = cluster->voter_count > 0 ? cluster->voter_count : broker->voter_count;
+    for (int i = 0; i < count; i++) {
+        if (voters[i].node_id == node) {
+            return true;
+        }
+    }
+    return cluster_image_find(cluster, node) != NULL;
+}
+
+static bool is_replica(const struct group *group, int32_t node)
+{
+    const struct partition_group *place = group_place(group);
+    return place != NULL && partition_group_has(place, node);
+}
+
+bool replicas_knows_sender(const struct replicas *replicas, const struct group *group, int32_t node)
+{
+    const struct broker *broker = replicas->shard->broker;
+    if (group_has_member(group, node) || replicas_knows_node(replicas, node)) {
+        return true;
+    }
+    if (group->topic != NULL) {
+        return is_replica(group, node);
+    }
+    /* In a dynamic quorum, a node that has no leader learns of new voters from one of them. */
+    int32_t leader = raft_leader(group->raft);
+    return broker->changes_voters && (leader == node || !peers_is_alive(broker, leader));
+}
+
+void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
+                           const struct raft_message *message)
+{
+    struct group *group = replicas_group(replicas, group_id);
+    if (group == NULL) {
+        early_add(&replicas->early, group_id, message, clock_monotonic_ms());
+        return;
+    }
+    assert(group->raft != NULL && !group->closed);
+    if (!replicas_knows_sender(replicas, group, message->from)) {
+        replicas_log_invalid(replicas, group, message, "the sender is not a member of the cluster");
+        return;
+    }
+    bool has_leader_commit = group->topic == NULL && message->term >= raft_term(group->raft) &&
+                             (message->kind == RAFT_APPEND || message->kind == RAFT_HEARTBEAT) &&
+                             message->hint_index != UINT64_MAX;
+    if (has_leader_commit) {
+        replicas->lag.leader_commit = message->hint_index;
+    }
+    full_disk_note(group, message);
+    write_cache_abstain(group, message);
+    if (group->takes_no_part || claims_is_held(&group->claims, CLAIM_FROZEN) ||
+        (group->topic != NULL && message->unclean_term != raft_unclean_term(group->raft)) ||
+        !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
+        return;
+    }
+    if (message->kind == RAFT_TIMEOUT_NOW && replicas->shard->stop_asked) {
+        return; /* a stopping node takes no leadership; its responses say "withdrawn" */
+    }
+    if (has_leader_commit && replicas->current_metadata_index == 0) {
+        replicas->current_metadata_index = message->hint_index + 1;
+    }
+    struct raft_message answer;
+    if (group_move_is_unknown(group, message)) {
+        answer = *message;
+        answer.withdrawn = true;
+        message = &answer;
+    }
+    backlog_receive(group, message);
+}
+
+bool replicas_metadata_is_current(const struct replicas *replicas, const struct group *group)
+{
+    return replicas->current_metadata_index > 0 &&
+           group->applied_index + 1 >= replicas->current_metadata_index;
+}
+
+bool replicas_may_log(struct replicas *replicas, enum replicas_log what)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    assert(what < REPLICAS_LOGS);
+    if (now_ms < replicas->next_log_ms[what]) {
+        return false;
+    }
+    replicas->next_log_ms[what] = now_ms + LOG_EVERY_MS;
+    return true;
+}
+
+void replicas_log_invalid(struct replicas *replicas, const struct group *group,
+                          const struct raft_message *message, const char *reason)
+{
+    if (!replicas_may_log(replicas, REPLICAS_LOG_INVALID)) {
+        return;
+    }
+    log_warn("replica", "Dropped an invalid Raft message for %s (type %d, from node %d, term "
+             "%" PRIu64 "): %s.", GROUP_LABEL(group), message->kind, message->from, message->term,
+             reason != NULL ? reason : "it violates the protocol");
+}
+
+void replicas_peer_lost(struct replicas *replicas, int32_t node)
+{
+    leadership_peer_lost(replicas, node);
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group_has_member(group, node)) {
+            group_step(group, &(struct raft_event){.kind = RAFT_EVENT_PEER_LOST,
+                                                   .hold = elections_hold(group),
+                                                   .node = node});
+            in_sync_remove(group, node, "a follower is unreachable");
+        }
+    }
+}
+
+void replicas_peer_back(struct replicas *replicas, int32_t node)
+{
+    struct raft_event event = {.kind = RAFT_EVENT_PEER_BACK, .node = node};
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group_has_member(group, node)) {
+            group_step(group, &event);
+        }
+    }
+}
+
+void replicas_each_led(struct replicas *replicas,
+                       void (*each)(void *context, uint64_t group_id, int32_t epoch,
+                                    uint64_t lag),
+                       void *context)
+{
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group->leads) {
+            each(context, group->id, (int32_t)raft_term(group->raft), in_sync_lag(group));
+        }
+    }
+}
+
+void replicas_hand_over(struct replicas *replicas)
+{
+    struct raft_event transfer = {.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE};
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (raft_role(group->raft) == RAFT_LEADER && group_is_replicated(group)) {
+            group_step(group, &transfer);
+        }
+    }
+}
+
+static bool has_heir(const struct group *group)
+{
+    size_t count;
+    const struct broker *broker = group->shard->broker;
+    const struct raft_member *members = raft_members(group->raft, &count);
+    for (size_t i = 0; i < count; i++) {
+        struct raft_peer_info peer;
+        if (raft_peer_info(group->raft, members[i].id, &peer) && (peer.flags & RAFT_VOTER) != 0 &&
+            !peer.withdrawn && peers_is_alive(broker, members[i].id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool replicas_may_hand_over(const struct replicas *replicas)
+{
+    const struct group *group = replicas->groups;
+    while (group != NULL && (raft_role(group->raft) != RAFT_LEADER || !has_heir(group))) {
+        group = group->by_id.next;
+    }
+    return group != NULL;
+}
+
+void replicas_keep_time(struct replicas *replicas)
+{
+    shard_keep_time(replicas->shard,
+                    !list_is_empty(&replicas->ticking) || !list_is_empty(&replicas->moving));
+}
+
+static void tick_group(struct group *group, uint64_t now_ms)
+{
+    if (group->role.is_starting && now_ms >= group->role.start_deadline_ms) {
+        if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_START)) {
+            log_warn("replica", "No leader yet for %s, and possibly other partitions: a majority "
+                     "of the replicas is unreachable. Check that their nodes are running.",
+                     GROUP_LABEL(group));
+        }
+        group_started(group);
+    }
+    proposals_expire(group, now_ms);
+    slow_disk_check_stall(group, now_ms);
+    group_loss_tick(group, now_ms);
+    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TICK, .hold = elections_hold(group)});
+    in_sync_tick(group, now_ms);
+    grants_tick(group, now_ms);
+    write_cache_tick(group, now_ms);
+}
+
+/* Of the groups that do not rest, those that this node leads need not wait for nodes that are dead
+ * for a while. */
+static void tell_gone(struct replicas *replicas, uint64_t now_ms)
+{
+    int32_t nodes[LIVENESS_NODES];
+    if (now_ms < replicas->next_gone_ms) {
+        return;
+    }
+    replicas->next_gone_ms = now_ms + GONE_EVERY_MS;
+    int count = liveness_gone(replicas->shard->broker->liveness, now_ms, nodes);
+    for (struct list_link *at = list_first(&replicas->ticking); at != NULL && count > 0;
+         at = list_next(&replicas->ticking, at)) {
+        struct group *group = container_of(at, struct group, ticking);
+        for (int i = 0; i < count && group->leads; i++) {
+            if (group_has_member(group, nodes[i])) {
+                struct raft_event gone = {.kind = RAFT_EVENT_PEER_GONE, .node = nodes[i]};
+                group_step(group, &gone);
+            }
+        }
+    }
+}
+
+void replicas_raft_tick(struct replicas *replicas, uint64_t now_ms)
+{
+    struct list due;
+    struct list_link *link;
+    tell_gone(replicas, now_ms);
+    early_tick(&replicas->early, now_ms);
+    list_init(&due);
+    while ((link = list_pop_front(&replicas->ticking)) != NULL) {
+        list_push_back(&due, link);
+    }
+    /* A tick may put its group, or another one, to rest: then it is off the list. */
+    assert(list_is_empty(&replicas->ticking));
+    while ((link = list_pop_front(&due)) != NULL) {
+        list_push_back(&replicas->ticking, link);
+        tick_group(container_of(link, struct group, ticking), now_ms);
+    }
+    group_moves_tick(replicas);
+    replicas_keep_time(replicas);
+}

@@ -1,0 +1,55 @@
+/* Schedules log compaction for a shard's partitions, leaders and followers alike.
+ *
+ * Every log.cleaner.backoff.ms, and after each cleaning, the shard starts the most urgent cleaning
+ * that is due. The shards share log.cleaner.threads slots. Internal topics do not wait for a slot
+ * or for the backoff: each shard cleans one of them at a time, as soon as a segment is finished. */
+#ifndef OTTLA_BROKER_REPLICA_JOBS_COMPACTION_CLEANER_H
+#define OTTLA_BROKER_REPLICA_JOBS_COMPACTION_CLEANER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/list.h"
+
+struct replicas;
+struct shard_dir;
+
+struct cleaner_stats {
+    uint64_t cleanings;
+    uint64_t failures;
+    uint64_t cleaning_ms;
+    uint64_t read_bytes;
+    uint64_t written_bytes;
+    /* As of the latest scan: */
+    uint64_t max_dirty_permille;
+    uint64_t max_overdue_ms;
+    uint64_t uncleanable_partitions;
+    uint64_t purge_waiting_partitions; /* their expired tombstones wait for another replica */
+};
+
+struct cleaner {
+    struct list polls;     /* see purge_poll.h */
+    struct list runs;      /* the cleanings that have a slot */
+    uint64_t next_scan_ms; /* monotonic */
+    uint64_t turn_end_ms;  /* when the shard lets other shards have its slot; 0: not begun */
+    uint64_t seen_rolls;
+    bool is_cleaning_internal;
+    struct cleaner_stats stats;
+};
+
+/* Nothing is scheduled yet. */
+void cleaner_init(struct cleaner *cleaner);
+
+/* A compacted topic was opened or configured: scans at the next tick. */
+void cleaner_wake(struct cleaner *cleaner);
+
+/* A secondary directory has failed: its cleanings give up their slots. */
+void cleaner_dir_failed(struct replicas *replicas, const struct shard_dir *dir);
+
+/* The shard's counters and gauges. */
+struct cleaner_stats cleaner_read_stats(const struct replicas *replicas);
+
+/* Scans the partitions if it is time to. */
+void cleaner_tick(struct replicas *replicas, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,222 @@
+/* A placeholder sends PeerConfirm to its leader. That wakes a quiesced leader, which then notices
+ * the missing replica, and a positive response shows that a quorum exists without it. */
+#include "broker/replica/jobs/dirs/dir_failure.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "broker/replica/dirs/dir_assign.h"
+#include "broker/replica/jobs/dirs/dir_move.h"
+#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/partition.h"
+#include "broker/replica/jobs/repair/peer_read.h"
+#include "broker/replica/replicas.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/node.h"
+#include "broker/peer/directory.h"
+#include "broker/peer/lag.h"
+#include "broker/peer/peers.h"
+#include "io/clock.h"
+#include "messages/api_keys.h"
+#include "messages/errors.h"
+#include "messages/peer.h"
+#include "protocol/codec.h"
+#include "storage/dirs/dir_table.h"
+
+enum { PROBE_EVERY_MS = 1000, RESPONSE_BYTES = 4096 };
+
+/* Counts in the io_pending of its placeholder, which therefore has one at a time. */
+struct probe {
+    struct peer_call call;
+    struct peer_read read;
+    struct group *group;
+};
+
+/* Closes the replica, and opens it in `dir` without journal records. */
+static void reopen(struct group *group, struct shard_dir *dir)
+{
+    struct replicas *replicas = group->shard->replicas;
+    assert(group->topic != NULL && !group->leads);
+    struct group_start start = {
+        .id = group->id, .dir = dir, .topic = topic_image_ref(group->topic), .existed = true};
+    group_close(group, false);
+    replicas_open_group(replicas, &start);
+    topic_image_unref(start.topic);
+}
+
+void dir_failure_begin(struct replicas *replicas, struct shard_dir *dir)
+{
+    enum status status = (enum status)atomic_load(&dir->data->failure);
+    assert(dir->data->index != METADATA_DIR && status != STATUS_OK);
+    dir->is_detached = true;
+    dir->journal = NULL;
+    dir->offline_ms = clock_monotonic_ms();
+    log_writer_fail(dir->writer, status);
+    struct group *group = replicas->groups;
+    /* A reopened partition group goes to the end of the list. */
+    for (unsigned left = HASH_CNT(by_id, replicas->groups); left > 0 && group != NULL; left--) {
+        struct group *next = group->by_id.next;
+        if (group->dir == dir) {
+            group_fail(group, status);
+            if (!atomic_load(&replicas->shard->broker->closing)) {
+                reopen(group, dir);
+            }
+        }
+        group = next;
+    }
+    /* The directory may hang, so nothing else may wait for the end of its jobs. */
+    disk_waits_dir_failed(replicas, dir);
+    dir_move_dir_failed(replicas, dir);
+    cleaner_dir_failed(replicas, dir);
+    atomic_fetch_add(&dir->data->detached_shards, 1);
+}
+
+static void reassigned(void *context, enum status status)
+{
+    struct group *group = context;
+    struct replicas *replicas = group->shard->replicas;
+    if (status == STATUS_OK && !group->closed) {
+        struct shard_dir *dir = dir_assign_find(replicas, group->id);
+        log_warn("replica",
+                 "Rebuilding the replica of %s in %s from the other replicas, because "
+                 "%s is offline.",
+                 GROUP_LABEL(group), dir->data->path, group->dir->data->path);
+        reopen(group, dir);
+    }
+    group_io_done(group);
+}
+
+static void rebuild_if_due(struct group *group)
+{
+    struct replicas *replicas = group->shard->replicas;
+    struct broker *broker = group->shard->broker;
+    int64_t delay_ms = config_long(broker->config, CONFIG_OTTLA_LOG_DIR_REBUILD_DELAY_MS);
+    assert(group->dir->is_detached);
+    if (delay_ms < 0 || clock_monotonic_ms() - group->dir->offline_ms < (uint64_t)delay_ms ||
+        atomic_load(&broker->closing) || dir_move_is_active(replicas, group->id) ||
+        dir_assign_find(replicas, group->id) != group->dir) {
+        return;
+    }
+    const struct shard_dir *dir = dir_assign_choose(replicas);
+    if (dir_assign_accepts(replicas, dir) && disk_waits_dir_is_ready(dir, group->topic)) {
+        dir_table_set(broker->dir_table, group->id,
+                      (struct dir_entry){dir->data->index, DIR_NONE, true});
+        group_io_begin(group);
+        dir_assign_save(replicas, reassigned, group);
+    }
+}
+
+static void end_probe(struct probe *probe, bool has_source)
+{
+    if (has_source && !probe->group->closed) {
+        rebuild_if_due(probe->group);
+    }
+    group_io_done(probe->group);
+    free(probe);
+}
+
+/* A recovering replica helps to confirm a leader, but cannot elect the next one. At least half of
+ * the voters must therefore be in the ISR before this replica gives up its data. */
+static bool others_can_elect(const struct group *group)
+{
+    const struct broker *broker = group->shard->broker;
+    const struct partition_group *place =
+        topic_image_group(group->topic, group->partitions[0]->number);
+    uint64_t lag = lag_of(directory_lag(broker->directory, group->id), place);
+    return lag_half_is_in_sync(lag, place, broker->node_id);
+}
+
+static void confirmed(struct peer_call *call, enum status status, struct slice body)
+{
+    struct peer_confirm_response response = {0};
+    struct arena arena;
+    arena_init(&arena, RESPONSE_BYTES);
+    if (status == STATUS_OK) {
+        status = message_decode_whole(&peer_confirm_response_type, 0, slice_view(body), &arena,
+                                      &response);
+    }
+    arena_free(&arena);
+    struct probe *probe = container_of(call, struct probe, call);
+    end_probe(probe, status == STATUS_OK && response.error_code == KAFKA_NONE &&
+                         !probe->group->closed && others_can_elect(probe->group));
+}
+
+static struct probe *new_probe(struct group *group)
+{
+    assert(group->io_pending == 0);
+    struct probe *probe = memory_new_zero(1, sizeof *probe);
+    probe->group = group;
+    group_io_begin(group);
+    return probe;
+}
+
+static void ask_leader(struct group *group, int32_t leader)
+{
+    struct probe *probe = new_probe(group);
+    struct peer_confirm_request request = {.group = (int64_t)group->id};
+    struct buffer body = {0};
+    probe->call = (struct peer_call){.node = leader,
+                                     .api_key = API_PEER_CONFIRM,
+                                     .timeout_ms = PROBE_EVERY_MS,
+                                     .done = confirmed};
+    enum status status = message_encode_to(&peer_confirm_request_type, 0, &request, &body);
+    assert(status == STATUS_OK);
+    peers_call(group->shard, &probe->call, buffer_view(&body));
+    buffer_free(&body);
+}
+
+static void partner_read(struct peer_read *read, int16_t error, struct view batches)
+{
+    (void)batches;
+    end_probe(container_of(read, struct probe, read),
+              error == KAFKA_NONE || error == KAFKA_OFFSET_OUT_OF_RANGE);
+}
+
+/* One of two voters cannot be elected, but has every commit. A read shows that it is online. */
+static void ask_partner(struct group *group)
+{
+    assert(group->members.count == 2 && group->partition_count > 0);
+    struct probe *probe = new_probe(group);
+    probe->read = (struct peer_read){
+        .shard = group->shard,
+        .group = group->id,
+        .node = group->members.items[group->members.items[0].id == raft_id(group->raft) ? 1 : 0].id,
+        .log = group->partitions[0]->number,
+        .max_bytes = 1,
+        .done = partner_read,
+    };
+    peer_read_start(&probe->read);
+}
+
+static void probe_others(struct group *group)
+{
+    const struct broker *broker = group->shard->broker;
+    int32_t leader = directory_get(broker->directory, group->id).leader;
+    if (leader >= 0 && leader != broker->node_id && peers_is_alive(broker, leader)) {
+        ask_leader(group, leader);
+    } else if (group->members.count == 2 && !group->dir->data->is_listed) {
+        /* The partner may be recovering from this replica, so the operator must have given up the
+         * directory. */
+        ask_partner(group);
+    }
+}
+
+void dir_failure_tick(struct replicas *replicas, uint64_t now_ms)
+{
+    bool has_offline = false;
+    for (int i = METADATA_DIR + 1; i < replicas->dir_count; i++) {
+        has_offline = has_offline || replicas->dirs[i].is_detached;
+    }
+    if (!has_offline || now_ms < replicas->next_rebuild_ms ||
+        !replicas->shard->broker->in_cluster) {
+        return;
+    }
+    replicas->next_rebuild_ms = now_ms + PROBE_EVERY_MS;
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group->dir->is_detached && group->members.count > 0 && group->io_pending == 0) {
+            probe_others(group);
+        }
+    }
+}

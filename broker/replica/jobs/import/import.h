@@ -1,0 +1,48 @@
+/* Import: appends batches of another log to a partition, at the offsets that they have there.
+ *
+ * An import names the log end offset that it expects, so repeating one after any failure leaves
+ * neither a gap nor a duplicate. Batches keep all bytes except their leader epoch. Sequences and
+ * transactions are not checked, but the producer state follows them. Backpressure and the rules for
+ * a full disk apply as to a producer.
+ *
+ * The caller keeps other writers away from the partition, and needs FORMAT_LEVEL_IMPORT. */
+#ifndef OTTLA_BROKER_REPLICA_JOBS_IMPORT_IMPORT_H
+#define OTTLA_BROKER_REPLICA_JOBS_IMPORT_IMPORT_H
+
+#include "base/buffer.h"
+#include "broker/net/shard.h"
+
+enum { IMPORT_ANY_END = -1 };
+
+/* Start it zeroed. An import that changes nothing only reads the log's offsets. */
+struct import {
+    uint64_t group_id;
+    int32_t partition;
+    int64_t expected_end; /* or IMPORT_ANY_END */
+    /* The log start offset, set after the batches. A log that ends below it is extended to it. */
+    int64_t log_start;
+    /* First aborts the open transactions, as far as their markers fit below the batches and below
+     * a log start offset that lies ahead. */
+    bool aborts_transactions;
+    /* Runs on the shard once the import is committed or has failed; a prefix may be in the log. */
+    void (*done)(struct import *import);
+
+    /* The result. OFFSET_OUT_OF_RANGE: the log ends elsewhere. OFFSET_NOT_AVAILABLE: earlier
+     * appends are pending. MESSAGE_TOO_LARGE: the journal cannot hold a batch. Else as Produce. */
+    int16_t error;
+    int64_t start_offset;
+    int64_t end_offset;
+
+    struct buffer payloads; /* private: a struct block * for each batch */
+};
+
+/* Adds copies of whole batches with valid checksums and ascending offsets, on any thread. */
+void import_add(struct import *import, struct view batches);
+
+/* Runs the import on the shard of its partition group. `done` may run before this returns. */
+void import_start(struct shard *shard, struct import *import);
+
+/* Releases the batches, after `done` or without a start. */
+void import_free(struct import *import);
+
+#endif

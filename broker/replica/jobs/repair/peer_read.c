@@ -1,0 +1,74 @@
+/* Encodes and decodes PeerRead at the version that the cluster format level allows. */
+#include "broker/replica/jobs/repair/peer_read.h"
+
+#include <assert.h>
+
+#include "broker/node.h"
+#include "broker/replica/reassignment/throttle.h"
+#include "broker/replica/replicas.h"
+#include "messages/errors.h"
+#include "messages/peer_install.h"
+#include "protocol/api_table.h"
+#include "protocol/codec.h"
+
+enum { TIMEOUT_MS = 10 * 1000, RESPONSE_ARENA_BYTES = 256 };
+
+static void pause_over(struct shard_timer *timer)
+{
+    peer_read_start(container_of(timer, struct peer_read, pause));
+}
+
+static void responded(struct peer_call *call, enum status status, struct slice body)
+{
+    struct peer_read *read = container_of(call, struct peer_read, call);
+    struct peer_read_response response;
+    struct arena arena;
+    arena_init(&arena, RESPONSE_ARENA_BYTES);
+    if (status == STATUS_OK) {
+        status = message_decode_whole(&peer_read_response_type, call->api_version, slice_view(body),
+                                      &arena, &response);
+    }
+    arena_free(&arena);
+    if (status != STATUS_OK) {
+        read->done(read, KAFKA_NETWORK_EXCEPTION, VIEW_EMPTY);
+    } else if (response.error_code == KAFKA_NONE && response.wait_ms > 0) {
+        read->pause.run = pause_over;
+        shard_timer_set(read->shard, &read->pause,
+                        response.wait_ms < THROTTLE_WAIT_MS_MAX ? (uint64_t)response.wait_ms
+                                                                : THROTTLE_WAIT_MS_MAX);
+    } else {
+        read->done(read, response.error_code, response.batches);
+    }
+}
+
+void peer_read_start(struct peer_read *read)
+{
+    assert(read->done != NULL && read->max_bytes > 0);
+    assert(!list_contains(&read->call.link));
+    struct peer_read_request request = {.group = (int64_t)read->group,
+                                        .partition_index = read->log,
+                                        .offset = read->offset,
+                                        .max_bytes = read->max_bytes};
+    int16_t version =
+        read->shard->metadata->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS ? 1 : 0;
+    struct buffer body = {0};
+    enum status status = message_encode_to(&peer_read_request_type, version, &request, &body);
+    assert(status == STATUS_OK);
+    (void)status;
+    read->call = (struct peer_call){.node = read->node,
+                                    .api_key = API_PEER_READ,
+                                    .api_version = version,
+                                    .timeout_ms = TIMEOUT_MS,
+                                    .done = responded};
+    read->call.is_metadata = read->group == METADATA_GROUP_ID;
+    peers_call(read->shard, &read->call, buffer_view(&body));
+    buffer_free(&body);
+}
+
+void peer_read_cancel(struct peer_read *read)
+{
+    shard_timer_stop(&read->pause);
+    if (list_contains(&read->call.link)) {
+        peers_cancel(read->shard, &read->call);
+    }
+}

@@ -1,0 +1,67 @@
+/* A leader's work on the store for one partition group: uploads, sweeps, backups and restores.
+ *
+ * It runs one task at a time, each for about one object, so a sweep never meets an upload of its
+ * own epoch. The partition groups of a shard take turns. */
+#ifndef OTTLA_BROKER_REPLICA_JOBS_TIERING_REMOTE_LEADER_H
+#define OTTLA_BROKER_REPLICA_JOBS_TIERING_REMOTE_LEADER_H
+
+#include "broker/replica/read/chunk_cache.h"
+#include "broker/store/remote_node.h"
+
+struct remote_shard {
+    struct shard *shard;
+    struct chunk_cache cache;
+    struct list ready;   /* leaders that may have a task */
+    struct list backoff; /* leaders whose task has failed */
+    struct list backups; /* struct group_backup */
+    struct shard_task task;
+    int running;
+    uint64_t scan_ms;
+    uint64_t retry_ms;
+    struct store_error error; /* of the last task that failed */
+    uint64_t error_ms;
+};
+
+struct remote_leader {
+    struct remote_shard *remote;
+    struct group *group; /* null once the leadership has ended */
+    struct list_link link;
+    bool is_busy;
+    unsigned turn;        /* among the kinds of task */
+    int32_t next_upload;  /* index of a partition */
+    int32_t next_sweep;   /* likewise */
+    bool is_sweep_paused; /* after a failure, until the next scan */
+    int32_t unswept;      /* partitions that the periodic sweep has yet to visit */
+    uint64_t sweep_ms;
+    struct group_backup *backup;
+    struct backup_name *manifests; /* the last that it has written, for each partition */
+    int32_t manifest_count;
+    struct group_restore *restore;
+};
+
+/* The state of a partition group that this node leads. It is queued to look for a task. */
+struct remote_leader *remote_leader_wake(struct group *group);
+
+/* Whether a running task may still use the partition group. */
+bool remote_leader_is_active(const struct remote_leader *leader);
+
+/* Ends the running task; it may free the leader. `error` may be null. */
+void remote_leader_done(struct remote_leader *leader, enum status status,
+                        const struct store_error *error);
+
+/* Whether the node has a store and remote.log.storage.system.enable. */
+bool remote_tiers_are_enabled(const struct broker *broker);
+
+/* The folder of the partition, also for its delay logs. */
+struct object_name remote_folder_of(const struct partition *partition);
+
+/* The size of the partition's local segments that are due for upload. */
+uint64_t tier_upload_backlog_bytes(const struct partition *partition);
+
+/* The tasks. Each returns false if it has nothing to do, and else ends in remote_leader_done. */
+bool tier_upload_start(struct remote_leader *leader);
+bool tier_sweep_start(struct remote_leader *leader);
+bool group_backup_start(struct remote_leader *leader);
+bool group_restore_start(struct remote_leader *leader);
+
+#endif
