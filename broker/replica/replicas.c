@@ -16,6 +16,7 @@
 #include "broker/node.h"
 #include "broker/replica/caching/write_cache.h"
 #include "broker/replica/core/awaited.h"
+#include "broker/replica/jobs/compaction/cleaner.h"
 #include "broker/replica/jobs/compaction/purge_poll.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/jobs/dirs/dir_failure.h"
@@ -188,7 +189,7 @@ void replicas_open(struct replicas *replicas, struct shard *shard,
     list_init(&replicas->paused);
     early_init(&replicas->early);
     admission_init(replicas);
-    cleaner_init(&replicas->cleaner);
+    replicas->cleaner = cleaner_new();
     delay_queue_init(&replicas->delay_queue);
     elections_init(&replicas->elections, (int)config_long(config, CONFIG_OTTLA_ELECTIONS_MAX));
     linger_init(&replicas->linger, (uint32_t)config_int(config, CONFIG_OTTLA_REPLICA_LINGER_MS));
@@ -240,6 +241,7 @@ void replicas_close(struct replicas *replicas)
         cache_queue_free(&replicas->dirs[i].cache);
         log_shard_free(replicas->dirs[i].logs);
     }
+    free(replicas->cleaner);
     free(replicas->dirs);
     free(replicas->leadership.guards);
     early_free(&replicas->early);

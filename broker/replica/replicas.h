@@ -13,7 +13,6 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/image.h"
 #include "broker/replica/core/admission.h"
-#include "broker/replica/jobs/compaction/cleaner.h"
 #include "broker/replica/delay/delay_leader.h"
 #include "broker/replica/dirs/disk_waits.h"
 #include "broker/replica/core/early.h"
@@ -98,9 +97,10 @@ struct replicas {
     struct list paused;               /* installs here that wait, held to a rate (install.h) */
     unsigned installs_sent;           /* replicas that groups led here bring up to date */
     struct admissions admissions;
-    struct cleaner cleaner;
+    struct cleaner *cleaner;          /* jobs/compaction/cleaner.h */
     struct delay_queue delay_queue;
     struct remote_shard *remote;      /* tiering/remote_shard.h; null without a remote store */
+    struct chunk_cache *chunks;       /* read/chunk_cache.h; likewise */
     uint64_t window_bytes;            /* of entries that all groups keep for peers */
     uint64_t window_max_bytes;        /* their share of the memory budget */
     uint64_t lag_ms;                  /* replica.lag.time.max.ms (in_sync.h) */

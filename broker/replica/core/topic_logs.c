@@ -10,6 +10,7 @@
 #include "broker/node.h"
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/bypass/placed_boot.h"
+#include "broker/replica/jobs/jobs.h"
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/replicas.h"
@@ -42,7 +43,7 @@ static void resolve_compaction(struct group *group, const struct topic_settings 
                                         ? logs->delete_retention_ms
                                         : INTERNAL_DELETE_RETENTION_MS;
     }
-    cleaner_wake(&group->shard->replicas->cleaner);
+    cleaner_wake(group->shard->replicas->cleaner);
 }
 
 static void resolve_settings(struct group *group)

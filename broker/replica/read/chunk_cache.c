@@ -5,8 +5,10 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/replica/jobs/tiering/remote_leader.h"
+#include "broker/replica/tiering/tier_log.h"
+#include "broker/store/remote_node.h"
 #include "io/clock.h"
+#include "storage/remote/remote_segment.h"
 
 enum { RESERVED_MS = 3000, UNUSED_MS = 30000, RETRY_MS = 250, MAX_DOWNLOADS = 64 };
 enum { ENTRY_BYTES = 256, MIN_CAPACITY_BYTES = 4 * CHUNK_BYTES };

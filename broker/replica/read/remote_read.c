@@ -3,11 +3,15 @@
 
 #include <assert.h>
 
+#include "base/block.h"
+#include "base/status.h"
 #include "broker/replica/core/batch_limit.h"
+#include "broker/replica/read/chunk_cache.h"
 #include "broker/replica/replicas.h"
-#include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
+#include "broker/store/remote_node.h"
 #include "protocol/records.h"
+#include "storage/remote/chunk_index.h"
 #include "storage/remote/local_tier.h"
 
 enum { PREFETCH_CHUNKS = 2 * CHUNK_CACHE_SPAN };
@@ -16,8 +20,8 @@ enum { PREFETCH_CHUNKS = 2 * CHUNK_CACHE_SPAN };
 static struct chunk_cache *cache_of(const struct partition *partition)
 {
     struct shard *shard = partition->group->shard;
-    struct remote_shard *remote = shard->replicas->remote;
-    return remote != NULL && shard->broker->remote->store != NULL ? &remote->cache : NULL;
+    struct chunk_cache *cache = shard->replicas->chunks;
+    return cache != NULL && shard->broker->remote->store != NULL ? cache : NULL;
 }
 
 static enum status get(struct chunk_request request, struct slice *bytes)

@@ -8,10 +8,12 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/replica/delay/delay_store.h"
+#include "broker/replica/jobs/jobs.h"
 #include "broker/replica/log_reader.h"
-#include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/core/topic_logs.h"
+#include "broker/store/remote_node.h"
 #include "io/clock.h"
+#include "storage/remote/layout.h"
 
 enum { SEGMENT_BYTES = 1024 * 1024 };
 
@@ -227,4 +229,13 @@ bool partition_remote_epoch_end(const struct partition *partition, int32_t epoch
                                                          segment_list_at(list, next)->base_offset}
                                 : (struct log_epoch_end){last->leader_epoch, last->end_offset};
     return true;
+}
+
+struct object_name remote_folder_of(const struct partition *partition)
+{
+    const struct remote_node *node = partition->group->shard->broker->remote;
+    const struct topic_image *topic = partition->group->topic;
+    assert(node->has_folder && topic != NULL);
+    return object_name("%s%d/", layout_topic(node->folder.text, topic->name, topic->id).text,
+                       log_owner_of(partition->number));
 }

@@ -61,4 +61,7 @@ int32_t partition_epoch_at(const struct partition *partition, int64_t offset);
 bool partition_remote_epoch_end(const struct partition *partition, int32_t epoch,
                                 struct log_epoch_end *end);
 
+/* The folder of the partition, also for its delay logs. */
+struct object_name remote_folder_of(const struct partition *partition);
+
 #endif

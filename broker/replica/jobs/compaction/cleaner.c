@@ -48,11 +48,13 @@ enum scan_scope { SCAN_INTERNAL = 1, SCAN_OTHERS = 2, SCAN_POLLS = 4 };
 
 static void scan(struct replicas *replicas, unsigned scope);
 
-void cleaner_init(struct cleaner *cleaner)
+struct cleaner *cleaner_new(void)
 {
+    struct cleaner *cleaner = memory_new(sizeof *cleaner);
     *cleaner = (struct cleaner){.next_scan_ms = UINT64_MAX};
     list_init(&cleaner->polls);
     list_init(&cleaner->runs);
+    return cleaner;
 }
 
 void cleaner_wake(struct cleaner *cleaner)
@@ -87,8 +89,8 @@ static void release_slot(struct replicas *replicas, struct run *run)
 {
     list_remove(&run->link);
     if (run->is_internal) {
-        assert(replicas->cleaner.is_cleaning_internal);
-        replicas->cleaner.is_cleaning_internal = false;
+        assert(replicas->cleaner->is_cleaning_internal);
+        replicas->cleaner->is_cleaning_internal = false;
     } else {
         log_writer_release_cleaning(slot_keeper(replicas));
     }
@@ -96,10 +98,10 @@ static void release_slot(struct replicas *replicas, struct run *run)
 
 void cleaner_dir_failed(struct replicas *replicas, const struct shard_dir *dir)
 {
-    struct list_link *link = list_first(&replicas->cleaner.runs);
+    struct list_link *link = list_first(&replicas->cleaner->runs);
     while (link != NULL) {
         struct run *run = container_of(link, struct run, link);
-        link = list_next(&replicas->cleaner.runs, link);
+        link = list_next(&replicas->cleaner->runs, link);
         if (run->group->dir == dir) {
             release_slot(replicas, run);
         }
@@ -110,7 +112,7 @@ static void cleaned(void *context, const struct cleaning_result *result)
 {
     struct run *run = context;
     struct replicas *replicas = run->group->shard->replicas;
-    struct cleaner *cleaner = &replicas->cleaner;
+    struct cleaner *cleaner = replicas->cleaner;
     uint64_t now_ms = clock_monotonic_ms();
     bool is_internal = run->is_internal;
     cleaner->stats.cleanings += result->status == STATUS_OK ? 1 : 0;
@@ -160,7 +162,7 @@ static void start(const struct candidate *candidate, bool is_internal)
     struct partition *partition = candidate->partition;
     struct group *group = partition->group;
     struct replicas *replicas = group->shard->replicas;
-    struct cleaner *cleaner = &replicas->cleaner;
+    struct cleaner *cleaner = replicas->cleaner;
     const struct topic_settings *settings = topic_image_settings(group->topic);
     uint64_t now_ms = clock_monotonic_ms();
     if (is_internal) {
@@ -223,7 +225,7 @@ static void visit(struct partition *partition, bool polls, struct candidate *bes
 
 static void scan(struct replicas *replicas, unsigned scope)
 {
-    struct cleaner *cleaner = &replicas->cleaner;
+    struct cleaner *cleaner = replicas->cleaner;
     struct candidate best[2] = {{0}}; /* by is_internal */
     struct cleaner_stats stats = {.cleanings = cleaner->stats.cleanings,
                                   .failures = cleaner->stats.failures,
@@ -260,7 +262,7 @@ static void scan(struct replicas *replicas, unsigned scope)
 
 struct cleaner_stats cleaner_read_stats(const struct replicas *replicas)
 {
-    struct cleaner_stats stats = replicas->cleaner.stats;
+    struct cleaner_stats stats = replicas->cleaner->stats;
     struct log_shard_stats logs;
     replicas_read_log_stats(replicas, &logs);
     stats.read_bytes = logs.cleaner_read_bytes;
@@ -270,7 +272,7 @@ struct cleaner_stats cleaner_read_stats(const struct replicas *replicas)
 
 void cleaner_tick(struct replicas *replicas, uint64_t now_ms)
 {
-    struct cleaner *cleaner = &replicas->cleaner;
+    struct cleaner *cleaner = replicas->cleaner;
     struct log_shard_stats logs;
     if (replicas->shard->metadata->cluster->format_level < FORMAT_LEVEL_TRANSACTIONS ||
         replicas_journals_closed(replicas)) {

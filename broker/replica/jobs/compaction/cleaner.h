@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/list.h"
+#include "broker/replica/jobs/jobs.h"
 
 struct replicas;
 struct shard_dir;
@@ -37,11 +38,8 @@ struct cleaner {
     struct cleaner_stats stats;
 };
 
-/* Nothing is scheduled yet. */
-void cleaner_init(struct cleaner *cleaner);
-
-/* A compacted topic was opened or configured: scans at the next tick. */
-void cleaner_wake(struct cleaner *cleaner);
+/* A cleaner with nothing scheduled. The caller frees it. */
+struct cleaner *cleaner_new(void);
 
 /* A secondary directory has failed: its cleanings give up their slots. */
 void cleaner_dir_failed(struct replicas *replicas, const struct shard_dir *dir);

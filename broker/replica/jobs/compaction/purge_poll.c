@@ -8,6 +8,7 @@
 #include "broker/peer/peers.h"
 #include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/core/partition.h"
+#include "broker/replica/jobs/compaction/cleaner.h"
 #include "broker/replica/replicas.h"
 #include "broker/replica/jobs/retention/hold.h"
 #include "messages/errors.h"
@@ -107,7 +108,7 @@ static void send_poll(struct partition *partition, const struct raft_member *nod
                                     .wanted_offset = log_cleaner_wanted_offset(partition->log)};
     poll->members_index = raft_members_index(group->raft);
     poll->clean_offset = clean_offset;
-    list_push_back(&poll->replicas->cleaner.polls, &poll->link);
+    list_push_back(&poll->replicas->cleaner->polls, &poll->link);
     enum status status = message_encode_to(&peer_clean_request_type, 0, &poll->request, &body);
     assert(status == STATUS_OK);
     (void)status;
@@ -187,10 +188,10 @@ struct peer_clean_response purge_poll_respond(struct partition *partition,
 
 void purge_poll_cancel_all(struct replicas *replicas)
 {
-    struct list_link *link = list_first(&replicas->cleaner.polls);
+    struct list_link *link = list_first(&replicas->cleaner->polls);
     while (link != NULL) {
         struct poll *poll = container_of(link, struct poll, link);
-        link = list_next(&replicas->cleaner.polls, link);
+        link = list_next(&replicas->cleaner->polls, link);
         for (size_t i = 0; i < poll->call_count; i++) {
             if (list_contains(&poll->calls[i].call.link)) {
                 peers_cancel(replicas->shard, &poll->calls[i].call);
@@ -198,5 +199,5 @@ void purge_poll_cancel_all(struct replicas *replicas)
         }
         free(poll);
     }
-    list_init(&replicas->cleaner.polls);
+    list_init(&replicas->cleaner->polls);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "broker/replica/dirs/dir_assign.h"
+#include "broker/replica/jobs/compaction/cleaner.h"
 #include "broker/replica/jobs/dirs/dir_move.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"

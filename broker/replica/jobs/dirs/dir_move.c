@@ -147,7 +147,7 @@ static void end(struct move *move)
         free_move(move);
         return;
     }
-    cleaner_wake(&move->replicas->cleaner);
+    cleaner_wake(move->replicas->cleaner);
     move->job = (struct log_job){.run = run_cleanup, .done = cleaned_up};
     log_writer_submit_read(move->target->writer, move->target->logs, &move->job);
 }

@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "broker/replica/jobs/jobs.h"
+
 struct group;
 struct replicas;
 struct shard_dir;
@@ -26,9 +28,6 @@ bool dir_move_is_active(const struct replicas *replicas, uint64_t group);
 
 /* Starts the next pending move. */
 void dir_move_tick(struct replicas *replicas, uint64_t now_ms);
-
-/* The partition group is being closed. */
-void dir_move_group_closed(const struct group *group);
 
 /* A secondary directory has failed. A move that needs it lets go of its replica at once, but the
  * next one starts only when its job has ended. */

@@ -9,20 +9,15 @@
 #define OTTLA_BROKER_REPLICA_JOBS_REPAIR_REPAIR_H
 
 #include "broker/replica/core/group.h"
+#include "broker/replica/jobs/jobs.h"
 
 struct replicas;
-
-/* The group is offline because of its journal records, checkpoint or logs. */
-void repair_offline_group(struct group *group);
 
 /* Whether a log of the group has a known corrupt range. */
 bool repair_has_corruption(const struct group *group);
 
 /* Notices new corruption and continues the repairs. */
 void repair_tick(struct replicas *replicas, uint64_t now_ms);
-
-/* The group closes: ends its repair. */
-void repair_end(struct group *group);
 
 /* Frees the shard's state, after its groups are closed. */
 void repair_free(struct replicas *replicas);

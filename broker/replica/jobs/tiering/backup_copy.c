@@ -10,6 +10,8 @@
 #include "base/memory.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/jobs/tiering/backup_state.h"
+#include "broker/replica/tiering/tier_log.h"
+#include "storage/remote/object_store.h"
 
 static bool is_active(const struct group_backup *backup)
 {

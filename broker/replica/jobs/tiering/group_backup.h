@@ -4,6 +4,7 @@
 #ifndef OTTLA_BROKER_REPLICA_JOBS_TIERING_GROUP_BACKUP_H
 #define OTTLA_BROKER_REPLICA_JOBS_TIERING_GROUP_BACKUP_H
 
+#include "broker/replica/jobs/jobs.h"
 #include "broker/replica/jobs/tiering/remote_leader.h"
 #include "storage/remote/layout.h"
 
@@ -35,10 +36,6 @@ struct backup_progress {
 /* Enters the phase, or reports on it, for a partition group that this node leads. */
 struct backup_progress group_backup_step(struct group *group, const struct backup_name *name,
                                          enum backup_phase phase, bool is_full);
-
-/* Whether the partition group takes part in a backup, so that its delay logs must keep their
- * start. */
-bool group_backup_is_running(const struct group *group);
 
 /* Whether the group's transaction coordinators must reject EndTxn for now. */
 bool group_backup_holds_transactions(const struct group *group);

@@ -5,6 +5,7 @@
 #ifndef OTTLA_BROKER_REPLICA_JOBS_TIERING_REMOTE_LEADER_H
 #define OTTLA_BROKER_REPLICA_JOBS_TIERING_REMOTE_LEADER_H
 
+#include "broker/replica/jobs/jobs.h"
 #include "broker/replica/read/chunk_cache.h"
 #include "broker/store/remote_node.h"
 
@@ -39,9 +40,6 @@ struct remote_leader {
     struct group_restore *restore;
 };
 
-/* The state of a partition group that this node leads. It is queued to look for a task. */
-struct remote_leader *remote_leader_wake(struct group *group);
-
 /* Whether a running task may still use the partition group. */
 bool remote_leader_is_active(const struct remote_leader *leader);
 
@@ -51,9 +49,6 @@ void remote_leader_done(struct remote_leader *leader, enum status status,
 
 /* Whether the node has a store and remote.log.storage.system.enable. */
 bool remote_tiers_are_enabled(const struct broker *broker);
-
-/* The folder of the partition, also for its delay logs. */
-struct object_name remote_folder_of(const struct partition *partition);
 
 /* The size of the partition's local segments that are due for upload. */
 uint64_t tier_upload_backlog_bytes(const struct partition *partition);

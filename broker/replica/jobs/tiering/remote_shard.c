@@ -23,15 +23,6 @@ bool remote_tiers_are_enabled(const struct broker *broker)
            config_bool(broker->config, CONFIG_REMOTE_LOG_STORAGE_SYSTEM_ENABLE);
 }
 
-struct object_name remote_folder_of(const struct partition *partition)
-{
-    const struct remote_node *node = partition->group->shard->broker->remote;
-    const struct topic_image *topic = partition->group->topic;
-    assert(node->has_folder && topic != NULL);
-    return object_name("%s%d/", layout_topic(node->folder.text, topic->name, topic->id).text,
-                       log_owner_of(partition->number));
-}
-
 static bool start_task(struct remote_leader *leader)
 {
     static bool (*const starts[])(struct remote_leader *) = {tier_upload_start, group_backup_start,
@@ -207,6 +198,7 @@ void remote_shard_open(struct replicas *replicas)
     list_init(&remote->backoff);
     list_init(&remote->backups);
     replicas->remote = remote;
+    replicas->chunks = &remote->cache;
 }
 
 void remote_shard_stop(struct replicas *replicas)
@@ -224,4 +216,5 @@ void remote_shard_close(struct replicas *replicas)
     assert(remote == NULL || (remote->running == 0 && remote->cache.entries == NULL));
     free(remote);
     replicas->remote = NULL;
+    replicas->chunks = NULL;
 }

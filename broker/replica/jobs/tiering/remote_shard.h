@@ -5,6 +5,8 @@
 
 #include <stdint.h>
 
+#include "broker/replica/jobs/jobs.h"
+
 struct group;
 struct replicas;
 
@@ -20,8 +22,5 @@ void remote_shard_stop(struct replicas *replicas);
 
 /* A topic was deleted, so the active controller may have objects to remove. */
 void remote_shard_topic_deleted(struct replicas *replicas);
-
-/* This node no longer leads the partition group. A running task ends without effect. */
-void remote_shard_stop_leading(struct group *group);
 
 #endif

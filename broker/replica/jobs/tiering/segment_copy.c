@@ -6,12 +6,14 @@
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/core/topic_logs.h"
+#include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 #include "io/random.h"
 #include "storage/log_aborted.h"
 #include "storage/remote/chunk_index.h"
 #include "storage/remote/last_upload.h"
 #include "storage/remote/local_tier.h"
+#include "storage/remote/object_store.h"
 #include "storage/verify/log_repair.h"
 
 static enum status append_part(const struct log_part *part, struct buffer *bytes)
