@@ -8,7 +8,7 @@
 #include "broker/metadata/image.h"
 #include "broker/peer/node_level.h"
 #include "broker/quorum/recovery/recovery_file.h"
-#include "broker/replica/divergence/divergence.h"
+#include "broker/replica/peer_service.h"
 #include "cli/format_voters.h"
 #include "cli/recover_log.h"
 #include "cli/recover_state.h"

@@ -3,9 +3,12 @@
 #ifndef OTTLA_CLI_RECOVER_STATE_H
 #define OTTLA_CLI_RECOVER_STATE_H
 
+#include "base/block.h"
 #include "broker/quorum/quorum_file.h"
-#include "broker/replica/recovery/boot.h"
+#include "broker/replica/startup.h"
 #include "cli/recover.h"
+
+struct journal_boot;
 
 /* One data directory. */
 struct recovery {

@@ -36,7 +36,7 @@ enum mirror_update {
 
 enum { MIRRORS_MAX = 16, MIRROR_SOURCE_ID_MAX_BYTES = 255 };
 
-/* The operations of broker/replica/jobs/import/staged_delays.h. */
+/* The operations of broker/replica/import.h. */
 enum staging_step {
     STAGING_NONE,
     STAGING_INSPECT,

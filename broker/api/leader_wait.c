@@ -11,7 +11,6 @@
 #include "broker/net/connection.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/routes/reach.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 
 enum { LOOK_EVERY_MS = 4 };

@@ -11,6 +11,7 @@
 #include "broker/backup/state.h"
 #include "broker/config/value.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/machine.h"
 #include "io/clock.h"
 
 static struct backups *backups_of(const struct broker *broker)
@@ -207,8 +208,8 @@ void backups_tick(struct broker *broker, uint64_t now_ms)
         operations_run(backups); /* which fails them */
         return;
     }
-    if (backups->epoch != (int32_t)raft_term(broker->metadata->group->raft)) {
-        backups->epoch = (int32_t)raft_term(broker->metadata->group->raft);
+    if (backups->epoch != (int32_t)raft_term(group_raft(broker->metadata->group))) {
+        backups->epoch = (int32_t)raft_term(group_raft(broker->metadata->group));
         backups->has_listed = false;
         backups->cleanup_ms = now_ms;
     }

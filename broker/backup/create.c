@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "broker/backup/metadata_copy.h"
 #include "broker/backup/state.h"
+#include "broker/metadata/partition_label.h"
 #include "broker/quorum/metadata_state.h"
 #include "io/clock.h"
 

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "broker/backup/state.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/machine.h"
 #include "io/clock.h"
 
 #define RESTORE_V2 "restore.v2"
@@ -150,7 +151,7 @@ static void resume(struct operation *operation)
     assert(operation->next != NULL);
     if (operation->next != operation_end &&
         (!backups_is_controller(broker) ||
-         raft_term(broker->metadata->group->raft) != (uint64_t)operation->epoch)) {
+         raft_term(group_raft(broker->metadata->group)) != (uint64_t)operation->epoch)) {
         store_fail(&operation->error, STATUS_CLOSED, "the active controller has changed");
     }
     if (operation->error.text[0] != '\0') {
@@ -258,17 +259,17 @@ struct operation *operation_add(struct backups *backups, enum operation_type typ
     struct operation *operation = memory_new(sizeof *operation);
     /* Another shard may have begun the shutdown since the caller's check. */
     assert(backups_is_controller(backups->broker) || backups->broker->closing);
-    *operation =
-        (struct operation){.backups = backups,
-                           .type = type,
-                           .epoch = (int32_t)raft_term(backups->broker->metadata->group->raft),
-                           .next = begin,
-                           .timer.run = timer_due,
-                           .round = {&backups->broker->shards[0], .done = round_done,
-                                     .defaults = &operation->defaults},
-                           .losses = {&operation->report},
-                           .notes = {&operation->report},
-                           .defaults = {&operation->arena}};
+    *operation = (struct operation){
+        .backups = backups,
+        .type = type,
+        .epoch = (int32_t)raft_term(group_raft(backups->broker->metadata->group)),
+        .next = begin,
+        .timer.run = timer_due,
+        .round = {&backups->broker->shards[0], .done = round_done,
+                  .defaults = &operation->defaults},
+        .losses = {&operation->report},
+        .notes = {&operation->report},
+        .defaults = {&operation->arena}};
     arena_init(&operation->report, SIZE_MAX / 2);
     arena_init(&operation->arena, SIZE_MAX / 2);
     list_push_back(&backups->queue, &operation->link);

@@ -6,7 +6,6 @@
 
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"

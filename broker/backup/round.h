@@ -5,8 +5,9 @@
 
 #include "broker/backup/defaults.h"
 #include "broker/metadata/image.h"
-#include "broker/replica/jobs/tiering/group_backup.h"
+#include "broker/replica/admin.h"
 #include "messages/backups.h"
+#include "storage/remote/object_store.h"
 
 struct round_topic {
     struct topic_image *image; /* a reference */

@@ -9,7 +9,7 @@
 #include "broker/balance/commands.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quorum/metadata_state.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/machine.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
@@ -58,8 +58,8 @@ static struct balancer *balancer_of(struct broker *broker)
     }
     struct balancer *balancer = broker->balancer;
     /* A broker may have been up while another node was the active controller. */
-    if (is_active(broker) && balancer->term != raft_term(broker->metadata->group->raft)) {
-        balancer->term = raft_term(broker->metadata->group->raft);
+    if (is_active(broker) && balancer->term != raft_term(group_raft(broker->metadata->group))) {
+        balancer->term = raft_term(group_raft(broker->metadata->group));
         samples_free(&balancer->samples);
     }
     return balancer;

@@ -9,8 +9,9 @@
 #include "base/planted.h"
 #include "broker/coordinator/hosted.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/read.h"
+#include "broker/replica/status.h"
 #include "io/clock.h"
 
 enum { LONGEST_WAIT_MS = 1000, CLOCK_JUMP_MS = 500 };
@@ -203,23 +204,25 @@ void coordinators_close(struct shard *shard)
     shard->coordinators = NULL;
 }
 
+static const struct group_machine hosting_machine;
+
 /* Starts a machine for each partition that has none. */
 static void start_all(struct group *group)
 {
-    struct hosting_group *hosting = group->machine_state;
-    assert(group->leads);
-    if (group->is_restoring) {
+    struct hosting_group *hosting = group_machine_state(group, &hosting_machine);
+    const struct group_status status = group_status(group);
+    struct partition *partition;
+    assert(status.leads);
+    if (status.is_restoring) {
         return;
     }
-    if (hosting->count < group->partition_count) {
-        hosting->partitions = memory_resize(hosting->partitions, (size_t)group->partition_count,
-                                            sizeof(struct hosted *));
-    }
-    while (hosting->count < group->partition_count) {
+    while ((partition = group_partition_at(group, hosting->count)) != NULL) {
         struct hosted *hosted = memory_new_zero(1, sizeof *hosted);
         hosted->type = hosting->type;
-        hosted->shard = group->shard;
-        hosted->partition = group->partitions[hosting->count];
+        hosted->shard = status.shard;
+        hosted->partition = partition;
+        hosting->partitions =
+            memory_resize(hosting->partitions, (size_t)hosting->count + 1, sizeof(struct hosted *));
         hosting->partitions[hosting->count++] = hosted;
     }
     for (int32_t i = 0; i < hosting->count; i++) {
@@ -232,7 +235,7 @@ static void start_all(struct group *group)
 
 static void group_led(struct group *group, bool leads)
 {
-    struct hosting_group *hosting = group->machine_state;
+    struct hosting_group *hosting = group_machine_state(group, &hosting_machine);
     if (leads) {
         start_all(group);
         return;
@@ -244,7 +247,7 @@ static void group_led(struct group *group, bool leads)
 
 static void group_grown(struct group *group)
 {
-    if (group->leads) {
+    if (group_status(group).leads) {
         start_all(group);
     }
 }
@@ -259,9 +262,9 @@ static void group_applied(struct group *group, struct partition *partition, stru
 
 static struct hosted *hosted_of(const struct group *group, int32_t partition)
 {
-    const struct hosting_group *hosting = group->machine_state;
+    const struct hosting_group *hosting = group_machine_state(group, &hosting_machine);
     for (int32_t i = 0; i < hosting->count; i++) {
-        if (hosting->partitions[i]->partition->number == partition) {
+        if (partition_place(hosting->partitions[i]->partition).number == partition) {
             return hosting->partitions[i];
         }
     }
@@ -271,7 +274,8 @@ static struct hosted *hosted_of(const struct group *group, int32_t partition)
 /* A machine that is still loading reads the marker from the log. */
 static void group_marked(struct partition *partition, int64_t producer_id, bool commit)
 {
-    struct hosted *hosted = hosted_of(partition->group, partition->number);
+    const struct partition_place place = partition_place(partition);
+    struct hosted *hosted = hosted_of(place.group, place.number);
     if (hosted != NULL && hosted->state == HOSTED_READY && hosted->type->marker != NULL) {
         hosted->type->marker(hosted->machine, producer_id, commit);
         hosted_end_event(hosted);
@@ -280,7 +284,7 @@ static void group_marked(struct partition *partition, int64_t producer_id, bool 
 
 static void group_closed(struct group *group)
 {
-    struct hosting_group *hosting = group->machine_state;
+    struct hosting_group *hosting = group_machine_state(group, &hosting_machine);
     for (int32_t i = 0; i < hosting->count; i++) {
         hosted_stop(hosting->partitions[i]);
     }
@@ -291,7 +295,6 @@ static void group_closed(struct group *group)
     }
     free((void *)hosting->partitions);
     free(hosting);
-    group->machine_state = NULL;
 }
 
 static const struct group_machine hosting_machine = {
@@ -317,7 +320,7 @@ static struct hosted *find(struct shard *shard, const struct coordinator_type *t
                            uint64_t group_id, int32_t partition)
 {
     const struct group *group = replicas_group(shard->replicas, group_id);
-    if (group == NULL || group->machine != &hosting_machine || group->machine_state == NULL) {
+    if (group == NULL || group_machine_state(group, &hosting_machine) == NULL) {
         return NULL;
     }
     struct hosted *hosted = hosted_of(group, partition);
@@ -389,7 +392,7 @@ void hosted_answer(void *owner, void *token, enum api_key api, const void *respo
     if (hosted->state == HOSTED_READY && call->type->confirmation(call) == CONFIRM_AFTER &&
         hosted->committed_batch_id <= call->earlier_batch_id) {
         call->response = response;
-        group_confirm(hosted->partition->group, &call->confirm);
+        partition_confirm(hosted->partition, &call->confirm);
     } else {
         call->answered(call, api, response);
     }

@@ -15,11 +15,12 @@
 #include "base/view.h"
 #include "broker/coordinator/common/exchange.h"
 #include "broker/net/shard.h"
-#include "broker/replica/core/confirm.h"
-#include "broker/replica/core/group.h"
+#include "broker/replica/append.h"
+#include "broker/replica/machine.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
+struct group_start;
 struct coordinator_call;
 struct hosted; /* one partition's place for a machine */
 struct topic_image;

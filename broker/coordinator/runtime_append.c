@@ -5,8 +5,7 @@
 #include "base/memory.h"
 #include "broker/coordinator/hosted.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/batch_limit.h"
-#include "broker/replica/core/partition.h"
+#include "broker/replica/status.h"
 #include "io/clock.h"
 #include "protocol/records.h"
 
@@ -129,10 +128,10 @@ static struct slice build_payload(const struct coordinator_batch *batch)
 size_t hosted_max_batch_bytes(void *owner)
 {
     const struct hosted *hosted = owner;
-    const struct group *group = hosted->partition->group;
-    size_t setting = (size_t)topic_image_settings(group->topic)->max_message_bytes;
+    const struct partition_place place = partition_place(hosted->partition);
+    size_t setting = (size_t)topic_image_settings(place.topic)->max_message_bytes;
     size_t wanted = setting > COORDINATOR_BATCH_MOST_BYTES ? setting : COORDINATOR_BATCH_MOST_BYTES;
-    size_t limit = batch_limit_of_group_bytes(group);
+    size_t limit = batch_limit_of_group_bytes(place.group);
     return wanted < limit ? wanted : limit;
 }
 

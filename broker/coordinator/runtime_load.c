@@ -6,10 +6,9 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/coordinator/hosted.h"
-#include "broker/replica/core/group_members.h"
-#include "broker/replica/core/partition.h"
-#include "broker/replica/recovery/unread.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/read.h"
+#include "broker/replica/status.h"
 #include "protocol/records.h"
 
 enum { LOAD_STEP_BYTES = 256 * 1024, RESTART_MS = 20 };
@@ -18,7 +17,7 @@ enum { CONTROL_KEY_BYTES = 4, CONTROL_TYPE_ABORT = 0, CONTROL_TYPE_COMMIT = 1 };
 static void reload(struct shard_timer *timer)
 {
     struct hosted *hosted = container_of(timer, struct hosted, reload);
-    assert(hosted->machine == NULL && hosted->partition->group->leads);
+    assert(hosted->machine == NULL && partition_place(hosted->partition).leads);
     if (hosted->appends > 0) {
         shard_timer_set(hosted->shard, timer, RESTART_MS);
         return;
@@ -35,16 +34,16 @@ static void reload_after(struct hosted *hosted, uint64_t wait_ms)
 
 static void load_failed(struct hosted *hosted, enum status status)
 {
+    const struct partition_place place = partition_place(hosted->partition);
     assert(status != STATUS_OK && hosted->state == HOSTED_LOADING);
     log_error("coordinator",
               "Cannot load %s-%d: %s. Its %s are unavailable on this broker; check the disk.",
-              hosted->type->topic, hosted->partition->number, status_text(status),
-              hosted->type->subjects);
+              hosted->type->topic, place.number, status_text(status), hosted->type->subjects);
     hosted_stop(hosted);
-    bool is_repairable = status == STATUS_CORRUPT && group_is_replicated(hosted->partition->group);
+    bool is_repairable = status == STATUS_CORRUPT && group_is_replicated(place.group);
     if ((status == STATUS_IO || is_repairable) && !planted(PLANT_UNREAD_STAYS)) {
         reload_after(hosted, UNREAD_EVERY_MS);
-        unread_log(hosted->partition->group, status);
+        unread_log(place.group, status);
     }
 }
 
@@ -60,7 +59,8 @@ static void replay_control(struct hosted *hosted, int64_t producer_id, struct vi
 static void replay(void *context, const struct batch_header *header, const struct record *record)
 {
     struct hosted *hosted = context;
-    bool is_last = batch_last_offset(header) + 1 == partition_log_end(hosted->partition->log);
+    bool is_last =
+        batch_last_offset(header) + 1 == replica_end(hosted->partition, READ_UNCOMMITTED);
     if (planted(PLANT_LOAD_LACKS_LAST) && is_last) {
         return;
     }
@@ -83,7 +83,7 @@ static void load_step(struct shard_task *task)
 {
     struct hosted *hosted = container_of(task, struct hosted, load);
     assert(hosted->state == HOSTED_LOADING);
-    log_prefetch_begin(&hosted->prefetch, hosted->partition->group->dir->logs, range_loaded);
+    partition_prefetch_begin(hosted->partition, &hosted->prefetch, range_loaded);
     enum status status = log_reader_step(&hosted->reader, LOAD_STEP_BYTES);
     if (log_prefetch_submit(&hosted->prefetch)) {
         return;
@@ -109,7 +109,7 @@ void hosted_start(struct hosted *hosted)
     hosted->committed_batch_id = 0;
     hosted->has_failed = false;
     hosted->machine = hosted->type->create(hosted);
-    log_reader_start(&hosted->reader, hosted->partition->log, replay, hosted);
+    log_reader_start(&hosted->reader, partition_log_of(hosted->partition), replay, hosted);
     hosted->reader.reads_control = true;
     hosted->load.run = load_step;
     shard_background(hosted->shard, &hosted->load);
@@ -145,7 +145,7 @@ void hosted_restart(struct hosted *hosted)
 {
     assert(hosted->state == HOSTED_READY && hosted->has_failed);
     hosted_stop(hosted);
-    if (hosted->partition->group->leads) {
+    if (partition_place(hosted->partition).leads) {
         hosted->state = HOSTED_RESTARTING;
         reload_after(hosted, RESTART_MS);
     }

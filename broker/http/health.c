@@ -6,7 +6,7 @@
 #include "broker/net/shard.h"
 #include "broker/node.h"
 #include "broker/peer/peers.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/status.h"
 
 static bool leads_partitions(const struct broker *broker)
 {
@@ -37,7 +37,7 @@ const char *health_unready_reason(const struct broker *broker)
     if (!peers_has_controller(broker) && !leads_partitions(broker)) {
         return "no active controller: a majority of the controller quorum is unreachable";
     }
-    if (atomic_load(&broker->shards[0].replicas->lag.fenced_shards) > 0) {
+    if (replicas_are_fenced(broker)) {
         return "fenced: this node does not apply the active controller's metadata";
     }
     if (atomic_load(&broker->shards[0].health.is_fenced)) {

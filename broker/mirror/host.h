@@ -21,7 +21,7 @@ enum mirror_role {
     MIRROR_ROLES
 };
 
-/* The fields are those of broker/replica/jobs/import/staged_delays.h. */
+/* The fields are those of broker/replica/import.h. */
 struct mirror_staging {
     enum staging_step step;
     struct view batches;
@@ -30,7 +30,7 @@ struct mirror_staging {
     int64_t first_offset;
 };
 
-/* The fields are those of broker/replica/jobs/import/import.h. */
+/* The fields are those of broker/replica/import.h. */
 struct mirror_append {
     uint64_t group_id;
     int32_t partition;

@@ -10,8 +10,7 @@
 #include "broker/config/carried.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/local_socket.h"
-#include "broker/replica/jobs/import/import.h"
-#include "broker/replica/jobs/import/staged_delays.h"
+#include "broker/replica/import.h"
 #include "io/threads.h"
 #include "messages/errors.h"
 

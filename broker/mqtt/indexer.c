@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "broker/mqtt/walk.h"
+#include "broker/replica/read.h"
 #include "broker/replica/replicas.h"
 #include "io/random.h"
 #include "messages/errors.h"

@@ -5,7 +5,8 @@
 
 #include "broker/mqtt/node.h"
 #include "broker/mqtt/index.h"
-#include "broker/replica/read/read.h"
+
+struct replica_reader;
 
 /* The indexer of a partition that this shard leads, valid until the caller returns to the event
  * loop. The shard's MQTT must not be stopped. */

@@ -8,7 +8,6 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
-#include "broker/replica/replicas.h"
 #include "protocol/mqtt/topic.h"
 
 enum { MAX_OFFERED = 256, MAX_SCANNED = 16 * 1024 };

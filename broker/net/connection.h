@@ -35,7 +35,7 @@ enum {
     CONNECTION_MAX_PIPELINED = 64,  /* requests under way before reading stops */
     CONNECTION_PEER_PIPELINED = 64 * 1024, /* the same for another node */
     /* Frames between nodes, in both directions. It holds the largest batch, whatever the settings
-     * of either node (broker/replica/core/batch_limit.h). */
+     * of either node (broker/replica/append.h). */
     CONNECTION_PEER_FRAME_MAX_BYTES = (1024 + 16) * 1024 * 1024,
 };
 

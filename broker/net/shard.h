@@ -59,6 +59,8 @@ struct shard {
     struct share_shard *share;       /* broker/share/share_shard.h */
     struct rewinds *rewinds;          /* broker/rewind/rewinds.h; null until used */
     struct retention_poll *retention; /* broker/retention/group_poll.h; null until used */
+    struct metadata_update *update;  /* broker/quorum/metadata_rounds.c: the round in progress */
+    bool requests_grants;            /* a PeerGrant of this shard is in flight */
     struct acl_cache *acl_cache;     /* broker/authorizer/acl_cache.h */
     struct shard_health health;
     struct shard_counters counters;

@@ -10,12 +10,12 @@
 #include "broker/config/endpoint.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/history.h"
 #include "broker/quorum/quorum_search.h"
 #include "broker/quorum/voters/voter_address.h"
+#include "broker/replica/machine.h"
 
 /* Null when all is well, else what is wrong. */
 static const char *check_voters(const struct broker *broker)
@@ -239,8 +239,8 @@ void cluster_keep_voters(struct shard *shard, const struct cluster_image *before
     struct quorum_list list = list_in(broker, now);
     assert(shard->number == 0);
     if (broker->changes_voters && !are_same(list, list_in(broker, before))) {
-        const struct shard_dir *dir = &shard->replicas->dirs[METADATA_DIR];
-        quorum_file_submit(dir->writer, dir->logs, log_dir_path(broker->log_dir), first, list);
+        const struct writer_queue to = replicas_metadata_writer(shard->replicas);
+        quorum_file_submit(to.writer, to.logs, log_dir_path(broker->log_dir), first, list);
     }
 }
 

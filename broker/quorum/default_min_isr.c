@@ -4,7 +4,8 @@
 #include "base/log.h"
 #include "broker/config/describe.h"
 #include "broker/quorum/metadata_state.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/status.h"
 #include "messages/metadata_records.h"
 
 /* Kafka also records a 1, which then overrides the brokers' files. */
@@ -25,8 +26,7 @@ void default_min_isr_check(struct metadata_log *log)
 {
     if (log->is_min_isr_checked || !log->announced || log->group == NULL ||
         image_broker_count(log->image) == 0 ||
-        (!log->group->leads &&
-         !replicas_metadata_is_current(log->group->shard->replicas, log->group))) {
+        (!group_status(log->group).leads && !metadata_group_is_current(log->group))) {
         return;
     }
     log->is_min_isr_checked = true;

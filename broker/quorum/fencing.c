@@ -13,9 +13,8 @@
 #include "broker/peer/liveness.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/routes/reach.h"
-#include "broker/replica/core/group_journal.h"
-#include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/status.h"
 #include "messages/errors.h"
 
 enum { LOOK_EVERY_MS = 100 };
@@ -78,14 +77,15 @@ static void change(struct metadata_log *log, int32_t node, bool fence, const cha
 static void yield_if_cut_off(struct metadata_log *log, int32_t node, uint64_t now_ms)
 {
     size_t count;
-    const struct raft_member *members = raft_members(log->group->raft, &count);
+    const struct raft_member *members = raft_members(group_raft(log->group), &count);
     if (config_is_controller_only(log->broker->config) ||
         liveness_known_ms(liveness_find(log->broker->liveness, node), now_ms) < LIVENESS_GONE_MS) {
         return;
     }
     for (size_t i = 0; i < count; i++) {
         int32_t voter = members[i].id;
-        if (members[i].flags == RAFT_VOTER && reach_is_only_from(log->group->shard, voter, node) &&
+        if (members[i].flags == RAFT_VOTER &&
+            reach_is_only_from(group_status(log->group).shard, voter, node) &&
             group_is_near(log->group, voter)) {
             log_info("cluster", "No route to broker %d; transferring the leadership of the "
                      "metadata log to node %d.", node, voter);
@@ -104,17 +104,17 @@ static enum following following_of(const struct metadata_log *log, struct broker
 {
     struct raft_peer_info peer;
     if (heard->node == log->broker->node_id) {
-        bool lags = metadata_lags(&log->group->shard->replicas->lag);
+        bool lags = replicas_metadata_lags(log->broker->shards[0].replicas);
         return lags ? FOLLOWING_STUCK : FOLLOWING_CURRENT;
     }
-    if (!raft_peer_info(log->group->raft, heard->node, &peer)) {
+    if (!raft_peer_info(group_raft(log->group), heard->node, &peer)) {
         return FOLLOWING_CURRENT; /* it is about to become a learner */
     }
     bool is_current = peer.match_index >= heard->commit_index;
     bool advances = peer.match_index > heard->match_index ||
                     (peer.state == RAFT_PEER_SNAPSHOT && peer.recently_active);
     heard->match_index = peer.match_index;
-    heard->commit_index = raft_commit_index(log->group->raft);
+    heard->commit_index = raft_commit_index(group_raft(log->group));
     if (peer.withdrawn || (!is_current && !advances)) {
         return FOLLOWING_STUCK;
     }
@@ -129,7 +129,7 @@ static void look_at(struct metadata_log *log, const struct register_broker_recor
         (uint64_t)config_int(log->broker->config, CONFIG_BROKER_SESSION_TIMEOUT_MS);
     struct broker_heard *heard = find_heard(fencing, broker->broker_id, now_ms);
     /* A broker that only sends learns of no leader and no metadata change. */
-    bool is_alive = reach_is_mutual(log->group->shard, broker->broker_id);
+    bool is_alive = reach_is_mutual(group_status(log->group).shard, broker->broker_id);
     heard->at_ms = is_alive ? now_ms : heard->at_ms;
     enum following following = following_of(log, heard);
     if (!is_alive || following != FOLLOWING_STUCK) {

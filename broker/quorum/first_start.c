@@ -6,9 +6,10 @@
 #include <assert.h>
 
 #include "base/log.h"
-#include "broker/replica/recovery/boot.h"
-#include "broker/replica/recovery/group_loss.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/startup.h"
+#include "broker/replica/status.h"
 #include "storage/log_dir.h"
 
 enum { WAIT_FOR_ALL_MS = 2000, WAIT_FOR_LEADER_MS = 5000 };
@@ -112,11 +113,12 @@ void first_start_open(struct broker *broker)
 static void go_on(struct metadata_log *log, uint64_t now_ms)
 {
     struct group *group = log->group;
-    bool is_untold = group->recovery.loss != NULL && group->recovery.catch_up_to == UINT64_MAX;
+    bool is_untold = group_status(group).is_unconfirmed;
     if (log->first_start == FIRST_START_NEW) {
         /* A tick after it was known: by now the others know it too, and vote. */
         log->first_start = FIRST_START_OVER;
-        if (raft_last_index(group->raft) == 0 && raft_leader(group->raft) == RAFT_NO_NODE) {
+        if (raft_last_index(group_raft(group)) == 0 &&
+            raft_leader(group_raft(group)) == RAFT_NO_NODE) {
             group_campaign_first(group);
         }
     } else if (is_untold) {
@@ -132,8 +134,8 @@ static void tell_lost_disks(struct metadata_log *log, uint64_t now_ms)
 {
     const struct broker *broker = log->broker;
     bool is_late = now_ms - log->first_start_ms >= WAIT_FOR_LEADER_MS;
-    if (log->ready || log->is_loss_told || !is_late || log->group->recovery.loss != NULL ||
-        !is_voter(broker) || raft_leader(log->group->raft) != RAFT_NO_NODE) {
+    if (log->ready || log->is_loss_told || !is_late || group_status(log->group).is_recovering ||
+        !is_voter(broker) || raft_leader(group_raft(log->group)) != RAFT_NO_NODE) {
         return;
     }
     struct answers answers = count_answers(broker);
@@ -155,7 +157,7 @@ void first_start_tick(struct metadata_log *log, uint64_t now_ms)
         return;
     }
     log->first_start_ms = log->first_start_ms == 0 ? now_ms : log->first_start_ms;
-    if (raft_last_index(log->group->raft) > 0) {
+    if (raft_last_index(group_raft(log->group)) > 0) {
         atomic_store(&broker->keeps_metadata, true);
         tell_lost_disks(log, now_ms);
     }

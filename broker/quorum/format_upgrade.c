@@ -12,6 +12,7 @@
 #include "broker/peer/peers.h"
 #include "broker/quorum/default_min_isr.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/machine.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
@@ -48,7 +49,7 @@ static struct common_level find_common_level(const struct metadata_log *log)
     if (!broker->in_cluster) {
         return common;
     }
-    const struct raft_member *members = raft_members(log->group->raft, &member_count);
+    const struct raft_member *members = raft_members(group_raft(log->group), &member_count);
     const struct quorum_voter *voters = image_voters(log->image, &voter_count);
     for (size_t i = 0; i < member_count; i++) {
         count_node(log, members[i].id, &common);

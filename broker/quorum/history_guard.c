@@ -12,8 +12,8 @@
 #include "broker/peer/histories.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"
-#include "broker/replica/dirs/shard_dir.h"
-#include "broker/replica/recovery/unread.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/status.h"
 #include "io/clock.h"
 #include "io/file_whole.h"
 #include "messages/errors.h"
@@ -174,17 +174,18 @@ void history_guard_update(struct history_guard *guard, struct group *group)
     if (guard == NULL) {
         return;
     }
-    struct partition *partition = group->partitions[0];
+    struct partition *partition = group_partition(group, 0);
     int voters = 0;
-    assert(group->id == METADATA_GROUP_ID);
-    if (group->storage == STATUS_OK && group->leads) {
-        cluster_voters(group->shard, &voters);
+    const struct group_status status = group_status(group);
+    int64_t next_offset = partition_next_offset(partition);
+    assert(status.id == METADATA_GROUP_ID);
+    if (!status.is_offline && status.leads) {
+        cluster_voters(status.shard, &voters);
     }
-    histories_set_leader(guard->broker->histories, voters, (int64_t)raft_term(group->raft),
-                         partition->next_offset > guard->next_offset ? partition->next_offset
-                                                                     : guard->next_offset);
-    if (group->storage == STATUS_OK && partition->log != NULL) {
-        read_log(guard, partition->log);
+    histories_set_leader(guard->broker->histories, voters, (int64_t)raft_term(group_raft(group)),
+                         next_offset > guard->next_offset ? next_offset : guard->next_offset);
+    if (!status.is_offline && partition_log_of(partition) != NULL) {
+        read_log(guard, partition_log_of(partition));
     }
 }
 
@@ -193,7 +194,7 @@ void history_guard_open(struct history_guard *guard, struct group *group)
     if (guard != NULL) {
         read_file(guard, group);
         history_guard_update(guard, group);
-        read_raft_log(guard, group->raft);
+        read_raft_log(guard, group_raft(group));
         histories_set_loaded(guard->broker->histories);
     }
 }
@@ -204,7 +205,7 @@ static void keep_first(struct history_guard *guard, const struct group *group, u
     struct histories *histories = guard->broker->histories;
     struct history_mark first = histories_own_claim(histories).first;
     if (first.offset < 0 && guard->broker->metadata->ready) {
-        first = histories_claim_of(histories, raft_leader(group->raft)).first;
+        first = histories_claim_of(histories, raft_leader(group_raft(group))).first;
         if (first.offset == 0) {
             histories_set_first(histories, first);
         }
@@ -215,7 +216,8 @@ static void keep_first(struct history_guard *guard, const struct group *group, u
         guard->is_writing = true;
         guard->writing = first;
         guard->job = (struct log_job){.run = write_file, .done = file_written};
-        log_writer_submit(group->dir->writer, group->dir->logs, &guard->job);
+        const struct writer_queue to = replicas_metadata_writer(guard->broker->shards[0].replicas);
+        log_writer_submit(to.writer, to.logs, &guard->job);
     }
 }
 

@@ -9,7 +9,6 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/peer/histories.h"
-#include "broker/replica/core/batch_limit.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
@@ -162,7 +161,7 @@ static void run_current(struct metadata_log *log)
         fail_current(log, KAFKA_POLICY_VIOLATION);
         return;
     }
-    partition_append(log->group->partitions[0], &log->append);
+    partition_append(group_partition(log->group, 0), &log->append);
 }
 
 void metadata_commands_go(struct metadata_log *log)
@@ -229,5 +228,5 @@ int64_t metadata_next_offset(const struct broker *broker)
 {
     const struct metadata_log *log = broker->metadata;
     assert(log->current != NULL && log->group != NULL);
-    return log->group->partitions[0]->next_offset;
+    return partition_next_offset(group_partition(log->group, 0));
 }

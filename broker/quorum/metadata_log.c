@@ -13,25 +13,25 @@
 #include "base/planted.h"
 #include "broker/config/topic_name.h"
 #include "broker/net/acceptor.h"
-#include "broker/replica/recovery/boot.h"
-#include "broker/replica/jobs/repair/repair.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/recovery/unread.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/fencing.h"
 #include "broker/quorum/default_min_isr.h"
 #include "broker/quorum/first_start.h"
 #include "broker/quorum/history_guard.h"
-#include "broker/replica/recovery/leftovers.h"
 #include "broker/quorum/metadata_members.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/quorum/voters/voter_address.h"
 #include "broker/quorum/voters/voter_join.h"
 #include "broker/quorum/voters/voter_wait.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/startup.h"
+#include "broker/replica/status.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
 
 enum { READ_STEP_BYTES = 1024 * 1024 };
+
+static const struct group_machine metadata_machine;
 
 /* What was there when this process registered may be what a process before it had promised
  * something in; nothing that came later is. */
@@ -51,7 +51,7 @@ static void apply_record(void *context, const struct batch_header *header,
 {
     struct metadata_log *log = context;
     bool is_snapshot = record->key.data != NULL;
-    if (planted(PLANT_BATCH_HALF_FOLLOWED) && log->ready && !log->group->leads &&
+    if (planted(PLANT_BATCH_HALF_FOLLOWED) && log->ready && !group_status(log->group).leads &&
         record->offset != header->base_offset) {
         return;
     }
@@ -68,7 +68,7 @@ static void apply_record(void *context, const struct batch_header *header,
         log_error("metadata", "Skipped the invalid record at offset %lld of __cluster_metadata. A "
                   "topic that it was to create stays offline: delete and recreate that topic.",
                   (long long)record->offset);
-    } else if (status != STATUS_OK && log->group->storage == STATUS_OK) {
+    } else if (status != STATUS_OK && !group_status(log->group).is_offline) {
         log_error("metadata", "Cannot apply the record at offset %lld of __cluster_metadata: %s. "
                   "If a newer version wrote it, run that version.", (long long)record->offset,
                   status_text(status));
@@ -98,7 +98,7 @@ static void read_on(struct metadata_log *log)
     enum status status;
     while ((status = log_reader_step(&log->reader, READ_STEP_BYTES)) == STATUS_OK) {
     }
-    if (status == STATUS_CORRUPT && !log->ready && log->group->members.count > 0 &&
+    if (status == STATUS_CORRUPT && !log->ready && group_status(log->group).has_peers &&
         repair_has_corruption(log->group)) {
         log->awaits_repair = true;
         image_changes_free(&log->changes);
@@ -120,7 +120,7 @@ static void read_on(struct metadata_log *log)
 
 static void read_from_start(struct metadata_log *log)
 {
-    struct partition_log *records = log->group->partitions[0]->log;
+    struct partition_log *records = partition_log_of(group_partition(log->group, 0));
     log_reader_free(&log->reader);
     log_reader_start(&log->reader, records, apply_record, log);
     log->first_offset = log->reader.offset;
@@ -149,7 +149,7 @@ static void begin(struct metadata_log *log)
     if (!log->awaits_repair) {
         read_from_start(log);
     }
-    if (log->group->storage != STATUS_OK || log->awaits_repair) {
+    if (group_status(log->group).is_offline || log->awaits_repair) {
         return;
     }
     begin_with_image(log);
@@ -161,28 +161,12 @@ static void begin(struct metadata_log *log)
     metadata_rounds_take(log);
 }
 
-/* Whether a follower has applied whatever of its own log is committed: a leader is there, and has
- * confirmed or replaced all that was here. When the leader wrote to this node, it also has what the
- * leader had then; without that, an empty log says nothing of what there is. */
-static bool has_caught_up(const struct metadata_log *log)
-{
-    const struct group *group = log->group;
-    uint64_t last = raft_last_index(group->raft);
-    uint64_t wanted = last < log->opened_index ? last : log->opened_index;
-    bool is_told = group->recovery.catch_up_to != UINT64_MAX;
-    if (is_told ? group->applied_index < group->recovery.catch_up_to : log->opened_index == 0) {
-        return false;
-    }
-    return raft_leader(group->raft) != RAFT_NO_NODE && group->applied_index >= wanted;
-}
-
 /* A replica that opened with old metadata could miss an unclean election, and lead again. */
 static void consider_begin(struct metadata_log *log)
 {
-    bool is_open = log->group != NULL && log->group->storage == STATUS_OK;
-    if (!log->ready && is_open && raft_role(log->group->raft) == RAFT_FOLLOWER &&
-        has_caught_up(log) &&
-        replicas_metadata_is_current(log->group->shard->replicas, log->group)) {
+    bool is_open = log->group != NULL && !group_status(log->group).is_offline;
+    if (!log->ready && is_open && raft_role(group_raft(log->group)) == RAFT_FOLLOWER &&
+        metadata_group_has_caught_up(log->group, log->opened_index)) {
         begin(log);
     }
 }
@@ -202,7 +186,7 @@ static void start_over(struct metadata_log *log)
 
 static void metadata_applied(struct group *group, struct partition *partition, struct view batch)
 {
-    struct metadata_log *log = group->machine_state;
+    struct metadata_log *log = group_machine_state(group, &metadata_machine);
     history_guard_update(log->history, group);
     if (!log->ready) {
         return; /* read together with what is in the log already */
@@ -210,7 +194,7 @@ static void metadata_applied(struct group *group, struct partition *partition, s
     struct batch_header header;
     enum status status = batch_read_header(batch, &header);
     assert(status == STATUS_OK);
-    if (partition_log_start(partition->log) > log->reader.offset) {
+    if (partition_log_start(partition_log_of(partition)) > log->reader.offset) {
         start_over(log);
     } else if (header.base_offset == log->reader.offset) {
         status = log_reader_batch(&log->reader, batch);
@@ -227,7 +211,7 @@ static void metadata_applied(struct group *group, struct partition *partition, s
 
 static void metadata_led(struct group *group, bool leads)
 {
-    struct metadata_log *log = group->machine_state;
+    struct metadata_log *log = group_machine_state(group, &metadata_machine);
     assert(log->group == group);
     history_guard_update(log->history, group);
     if (!leads) {
@@ -241,7 +225,7 @@ static void metadata_led(struct group *group, bool leads)
 
 static void metadata_closed(struct group *group)
 {
-    struct metadata_log *log = group->machine_state;
+    struct metadata_log *log = group_machine_state(group, &metadata_machine);
     log->group = NULL;
     log->closed = true;
     metadata_commands_refuse(log);
@@ -268,32 +252,25 @@ static void open_group_with(struct metadata_log *log, struct shard *shard, bool 
     struct raft_member *members = metadata_members_at_start(log->broker, &member_count);
     struct raft_member *latest = metadata_members_latest(log->broker, &latest_count);
     latest_count = planted(PLANT_FIRST_VOTERS_AGAIN) ? 0 : latest_count;
-    struct shard_dir *dir = &shard->replicas->dirs[METADATA_DIR];
     struct group_start start = {
-        .id = METADATA_GROUP_ID,
         .machine = &metadata_machine,
         .machine_state = log,
-        .dir = dir,
-        .boot = is_discarded ? NULL : boot_find(dir->data->boot, METADATA_GROUP_ID),
         .members = members,
         .member_count = member_count,
         .latest = latest,
         .latest_count = latest_count,
         .begin_with_latest = latest_count > 0 ? begin_with_latest : NULL,
-        .existed = true, /* as long as nobody knows better (first_start.h) */
         .is_discarded = is_discarded,
     };
-    enum status status = group_open(shard, &start, &log->group);
-    assert(status == STATUS_OK);
-    (void)status;
+    metadata_group_open(shard, &start, &log->group);
     free(members);
     free(latest);
-    log->opened_index = raft_last_index(log->group->raft);
+    log->opened_index = raft_last_index(group_raft(log->group));
     history_guard_open(log->history, log->group);
-    if (log->group->storage != STATUS_OK) {
+    if (group_status(log->group).is_offline) {
         log_error("metadata", "This node cannot serve clients while __cluster_metadata is offline. "
                   "%s",
-                  log->group->members.count > 0 ? "Waiting for a good copy on the other nodes."
+                  group_status(log->group).has_peers ? "Waiting for a good copy on the other nodes."
                                                : "Restore the data directory from a backup.");
     }
 }
@@ -304,36 +281,24 @@ static void open_group(struct shard *shard, struct mail *mail)
 }
 
 /* The node serves nothing yet, so this may block. A failure takes the directory offline. */
-static void reopen_group(struct metadata_log *log, enum repair_action action)
+static void reopen_group(struct metadata_log *log)
 {
-    struct shard *shard = log->group->shard;
-    struct log_dir *dir = log->broker->log_dir;
-    enum status status = STATUS_OK;
     log_reader_free(&log->reader);
-    group_close(log->group, false);
-    if (action == REPAIR_RESET_ALL) {
-        status = checkpoint_remove(log_dir_groups_path(dir), METADATA_GROUP_ID);
-        status = status == STATUS_OK ? log_dir_discard_partition(dir, TOPIC_CLUSTER_METADATA, 0)
-                                     : status;
+    if (metadata_group_reset(log->group)) {
+        log->closed = false;
+        open_group_with(log, &log->broker->shards[0], true);
     }
-    if (status != STATUS_OK) {
-        log_writer_fail(shard->replicas->dirs[METADATA_DIR].writer, status);
-        return;
-    }
-    log->closed = false;
-    open_group_with(log, shard, true);
 }
 
 /* No image is made from a corrupt log. It is read again from its start once it is repaired. */
 static void follow_repair(struct metadata_log *log)
 {
     struct group *group = log->group;
-    enum repair_action action = repair_action_of(group);
-    if (action != REPAIR_WAIT && group->io_pending == 0) {
-        reopen_group(log, action);
+    if (metadata_group_needs_reset(group)) {
+        reopen_group(log);
     } else if (log->awaits_repair && !repair_has_corruption(group)) {
         log->awaits_repair = false;
-        if (group->leads) {
+        if (group_status(group).leads) {
             begin(log);
         }
     }
@@ -358,11 +323,9 @@ void metadata_log_start(struct broker *broker)
 /* That this node stood alone is to be told soon after its first start (history.h). */
 static void keep_history(struct metadata_log *log)
 {
-    struct group *group = log->group;
-    if (!log->broker->in_cluster && log->announced && group->checkpoint.marked_index == 0 &&
-        !group->checkpoint.is_running && !log->is_history_kept) {
-        log->is_history_kept = true; /* the index of an empty log stays 0 */
-        group_checkpoint(group);
+    if (!log->broker->in_cluster && log->announced && !log->is_history_kept) {
+        /* The index of an empty log stays 0, so the group cannot tell that it has had one. */
+        log->is_history_kept = group_checkpoint_first(log->group);
     }
 }
 
@@ -378,7 +341,7 @@ void metadata_log_tick(struct broker *broker, uint64_t now_ms)
         history_guard_tick(log->history, log->group, now_ms);
         first_start_tick(log, now_ms);
         consider_begin(log);
-        quorum_times_tick(&log->times, log->group->raft, now_ms);
+        quorum_times_tick(&log->times, group_raft(log->group), now_ms);
     }
     metadata_progress_tick(log, now_ms);
     metadata_rounds_tick(log, now_ms);

@@ -14,8 +14,8 @@
 
 #include "base/list.h"
 #include "broker/metadata/image.h"
-#include "broker/replica/core/confirm.h"
 #include "broker/net/shard.h"
+#include "broker/replica/append.h"
 
 struct broker;
 struct metadata_log;

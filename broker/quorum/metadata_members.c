@@ -10,10 +10,9 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/config/listeners.h"
-#include "broker/replica/core/group_journal.h"
-#include "broker/replica/reassignment/group_move.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
+#include "broker/replica/machine.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -88,7 +87,7 @@ static struct voters voters_of(const struct metadata_log *log)
 static uint8_t flags_for_voter(const struct metadata_log *log, int32_t node)
 {
     size_t count;
-    const struct raft_member *now = raft_members(log->group->raft, &count);
+    const struct raft_member *now = raft_members(group_raft(log->group), &count);
     for (size_t i = 0; i < count; i++) {
         if (now[i].id == node && (now[i].flags & RAFT_VOTER) != 0) {
             return RAFT_VOTER;
@@ -153,7 +152,7 @@ static bool can_go_on(const struct group *group, const struct raft_member *wante
         }
     }
     size_t now_count;
-    const struct raft_member *members = raft_members(group->raft, &now_count);
+    const struct raft_member *members = raft_members(group_raft(group), &now_count);
     for (size_t i = 0; i < now_count; i++) {
         now += (members[i].flags & RAFT_VOTER) != 0;
     }
@@ -187,7 +186,7 @@ void metadata_members_update(struct metadata_log *log)
     }
     record_voters(log);
     size_t now_count;
-    const struct raft_member *now = raft_members(log->group->raft, &now_count);
+    const struct raft_member *now = raft_members(group_raft(log->group), &now_count);
     const struct voters voters = voters_of(log);
     size_t most = (size_t)(voters.count + image_broker_count(log->image) + LIVENESS_NODES);
     struct raft_member *wanted = memory_new_zero(most, sizeof *wanted);

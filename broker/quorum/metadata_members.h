@@ -4,7 +4,6 @@
 #ifndef OTTLA_BROKER_QUORUM_METADATA_MEMBERS_H
 #define OTTLA_BROKER_QUORUM_METADATA_MEMBERS_H
 
-#include "broker/replica/core/group.h"
 #include "broker/quorum/metadata_state.h"
 
 /* The members that the group is opened with: the voters. Null when this node stands alone. The

@@ -6,6 +6,7 @@
  * offline. A round is shared by all shards and freed on shard 0. */
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/startup.h"
 #include "broker/store/remote_node.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
@@ -16,8 +17,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/change_set.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/recovery/leftovers.h"
 #include "broker/quorum/metadata_members.h"
 #include "messages/errors.h"
 
@@ -156,9 +155,9 @@ static void visit_done(struct metadata_update *update)
 
 void metadata_log_groups_started(struct shard *shard)
 {
-    struct metadata_update *update = shard->replicas->update;
+    struct metadata_update *update = shard->update;
     if (update != NULL) {
-        shard->replicas->update = NULL;
+        shard->update = NULL;
         visit_done(update);
     }
 }
@@ -167,13 +166,13 @@ static void update_visits(struct shard *shard, struct mail *mail)
 {
     struct update_visit *visit = container_of(mail, struct update_visit, mail);
     struct metadata_update *update = visit->update;
-    assert(shard->replicas->update == NULL);
+    assert(shard->update == NULL);
     /* Set first: the groups may all be started before this returns. */
-    shard->replicas->groups_starting++;
-    shard->replicas->update = update;
+    replicas_round_begin(shard->replicas);
+    shard->update = update;
     if (atomic_load(&shard->broker->closing)) {
         /* Journal and files are closed, or soon will be. */
-        replicas_group_started(shard->replicas);
+        replicas_round_end(shard->replicas);
         return;
     }
     if (update->cluster != NULL) {
@@ -181,7 +180,7 @@ static void update_visits(struct shard *shard, struct mail *mail)
         replicas_set_cluster(shard->replicas, update->cluster);
     }
     replicas_change(shard->replicas, &update->set.changes);
-    replicas_group_started(shard->replicas);
+    replicas_round_end(shard->replicas);
 }
 
 static struct metadata_update *update_add(struct metadata_log *log)

@@ -5,6 +5,7 @@
 #include "broker/quorum/metadata_state.h"
 
 #include "base/log.h"
+#include "broker/replica/machine.h"
 #include "messages/errors.h"
 
 enum {
@@ -26,7 +27,7 @@ static void log_start_raised(struct proposal *proposal, enum status status)
     if (status == STATUS_OK) {
         log_info("metadata", "Wrote a metadata snapshot; the log start offset of "
                  "__cluster_metadata is %lld.",
-                 (long long)partition_log_start(log->group->partitions[0]->log));
+                 (long long)partition_log_start(partition_log_of(group_partition(log->group, 0))));
     }
 }
 
@@ -35,9 +36,10 @@ static void snapshot_ended(struct metadata_command *command, int16_t error)
 {
     struct metadata_log *log = container_of(command, struct metadata_log, snapshot);
     log->log_start.done = log_start_raised;
-    log->snapshotting = error == KAFKA_NONE && log->group != NULL &&
-                        partition_delete_records(log->group->partitions[0], log->snapshot_offset,
-                                                 &log->log_start) == CAUSE_NONE;
+    log->snapshotting =
+        error == KAFKA_NONE && log->group != NULL &&
+        partition_delete_records(group_partition(log->group, 0), log->snapshot_offset,
+                                 &log->log_start) == CAUSE_NONE;
 }
 
 static uint64_t least_bytes(const struct metadata_log *log)
@@ -52,7 +54,7 @@ void metadata_snapshot_consider(struct metadata_log *log)
     if (log->snapshotting || log->group == NULL || group_error(log->group) != KAFKA_NONE) {
         return;
     }
-    struct partition_log *records = log->group->partitions[0]->log;
+    struct partition_log *records = partition_log_of(group_partition(log->group, 0));
     uint64_t bytes = partition_log_bytes_from(records, partition_log_start(records));
     if (bytes < least_bytes(log) || bytes < SNAPSHOT_FACTOR * log->snapshot_bytes) {
         return;

@@ -9,14 +9,14 @@
 #include <stdatomic.h>
 
 #include "broker/node.h"
-#include "broker/replica/log_reader.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/quorum/format_upgrade.h"
-#include "broker/replica/core/partition.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/quorum/lag/metadata_progress.h"
 #include "broker/quorum/quorum_times.h"
 #include "broker/quorum/recovery/recovered_quorum.h"
+#include "broker/replica/append.h"
+#include "broker/replica/log_reader.h"
 
 /* Records of a snapshot have this key; all others have none. */
 #define SNAPSHOT_KEY VIEW_LITERAL("snapshot")

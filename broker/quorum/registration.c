@@ -14,7 +14,6 @@
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/metadata/cluster_image.h"
-#include "broker/replica/core/batch_limit.h"
 #include "broker/quorum/metadata_log.h"
 #include "messages/broker_heartbeat.h"
 #include "messages/broker_registration.h"

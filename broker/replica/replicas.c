@@ -16,6 +16,7 @@
 #include "broker/node.h"
 #include "broker/replica/caching/write_cache.h"
 #include "broker/replica/core/awaited.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/jobs/compaction/cleaner.h"
 #include "broker/replica/jobs/compaction/purge_poll.h"
 #include "broker/replica/dirs/dir_assign.h"
@@ -25,7 +26,8 @@
 #include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/grants/superseded.h"
 #include "broker/replica/grants/voters.h"
-#include "broker/replica/recovery/boot.h"
+#include "broker/replica/producers/first_sequences.h"
+#include "broker/replica/reassignment/throttle.h"
 #include "broker/peer/directory.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/reassignment/group_move.h"
@@ -34,13 +36,14 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/jobs/tiering/remote_shard.h"
 #include "broker/replica/jobs/tiering/tier_retention.h"
-#include "broker/replica/core/topic_logs.h"
 #include "broker/replica/recovery/unread.h"
 #include "broker/replica/jobs/repair/repair.h"
+#include "broker/replica/startup.h"
 #include "io/clock.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/space/disk_space.h"
 
+enum { ADMITTED_PART = 16 }; /* of the journal (core/admission.h) */
 enum { CHECKPOINTS_PER_TICK = 64, AHEAD_AT_ONCE = 4 };
 enum { HEARTBEAT_TICKS = 2, HIBERNATE_TICKS = 40, BUSY_COMMITS = 4 };
 enum { MAX_UNCACHED_FILES = 2048, FULL_DISK_RETENTION_MS = 1000 };
@@ -174,10 +177,30 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
     }
 }
 
-void replicas_open(struct replicas *replicas, struct shard *shard,
-                   const struct replicas_parts *parts)
+void replicas_node_open(struct broker *broker, struct replica_limits limits)
+{
+    uint64_t admitted =
+        (uint64_t)config_long(broker->config, CONFIG_JOURNAL_SIZE_BYTES) / ADMITTED_PART;
+    broker->admission = memory_new_zero(1, sizeof *broker->admission);
+    broker->throttle = memory_new_zero(1, sizeof *broker->throttle);
+    broker->first_sequences = memory_new_zero(1, sizeof *broker->first_sequences);
+    broker->admission->usual_bytes =
+        admitted < limits.uncommitted_bytes ? admitted : limits.uncommitted_bytes;
+    broker->admission->backlog.max_bytes = (int64_t)limits.backlog_bytes;
+    broker->admission->replay.max_bytes = (int64_t)limits.replay_bytes;
+}
+
+void replicas_node_close(struct broker *broker)
+{
+    free(broker->admission);
+    free(broker->throttle);
+    free(broker->first_sequences);
+}
+
+void replicas_open(struct shard *shard, const struct replicas_parts *parts)
 {
     const struct config *config = shard->broker->config;
+    struct replicas *replicas = shard->replicas = memory_new(sizeof *replicas);
     *replicas = (struct replicas){.shard = shard, .listener = parts->listener};
     shard->metadata = metadata_cache_new(cluster_image_new(NULL, &shard->broker->self));
     replicas->raft_limits = group_limits(config);
@@ -249,6 +272,8 @@ void replicas_close(struct replicas *replicas)
     for (int i = 0; i < REPLICAS_STEP_DEPTH; i++) {
         raft_actions_free(&replicas->actions[i]);
     }
+    replicas->shard->replicas = NULL;
+    free(replicas);
 }
 
 void replicas_set_cluster(struct replicas *replicas, struct cluster_image *cluster)
@@ -301,11 +326,23 @@ void replicas_drop_group(struct replicas *replicas, struct group *group)
     group_mark_clean(group);
 }
 
+void replicas_round_begin(struct replicas *replicas)
+{
+    replicas->groups_starting++;
+    replicas->is_in_round = true;
+}
+
+void replicas_round_end(struct replicas *replicas)
+{
+    replicas_group_started(replicas);
+}
+
 void replicas_group_started(struct replicas *replicas)
 {
     assert(replicas->groups_starting > 0);
     replicas->groups_starting--;
     if (replicas->groups_starting == 0) {
+        replicas->is_in_round = false;
         replicas->listener->groups_started(replicas->shard);
     }
 }
@@ -572,6 +609,14 @@ void replicas_read_log_stats(const struct replicas *replicas, struct log_shard_s
     }
 }
 
+struct replicas_stats replicas_stats(const struct replicas *replicas)
+{
+    struct replicas_stats stats = {replicas->window_bytes, repair_count(replicas),
+                                   cleaner_read_stats(replicas)};
+    replicas_read_log_stats(replicas, &stats.logs);
+    return stats;
+}
+
 void replicas_tick(struct replicas *replicas, uint64_t now_ms)
 {
     replicas_raft_tick(replicas, now_ms);
@@ -611,9 +656,27 @@ void replicas_checkpoint_all(struct replicas *replicas)
     }
 }
 
-void replicas_fail(struct replicas *replicas, enum status status)
+void replicas_dir_failed(struct replicas *replicas, int dir, enum status status)
 {
+    if (dir != METADATA_DIR) {
+        dir_failure_begin(replicas, &replicas->dirs[dir]);
+        return;
+    }
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         group_fail(group, status);
     }
+}
+
+void replicas_journals_running(const struct replicas *replicas)
+{
+    for (int i = 0; i < replicas->dir_count; i++) {
+        if (replicas->dirs[i].journal != NULL) {
+            journal_running(replicas->dirs[i].journal);
+        }
+    }
+}
+
+void replicas_journal_closed(struct replicas *replicas, int dir)
+{
+    replicas->dirs[dir].journal = NULL;
 }

@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/partition.h"
+#include "broker/replica/read.h"
 #include "messages/errors.h"
 
 void confirmed_part_add(struct fan_out *fan, struct confirmed_part *part,
@@ -48,5 +48,5 @@ void confirmed_part_run(struct shard *shard, struct part *base)
     }
     part->shard = shard;
     part->confirm.done = still_leads;
-    group_confirm(partition->group, &part->confirm);
+    partition_confirm(partition, &part->confirm);
 }

@@ -1,13 +1,13 @@
 /* A partition of a request that is asked about its log's ends or epochs: what its leader says moves
- * clients, so that only one which leads for certain answers (replica/confirm.h).
+ * clients, so that only one which leads for certain answers (replica/append.h).
  */
 #ifndef OTTLA_BROKER_REQUEST_CONFIRMED_PART_H
 #define OTTLA_BROKER_REQUEST_CONFIRMED_PART_H
 
 #include <stdint.h>
 
+#include "broker/replica/append.h"
 #include "broker/request/fan_out.h"
-#include "broker/replica/core/confirm.h"
 
 struct topic_image;
 

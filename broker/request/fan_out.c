@@ -149,7 +149,7 @@ struct partition *part_partition(const struct shard *shard, struct part *part)
     struct partition *partition = replicas_partition(replicas, part->group_id, part->partition);
     if (partition == NULL) {
         const struct topic_image *topic =
-            metadata_topic_by_id(replicas->shard->metadata, part->topic_id);
+            metadata_topic_by_id(shard->metadata, part->topic_id);
         bool is_there = topic != NULL && topic_image_has(topic, part->partition);
         part->error = is_there ? KAFKA_NOT_LEADER_OR_FOLLOWER : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }

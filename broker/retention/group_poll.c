@@ -9,10 +9,9 @@
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/runtime.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/replica/read/log_info.h"
-#include "broker/replica/read/read.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/jobs/retention/hold.h"
+#include "broker/replica/admin.h"
+#include "broker/replica/read.h"
+#include "broker/replica/status.h"
 #include "broker/request/node_call.h"
 #include "broker/share/state_call.h"
 #include "messages/offset_fetch.h"
@@ -291,14 +290,14 @@ void retention_poll_tick(struct shard *shard, uint64_t now_ms)
         arena_init(&shard->retention->arena, SIZE_MAX / 2);
     }
     struct retention_poll *poll = shard->retention;
-    bool is_due = poll->retention_ms != shard->replicas->last_retention_ms;
+    bool is_due = poll->retention_ms != replicas_progress(shard->replicas).retention_ms;
     if (poll->topic != NULL || list_contains(&poll->resume.link) ||
         (!is_due && now_ms < poll->next_round_ms)) {
         return;
     }
     list_topics(poll);
     poll->takes_all = is_due;
-    poll->retention_ms = shard->replicas->last_retention_ms;
+    poll->retention_ms = replicas_progress(shard->replicas).retention_ms;
     poll->next_round_ms = now_ms + ROUND_INTERVAL_MS;
     poll->next_topic = 0;
     next_topic(&poll->resume);

@@ -13,8 +13,8 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/hello.h"
-#include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/admin.h"
+#include "broker/replica/status.h"
 #include "broker/request/node_call.h"
 #include "broker/share/leader.h"
 #include "broker/share/state_host.h"
@@ -60,6 +60,7 @@ struct rewinds {
     struct buffer positions[2]; /* struct position *, by partition; [1]: of share groups */
     struct move *moves;         /* a ring of MAX_MOVES, or null */
     uint64_t move_count;
+    uint64_t warned; /* the last report that an older coordinator was logged to miss */
 };
 
 static uint64_t last_number(const struct rewinds *rewinds)
@@ -99,9 +100,10 @@ uint64_t rewinds_add(struct shard *shard, const struct partition *partition, boo
                             "records in the oldest of them; check their offsets.");
         drop_up_to(rewinds, rewinds->dropped + MAX_TAILS / 2);
     }
-    const struct tail tail = {.topic = topic_image_ref(partition->group->topic),
-                              .end_offset = partition->next_offset,
-                              .partition = partition->number,
+    const struct partition_place place = partition_place(partition);
+    const struct tail tail = {.topic = topic_image_ref(place.topic),
+                              .end_offset = partition_next_offset(partition),
+                              .partition = place.number,
                               .leader_epoch = partition_epoch(partition),
                               .is_likely = is_likely};
     buffer_append(&rewinds->tails, &tail, sizeof tail);
@@ -182,7 +184,7 @@ static void send_tails(struct position *position, int32_t node, int32_t partitio
     struct peer_rewind_request request = {position->is_share, partition};
     while (position->sent < last_number(rewinds) && request.tails_count < TAILS_PER_CALL) {
         const struct tail *tail = tail_at(rewinds, ++position->sent);
-        bool is_held = position->sent > rewinds->shard->replicas->released_report;
+        bool is_held = position->sent > replicas_progress(rewinds->shard->replicas).released_report;
         const struct peer_rewind_request_tail row = {
             .number = (int64_t)position->sent,
             .topic = tail->topic->name,
@@ -222,7 +224,8 @@ static void advance(struct position *position, const struct topic_image *topic, 
         return;
     }
     position->passed = position->sent = last_number(rewinds);
-    if (replicas_may_log(shard->replicas, REPLICAS_LOG_LOSS)) {
+    if (rewinds->warned < position->passed) {
+        rewinds->warned = position->passed;
         log_warn("rewind",
                  "A log may have lost its tail, but node %d has an older release and cannot move "
                  "its groups back. Check their offsets.",
@@ -252,7 +255,7 @@ static uint64_t advance_all(struct rewinds *rewinds, const struct topic_image *t
 static void end_late_holds(struct rewinds *rewinds, uint64_t now_ms)
 {
     struct replicas *replicas = rewinds->shard->replicas;
-    uint64_t late = replicas->released_report;
+    uint64_t late = replicas_progress(replicas).released_report;
     for (uint64_t at = last_number(rewinds); at > late && tail_at(rewinds, at)->held_until_ms == 0;
          at--) {
         tail_at(rewinds, at)->held_until_ms = now_ms + HOLD_MS;
@@ -260,7 +263,7 @@ static void end_late_holds(struct rewinds *rewinds, uint64_t now_ms)
     while (late < last_number(rewinds) && tail_at(rewinds, late + 1)->held_until_ms <= now_ms) {
         late++;
     }
-    if (late > replicas->released_report) {
+    if (late > replicas_progress(replicas).released_report) {
         const struct tail *tail = tail_at(rewinds, late);
         log_warn(
             "rewind",

@@ -27,7 +27,9 @@
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
 #include "broker/api/grants/handlers.h"
-#include "broker/replica/grants/voters.h"
+#include "broker/replica/admin.h"
+#include "broker/replica/startup.h"
+#include "broker/replica/status.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/parking.h"
 #include "broker/api/legacy/fetch_conversion.h"
@@ -42,8 +44,6 @@
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/cordon.h"
 #include "broker/config/value.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/jobs/scrub/scrubber.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quota/ledger.h"
@@ -72,7 +72,6 @@ enum {
     STOP_DEADLINE_MS = 1500,
     CHECKPOINTS_MS = 800,        /* of it, at least */
     RETURN_MS = 100,             /* clients may come back once */
-    ADMITTED_PART = 16,          /* of the journal (broker/replica/core/admission.h) */
 };
 
 /* On shard 0, or after it has ended. */
@@ -168,7 +167,7 @@ static void hand_over_tick(struct shard *shard, uint64_t now_ms)
 static bool may_stop(const struct shard *shard, uint64_t now_ms)
 {
     struct server *server = server_of(shard->broker);
-    return shard->stop_begun && (shard->replicas->checkpoints_pending == 0 ||
+    return shard->stop_begun && (replicas_progress(shard->replicas).pending_checkpoints == 0 ||
                                  now_ms >= atomic_load(&server->stop_deadline_ms));
 }
 
@@ -219,9 +218,10 @@ static void shard_tick(struct shard *shard)
     }
     connections_tick(shard, now_ms);
     /* The merges of delayed records are a load too, and outlast their producers. */
-    memory_trimmer_tick(
-        &server_of(shard->broker)->trimmers[shard->number],
-        shard->connections->received_bytes + shard->replicas->delay_queue.proposed_bytes, now_ms);
+    memory_trimmer_tick(&server_of(shard->broker)->trimmers[shard->number],
+                        shard->connections->received_bytes +
+                            replicas_progress(shard->replicas).delivered_bytes,
+                        now_ms);
     replicas_tick(shard->replicas, now_ms);
     retention_poll_tick(shard, now_ms);
     rewinds_tick(shard, now_ms);
@@ -323,11 +323,9 @@ static void read_limits(struct broker *broker)
     const struct memory_budget *memory = &server_of(broker)->memory;
     memory_cache_set_limit((size_t)memory->reuse_bytes);
     server_of(broker)->trimmers[0].ages_depot = true;
-    uint64_t admitted = (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES) / ADMITTED_PART;
-    broker->admission->usual_bytes =
-        admitted < memory->uncommitted_bytes ? admitted : memory->uncommitted_bytes;
-    broker->admission->backlog.max_bytes = (int64_t)memory->backlog_bytes;
-    broker->admission->replay.max_bytes = (int64_t)memory->replay_bytes;
+    replicas_node_open(broker,
+                       (struct replica_limits){memory->uncommitted_bytes, memory->backlog_bytes,
+                                               memory->replay_bytes});
     *broker->connection_limits = (struct connection_limits){
         .max_frame_bytes = (size_t)config_int(config, CONFIG_SOCKET_REQUEST_MAX_BYTES),
         .max_queued_bytes = (size_t)memory->frame_bytes / (size_t)broker->shard_count,
@@ -445,9 +443,7 @@ static void open_replicas(struct broker *broker)
         .raft_log_bytes = server->memory.raft_log_bytes / (unsigned)broker->shard_count,
     };
     for (int i = 0; i < broker->shard_count; i++) {
-        struct shard *shard = &broker->shards[i];
-        shard->replicas = memory_new_zero(1, sizeof *shard->replicas);
-        replicas_open(shard->replicas, shard, &parts);
+        replicas_open(&broker->shards[i], &parts);
     }
 }
 
@@ -503,12 +499,7 @@ static void broker_ready(struct broker *broker)
 
 static void broker_opened(struct broker *broker)
 {
-    for (int i = 0; i < broker->dir_count; i++) {
-        struct journal *journal = broker->shards[0].replicas->dirs[i].journal;
-        if (journal != NULL) {
-            journal_running(journal);
-        }
-    }
+    replicas_journals_running(broker->shards[0].replicas);
     if (!broker->in_cluster) {
         format_upgrade_before(broker, broker_ready);
     } else if (broker->registration == NULL) {
@@ -597,7 +588,6 @@ static void close_shards(struct broker *broker)
         retention_poll_close(shard);
         rewinds_close(shard);
         topic_traffic_free(shard);
-        free(shard->replicas);
         free(shard->sessions);
         free(shard->producer_ids);
         connections_free(shard->connections);
@@ -629,6 +619,7 @@ void broker_free(struct broker *broker)
     node_security_free(broker->security);
     audit_output_close();
     directory_free(broker->directory);
+    replicas_node_close(broker);
     service_memory_unref(server_of(broker)->service_memory);
     free(broker->data_path);
     arena_free(&broker->arena);

@@ -13,11 +13,7 @@
 #include "broker/config/listeners.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
-#include "broker/replica/core/admission.h"
-#include "broker/replica/recovery/boot.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/producers/first_sequences.h"
-#include "broker/replica/reassignment/throttle.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
 #include "broker/net/connection_quota.h"
@@ -65,9 +61,6 @@ struct server {
     struct only_voter only_voter;
     struct node_level node_level;
     struct directory directory;
-    struct admission admission;
-    struct throttle throttle;
-    struct first_sequences first_sequences;
 
     struct acceptor *acceptors[LISTENER_LIMIT];
     int acceptor_count;

@@ -8,10 +8,10 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/startup.h"
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
-#include "broker/replica/caching/cached_boot.h"
+#include "io/file_whole.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/dirs/replica_copy.h"
 #include "storage/space/disk_space.h"
@@ -328,7 +328,7 @@ void data_dirs_stop(struct broker *broker)
         }
         for (int k = 0; k < broker->shard_count; k++) {
             if (broker->shards[k].replicas != NULL) {
-                broker->shards[k].replicas->dirs[i].journal = NULL;
+                replicas_journal_closed(broker->shards[k].replicas, i);
             }
         }
     }

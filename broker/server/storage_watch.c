@@ -8,9 +8,8 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/replica/jobs/dirs/dir_failure.h"
-#include "broker/replica/recovery/boot.h"
 #include "broker/replica/replicas.h"
+#include "broker/replica/startup.h"
 #include "broker/server/broker.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
@@ -31,10 +30,8 @@ struct failure_mail {
 static void shard_failed(struct shard *shard, struct mail *mail)
 {
     struct failure_mail *failure = container_of(mail, struct failure_mail, mail);
-    if (shard->replicas != NULL && failure->dir == METADATA_DIR) {
-        replicas_fail(shard->replicas, failure->status);
-    } else if (shard->replicas != NULL) {
-        dir_failure_begin(shard->replicas, &shard->replicas->dirs[failure->dir]);
+    if (shard->replicas != NULL) {
+        replicas_dir_failed(shard->replicas, failure->dir, failure->status);
     }
     free(failure);
 }
@@ -100,13 +97,7 @@ struct pressure_mail {
 static void shard_pressed(struct shard *shard, struct mail *mail)
 {
     struct pressure_mail *pressure = container_of(mail, struct pressure_mail, mail);
-    for (size_t i = 0; i < pressure->count; i++) {
-        struct group *group = replicas_group(shard->replicas, pressure->groups[i]);
-        /* A running checkpoint usually frees the files, and the journal asks again if not. */
-        if (group != NULL && (pressure->is_stalled || !group->checkpoint.is_running)) {
-            group_make_room(group);
-        }
-    }
+    replicas_make_room(shard->replicas, pressure->groups, pressure->count, pressure->is_stalled);
     free(pressure);
 }
 

@@ -5,13 +5,14 @@
 #include "broker/api/connection_handler.h"
 #include "broker/api/dispatch.h"
 #include "broker/diagnostics/topic_traffic.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/peer_service.h"
 #include "broker/share/share_shard.h"
 #include "broker/api/transactions/host.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt/host.h"
 #include "broker/quorum/metadata_log.h"
-#include "broker/replica/replicas.h"
 #include "broker/rewind/rewinds.h"
 #include "broker/server/broker.h"
 
@@ -85,8 +86,5 @@ void server_wire(struct server *server)
     node_level_init(node->node_level);
     node->directory = &server->directory;
     node->peer_listener = &replica_listener;
-    node->admission = &server->admission;
-    node->throttle = &server->throttle;
-    node->first_sequences = &server->first_sequences;
     node->dispatcher = &api_dispatcher;
 }

@@ -11,13 +11,12 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/replica/status.h"
 #include "broker/share/leader.h"
 #include "broker/share/shard_state.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/auto_create_call.h"
-#include "broker/replica/read/read.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/declared_topics.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
@@ -335,7 +334,7 @@ static void write_batch(struct dead_letters *job, struct partition *partition,
         outcome = read_originals(job, &originals, partition, from);
     }
     if (outcome == READ_OK) {
-        struct letter_batch batch = {.source = partition->group->topic->name,
+        struct letter_batch batch = {.source = partition_place(partition).topic->name,
                                      .max_bytes = (size_t)settings->max_message_bytes,
                                      .needs_keys = settings->compacts};
         batch_builder_start(&batch.builder);

@@ -8,13 +8,13 @@
 
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/replica/status.h"
 #include "broker/share/dead_letters.h"
 #include "broker/share/shard_state.h"
 #include "broker/share/state_messages.h"
 #include "broker/config/syntax/duration.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "protocol/api_table.h"
 
@@ -401,7 +401,7 @@ static void run(struct shard_task *task)
         return;
     }
     if (!list_contains(&leader->watch.link)) {
-        list_push_back(&partition->watches, &leader->watch.link);
+        partition_watch(partition, &leader->watch);
     }
     update_settings(leader);
     if (leader->state == SHARE_LEADER_SEEKING && !replica_reader_is_pending(&leader->seeker)) {
@@ -439,9 +439,10 @@ static struct share_leader *new_leader(struct shard *shard, struct view key,
     memcpy(leader->key, key.data, key.length);
     leader->shard = shard;
     leader->group = (struct view){leader->key + prefix, key.length - prefix};
-    leader->topic_id = partition->group->topic->id;
-    leader->partition = partition->number;
-    leader->partition_group = partition->group->id;
+    const struct partition_place place = partition_place(partition);
+    leader->topic_id = place.topic->id;
+    leader->partition = place.number;
+    leader->partition_group = place.group_id;
     leader->leader_epoch = partition_epoch(partition);
     leader->machine.counters = &shard->share->counters;
     leader->watch.wake = partition_changed;
@@ -460,7 +461,8 @@ struct share_leader *share_leader_find(struct shard *shard, struct view group,
                                        struct partition *partition, bool create)
 {
     assert(partition_error(partition) == KAFKA_NONE);
-    const struct key_prefix prefix = {partition->group->topic->id, partition->number};
+    const struct partition_place place = partition_place(partition);
+    const struct key_prefix prefix = {place.topic->id, place.number};
     struct buffer *key = &shard->share->key;
     struct share_leader *leader;
     key->length = 0;

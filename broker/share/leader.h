@@ -6,9 +6,13 @@
 
 #include <uthash.h>
 
+#include "base/list.h"
+#include "broker/net/shard.h"
+#include "broker/replica/read.h"
 #include "broker/share/state_call.h"
 #include "broker/coordinator/share/partition.h"
-#include "broker/replica/read/read.h"
+
+struct partition;
 
 /* A request that waits for a share partition. To stop waiting, take it off its list. */
 struct share_waiter {

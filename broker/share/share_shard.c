@@ -5,6 +5,7 @@
 
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/replica/machine.h"
 #include "broker/share/leader.h"
 #include "broker/share/session.h"
 #include "broker/share/shard_state.h"

@@ -1,5 +1,5 @@
 /* Copies the source's waiting records into the partitions that this broker leads
- * (broker/replica/jobs/import/staged_delays.h). A set stays valid while the source delivers it, and is
+ * (broker/replica/import.h). A set stays valid while the source delivers it, and is
  * replaced when the source gets any new record, which changes the final offset. */
 #include <assert.h>
 

@@ -8,11 +8,9 @@
 #include "broker/config/syntax/dir_path.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
-#include "broker/replica/dirs/dir_assign.h"
-#include "broker/replica/jobs/dirs/dir_move.h"
+#include "broker/replica/admin.h"
 #include "broker/request/authorize.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/fan_out.h"
 #include "messages/alter_replica_log_dirs.h"
 #include "messages/errors.h"
@@ -80,11 +78,8 @@ static struct TOPIC_RESULT add_topic(struct request *request, const struct TOPIC
 static void request_move(struct shard *shard, struct part *base)
 {
     struct move_part *part = container_of(base, struct move_part, part);
-    struct group *group = replicas_group(shard->replicas, base->group_id);
     assert(part->dir != DIR_NONE);
-    part->result->error_code = group == NULL
-                                   ? KAFKA_REPLICA_NOT_AVAILABLE
-                                   : dir_move_request(group, &shard->replicas->dirs[part->dir]);
+    part->result->error_code = replicas_move_to_dir(shard->replicas, base->group_id, part->dir);
     part_done(shard, base);
 }
 

@@ -6,14 +6,13 @@
 #include "broker/config/syntax/dir_path.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
-#include "broker/replica/dirs/dir_assign.h"
-#include "broker/replica/jobs/dirs/dir_move.h"
+#include "broker/replica/admin.h"
+#include "broker/replica/read.h"
+#include "broker/replica/status.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/read/log_info.h"
-#include "broker/replica/replicas.h"
 #include "messages/describe_log_dirs.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
@@ -52,13 +51,12 @@ static void measure(struct shard *shard, struct part *base)
     struct partition *partition = part_partition(shard, base);
     if (replica_is_open(partition)) {
         part->bytes = (int64_t)replica_local_bytes(partition);
-        double copied;
-        const struct shard_dir *target = dir_move_target(partition->group, &copied);
+        const struct replica_dirs dirs = replica_dirs(partition);
         int64_t offsets = replica_end(partition, READ_UNCOMMITTED) - replica_local_start(partition);
-        part->dir = partition->group->dir->data;
-        part->future_dir = target != NULL ? target->data : NULL;
-        part->future_bytes = (int64_t)((double)part->bytes * copied);
-        part->future_lag = offsets - (int64_t)((double)offsets * copied);
+        part->dir = dirs.current;
+        part->future_dir = dirs.future;
+        part->future_bytes = (int64_t)((double)part->bytes * dirs.copied);
+        part->future_lag = offsets - (int64_t)((double)offsets * dirs.copied);
     } else {
         base->error = KAFKA_NOT_LEADER_OR_FOLLOWER;
     }
@@ -93,16 +91,15 @@ static void fill_topic(struct request *request, const struct size_topic *from,
     }
 }
 
-static struct RESULT describe_dir(struct request *request, const struct shard_dir *own)
+static struct RESULT describe_dir(struct request *request, const struct data_dir *dir)
 {
     const struct log_dirs_state *state = request->state;
-    const struct data_dir *dir = own->data;
     struct RESULT result = describe_log_dirs_response_describe_log_dirs_result_default;
     uint64_t free_bytes = 0;
     uint64_t total_bytes = 0;
     size_t topic_count = 0;
     result.log_dir = dir_path_absolute(view_text(dir->path), request_take(request, PATH_MAX, 1));
-    result.is_cordoned = dir_assign_is_cordoned(request->home->replicas, own);
+    result.is_cordoned = replicas_dir_is_cordoned(request->home->replicas, dir->index);
     if (data_dir_is_offline(dir)) {
         result.error_code = KAFKA_KAFKA_STORAGE_ERROR;
     } else if (log_dir_space(dir->log_dir, &free_bytes, &total_bytes) == STATUS_OK) {
@@ -123,11 +120,11 @@ static struct RESULT describe_dir(struct request *request, const struct shard_di
 
 static void measured(struct request *request)
 {
-    const struct replicas *replicas = request->home->replicas;
+    const struct broker *broker = request->home->broker;
     struct describe_log_dirs_response response = describe_log_dirs_response_default;
-    response.results = request_take(request, (size_t)replicas->dir_count, sizeof(struct RESULT));
-    for (int i = 0; i < replicas->dir_count && replicas->dirs[i].data->is_listed; i++) {
-        response.results[response.results_count++] = describe_dir(request, &replicas->dirs[i]);
+    response.results = request_take(request, (size_t)broker->dir_count, sizeof(struct RESULT));
+    for (int i = 0; i < broker->dir_count && broker->dirs[i].is_listed; i++) {
+        response.results[response.results_count++] = describe_dir(request, &broker->dirs[i]);
     }
     request_answer(request, request->home, &response);
 }

@@ -11,11 +11,11 @@
 #include "broker/api/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
+#include "broker/replica/status.h"
 #include "broker/request/request.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "io/clock.h"
 #include "messages/elect_leaders.h"
@@ -316,8 +316,7 @@ static struct view unknown_text(struct request *request, struct view topic_name,
 /* Another shard may have found the lag before this one's next tick. */
 static bool is_stale(const struct shard *shard)
 {
-    return metadata_lags(&shard->replicas->lag) ||
-           atomic_load(&shard->broker->shards[0].replicas->lag.fenced_shards) > 0;
+    return replicas_metadata_lags(shard->replicas) || replicas_are_fenced(shard->broker);
 }
 
 /* `topic` is null when there is none of that name. */

@@ -15,8 +15,7 @@
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/controller/controller.h"
-#include "broker/replica/core/group.h"
-#include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/peer_service.h"
 #include "messages/errors.h"
 #include "messages/peer_placement.h"
 #include "protocol/api_table.h"
@@ -58,20 +57,11 @@ static void send_batch(struct shard *shard, struct peer_moved_request_move *move
     controller_call_message(shard, &tale->call, &peer_moved_request_type, &request, &tale->body);
 }
 
-static void add_move(void *moves, const struct group *group, int32_t move)
-{
-    const struct peer_moved_request_move done = {
-        .topic_id = group->topic->id, .group = (int64_t)group->id, .move_id = move};
-    log_debug("replica", "The reassignment of %s is complete; notifying the active controller.",
-              GROUP_LABEL(group));
-    memcpy(buffer_extend(moves, sizeof done), &done, sizeof done);
-}
-
 void group_moves_tell(struct shard *shard, uint64_t now_ms)
 {
     struct buffer list = {0};
     assert(shard->replicas != NULL);
-    group_moves_each_done(shard->replicas, now_ms, add_move, &list);
+    replicas_completed_moves(shard->replicas, now_ms, &list);
     struct peer_moved_request_move *moves = (void *)list.data;
     size_t count = list.length / sizeof *moves;
     size_t step = shard->metadata->cluster->format_level >= FORMAT_LEVEL_PLANS ? MAX_BATCH : 1;

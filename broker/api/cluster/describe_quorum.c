@@ -6,13 +6,12 @@
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/status.h"
 #include "broker/request/request.h"
 #include "broker/config/listeners.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/image.h"
-#include "broker/replica/core/group.h"
-#include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/liveness.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_log.h"
@@ -45,19 +44,19 @@ static struct STATE state_of(const struct group *group, struct raft_member membe
 {
     int64_t now_ms = clock_wall_ms();
     struct STATE state = {.replica_id = member.id,
-                          .log_end_offset = (int64_t)raft_last_index(group->raft) + 1,
+                          .log_end_offset = (int64_t)raft_last_index(group_raft(group)) + 1,
                           .last_fetch_timestamp = now_ms,
                           .last_caught_up_timestamp = now_ms};
     struct raft_peer_info info;
-    if (member.id == raft_id(group->raft)) {
+    if (member.id == raft_id(group_raft(group))) {
         return state;
     }
-    bool is_known = raft_peer_info(group->raft, member.id, &info);
+    bool is_known = raft_peer_info(group_raft(group), member.id, &info);
     uint64_t match = is_known ? info.match_index : 0;
     bool is_active = is_known && info.recently_active;
-    bool is_caught_up = is_active && match >= raft_commit_index(group->raft);
+    bool is_caught_up = is_active && match >= raft_commit_index(group_raft(group));
     state.log_end_offset = (int64_t)match + 1;
-    const struct broker *broker = group->shard->broker;
+    const struct broker *broker = group_status(group).shard->broker;
     int64_t heard_ms = heard(broker, member.id);
     int64_t had_ms = is_caught_up ? now_ms : on_wall(metadata_log_had_ms(broker, member.id));
     state.last_fetch_timestamp = heard_ms;
@@ -65,39 +64,23 @@ static struct STATE state_of(const struct group *group, struct raft_member membe
     return state;
 }
 
-/* A new voter is reported once the configuration after the joint one is committed. Until then an
- * election may need a majority of the old voters, so the quorum tolerates no additional failure. */
-static bool is_being_promoted(const struct group *group, int32_t node)
-{
-    if (!group_is_changing(group) || node == raft_id(group->raft)) {
-        return false;
-    }
-    uint8_t voter = RAFT_VOTER;
-    uint8_t applied = 0;
-    for (uint32_t i = 0; i < group->members.count; i++) {
-        voter = (group->members.items[i].flags & RAFT_OLD_VOTER) != 0 ? RAFT_OLD_VOTER : voter;
-        applied = group->members.items[i].id == node ? group->members.items[i].flags : applied;
-    }
-    return (applied & voter) == 0;
-}
-
 static void describe(struct request *request, const struct group *group, struct ANSWER *answer)
 {
     size_t count;
-    const struct raft_member *members = raft_members(group->raft, &count);
+    const struct raft_member *members = raft_members(group_raft(group), &count);
     assert(count > 0);
-    answer->leader_id = raft_id(group->raft);
-    answer->leader_epoch = (int32_t)raft_term(group->raft);
-    answer->high_watermark = (int64_t)raft_commit_index(group->raft) + 1;
+    answer->leader_id = raft_id(group_raft(group));
+    answer->leader_epoch = (int32_t)raft_term(group_raft(group));
+    answer->high_watermark = (int64_t)raft_commit_index(group_raft(group)) + 1;
     answer->current_voters = request_take(request, count, sizeof *answer->current_voters);
     answer->observers = request_take(request, count, sizeof *answer->observers);
     for (size_t i = 0; i < count; i++) {
         struct STATE state = state_of(group, members[i]);
         if (request->api_version >= 2) {
             state.replica_directory_id =
-                metadata_members_directory(group->shard->broker, members[i].id);
+                metadata_members_directory(group_status(group).shard->broker, members[i].id);
         }
-        if ((members[i].flags & RAFT_LEARNER) != 0 || is_being_promoted(group, members[i].id)) {
+        if ((members[i].flags & RAFT_LEARNER) != 0 || group_is_promoting(group, members[i].id)) {
             answer->observers[answer->observers_count++] = state;
         } else {
             answer->current_voters[answer->current_voters_count++] = state;

@@ -9,10 +9,10 @@
 #include "broker/metadata/image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/core/group.h"
-#include "broker/replica/replicas.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/voters/voter_address.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/replicas.h"
 #include "messages/errors.h"
 #include "messages/update_raft_voter.h"
 
@@ -40,7 +40,7 @@ static enum kafka_error check_epoch(const struct request *request, const struct 
     const struct update_raft_voter_request *message = request->message;
     const struct group *group = replicas_group(shard->replicas, METADATA_GROUP_ID);
     assert(group != NULL && shard->number == 0);
-    int32_t epoch = (int32_t)raft_term(group->raft);
+    int32_t epoch = (int32_t)raft_term(group_raft(group));
     if (request->connection == NULL || message->current_leader_epoch == epoch) {
         return KAFKA_NONE;
     }

@@ -8,13 +8,15 @@
 #include "broker/backup/defaults.h"
 #include "broker/config/topic_name.h"
 #include "broker/quorum/metadata_state.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/jobs/tiering/group_backup.h"
+#include "broker/replica/admin.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/status.h"
 #include "broker/request/fan_out.h"
+#include "broker/store/remote_node.h"
 #include "io/clock.h"
 #include "messages/backups.h"
-
-enum { RECENT_MS = 10000 };
+#include "storage/remote/layout.h"
+#include "storage/remote/object_store.h"
 
 struct step_part {
     struct part part;
@@ -30,9 +32,11 @@ struct step_part {
 static bool has_settled(const struct group *group)
 {
     bool is_settled = true;
-    for (int32_t i = 0; i < group->partition_count && is_settled; i++) {
+    const struct partition *partition;
+    for (int32_t i = 0; is_settled && (partition = group_partition_at(group, i)) != NULL; i++) {
+        const struct partition_place place = partition_place(partition);
         const struct transaction_coordinator *coordinator =
-            transaction_coordinator_at(group->shard, group->id, group->partitions[i]->number);
+            transaction_coordinator_at(place.shard, place.group_id, place.number);
         is_settled = coordinator != NULL && transaction_coordinator_is_settled(coordinator);
     }
     return is_settled;
@@ -53,42 +57,40 @@ static void add_defaults(struct step_part *part, const struct broker *broker)
     }
 }
 
+static void add_report(void *context, const struct group *group, struct backup_progress progress)
+{
+    struct step_part *part = context;
+    const struct backup_step_request *message = part_request(&part->part)->message;
+    const struct group_status status = group_status(group);
+    if (message->phase == BACKUP_HOLD && progress.state == BACKUP_DONE &&
+        view_is(status.topic->name, TOPIC_TRANSACTION_STATE) && !has_settled(group)) {
+        progress.state = BACKUP_PENDING;
+    }
+    const struct backup_step_response_group report = {
+        .group_id = (int64_t)status.id,
+        .epoch = (int32_t)raft_term(group_raft(group)),
+        .state = (int8_t)progress.state,
+        .done_bytes = progress.bytes,
+        .uploaded_bytes = progress.uploaded_bytes,
+        .has_gaps = progress.has_gaps,
+        .damage = progress.damage != NULL ? arena_copy(&part->arena, view_text(progress.damage))
+                                          : VIEW_NULL};
+    buffer_append(&part->reports, &report, sizeof report);
+}
+
 static void step(struct shard *shard, struct part *base)
 {
     struct step_part *part = container_of(base, struct step_part, part);
     const struct backup_step_request *message = part_request(base)->message;
-    const struct remote_shard *remote = shard->replicas->remote;
     enum backup_phase phase = (enum backup_phase)message->phase;
-    assert(remote != NULL);
     if (message->wants_defaults && shard->number == 0) {
         add_defaults(part, shard->broker);
     }
-    for (struct group *group = shard->replicas->groups; group != NULL; group = group->by_id.next) {
-        if (group->topic == NULL || !group->leads ||
-            group->is_restoring != (phase == BACKUP_RESTORE)) {
-            continue;
-        }
-        struct backup_progress progress =
-            group_backup_step(group, &part->name, phase, message->is_full);
-        if (phase == BACKUP_HOLD && progress.state == BACKUP_DONE &&
-            view_is(group->topic->name, TOPIC_TRANSACTION_STATE) && !has_settled(group)) {
-            progress.state = BACKUP_PENDING;
-        }
-        const struct backup_step_response_group report = {
-            .group_id = (int64_t)group->id,
-            .epoch = (int32_t)raft_term(group->raft),
-            .state = (int8_t)progress.state,
-            .done_bytes = progress.bytes,
-            .uploaded_bytes = progress.uploaded_bytes,
-            .has_gaps = progress.has_gaps,
-            .damage = progress.damage != NULL ? arena_copy(&part->arena, view_text(progress.damage))
-                                              : VIEW_NULL};
-        buffer_append(&part->reports, &report, sizeof report);
-    }
+    replicas_backup_step(shard->replicas, &part->name, phase, message->is_full, add_report, part);
     if (phase == BACKUP_COPY && !shard->broker->remote->is_verified) {
         store_fail(&part->problem, STATUS_IO, "it has not found the cluster's folder in the store");
-    } else if (clock_monotonic_ms() < remote->error_ms + RECENT_MS) {
-        part->problem = remote->error;
+    } else {
+        part->problem = replicas_remote_problem(shard->replicas);
     }
     part_done(shard, base);
 }

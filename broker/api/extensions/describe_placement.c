@@ -7,7 +7,6 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/request.h"
 #include "messages/extensions.h"
 

@@ -4,37 +4,18 @@
 
 #include "broker/api/extensions/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/tiering/tier_log.h"
+#include "broker/replica/status.h"
 #include "broker/request/fan_out.h"
 #include "messages/backups.h"
 
-struct remote_size {
-    struct uuid topic_id;
-    int32_t partition;
-    uint64_t bytes;
-};
-
 struct sizes_part {
     struct part part;
-    struct buffer sizes; /* struct remote_size */
+    struct buffer sizes; /* struct partition_figure */
 };
 
 static void sample(struct shard *shard, struct part *base)
 {
-    struct group *group = shard->broker->remote != NULL ? shard->replicas->groups : NULL;
-    for (; group != NULL; group = group->by_id.next) {
-        for (int32_t i = 0; i < group->partition_count && group->leads; i++) {
-            uint64_t bytes = partition_remote_segments(group->partitions[i])->size_bytes;
-            if (bytes > 0) {
-                assert(group->topic != NULL);
-                const struct remote_size size = {group->topic->id, group->partitions[i]->number,
-                                                 bytes};
-                buffer_append(&container_of(base, struct sizes_part, part)->sizes, &size,
-                              sizeof size);
-            }
-        }
-    }
+    replicas_remote_bytes(shard->replicas, &container_of(base, struct sizes_part, part)->sizes);
     part_done(shard, base);
 }
 
@@ -44,15 +25,15 @@ static void respond(struct request *request)
     struct describe_remote_logs_response response = {0};
     struct buffer logs = {0};
     for (int s = 0; s < request->home->broker->shard_count; s++) {
-        const struct remote_size *sizes = (const void *)parts[s].sizes.data;
+        const struct partition_figure *sizes = (const void *)parts[s].sizes.data;
         for (size_t i = 0; i < parts[s].sizes.length / sizeof *sizes; i++) {
             const struct topic_image *topic =
                 metadata_topic_by_id(request->home->metadata, sizes[i].topic_id);
             if (topic != NULL) {
-                const struct describe_remote_logs_response_log log = {
-                    .topic = topic->name,
-                    .partition = sizes[i].partition,
-                    .size_bytes = (int64_t)sizes[i].bytes};
+                const struct describe_remote_logs_response_log log = {.topic = topic->name,
+                                                                      .partition =
+                                                                          sizes[i].partition,
+                                                                      .size_bytes = sizes[i].value};
                 buffer_append(&logs, &log, sizeof log);
                 response.logs_count++;
             }

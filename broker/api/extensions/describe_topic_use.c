@@ -3,13 +3,17 @@
 #include "broker/api/extensions/handlers.h"
 #include "broker/diagnostics/topic_traffic.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/replica/read/log_info.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/jobs/retention/hold.h"
 #include "broker/config/guards.h"
+#include "broker/net/shard.h"
+#include "broker/replica/admin.h"
+#include "broker/replica/read.h"
+#include "broker/replica/replicas.h"
+#include "broker/replica/status.h"
 #include "broker/request/authorize.h"
 #include "broker/request/name_set.h"
+#include "broker/request/request.h"
 #include "messages/steering.h"
+#include "storage/partition_log.h"
 
 #define TOPIC_USE describe_topic_use_response_topic
 
@@ -64,7 +68,7 @@ static void add_use(struct request *request, struct shard *shard, struct TOPIC_U
     for (int32_t number = 0; number < topic->partition_count; number++) {
         const struct partition *partition =
             replicas_partition(shard->replicas, topic_image_group(topic, number)->id, number);
-        if (replica_is_open(partition) && partition->group->leads) {
+        if (replica_is_open(partition) && partition_place(partition).leads) {
             raise_to(&out->written_ms, last_append_ms(partition));
         }
         struct held_records held = retention_held(partition);

@@ -6,46 +6,29 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/replica/delay/delay_store.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/status.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "messages/extensions.h"
 
-struct waiting {
-    struct uuid topic_id;
-    int64_t records;
-    int32_t partition;
-};
-
 struct delayed_part {
     struct part part;
-    struct buffer found; /* struct waiting; the request's arena is for its home shard only */
+    struct buffer
+        found; /* struct partition_figure; the request's arena is for its home shard only */
     bool is_loading;
 };
 
 static void sample(struct shard *shard, struct part *base)
 {
     struct delayed_part *part = container_of(base, struct delayed_part, part);
-    const struct list *leaders = &shard->replicas->delay_queue.leaders;
-    for (struct list_link *at = list_first(leaders); at != NULL; at = list_next(leaders, at)) {
-        const struct delay_store *store = container_of(at, struct delay_store, leader.active);
-        const struct waiting waiting = {store->logs[LOG_RECORDS]->group->topic->id,
-                                        delay_leader_waiting(store),
-                                        store->logs[LOG_RECORDS]->number};
-        assert(store->leader.is_active);
-        part->is_loading |= !store->leader.is_loaded && !delay_leader_is_held(store);
-        if (waiting.records > 0) {
-            buffer_append(&part->found, &waiting, sizeof waiting);
-        }
-    }
+    part->is_loading = !replicas_delayed_records(shard->replicas, &part->found);
     part_done(shard, base);
 }
 
 static void add_topics(struct request *request, const struct buffer *found,
                        struct list_delayed_response *response)
 {
-    const struct waiting *all = (const void *)found->data;
+    const struct partition_figure *all = (const void *)found->data;
     assert(found->length % sizeof *all == 0);
     for (size_t i = 0; i < found->length / sizeof *all; i++) {
         const struct topic_image *topic =
@@ -53,7 +36,7 @@ static void add_topics(struct request *request, const struct buffer *found,
         if (topic != NULL &&
             request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, topic->name)) {
             response->topics[response->topics_count++] =
-                (struct list_delayed_response_topic){topic->name, all[i].records, all[i].partition};
+                (struct list_delayed_response_topic){topic->name, all[i].value, all[i].partition};
         }
     }
 }
@@ -65,7 +48,7 @@ static void respond(struct request *request)
     struct list_delayed_response response = list_delayed_response_default;
     size_t total = 0;
     for (int i = 0; i < count; i++) {
-        total += parts[i].found.length / sizeof(struct waiting);
+        total += parts[i].found.length / sizeof(struct partition_figure);
     }
     response.topics = request_take(request, total + 1, sizeof *response.topics);
     for (int i = 0; i < count; i++) {

@@ -4,10 +4,12 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/replica/delay/delay_export.h"
+#include "broker/replica/admin.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "messages/errors.h"
+#include "messages/mirrors.h"
+#include "storage/log_prefetch.h"
 
 struct delayed_read {
     struct log_prefetch prefetch;

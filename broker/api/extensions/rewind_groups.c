@@ -1,7 +1,7 @@
 /* RewindGroups: the groups that this broker's shards have moved back, for the commands. */
 #include "broker/api/extensions/handlers.h"
 #include "broker/node.h"
-#include "broker/replica/recovery/lost_tail.h"
+#include "broker/replica/admin.h"
 #include "broker/request/fan_out.h"
 #include "broker/rewind/rewinds.h"
 

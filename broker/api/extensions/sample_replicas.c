@@ -3,9 +3,7 @@
 
 #include "broker/api/extensions/handlers.h"
 #include "broker/node.h"
-#include "broker/replica/read/log_info.h"
-#include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/status.h"
 #include "broker/request/fan_out.h"
 #include "messages/balance.h"
 #include "messages/errors.h"
@@ -16,34 +14,11 @@ struct sample_part {
     struct buffer reports; /* struct sample_replicas_response_group */
 };
 
-static int64_t size_of(const struct group *group)
-{
-    uint64_t bytes = 0;
-    for (int32_t i = 0; i < group->partition_count; i++) {
-        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
-            bytes += replica_is_open(at) ? replica_local_bytes(at) : 0;
-        }
-    }
-    return (int64_t)bytes;
-}
-
 static void sample(struct shard *shard, struct part *base)
 {
     struct sample_part *part = container_of(base, struct sample_part, part);
     assert(part_shard(base) == shard);
-    for (const struct group *group = shard->replicas->groups; group != NULL;
-         group = group->by_id.next) {
-        const struct partition_group *place = group_place(group);
-        if (place != NULL) {
-            const struct sample_replicas_response_group report = {
-                .group_id = (int64_t)group->id,
-                .size_bytes = size_of(group),
-                .written_bytes = (int64_t)group->written_bytes,
-                .is_leader = group->leads,
-                .is_adding = !partition_group_was_on(place, shard->broker->node_id)};
-            buffer_append(&part->reports, &report, sizeof report);
-        }
-    }
+    replicas_sample_loads(shard->replicas, &part->reports);
     part_done(shard, base);
 }
 

@@ -1,9 +1,9 @@
 /* StartScrub and DescribeScrub, for the scrubber of this broker. */
+#include "broker/replica/admin.h"
 #include "messages/scrub.h"
 
 #include "broker/api/extensions/handlers.h"
 #include "broker/node.h"
-#include "broker/replica/jobs/scrub/scrubber.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"

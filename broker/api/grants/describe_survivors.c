@@ -4,7 +4,6 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/replicas.h"
 #include "messages/extensions.h"
 
 static void add_topic(void *context, struct topic_image *topic)

@@ -7,7 +7,7 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/metadata_log.h"
-#include "broker/replica/grants/replica_state.h"
+#include "broker/replica/peer_service.h"
 #include "messages/errors.h"
 #include "messages/peer_placement.h"
 

@@ -5,9 +5,10 @@
 #include "broker/api/grants/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
-#include "broker/replica/grants/replica_state.h"
+#include "broker/replica/peer_service.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/fan_out.h"
+#include "messages/peer_placement.h"
 
 struct survey_part {
     struct part part;

@@ -16,8 +16,6 @@
 #include "broker/api/groups/offsets_group.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/accounting.h"
 #include "broker/request/authorize.h"
 #include "io/clock.h"

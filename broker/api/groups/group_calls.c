@@ -2,6 +2,7 @@
  * group is a part of its own with its own small request and memory, asked on the shard of its
  * coordinator; the parts' answers are put together at home. */
 #include <assert.h>
+#include <string.h>
 
 #include "broker/node.h"
 #include "broker/request/authorize.h"
@@ -15,7 +16,6 @@
 #include "broker/api/groups/offset_fetch_forward.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/api/groups/offsets_group.h"
-#include "broker/replica/replicas.h"
 #include "messages/consumer_group_describe.h"
 #include "messages/delete_groups.h"
 #include "messages/describe_groups.h"

@@ -6,7 +6,6 @@
 
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/share/state_call.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/node_call.h"
 #include "messages/list_offsets.h"
 #include "messages/read_share_group_state_summary.h"

@@ -15,8 +15,6 @@
 #include "broker/api/records/fetch_state.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/detail_counters.h"
-#include "broker/replica/recovery/unread.h"
-#include "broker/replica/replicas.h"
 #include "broker/request/request_quota.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -217,7 +215,7 @@ static int16_t report_failure(struct fetch_converter *converter, enum status sta
     if (status == STATUS_LIMIT) {
         return KAFKA_MESSAGE_TOO_LARGE;
     }
-    if (replicas_may_log(converter->shard->replicas, REPLICAS_LOG_UNREAD)) {
+    if (replicas_may_log_read_error(converter->shard->replicas)) {
         log_error("api",
                   "Cannot convert the batch at offset %" PRId64 " of %.*s-%d for a legacy Fetch: "
                   "%s.",

@@ -11,9 +11,9 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/routes/relay.h"
+#include "broker/replica/peer_service.h"
 #include "broker/request/request.h"
 #include "messages/api_keys.h"
 #include "messages/peer_install.h"
@@ -77,11 +77,11 @@ static bool peer_access_allows_listener(const struct broker *broker,
 }
 
 /* An unregistered broker takes part in its partition groups until they are reassigned. */
-static bool holds_replica(const struct replicas *replicas, int32_t node)
+static bool holds_replica(const struct metadata_cache *metadata, int32_t node)
 {
     uint32_t cursor = 0;
     const struct topic_image *topic;
-    while ((topic = topic_index_next(&replicas->shard->metadata->topics_by_id, &cursor)) != NULL) {
+    while ((topic = topic_index_next(&metadata->topics_by_id, &cursor)) != NULL) {
         for (uint32_t i = 0; i < topic->group_count; i++) {
             if (partition_group_has(&topic->groups[i], node)) {
                 return true;
@@ -114,12 +114,12 @@ bool peer_access_allows_node(struct shard *shard, const struct listener *listene
     return listener->is_controller || (listener->hosts_quorum && broker->changes_voters) ||
            static_voter(broker) != NULL || lacks_metadata(broker) ||
            liveness_knows_process(broker->liveness, node, incarnation) ||
-           replicas_knows_node(shard->replicas, node) || holds_replica(shard->replicas, node);
+           replicas_knows_node(shard->replicas, node) || holds_replica(shard->metadata, node);
 }
 
 bool peer_access_allows_partitions(const struct connection *connection)
 {
-    const struct replicas *replicas = connection->shard->replicas;
+    const struct metadata_cache *metadata = connection->shard->metadata;
     assert(connection->peer != NULL);
     if (connection->is_reversed) {
         return false;
@@ -128,11 +128,10 @@ bool peer_access_allows_partitions(const struct connection *connection)
         return true;
     }
     int32_t node = liveness_id(connection->peer);
-    const struct cluster_broker *sender =
-        cluster_image_find(replicas->shard->metadata->cluster, node);
+    const struct cluster_broker *sender = cluster_image_find(metadata->cluster, node);
     return sender != NULL
                ? sender->is_legacy
-               : !atomic_load(&connection->shard->broker->serving) || holds_replica(replicas, node);
+               : !atomic_load(&connection->shard->broker->serving) || holds_replica(metadata, node);
 }
 
 bool peer_access_allows_group(const struct connection *connection, int64_t group)

@@ -5,26 +5,17 @@
 #include "broker/api/handlers.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
-#include "broker/replica/jobs/compaction/purge_poll.h"
-#include "broker/replica/core/group_members.h"
-#include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/peer_service.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"
+#include "messages/peer_install.h"
 
 static void arrived(struct shard *shard, struct mail *mail)
 {
     struct request *request = request_of_mail(mail);
     const struct peer_clean_request *wire = request->message;
     const int32_t *sender = request->state;
-    struct peer_clean_response response = {.error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION};
-    struct partition *partition =
-        replicas_partition(shard->replicas, (uint64_t)wire->group, wire->partition_index);
-    if (partition != NULL && !group_has_member(partition->group, *sender)) {
-        response.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
-    } else if (partition != NULL) {
-        response = purge_poll_respond(partition, wire);
-    }
+    struct peer_clean_response response = replicas_serve_clean(shard->replicas, *sender, wire);
     request_answer(request, shard, &response);
 }
 

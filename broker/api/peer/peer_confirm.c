@@ -2,10 +2,11 @@
  * confirm it, without that node (group_loss.h). */
 #include <assert.h>
 
+#include "broker/replica/append.h"
+#include "broker/replica/peer_service.h"
+#include "broker/replica/replicas.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
-#include "broker/replica/core/confirm.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/liveness.h"
 #include "messages/errors.h"
 #include "messages/peer.h"
@@ -16,22 +17,8 @@ struct confirm_part {
     struct confirm confirm;
     struct shard *shard;         /* of the group */
     int32_t asker;
-    int64_t term;
-    int64_t last_index;
+    struct peer_confirm_response response;
 };
-
-/* Up to where the asker has to get. What comes behind an entry by which it votes alone is nobody
- * else's to bring: when that entry is committed, this node leads no more. */
-static uint64_t last_for(const struct group *group, int32_t asker)
-{
-    size_t count;
-    bool is_alone = true;
-    const struct raft_member *members = raft_members(group->raft, &count);
-    for (size_t i = 0; i < count; i++) {
-        is_alone = is_alone && ((members[i].flags & RAFT_LEARNER) != 0 || members[i].id == asker);
-    }
-    return is_alone ? raft_members_index(group->raft) : raft_last_index(group->raft);
-}
 
 static void still_leads(struct confirm *confirm, bool leads)
 {
@@ -39,8 +26,7 @@ static void still_leads(struct confirm *confirm, bool leads)
     struct group *group = replicas_group(part->shard->replicas, part->part.group_id);
     assert(part->part.error == KAFKA_NONE);
     if (leads && group != NULL) {
-        part->term = (int64_t)raft_term(group->raft);
-        part->last_index = (int64_t)last_for(group, confirm->asker);
+        part->response = group_confirmed_position(group, confirm->asker);
     } else {
         part->part.error = KAFKA_NOT_LEADER_OR_FOLLOWER;
     }
@@ -64,11 +50,10 @@ static void run(struct shard *shard, struct part *base)
 
 static void done(struct request *request)
 {
-    const struct confirm_part *part = request->state;
-    assert(part->term > 0 || part->part.error != KAFKA_NONE);
-    struct peer_confirm_response response = {
-        .error_code = part->part.error, .term = part->term, .last_index = part->last_index};
-    request_answer(request, request->home, &response);
+    struct confirm_part *part = request->state;
+    assert(part->response.term > 0 || part->part.error != KAFKA_NONE);
+    part->response.error_code = part->part.error;
+    request_answer(request, request->home, &part->response);
 }
 
 void peer_confirm_handle(struct request *request)

@@ -5,18 +5,13 @@
 #include "base/bytes.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
+#include "broker/replica/peer_service.h"
 #include "broker/request/request.h"
-#include "broker/replica/reassignment/install.h"
-#include "broker/replica/read/log_info.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/reassignment/throttle.h"
 #include "broker/peer/liveness.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "raft/members.h"
 #include "storage/log_prefetch.h"
-
-enum { READ_BYTES_MAX = 8 * 1024 * 1024, SYNC_WAIT_MS = 5 };
 
 struct install_state {
     struct install_order order;
@@ -106,15 +101,8 @@ static void install_arrived(struct shard *shard, struct mail *mail)
     struct request *request = request_of_mail(mail);
     struct install_state *state = request->state;
     const struct peer_install_request *wire = request->message;
-    struct group *group = replicas_group(shard->replicas, (uint64_t)wire->group);
     state->shard = shard;
-    if (group == NULL) {
-        answer_install(state, KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
-    } else if (!replicas_knows_sender(shard->replicas, group, state->order.leader)) {
-        answer_install(state, KAFKA_CLUSTER_AUTHORIZATION_FAILED);
-    } else {
-        install_take(group, &state->order);
-    }
+    replicas_install(shard->replicas, (uint64_t)wire->group, &state->order);
 }
 
 void peer_install_handle(struct request *request)
@@ -133,65 +121,21 @@ void peer_install_handle(struct request *request)
                  install_arrived);
 }
 
-/* Reads at no more than the leader's rate; *wait_ms is above 0 when it is too early. */
-static int16_t read_held(struct group *group, const struct peer_read_request *wire,
-                         size_t most, int32_t *wait_ms, struct buffer *batches)
-{
-    int32_t partition = wire->partition_index;
-    *wait_ms = (int32_t)throttle_wait_ms(group, partition, THROTTLE_LEADER);
-    if (*wait_ms == 0 && install_awaits_sync(group)) {
-        *wait_ms = SYNC_WAIT_MS;
-    }
-    if (*wait_ms > 0) {
-        return KAFKA_NONE;
-    }
-    most = throttle_bytes(group, partition, THROTTLE_LEADER, most);
-    int16_t error = install_read(group, partition, wire->offset, most, batches);
-    throttle_count(group, partition, THROTTLE_LEADER, batches->length);
-    return error;
-}
-
-static int64_t allowed_offset_of(const struct group *group, int32_t number)
-{
-    const struct partition *partition = group == NULL ? NULL : group_partition(group, number);
-    return replica_is_open(partition) ? replica_cleanable_offset(partition) : 0;
-}
-
 struct read_state {
-    struct log_prefetch prefetch;
+    struct served_read read;
     struct request *request;
     struct shard *shard;
-    int32_t sender;
 };
 
 /* Runs again after each miss of the page cache. */
 static void try_read(struct log_prefetch *prefetch)
 {
-    const struct read_state *state = container_of(prefetch, struct read_state, prefetch);
-    struct request *request = state->request;
-    struct shard *shard = state->shard;
-    const struct peer_read_request *wire = request->message;
+    struct read_state *state = container_of(prefetch, struct read_state, read.prefetch);
     struct peer_read_response response = peer_read_response_default;
-    struct group *group = replicas_group(shard->replicas, (uint64_t)wire->group);
     struct buffer batches = {0};
-    size_t most = wire->max_bytes < 1 ? 1 : (size_t)wire->max_bytes;
-    most = most > READ_BYTES_MAX ? READ_BYTES_MAX : most;
-    int64_t allowed_offset = allowed_offset_of(group, wire->partition_index);
-    const struct shard_dir *dir = group != NULL ? group->dir : &shard->replicas->dirs[METADATA_DIR];
-    log_prefetch_begin(prefetch, dir->logs, try_read);
-    if (group == NULL || wire->partition_index < 0) {
-        response.error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
-    } else if (!replicas_knows_sender(shard->replicas, group, state->sender)) {
-        response.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
-    } else if (request->api_version == 0 && wire->offset < allowed_offset) {
-        response.error_code = KAFKA_UNSUPPORTED_VERSION; /* it has yet to learn the format level */
-    } else {
-        response.allowed_offset = allowed_offset;
-        response.error_code = read_held(group, wire, most, &response.wait_ms, &batches);
-    }
-    response.batches = buffer_view(&batches);
-    if (!log_prefetch_submit(prefetch)) {
-        request_answer(request, shard, &response);
+    if (replicas_serve_read(state->shard->replicas, &state->read, state->request->message,
+                            &response, &batches)) {
+        request_answer(state->request, state->shard, &response);
     }
     buffer_free(&batches);
 }
@@ -201,7 +145,7 @@ static void read_arrived(struct shard *shard, struct mail *mail)
     struct read_state *state = request_of_mail(mail)->state;
     assert(shard == state->shard);
     (void)shard;
-    try_read(&state->prefetch);
+    try_read(&state->read.prefetch);
 }
 
 void peer_read_handle(struct request *request)
@@ -209,7 +153,9 @@ void peer_read_handle(struct request *request)
     const struct peer_read_request *wire = request->message;
     assert(request->connection->peer != NULL);
     struct read_state *state = request_take(request, 1, sizeof *state);
-    state->sender = liveness_id(request->connection->peer);
+    state->read = (struct served_read){.retry = try_read,
+                                     .sender = liveness_id(request->connection->peer),
+                                     .version = request->api_version};
     state->request = request;
     state->shard = broker_shard_of(request->home->broker, (uint64_t)wire->group);
     request->state = state;

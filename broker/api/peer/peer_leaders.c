@@ -8,10 +8,9 @@
 #include "base/memory.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
+#include "broker/replica/peer_service.h"
 #include "broker/request/request.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/awaited.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
@@ -75,8 +74,7 @@ static void arrived(struct shard *shard, struct mail *mail)
         const struct told_leader *told = &leg->told[i];
         if (told->leads) {
             directory_set_told(directory, told->group, leg->leader, told->epoch, told->lag);
-            awaited_end(shard->replicas, told->group);
-            grants_pass_epoch(replicas_group(shard->replicas, told->group));
+            replicas_leader_announced(shard->replicas, told->group);
         } else {
             directory_set_ended(directory, told->group, leg->leader, told->epoch);
         }

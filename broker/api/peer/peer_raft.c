@@ -11,8 +11,8 @@
 #include "broker/api/peer/peer_access.h"
 #include "broker/net/detail_counters.h"
 #include "broker/node.h"
+#include "broker/replica/peer_service.h"
 #include "broker/request/request.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/frames.h"
 #include "broker/peer/liveness.h"
 

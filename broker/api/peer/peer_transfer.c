@@ -2,10 +2,10 @@
  * shard; whether the other node then takes over is seen by who asks from what it tells. */
 #include <assert.h>
 
+#include "broker/replica/peer_service.h"
+#include "broker/replica/replicas.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
-#include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/replicas.h"
 #include "messages/errors.h"
 #include "messages/peer_placement.h"
 

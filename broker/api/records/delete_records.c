@@ -3,13 +3,13 @@
 #include <assert.h>
 
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/replica/read/log_info.h"
+#include "broker/replica/append.h"
+#include "broker/replica/read.h"
+#include "broker/replica/replicas.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/delete_records.h"
 #include "messages/errors.h"

@@ -19,12 +19,12 @@
 #include "broker/api/legacy/versions.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
+#include "broker/replica/status.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 
@@ -130,13 +130,13 @@ static bool wants_confirming(struct shard *shard, struct fetch_part *part,
         return false;
     }
     part->diverging.epoch = -1;
-    if (!partition->group->leads) {
+    if (!partition_place(partition).leads) {
         part->part.error = KAFKA_NOT_LEADER_OR_FOLLOWER;
         return false;
     }
     part->confirm_shard = shard;
     part->confirm.done = still_leads;
-    group_confirm(partition->group, &part->confirm);
+    partition_confirm(partition, &part->confirm);
     return true;
 }
 

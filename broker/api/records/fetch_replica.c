@@ -1,5 +1,4 @@
-/* Kafka's RackAwareReplicaSelector over Raft's view of the replicas. Owns nothing; whatever is in
- * doubt is read from the leader. */
+/* Which replica may serve a Fetch (KIP-392). */
 #include "broker/api/records/fetch_replica.h"
 
 #include "broker/metadata/cache/metadata_cache.h"
@@ -7,7 +6,6 @@
 #include "broker/request/request.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "messages/errors.h"
 
@@ -33,58 +31,12 @@ int16_t fetch_replica_error(const struct fetch *fetch, const struct partition *p
     return fetch->any_replica ? partition_follower_error(partition) : partition_error(partition);
 }
 
-/* Each replica removes old segments by itself, so a follower's log may begin somewhat later than
- * the leader's. Who reads within the first segment stays here, or would be sent to and fro. */
-static bool is_surely_there(const struct fetch_part *part, const struct partition *partition)
-{
-    if (replica_segment_count(partition) <= 1) {
-        return true;
-    }
-    uint64_t size = replica_local_bytes(partition);
-    uint64_t left = replica_bytes_from(partition, part->asked.fetch_offset);
-    return left + (uint64_t)partition->group->log_settings.segment_bytes <= size;
-}
-
-/* Whether the replica stands in that rack, is there and has all that consumers may see here. */
-static bool can_serve(const struct group *group, int32_t replica, struct view rack,
-                      struct raft_peer_info *info)
-{
-    const struct cluster_broker *broker =
-        cluster_image_find(group->shard->metadata->cluster, replica);
-    return broker != NULL && !broker->is_fenced && view_equal(broker->rack, rack) &&
-           peers_is_alive(group->shard->broker, replica) &&
-           raft_peer_info(group->raft, replica, info) &&
-           info->match_index >= group->applied_index;
-}
-
 int32_t fetch_replica_nearer(const struct fetch_part *part, const struct partition *partition)
 {
-    const struct fetch *fetch = part->fetch;
-    const struct group *group = partition->group;
-    if (!fetch->nearer || !group->leads) {
-        return -1;
-    }
-    const struct fetch_request *message = fetch->request->message;
-    const struct broker *broker = group->shard->broker;
-    int64_t offset = part->asked.fetch_offset;
-    bool is_inside = offset >= replica_local_start(partition) &&
-                     offset <= replica_end(partition, READ_UNCOMMITTED);
-    if (!is_inside || view_equal(view_text(broker->rack), message->rack_id)) {
-        return -1;
-    }
-    const struct partition_group *placed = topic_image_group(group->topic, partition->number);
-    int32_t best = -1;
-    uint64_t best_match = 0;
-    for (int32_t i = 0; i < placed->replica_count; i++) {
-        struct raft_peer_info info;
-        if (placed->replicas[i] != broker->node_id &&
-            can_serve(group, placed->replicas[i], message->rack_id, &info) &&
-            (best < 0 || info.match_index > best_match)) {
-            best = placed->replicas[i];
-            best_match = info.match_index;
-        }
-    }
-    return best >= 0 && is_surely_there(part, partition) ? best : -1;
+    const struct fetch_request *message = part->fetch->request->message;
+    return part->fetch->nearer
+               ? replica_in_rack(partition, message->rack_id, part->asked.fetch_offset)
+               : -1;
 }
 
 int16_t fetch_replica_out_of_range(const struct fetch_part *part,

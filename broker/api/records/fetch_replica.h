@@ -7,7 +7,6 @@
 #define OTTLA_BROKER_API_RECORDS_FETCH_REPLICA_H
 
 #include "broker/api/records/fetch_state.h"
-#include "broker/replica/core/partition.h"
 
 /* What of this a fetch takes part in; sets fetch->any_replica and fetch->nearer. */
 void fetch_replica_begin(struct fetch *fetch);

@@ -9,11 +9,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "broker/replica/append.h"
+#include "broker/replica/read.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/node_endpoint.h"
-#include "broker/replica/read/read.h"
 #include "messages/fetch.h"
+#include "storage/partition_log.h"
 
 struct fetch;
 

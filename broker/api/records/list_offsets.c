@@ -5,17 +5,17 @@
 #include <stdlib.h>
 
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/replica/read.h"
 #include "broker/store/remote_node.h"
-#include "broker/replica/tiering/tier_log.h"
 #include "broker/request/authorize.h"
 #include "broker/request/confirmed_part.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/read/read.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/list_offsets.h"
+#include "storage/partition_log.h"
 
 /* Timestamps that mean something else (ListOffsetsRequest). */
 enum special_time {

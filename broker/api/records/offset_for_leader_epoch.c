@@ -2,13 +2,14 @@
 #include <assert.h>
 
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/replica/read.h"
 #include "broker/request/authorize.h"
 #include "broker/request/confirmed_part.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/partition.h"
 #include "messages/offset_for_leader_epoch.h"
+#include "storage/partition_log.h"
 
 struct epoch_part {
     struct confirmed_part confirmed;

@@ -13,7 +13,8 @@
 #include "broker/net/detail_counters.h"
 #include "broker/node.h"
 #include "broker/diagnostics/topic_traffic.h"
-#include "broker/replica/tiering/tier_log.h"
+#include "broker/replica/read.h"
+#include "broker/replica/status.h"
 #include "broker/request/fan_out.h"
 #include "broker/api/faults/injection.h"
 #include "broker/api/handlers.h"
@@ -24,10 +25,6 @@
 #include "broker/api/transactions/verification.h"
 #include "broker/request/authorize.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/batch_limit.h"
-#include "broker/replica/core/partition.h"
-#include "broker/replica/producers/first_sequences.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/produce.h"
@@ -172,9 +169,7 @@ static int16_t produce_error(struct append_outcome outcome)
 static void append_done(struct append *append)
 {
     struct produce_part *part = container_of(append, struct produce_part, append);
-    assert(append->outcome.state != APPEND_COMMITTED || append->base_offset >= 0 ||
-           append->partition->delay != NULL);
-    struct shard *shard = append->partition->group->shard;
+    struct shard *shard = partition_place(append->partition).shard;
     part->part.error = produce_error(append->outcome);
     if (append->outcome.state == APPEND_COMMITTED) {
         part->log_start_offset = partition_start_offset(append->partition);
@@ -432,7 +427,7 @@ static void note_final_error(const struct request *request, int16_t error,
     }
     const struct topic_image *topic = find_topic(request, topic_data);
     if (topic != NULL && batch_read_header(data->records.bytes, &header) == STATUS_OK) {
-        first_sequences_note(request->home->broker->first_sequences, topic->id, data->index,
+        replicas_note_rejected(request->home->broker, topic->id, data->index,
                              &header);
     }
 }

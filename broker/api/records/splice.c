@@ -11,8 +11,7 @@
 #include "base/memory.h"
 #include "broker/net/connection.h"
 #include "broker/net/file_range.h"
-#include "broker/replica/recovery/unread.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/read.h"
 #include "io/file.h"
 #include "storage/partition_log.h"
 
@@ -48,7 +47,7 @@ static void add_file_copy(struct evbuffer *out, const struct log_part *part, siz
 static void range_unreadable(const struct file_range_error *failure)
 {
     struct shard *shard = failure->connection->shard;
-    if (replicas_may_log(shard->replicas, REPLICAS_LOG_UNREAD)) {
+    if (replicas_may_log_read_error(shard->replicas)) {
         log_error("net",
                   "Cannot read %s at position %" PRIu64 " for the client at %s: %s. Dropping the "
                   "connection; check the disk.",

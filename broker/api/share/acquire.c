@@ -164,7 +164,7 @@ void share_part_acquire(struct shard *shard, struct part *base)
     replica_reader_cancel(&part->reader);
     if (part->record_bytes > 0 && !part->is_confirmed) {
         part->confirm.done = confirmed;
-        group_confirm(partition->group, &part->confirm);
+        partition_confirm(partition, &part->confirm);
     } else {
         part_done(shard, base);
     }

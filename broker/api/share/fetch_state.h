@@ -3,6 +3,8 @@
 #ifndef OTTLA_BROKER_API_SHARE_FETCH_STATE_H
 #define OTTLA_BROKER_API_SHARE_FETCH_STATE_H
 
+#include "broker/replica/append.h"
+#include "broker/replica/read.h"
 #include "broker/share/leader.h"
 #include "broker/share/session.h"
 #include "broker/request/fan_out.h"

@@ -7,9 +7,10 @@
 #include "broker/config/topic_name.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/read/log_info.h"
+#include "broker/replica/read.h"
 #include "broker/request/authorize.h"
 #include "messages/describe_producers.h"
+#include "storage/producer_state.h"
 
 #define OUT_PRODUCER describe_producers_response_producer_state
 #define OUT_PARTITION describe_producers_response_partition_response

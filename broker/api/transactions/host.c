@@ -13,8 +13,7 @@
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/jobs/tiering/group_backup.h"
+#include "broker/replica/admin.h"
 
 enum { MARKER_COUNT_BITS = 40 }; /* for the markers of one machine */
 

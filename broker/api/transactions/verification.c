@@ -5,7 +5,7 @@
 
 #include "broker/api/transactions/host.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/partition.h"
+#include "broker/replica/status.h"
 #include "messages/add_partitions_to_txn.h"
 
 /* The coordinator may itself wait for the markers of the previous transaction. */
@@ -69,9 +69,9 @@ static void verify(struct transaction_write *write)
 {
     struct verification *verification = container_of(write, struct verification, write);
     assert(write->partition != NULL);
-    int32_t number = write->partition->number;
+    struct partition_place place = partition_place(write->partition);
     struct add_partitions_to_txn_request_add_partitions_to_txn_topic topic = {
-        .name = write->partition->group->topic->name, .partitions = &number, .partitions_count = 1};
+        .name = place.topic->name, .partitions = &place.number, .partitions_count = 1};
     struct add_partitions_to_txn_request_add_partitions_to_txn_transaction transaction = {
         .transactional_id = verification->transactional_id,
         .producer_id = write->producer_id,
@@ -93,7 +93,7 @@ static void verify(struct transaction_write *write)
 void verification_start(struct verification *verification, struct partition *partition)
 {
     assert(verification->transactional_id.data != NULL && verification->write.done != NULL);
-    verification->shard = partition->group->shard;
+    verification->shard = partition_place(partition).shard;
     verification->write.verify = verify;
     transaction_gate_enter(partition, &verification->write);
 }

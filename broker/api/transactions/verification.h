@@ -5,8 +5,10 @@
 
 #include <stdbool.h>
 
-#include "broker/replica/transactions/gate.h"
+#include "broker/replica/append.h"
 #include "broker/request/node_call.h"
+
+struct partition;
 
 /* The caller sets the write's producer and `done`, and the next three fields. Besides the gate's
  * errors and the coordinator's final ones, `done` may get COORDINATOR_NOT_AVAILABLE, which stands

@@ -5,7 +5,6 @@
 #include "broker/api/transactions/calls.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/transactions/marker.h"
 #include "broker/request/authorize.h"
 #include "messages/write_txn_markers.h"
 

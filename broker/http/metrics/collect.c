@@ -18,14 +18,7 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/lag.h"
 #include "broker/peer/peers.h"
-#include "broker/replica/core/in_sync.h"
-#include "broker/replica/delay/delay_store.h"
-#include "broker/replica/core/partition.h"
-#include "broker/replica/jobs/repair/repair.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/jobs/retention/hold.h"
-#include "broker/replica/jobs/tiering/remote_leader.h"
-#include "broker/replica/tiering/tier_log.h"
+#include "broker/replica/machine.h"
 #include "broker/share/state_host.h"
 #include "storage/producer_state.h"
 
@@ -37,9 +30,8 @@ enum {
 
 static void sample_quorum(const struct group *group, struct quorum_sample *quorum)
 {
-    const struct raft *raft = group->raft;
+    const struct raft *raft = group_raft(group);
     bool has_leader = raft_leader(raft) != RAFT_NO_NODE;
-    assert(group->topic == NULL);
     *quorum = (struct quorum_sample){.state = raft_role(raft) == RAFT_LEADER     ? "leader"
                                               : raft_role(raft) != RAFT_FOLLOWER ? "candidate"
                                               : has_leader                       ? "follower"
@@ -49,7 +41,7 @@ static void sample_quorum(const struct group *group, struct quorum_sample *quoru
                                      .term = raft_term(raft),
                                      .commit_index = raft_commit_index(raft),
                                      .last_index = raft_last_index(raft),
-                                     .is_active_controller = group->leads};
+                                     .is_active_controller = group_status(group).leads};
 }
 
 /* One slice: the index must not change while it is read, and a topic costs one increment. */
@@ -60,15 +52,15 @@ static bool metadata_slice(struct shard_job *job)
     const struct group *metadata = replicas_group(replicas, METADATA_GROUP_ID);
     uint32_t cursor = 0;
     assert(job->shard->number == 0);
-    snapshot->cluster = cluster_image_ref(replicas->shard->metadata->cluster);
-    snapshot->topic_count = replicas->shard->metadata->topics_by_name.count;
+    snapshot->cluster = cluster_image_ref(job->shard->metadata->cluster);
+    snapshot->topic_count = job->shard->metadata->topics_by_name.count;
     snapshot->topics = memory_new_zero(snapshot->topic_count + 1, sizeof *snapshot->topics);
     for (size_t i = 0; i < snapshot->topic_count; i++) {
         snapshot->topics[i].image =
-            topic_image_ref(topic_index_next(&replicas->shard->metadata->topics_by_name, &cursor));
+            topic_image_ref(topic_index_next(&job->shard->metadata->topics_by_name, &cursor));
     }
     snapshot->quorum = (struct quorum_sample){.state = "unattached", .leader = -1, .voted_for = -1};
-    if (metadata != NULL && metadata->raft != NULL) {
+    if (metadata != NULL) {
         sample_quorum(metadata, &snapshot->quorum);
     }
     return false;
@@ -99,10 +91,11 @@ static void sample_group(const struct shard *shard, const struct partition_group
     }
     if (group != NULL) {
         sample->is_local = true;
-        sample->is_led = group->leads;
-        sample->is_offline = group->storage != STATUS_OK;
-        sample->is_recovering = group->recovery.loss != NULL;
-        sample->is_quiesced = !sample->is_offline && !raft_needs_ticks(group->raft);
+        const struct group_status status = group_status(group);
+        sample->is_led = status.leads;
+        sample->is_offline = status.is_offline;
+        sample->is_recovering = status.is_recovering;
+        sample->is_quiesced = group_is_quiesced(group);
     }
 }
 
@@ -116,29 +109,23 @@ static void sample_partition(const struct shard *shard, struct topic_sample *top
     if (!group->is_sampled) {
         sample_group(shard, place, group);
     }
-    const struct partition *partition = replicas_partition(shard->replicas, place->id, number);
-    if (partition == NULL || partition->log == NULL || partition->group->storage != STATUS_OK) {
-        return;
-    }
-    topic->partitions[number] =
-        (struct partition_sample){.has_log = true,
-                                  .has_end = group->is_led,
-                                  .segments = (int32_t)partition_log_segment_count(partition->log),
-                                  .start_offset = partition_start_offset(partition),
-                                  .log_end_offset = partition_log_end(partition->log),
-                                  .size_bytes = (int64_t)partition_log_size_bytes(partition->log),
-                                  .end_offset = partition_log_end(partition->log)};
-    topic->partitions[number].last_stable_offset = partition_log_last_stable(partition->log);
-    topic->partitions[number].open_transactions =
-        (int32_t)producer_state_open_count(partition_log_producers(partition->log));
-    if (partition->tiers != NULL && partition->group->leads) {
-        topic->partitions[number].remote_bytes = (int64_t)partition->tiers->list.size_bytes;
-        topic->partitions[number].upload_backlog_bytes =
-            (int64_t)tier_upload_backlog_bytes(partition);
-    }
-    topic->partitions[number].held_bytes = retention_held(partition).bytes;
-    if (partition->delay != NULL) {
-        topic->partitions[number].delayed_records = delay_leader_waiting(partition->delay);
+    const struct partition_stats stats =
+        partition_stats(replicas_partition(shard->replicas, place->id, number));
+    if (stats.is_online) {
+        topic->partitions[number] =
+            (struct partition_sample){.has_log = true,
+                                      .has_end = group->is_led,
+                                      .segments = stats.segments,
+                                      .start_offset = stats.start_offset,
+                                      .log_end_offset = stats.end_offset,
+                                      .size_bytes = stats.local_bytes,
+                                      .end_offset = stats.end_offset,
+                                      .last_stable_offset = stats.last_stable_offset,
+                                      .open_transactions = stats.open_transactions,
+                                      .remote_bytes = stats.remote_bytes,
+                                      .upload_backlog_bytes = stats.upload_backlog_bytes,
+                                      .held_bytes = stats.held_bytes,
+                                      .delayed_records = stats.delayed_records};
     }
 }
 
@@ -359,10 +346,11 @@ static bool shard_slice(struct shard_job *job)
         arena_copy(&sample->arena, buffer_view(&job->shard->connections->error_counts));
     sample->message_batches = atomic_load(&job->shard->mailbox.pushes);
     sample->connections = atomic_load(&job->shard->connections->count);
-    sample->raft_log_bytes = job->shard->replicas->window_bytes;
-    sample->cleaner = cleaner_read_stats(job->shard->replicas);
-    replicas_read_log_stats(job->shard->replicas, &sample->logs);
-    sample->corrupt_groups = repair_count(job->shard->replicas);
+    const struct replicas_stats stats = replicas_stats(job->shard->replicas);
+    sample->raft_log_bytes = stats.raft_log_bytes;
+    sample->cleaner = stats.cleaner;
+    sample->logs = stats.logs;
+    sample->corrupt_groups = stats.corrupt_groups;
     sample->share = share_stats_of(job->shard);
     if (sample->details != NULL) {
         details_sample(job->shard, sample->details);

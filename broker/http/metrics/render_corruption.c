@@ -2,7 +2,7 @@
 #include "broker/http/metrics/render.h"
 
 #include "broker/node.h"
-#include "broker/replica/jobs/scrub/scrubber.h"
+#include "broker/replica/admin.h"
 
 static void render_scrubber(struct exposition *out, struct scrubber *scrubber)
 {

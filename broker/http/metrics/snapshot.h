@@ -16,10 +16,10 @@
 
 #include "base/arena.h"
 #include "base/buffer.h"
+#include "broker/replica/status.h"
 #include "broker/share/share_stats.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/shard.h"
-#include "broker/replica/jobs/compaction/cleaner.h"
 #include "storage/log_writer.h"
 #include "broker/diagnostics/topic_traffic.h"
 #include "raft/raft.h"

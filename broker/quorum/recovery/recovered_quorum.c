@@ -9,7 +9,7 @@
 #include "broker/peer/only_voter.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/quorum/recovery/recovery_file.h"
-#include "broker/replica/core/group_journal.h"
+#include "broker/replica/machine.h"
 #include "io/random.h"
 #include "messages/errors.h"
 #include "messages/ottla_records.h"
@@ -103,10 +103,9 @@ void recovered_quorum_tick(struct metadata_log *log)
         return;
     }
     /* The log must stay as it is judged here, whatever the former quorum sends. */
-    group_step(log->group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW});
-    log->group->takes_no_part = true;
-    int64_t term = (int64_t)raft_last_term(log->group->raft);
-    int64_t index = (int64_t)raft_last_index(log->group->raft);
+    group_freeze(log->group);
+    int64_t term = (int64_t)raft_last_term(group_raft(log->group));
+    int64_t index = (int64_t)raft_last_index(group_raft(log->group));
     if (term > later.source_term || (term == later.source_term && index > later.source_index)) {
         log_error("cluster",
                   "Stopping: the metadata log in %s is newer than the one that the controller "

@@ -4,8 +4,8 @@
 
 #include <assert.h>
 
-#include "broker/replica/reassignment/group_move.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/machine.h"
 #include "messages/errors.h"
 
 static bool is_over(const struct metadata_log *log, const struct voter_wait *wait)
@@ -61,7 +61,7 @@ int32_t voter_pending(const struct broker *broker)
             return voters[i].node_id;
         }
     }
-    const struct raft_member *members = raft_members(log->group->raft, &member_count);
+    const struct raft_member *members = raft_members(group_raft(log->group), &member_count);
     assert(member_count > 0);
     for (size_t i = 0; i < member_count; i++) {
         bool votes = (members[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;

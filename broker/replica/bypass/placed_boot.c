@@ -14,7 +14,6 @@
 #include "broker/replica/bypass/placing.h"
 #include "broker/replica/bypass/run_record.h"
 #include "broker/replica/core/group_journal.h"
-#include "broker/replica/recovery/boot.h"
 #include "broker/replica/core/topic_logs.h"
 #include "io/file_whole.h"
 

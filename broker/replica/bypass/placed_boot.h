@@ -2,6 +2,7 @@
 #ifndef OTTLA_BROKER_REPLICA_BYPASS_PLACED_BOOT_H
 #define OTTLA_BROKER_REPLICA_BYPASS_PLACED_BOOT_H
 
+#include "broker/replica/startup.h"
 #include "storage/partition_log.h"
 
 struct group;
@@ -29,10 +30,5 @@ bool placed_boot_reference(const struct journal_boot *boot, const struct journal
 
 /* Before Raft starts: records that truncation in the journal, and seals the other runs. */
 void placed_boot_settle(struct group *group, const struct journal_boot *boot);
-
-/* For a stopped node, whose topics are unknown: the index of the first torn entry of the restored
- * Raft log, or 0. Searches the partition logs below `data_path`. Blocks. */
-MUST_USE enum status placed_boot_find_torn(const struct journal_boot *boot, const struct raft *raft,
-                                           const char *data_path, uint64_t *index);
 
 #endif

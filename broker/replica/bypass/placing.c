@@ -6,10 +6,10 @@
 
 #include "base/bytes.h"
 #include "broker/replica/bypass/run_record.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
 
 enum { SEARCHED_ENTRIES_MOST = 4096, CHECKPOINT_PERCENT = 66 };
 

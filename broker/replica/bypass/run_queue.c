@@ -6,7 +6,7 @@
 
 #include "broker/config/config.h"
 #include "broker/replica/core/group_journal.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "io/clock.h"
 
 /* In parts or multiples of `large_bytes`. */

@@ -6,7 +6,7 @@
 #include "base/min_max.h"
 #include "broker/replica/caching/cache_state.h"
 #include "broker/replica/core/group_journal.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "io/clock.h"
 #include "io/file.h"
 #include "storage/cache/cache_file.h"

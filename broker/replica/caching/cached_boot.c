@@ -1,11 +1,12 @@
 /* All entries under one token are of one leader's log, and follow the records that the journal had
  * when they were written. So the index alone decides whether one fits. */
-#include "broker/replica/caching/cached_boot.h"
 
 #include <stdlib.h>
 
 #include "broker/replica/bypass/run_record.h"
 #include "broker/replica/core/group.h"
+#include "broker/replica/recovery/boot.h"
+#include "broker/replica/startup.h"
 #include "storage/cache/cache_file.h"
 
 static uint64_t last_index(const struct journal_boot *part)

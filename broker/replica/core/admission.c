@@ -6,10 +6,9 @@
 #include <stdlib.h>
 
 #include "broker/node.h"
-#include "broker/replica/core/group_members.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 
 /* The node's count may be off by this part of its limit, so that shards seldom write to it. */

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 
 /* Waits for the leader of a group that is not here, unless it is known, or none of its replicas
  * lives. Counts as a group that is starting until it is told, or for at most a second. */

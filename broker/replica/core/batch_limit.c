@@ -1,11 +1,10 @@
 /* The limits of the other brokers come from their registrations, through the cluster image. */
-#include "broker/replica/core/batch_limit.h"
 
 #include <assert.h>
 
-#include "broker/replica/core/group_members.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/append.h"
 #include "broker/net/connection.h"
+#include "broker/replica/core/shard_replicas.h"
 
 _Static_assert(CONNECTION_PEER_FRAME_MAX_BYTES - BATCH_LIMIT_MAX_BYTES >= 8 * 1024 * 1024,
                "a peer's frame holds the largest batch behind other Raft messages");

@@ -7,8 +7,7 @@
 #include <assert.h>
 
 #include "broker/replica/core/group.h"
-#include "broker/replica/core/group_journal.h"
-#include "broker/replica/core/group_members.h"
+#include "broker/replica/core/partition.h"
 #include "raft/raft.h"
 
 static void end(struct confirm *confirm, bool leads)
@@ -146,4 +145,9 @@ void confirms_end(struct group *group)
     while ((at = list_first(&group->confirms.waiting)) != NULL) {
         end(container_of(at, struct confirm, link), false);
     }
+}
+
+void partition_confirm(const struct partition *partition, struct confirm *confirm)
+{
+    group_confirm(partition->group, confirm);
 }

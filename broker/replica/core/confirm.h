@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "base/list.h"
+#include "broker/replica/append.h"
 
 struct group;
 
@@ -24,21 +25,6 @@ struct group_confirms {
     uint64_t round; /* the latest that has begun */
     uint64_t ended; /* the latest that has ended */
 };
-
-struct confirm {
-    struct list_link link;
-    uint64_t round;              /* the group's number of the round that answers it */
-    bool is_answered;            /* by a majority: ready when the index is applied */
-    uint64_t index;
-    bool has_asker;              /* set by who asks for a node that lost its part of the group: */
-    int32_t asker;               /* the others have to confirm it (RAFT_EVENT_READ) */
-    /* Once, on the group's shard, perhaps inside group_confirm. `leads`: when it was asked this
-     * node led, and everything committed until then is applied (with an asker: it led). */
-    void (*done)(struct confirm *confirm, bool leads);
-};
-
-/* Asks. Memory stays the caller's until `done`. */
-void group_confirm(struct group *group, struct confirm *confirm);
 
 /* For the group: a majority has answered a round, or will not; entries were applied; it closes. */
 void confirms_ready(struct group *group, uint64_t round, uint64_t index);

@@ -6,9 +6,8 @@
 
 #include "base/planted.h"
 #include "broker/node.h"
-#include "broker/replica/core/group_journal.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
+#include "broker/replica/core/shard_replicas.h"
 
 static struct elections *elections_of(const struct group *group)
 {

@@ -16,10 +16,10 @@
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/replica/caching/cached_boot.h"
 #include "broker/replica/caching/held_batches.h"
 #include "broker/replica/caching/write_cache.h"
 #include "broker/replica/core/admission.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/jobs/jobs.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/core/confirm.h"
@@ -42,8 +42,8 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/bypass/placed_boot.h"
 #include "broker/replica/core/proposals.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/space/full_disk.h"
+#include "broker/replica/startup.h"
 #include "broker/store/restore_source.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
@@ -410,7 +410,7 @@ static void open_partitions(struct group *group, const struct checkpoint *checkp
     while ((number = topic_log_next_partition(group, from)) >= 0) {
         open_partition(group, number, checkpoint, boot, comes_again);
         from = number + 1;
-        if (replicas_of(group)->update != NULL) {
+        if (replicas_of(group)->is_in_round) {
             atomic_fetch_add(&replicas_of(group)->lag.round_steps, 1);
         }
     }
@@ -737,6 +737,7 @@ void group_close(struct group *group, bool deleted)
     install_cancel(group);
     if (group->machine != NULL) {
         group->machine->close(group);
+        group->machine_state = NULL;
     }
     group->closed = true;
     elections_leave(group);
@@ -762,4 +763,15 @@ void group_close(struct group *group, bool deleted)
         partition_end(group->partitions[i]);
     }
     group_io_done(group);
+}
+
+struct partition *group_partition_at(const struct group *group, int32_t index)
+{
+    return index < group->partition_count ? group->partitions[index] : NULL;
+}
+
+void group_freeze(struct group *group)
+{
+    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW});
+    group->takes_no_part = true;
 }

@@ -21,6 +21,7 @@
 #include "base/status.h"
 #include "broker/metadata/partition_label.h"
 #include "broker/net/shard.h"
+#include "broker/replica/append.h"
 #include "broker/replica/core/admission.h"
 #include "broker/replica/bypass/placing.h"
 #include "broker/replica/claims/claims.h"
@@ -34,10 +35,12 @@
 #include "broker/replica/core/group_members.h"
 #include "broker/replica/core/group_role.h"
 #include "broker/replica/core/proposals.h"
+#include "broker/replica/machine.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/recovery/lost_tail.h"
 #include "broker/replica/recovery/unread.h"
+#include "broker/replica/replicas.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 #include "storage/partition_log.h"
@@ -48,43 +51,6 @@ struct in_sync;
 struct journal_boot;
 struct partition;
 struct topic_image;
-
-/* A payload is four bytes of partition number, big endian, and then one record batch. */
-enum { GROUP_PAYLOAD_PREFIX = 4 };
-
-/* Somebody who waits for a proposed entry. `done` and what follows it are set by who proposes. */
-struct proposal {
-    struct list_link link;
-    uint64_t index;
-    uint64_t term;
-    uint64_t deadline_ms;    /* monotonic; 0: none. Of groups with peers only */
-    bool when_durable;       /* done when it is durable here, committed or not (acks=1) */
-    int32_t copies;          /* replicas that are to have it first, where that is more than commit
-                              * it (in_sync_copies); 0: whoever commits it is enough */
-    /* STATUS_OK: committed and applied, or durable. STATUS_CLOSED: leadership was lost first;
-     * STATUS_TIMEOUT: the deadline passed. In both cases the entry may or may not survive.
-     * STATUS_BUSY: it is applied, but too few replicas are in sync to have so many copies. Other:
-     * the storage failed. Called once, on the group's shard. */
-    void (*done)(struct proposal *proposal, enum status status);
-};
-
-/* What a group with a meaning of its own (metadata, consumer offsets) adds. */
-struct group_machine {
-    /* A committed batch was put into the partition's log. */
-    void (*applied)(struct group *group, struct partition *partition, struct view batch);
-    /* A transaction marker that this leader proposed was committed. It is told in log order with
-     * the leader's other proposals. May be null. */
-    void (*marked)(struct partition *partition, int64_t producer_id, bool commit);
-    /* This node became or ceased to be the leader; as leader, everything before is applied. */
-    void (*led)(struct group *group, bool leads);
-    /* The group has got partitions that it had not, or its restore has ended. May be null. */
-    void (*grown)(struct group *group);
-    /* The partition's log begins anew, empty: what was made from it before does not count. May be
-     * null. */
-    void (*restarted)(struct group *group, struct partition *partition);
-    /* Lets go of machine_state. */
-    void (*close)(struct group *group);
-};
 
 /* A follower's state in memory/backlog.h. */
 struct group_backlog {
@@ -149,28 +115,6 @@ struct group {
 /* The group's topic and partitions as a string, valid within the calling statement. */
 #define GROUP_LABEL(group) (partition_label((group)->topic, (group)->id).text)
 
-/* What a group starts from. */
-struct group_start {
-    uint64_t id;
-    struct shard_dir *dir;
-    struct topic_image *topic;          /* the group takes its own ref; null: metadata */
-    const struct group_machine *machine;
-    void *machine_state;
-    struct journal_boot *boot;          /* what the journal held; null: nothing */
-    /* Members at the creation; none: the replicas that the topic names, else this node alone. The
-     * first one campaigns at once when the group is new. Borrowed. */
-    const struct raft_member *members;
-    size_t member_count;
-    /* Those that were heard of last, where they are not the first ones for ever: if the checkpoint
-     * is lost, the group begins with them. `begin_with_latest` makes that so for later starts too,
-     * on the disk; null: they are the members above. */
-    const struct raft_member *latest;
-    size_t latest_count;
-    enum status (*begin_with_latest)(void *machine_state);
-    bool existed;                       /* perhaps before this node's latest registration */
-    bool is_discarded;                  /* its data was just removed (group_discard.h) */
-};
-
 /* A group counts as started at the latest after this time: a replica set that is down must not hold
  * up the others. */
 enum { GROUP_START_MS = 2000 };
@@ -180,26 +124,13 @@ enum { GROUP_START_MS = 2000 };
 MUST_USE enum status group_open(struct shard *shard, const struct group_start *start,
                                 struct group **group);
 
-/* A group without entries: this node asks to lead it if it is the first of those that live. */
-void group_campaign_first(struct group *group);
-
 /* Proposes a payload; the group takes its own reference on the block. `proposal` is told later,
  * unless the result is not RAFT_OK. Only the leader takes proposals. */
 MUST_USE enum raft_result group_propose(struct group *group, struct slice payload,
                                         struct proposal *proposal);
 
-/* Whether the group can take a proposal now, as a Kafka error code: none, NOT_LEADER_OR_FOLLOWER,
- * KAFKA_STORAGE_ERROR. */
-int16_t group_error(const struct group *group);
-
-/* The partition with this number, or null when the group does not have it. */
-struct partition *group_partition(const struct group *group, int32_t number);
-
 /* Adds the partitions that a newer image of the topic gives to this group. */
 void group_update_topic(struct group *group, struct topic_image *topic);
-
-/* The storage failed: withdraw, fail who waits. */
-void group_fail(struct group *group, enum status status);
 
 /* Ends the group; its data is removed when `deleted`. Memory goes when nothing is under way. */
 void group_close(struct group *group, bool deleted);

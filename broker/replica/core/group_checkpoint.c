@@ -19,13 +19,14 @@
 #include "broker/replica/caching/write_cache.h"
 #include "broker/replica/core/group.h"
 #include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/group_kept.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/core/group_members.h"
 #include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/core/topic_logs.h"
+#include "broker/replica/startup.h"
 #include "io/clock.h"
 #include "storage/checkpoint.h"
 #include "storage/log_dir.h"
@@ -200,4 +201,25 @@ void group_make_room(struct group *group)
     } else if (!group->journal.is_copying) {
         group_journal_copy(group);
     }
+}
+
+/* A running checkpoint usually frees the files, and the journal asks again if not. */
+void replicas_make_room(struct replicas *replicas, const uint64_t *group_ids, size_t count,
+                        bool is_stalled)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct group *group = replicas_group(replicas, group_ids[i]);
+        if (group != NULL && (is_stalled || !group->checkpoint.is_running)) {
+            group_make_room(group);
+        }
+    }
+}
+
+bool group_checkpoint_first(struct group *group)
+{
+    bool is_first = group->checkpoint.marked_index == 0 && !group->checkpoint.is_running;
+    if (is_first) {
+        group_checkpoint(group);
+    }
+    return is_first;
 }

@@ -10,10 +10,9 @@
 #include "broker/replica/caching/held_batches.h"
 #include "broker/replica/caching/write_cache.h"
 #include "broker/replica/bypass/run_record.h"
-#include "broker/replica/recovery/boot.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/group_loss.h"
-#include "broker/replica/core/group_members.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/startup.h"
 #include "io/clock.h"
 #include "storage/journal/journal.h"
 

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/list.h"
+#include "broker/replica/machine.h"
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
 
@@ -75,9 +76,6 @@ uint64_t group_journal_oldest_ms(const struct group *group);
 
 /* The task of a shard's replicas that hands the turn's writes to the journal. */
 void group_journal_submit(struct shard_task *task);
-
-/* Takes an event to Raft and carries out what follows; what became of it. In group.c. */
-enum raft_result group_step(struct group *group, const struct raft_event *event);
 
 /* An operation of the journal or the log writer begins. A closed replica is not freed before it has
  * ended. */

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "broker/replica/machine.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 
@@ -37,9 +38,6 @@ void group_members_apply(struct group *group, const struct raft_entry *entry);
 
 /* Puts them into a checkpoint, as a copy. */
 void group_members_save(const struct group *group, struct checkpoint *checkpoint);
-
-/* Whether Raft knows another member than this node now. */
-bool group_is_replicated(const struct group *group);
 
 /* Whether the node is a member, as Raft knows it now. */
 bool group_has_member(const struct group *group, int32_t node);

@@ -7,9 +7,8 @@
 
 #include <assert.h>
 
-#include "broker/replica/core/group_members.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/reassignment/install.h"
-#include "broker/replica/replicas.h"
 #include "raft/raft.h"
 
 enum {

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "broker/replica/core/group.h"
+#include "broker/replica/status.h"
 
 /* A replica that has not answered a new leader for so long, with everything, lags. */
 enum { IN_SYNC_AWAIT_MS = 500 };
@@ -46,10 +47,6 @@ bool in_sync_has(const struct group *group, int32_t least);
 /* How many replicas have to have an entry before it is answered, when `least` are to: 0 where the
  * majority that commits it is enough, which is the common case. */
 int32_t in_sync_copies(const struct group *group, int32_t least);
-
-/* Whether the node is registered, not fenced, and was heard within the last moments; true for this
- * node itself. */
-bool in_sync_is_online(const struct shard *shard, int32_t node);
 
 struct in_sync_text {
     char text[192];

@@ -3,8 +3,7 @@
 
 #include <assert.h>
 
-#include "broker/replica/core/group_journal.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 
 static void lingered(struct shard_timer *timer)
 {

@@ -1,10 +1,10 @@
 /* Batches out of memory or files, unpacked and handed over record by record. Reads block, a bounded
  * piece at a time. */
+#include "broker/replica/append.h"
 #include "broker/replica/log_reader.h"
 
 #include <assert.h>
 
-#include "broker/replica/core/batch_limit.h"
 #include "storage/verify/log_repair.h"
 
 enum { UNPACKED_BATCH_BYTES = BATCH_LIMIT_MAX_BYTES };

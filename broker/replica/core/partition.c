@@ -13,15 +13,14 @@
 #include "base/planted.h"
 #include "broker/node.h"
 #include "broker/replica/core/admission.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_append.h"
 #include "broker/replica/delay/multi_entry.h"
-#include "broker/replica/core/group_members.h"
 #include "broker/replica/core/in_sync.h"
 #include "broker/replica/jobs/jobs.h"
 #include "broker/replica/producers/first_sequences.h"
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/core/proposals.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/space/full_disk.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
@@ -652,4 +651,14 @@ enum status partition_apply(struct partition *partition, enum payload_kind kind,
     }
     }
     return STATUS_CORRUPT;
+}
+
+int64_t partition_next_offset(const struct partition *partition)
+{
+    return partition->next_offset;
+}
+
+void partition_watch(struct partition *partition, struct watch *watch)
+{
+    list_push_back(&partition->watches, &watch->link);
 }

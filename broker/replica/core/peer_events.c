@@ -11,7 +11,7 @@
 #include "broker/peer/liveness.h"
 #include "broker/replica/caching/write_cache.h"
 #include "broker/replica/core/elections.h"
-#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/core/group_members.h"
 #include "broker/replica/reassignment/group_move.h"
@@ -20,7 +20,6 @@
 #include "broker/replica/leadership/slow_disk.h"
 #include "broker/replica/memory/backlog.h"
 #include "broker/replica/core/proposals.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/space/full_disk.h"
 #include "io/clock.h"
@@ -100,12 +99,6 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         message = &answer;
     }
     backlog_receive(group, message);
-}
-
-bool replicas_metadata_is_current(const struct replicas *replicas, const struct group *group)
-{
-    return replicas->current_metadata_index > 0 &&
-           group->applied_index + 1 >= replicas->current_metadata_index;
 }
 
 bool replicas_may_log(struct replicas *replicas, enum replicas_log what)

@@ -6,7 +6,6 @@
 #include <assert.h>
 
 #include "base/planted.h"
-#include "broker/replica/core/group_members.h"
 #include "broker/replica/core/in_sync.h"
 #include "raft/raft.h"
 

@@ -1,11 +1,11 @@
 /* A cursor is a schedule state whose runs have advanced. Pages never change, so it stays valid
  * through deliveries and merges until the start of the schedule log passes it. */
-#include "broker/replica/delay/delay_export.h"
 
 #include <assert.h>
 
+#include "broker/replica/admin.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
-#include "broker/replica/replicas.h"
 #include "messages/errors.h"
 #include "storage/delay/run_reader.h"
 #include "storage/delay/schedule.h"

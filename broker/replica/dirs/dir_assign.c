@@ -5,14 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/grants/superseded.h"
-#include "broker/replica/recovery/boot.h"
-#include "broker/replica/replicas.h"
 #include "base/memory.h"
 #include "broker/config/cordon.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/node_level.h"
+#include "broker/replica/startup.h"
 #include "storage/dirs/dir_hints.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
@@ -192,4 +192,9 @@ void dir_assign_save(struct replicas *replicas, void (*done)(void *context, enum
     save->context = context;
     assert(save->broker->dir_table != NULL);
     log_writer_submit(dir->writer, dir->logs, &save->job);
+}
+
+bool replicas_dir_is_cordoned(const struct replicas *replicas, int dir)
+{
+    return dir_assign_is_cordoned(replicas, &replicas->dirs[dir]);
 }

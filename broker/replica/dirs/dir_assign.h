@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/status.h"
+#include "broker/replica/admin.h"
 
 struct image_changes;
 struct replicas;
@@ -28,10 +29,5 @@ struct shard_dir *dir_assign_choose(const struct replicas *replicas);
 /* Assigns the shard's new replicas in these changes. False: the table must be saved before they are
  * opened. */
 bool dir_assign_new(struct replicas *replicas, const struct image_changes *changes);
-
-/* Saves the table in the background. `done` may be null, and runs on the shard. A failure takes the
- * metadata directory offline. STATUS_CLOSED: the node is stopping, and no replica may be opened. */
-void dir_assign_save(struct replicas *replicas, void (*done)(void *context, enum status status),
-                     void *context);
 
 #endif

@@ -9,9 +9,9 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/core/group_role.h"
-#include "broker/replica/replicas.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/pending_deletions.h"
 
@@ -168,7 +168,7 @@ void disk_waits_tick(struct replicas *replicas, uint64_t now_ms)
 {
     struct disk_waits *waits = &replicas->waits;
     disk_waits_retry(replicas);
-    if (replicas->update == NULL || !atomic_load(&replicas->shard->broker->serving)) {
+    if (!replicas->is_in_round || !atomic_load(&replicas->shard->broker->serving)) {
         return;
     }
     if (replicas->groups_starting < waits->min_starting) {

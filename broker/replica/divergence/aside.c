@@ -14,9 +14,8 @@
 #include "broker/replica/caching/held_batches.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/group_discard.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/core/topic_logs.h"
 #include "io/file_whole.h"
 
 enum { COUNT_INTERVAL_MS = 1000 };

@@ -10,11 +10,10 @@
 #include "base/memory.h"
 #include "broker/node.h"
 #include "broker/peer/hello.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/divergence/aside.h"
 #include "broker/replica/divergence/compare.h"
-#include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 
 enum {

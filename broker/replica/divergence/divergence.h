@@ -10,6 +10,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "broker/replica/machine.h"
+#include "broker/replica/peer_service.h"
+
 struct group;
 struct raft_message;
 
@@ -19,9 +22,6 @@ struct divergence {
     int32_t leader;
     struct divergence_check *check; /* null unless a comparison runs or has failed */
 };
-
-/* The raft_config.min_term of a replica that opens from disk. It grows with the wall clock. */
-uint64_t divergence_min_term(void);
 
 /* Whether a received message may go to Raft. A new leader's first one may start a comparison. */
 bool divergence_admits(struct group *group, const struct raft_message *message);
@@ -41,10 +41,6 @@ bool divergence_is_found(const struct group *group);
 /* The caller knows that this follower has diverged. It is replaced once a leader is confirmed,
  * never inside this call. `reason` is a literal for the log. */
 void divergence_declare(struct group *group, const char *reason);
-
-/* The confirmed leader that the replica has diverged from, or -1. A replica of the metadata log
- * stays in that state, and its node must stop. */
-int32_t divergence_witness(const struct group *group);
 
 /* The partition group closes. */
 void divergence_end(struct group *group);

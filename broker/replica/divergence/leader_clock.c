@@ -6,7 +6,6 @@
 #include "broker/peer/liveness.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/core/group.h"
-#include "broker/replica/core/group_members.h"
 #include "io/clock.h"
 
 int64_t leader_clock_ms(const struct group *group)

@@ -6,12 +6,13 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/histories.h"
 #include "broker/peer/peers.h"
-#include "broker/replica/grants/replica_state.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/group_role.h"
+#include "broker/replica/peer_service.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/recovery/group_loss.h"
-#include "broker/replica/replicas.h"
+#include "io/clock.h"
 
 /* A stall must outlast an election, and the transfer from a leader whose disk hangs. */
 enum { STALL_MIN_MS = 3000, STALL_ELECTION_TIMEOUTS = 3, OWN_DISK_MS = 1000 };
@@ -158,4 +159,30 @@ uint64_t grants_wanted_term(const struct group *group, uint64_t now_ms)
                      can_lead_now(group) && !has_stalled_disk(group, now_ms) &&
                      !divergence_is_found(group);
     return is_wanted ? term : 0;
+}
+
+/* A partition group that has lost a voter or is stalled does not quiesce. */
+int32_t replicas_wanted_grants(const struct replicas *replicas, const struct cluster_broker *self,
+                               int32_t max, struct buffer *grants)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    int32_t count = 0;
+    for (struct list_link *at = list_first(&replicas->ticking); at != NULL && count < max;
+         at = list_next(&replicas->ticking, at)) {
+        const struct group *group = container_of(at, struct group, ticking);
+        uint64_t term = grants_wanted_term(group, now_ms);
+        if (term > 0) {
+            const struct peer_grant_request_grant grant = {
+                .topic_id = group->topic->id,
+                .group_id = (int64_t)group->id,
+                .holder = self->id,
+                .broker_epoch = self->epoch,
+                .previous_term = (int32_t)grants_latest(group).term,
+                .term = (int64_t)term,
+                .last_term = (int64_t)raft_last_term(group->raft)};
+            buffer_append(grants, &grant, sizeof grant);
+            count++;
+        }
+    }
+    return count;
 }

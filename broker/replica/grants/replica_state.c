@@ -1,11 +1,12 @@
 /* A recovering replica may have whole logs and no Raft state, so the logs' epochs count too. */
-#include "broker/replica/grants/replica_state.h"
 
 #include "base/memory.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/core/group.h"
 #include "broker/replica/divergence/compare.h"
 #include "broker/replica/core/partition.h"
+#include "broker/replica/peer_service.h"
 #include "messages/errors.h"
 
 struct peer_survey_response_replica replica_state_of(const struct group *group)

@@ -5,9 +5,8 @@
 #include "broker/node.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/divergence/aside.h"
-#include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/recovery/boot.h"
+#include "broker/replica/startup.h"
 
 bool superseded_or_assigned(struct replicas *replicas, const struct partition_group *place)
 {

@@ -6,7 +6,7 @@
 #define OTTLA_BROKER_REPLICA_GRANTS_SUPERSEDED_H
 
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 
 /* Whether this node opens a replica of the partition group: it is assigned one, or it starts with
  * one that may be superseded. */

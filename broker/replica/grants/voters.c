@@ -1,8 +1,6 @@
 /* All changes here are ordinary ones, by joint consensus. */
 #include "broker/replica/grants/voters.h"
 
-#include "broker/replica/core/group_journal.h"
-#include "broker/replica/core/group_members.h"
 #include "broker/replica/core/in_sync.h"
 #include "broker/replica/reassignment/group_move.h"
 

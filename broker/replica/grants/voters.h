@@ -5,6 +5,7 @@
 #define OTTLA_BROKER_REPLICA_GRANTS_VOTERS_H
 
 #include "broker/metadata/topic_image.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/replicas.h"
 
 /* On a leader without a pending membership change: starts the next one of those. True if the caller
@@ -16,8 +17,5 @@ bool voters_admit(const struct group *group, int32_t node);
 
 /* The brokers have changed: demotes the followers that are stopping. */
 void voters_demote_stopping(struct replicas *replicas);
-
-/* On a stopping broker: whether a leader has yet to demote one of the shard's replicas. */
-bool voters_await_demotion(const struct replicas *replicas);
 
 #endif

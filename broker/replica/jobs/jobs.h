@@ -40,4 +40,16 @@ MUST_USE enum status group_restore_apply(struct partition *partition, struct sli
  * start. */
 bool group_backup_is_running(const struct group *group);
 
+/* The size of the partition's local segments that are due for upload. */
+uint64_t tier_upload_backlog_bytes(const struct partition *partition);
+
+enum repair_action {
+    REPAIR_WAIT,
+    REPAIR_RESET_RAFT, /* open it again without its journal records */
+    REPAIR_RESET_ALL   /* and without its checkpoint and logs */
+};
+
+/* The action for the metadata group's owner; this module reopens only the groups of topics. */
+enum repair_action repair_action_of(const struct group *group);
+
 #endif

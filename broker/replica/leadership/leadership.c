@@ -5,8 +5,8 @@
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/flap_guard.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/leadership/slow_disk.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/space/full_disk.h"
 #include "io/clock.h"
 

@@ -5,8 +5,7 @@
 #include "base/log.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
-#include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "messages/errors.h"
 
 enum { MAX_TICK_MS = 2 * SHARD_IDLE_MS, TRANSFER_INTERVAL_MS = 1000, ADVERTISED_MS = 3000 };
@@ -90,4 +89,14 @@ void metadata_lag_tick(struct replicas *replicas, uint64_t now_ms)
         lag->next_transfer_ms = now_ms + TRANSFER_INTERVAL_MS;
         transfer_all(replicas, now_ms);
     }
+}
+
+bool replicas_metadata_lags(const struct replicas *replicas)
+{
+    return metadata_lags(&replicas->lag);
+}
+
+bool replicas_are_fenced(const struct broker *broker)
+{
+    return atomic_load(&broker->shards[0].replicas->lag.fenced_shards) > 0;
 }

@@ -12,10 +12,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct replicas;
+#include "broker/replica/status.h"
 
-/* Longer than a round waits for leaders. */
-enum { METADATA_LAG_MS = 3000 };
+struct replicas;
 
 /* Of one shard. Start it zeroed. */
 struct metadata_lag {

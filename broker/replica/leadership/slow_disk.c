@@ -5,13 +5,13 @@
 #include "base/log.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/shard_dir.h"
 #include "broker/replica/core/group.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/leadership/leadership.h"
 #include "broker/replica/leadership/write_latency.h"
 #include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/replicas.h"
 #include "messages/errors.h"
 
 enum {

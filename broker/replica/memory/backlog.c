@@ -3,9 +3,8 @@
 #include "broker/replica/memory/backlog.h"
 
 #include "base/memory.h"
-#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/memory/replay_limit.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "storage/space/disk_space.h"
 

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "storage/space/disk_space.h"
 
 /* Recovery has a journal record, a Raft slot and a log tail slot for each entry, and the log tail

@@ -2,6 +2,8 @@
  * beside the low half of its id. */
 #include "broker/replica/producers/first_sequences.h"
 
+#include "broker/node.h"
+#include "broker/replica/append.h"
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
 
@@ -21,9 +23,10 @@ bool first_sequences_has(const struct first_sequences *table, struct uuid topic_
     return atomic_load(&table->keys[key % FIRST_SEQUENCES_MAX]) == key;
 }
 
-void first_sequences_note(struct first_sequences *table, struct uuid topic_id, int32_t partition,
-                          const struct batch_header *header)
+void replicas_note_rejected(const struct broker *broker, struct uuid topic_id, int32_t partition,
+                            const struct batch_header *header)
 {
+    struct first_sequences *table = broker->first_sequences;
     if (header->producer_id < 0 ||
         (header->base_sequence != 0 && !first_sequences_has(table, topic_id, partition, header))) {
         return;

@@ -21,11 +21,6 @@ struct first_sequences {
     _Atomic uint64_t keys[FIRST_SEQUENCES_MAX];
 };
 
-/* The batch got a final error. If its producer could have started with it, it may now start with
- * the next one. */
-void first_sequences_note(struct first_sequences *table, struct uuid topic_id, int32_t partition,
-                          const struct batch_header *header);
-
 /* Whether the batch follows such a one. */
 bool first_sequences_has(const struct first_sequences *table, struct uuid topic_id,
                          int32_t partition, const struct batch_header *header);

@@ -5,7 +5,7 @@
 #include "broker/controller/controller.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "storage/checkpoint.h"
 
 /* Ids from here on do not come from InitProducerId, and are not tracked: those of mirrored and

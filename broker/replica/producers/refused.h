@@ -20,7 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "broker/replica/core/append_outcome.h"
+#include "broker/replica/append.h"
 #include "storage/producer_state.h"
 
 struct refused; /* a partition's; null while there is nothing, as nearly always */

@@ -3,7 +3,7 @@
 #ifndef OTTLA_BROKER_REPLICA_READ_BATCHES_H
 #define OTTLA_BROKER_REPLICA_READ_BATCHES_H
 
-#include "broker/replica/read/read.h"
+#include "broker/replica/read.h"
 
 /* Calls request->each for the batches of the result, whose file range is in the page cache. */
 MUST_USE enum status read_batches_list(const struct read_request *request,

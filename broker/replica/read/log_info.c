@@ -1,8 +1,9 @@
 /* Queries of a replica's local log and of its list of remote segments. */
-#include "broker/replica/read/log_info.h"
 
 #include "broker/replica/caching/write_cache.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/dirs/shard_dir.h"
+#include "broker/replica/read.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "storage/cache/log_cache.h"
 #include "storage/compaction/log_cleaner.h"

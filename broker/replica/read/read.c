@@ -1,14 +1,14 @@
 /* Reads from the local log or the remote tier. local_outcome and remote_outcome turn the status of
  * each tier into the outcome that all callers share. */
-#include "broker/replica/read/read.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#include "broker/replica/core/group_members.h"
+#include "broker/replica/core/group.h"
+#include "broker/replica/core/partition.h"
+#include "broker/replica/read.h"
 #include "broker/replica/read/batches.h"
 #include "broker/replica/read/remote_read.h"
-#include "broker/replica/recovery/unread.h"
 #include "messages/errors.h"
 #include "messages/fetch.h"
 #include "storage/verify/log_repair.h"

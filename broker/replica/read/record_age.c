@@ -1,7 +1,8 @@
 /* The age of a group's next record. Each partition caches its last searches, so a stopped group
  * costs no read, and a search through many aborted batches continues where it stopped. */
 #include "base/memory.h"
-#include "broker/replica/read/read.h"
+#include "broker/replica/core/partition.h"
+#include "broker/replica/read.h"
 #include "broker/replica/read/remote_read.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"

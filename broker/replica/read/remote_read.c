@@ -5,9 +5,9 @@
 
 #include "base/block.h"
 #include "base/status.h"
-#include "broker/replica/core/batch_limit.h"
+#include "broker/replica/append.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/read/chunk_cache.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/store/remote_node.h"
 #include "protocol/records.h"

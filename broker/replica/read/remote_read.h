@@ -5,7 +5,7 @@
 #ifndef OTTLA_BROKER_REPLICA_READ_REMOTE_READ_H
 #define OTTLA_BROKER_REPLICA_READ_REMOTE_READ_H
 
-#include "broker/replica/read/read.h"
+#include "broker/replica/read.h"
 
 struct remote_read {
     int64_t offset;

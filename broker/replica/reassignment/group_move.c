@@ -11,8 +11,6 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
 #include "broker/replica/grants/voters.h"
-#include "broker/replica/core/group_journal.h"
-#include "broker/replica/core/group_members.h"
 #include "broker/peer/peers.h"
 #include "messages/errors.h"
 
@@ -190,9 +188,7 @@ void group_moves_tick(struct replicas *replicas)
     }
 }
 
-void group_moves_each_done(struct replicas *replicas, uint64_t now_ms,
-                           void (*each)(void *context, const struct group *group, int32_t move),
-                           void *context)
+void replicas_completed_moves(struct replicas *replicas, uint64_t now_ms, struct buffer *moves)
 {
     struct list_link *link = list_first(&replicas->moving);
     for (; link != NULL; link = list_next(&replicas->moving, link)) {
@@ -203,7 +199,12 @@ void group_moves_each_done(struct replicas *replicas, uint64_t now_ms,
             now_ms - group->move.told_ms >= TELL_EVERY_MS &&
             (is_there(group, place) || planted(PLANT_MOVE_ENDED_EARLY))) {
             group->move.told_ms = now_ms;
-            each(context, group, partition_group_move(place));
+            const struct peer_moved_request_move done = {.topic_id = group->topic->id,
+                                                         .group = (int64_t)group->id,
+                                                         .move_id = partition_group_move(place)};
+            log_debug("replica", "The reassignment of %s is complete; notifying the active "
+                      "controller.", GROUP_LABEL(group));
+            buffer_append(moves, &done, sizeof done);
         }
     }
 }
@@ -287,4 +288,20 @@ void group_leave_tick(struct replicas *replicas, uint64_t now_ms)
             group_step(group, &transfer);
         }
     }
+}
+
+/* A new voter is reported once the configuration after the joint one is committed. Until then an
+ * election may need a majority of the old voters, so the quorum tolerates no additional failure. */
+bool group_is_promoting(const struct group *group, int32_t node)
+{
+    if (!group_is_changing(group) || node == raft_id(group->raft)) {
+        return false;
+    }
+    uint8_t voter = RAFT_VOTER;
+    uint8_t applied = 0;
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        voter = (group->members.items[i].flags & RAFT_OLD_VOTER) != 0 ? RAFT_OLD_VOTER : voter;
+        applied = group->members.items[i].id == node ? group->members.items[i].flags : applied;
+    }
+    return (applied & voter) == 0;
 }

@@ -15,6 +15,8 @@
 
 #include "base/list.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/peer_service.h"
 
 struct replicas;
 struct group;
@@ -35,16 +37,6 @@ void group_move_note(struct group *group);
 /* It moves no more, as it ends. */
 void group_move_end(struct group *group);
 
-/* What the node is in the group (enum raft_member flags); 0: no member. */
-uint8_t group_member_flags(const struct group *group, int32_t node);
-
-/* Whether a change of members is not committed in all its parts, as far as this node knows. */
-bool group_is_changing(const struct group *group);
-
-/* On the leader: whether the node has nearly everything that is committed, takes more, and votes
- * when it is asked (group_loss.h). */
-bool group_is_near(const struct group *group, int32_t node);
-
 /* Whether an answer to this leader comes from a node that shall be a voter and whose metadata do
  * not have the move yet. What it has of the group may be of an earlier stay there: it is about to
  * leave, with all that it promised, and to come anew. */
@@ -52,16 +44,6 @@ bool group_move_is_unknown(const struct group *group, const struct raft_message 
 
 /* Takes the next step of the groups of the shard that move. */
 void group_moves_tick(struct replicas *replicas);
-
-/* Calls `each` for every group led here whose members are the target of its move, unless it was
- * called for it within the last second. */
-void group_moves_each_done(struct replicas *replicas, uint64_t now_ms,
-                           void (*each)(void *context, const struct group *group, int32_t move),
-                           void *context);
-
-/* Hands the lead of the group to that node, when this one leads and the other keeps up. A Kafka
- * error code; none: it has begun, or the node leads already. */
-int16_t group_hand_to(struct group *group, int32_t node);
 
 /* With auto.leader.rebalance.enable, every leader.imbalance.check.interval.seconds: groups are
  * handed to their first replica. */

@@ -20,31 +20,8 @@
 
 #include "base/buffer.h"
 #include "broker/replica/core/group.h"
+#include "broker/replica/peer_service.h"
 #include "raft/raft.h"
-
-/* How far a partition reaches in the state to be installed. */
-struct install_partition {
-    int32_t number;
-    int64_t log_start;
-    int64_t end_offset;
-    struct view producers; /* of a tiered partition: a snapshot as of end_offset; else empty */
-    struct view past_producers; /* encoded; empty from a leader of release 0.3.0 or older */
-};
-
-/* What a leader asks for. Memory is the asker's until `done`. */
-struct install_order {
-    int32_t leader;
-    uint64_t term;               /* the leader's */
-    uint64_t index;
-    uint64_t index_term;
-    const struct raft_member *members; /* as of index */
-    size_t member_count;
-    const struct install_partition *partitions;
-    size_t partition_count;
-    /* Once, on the group's shard, perhaps inside install_take. A Kafka error code; none: it is all
-     * here, on the disk. */
-    void (*done)(struct install_order *order, int16_t error);
-};
 
 /* On the replica: begins to carry out the order. Should the group end meanwhile, the order does
  * when its call or write under way has ended. */

@@ -9,9 +9,9 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 
 enum {

@@ -11,7 +11,7 @@
 #include "broker/node.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "storage/log_dir.h"
 
 struct discard {

@@ -12,10 +12,9 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/node.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/core/group_journal.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/core/topic_logs.h"
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
 

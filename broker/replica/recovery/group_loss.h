@@ -25,6 +25,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "broker/replica/machine.h"
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
 
@@ -91,9 +92,6 @@ bool group_loss_is_over(struct group *group);
 
 /* REJOIN was fed: nothing is held back at the next start. */
 void group_loss_rejoined(struct group *group);
-
-/* Nothing was lost: the cluster is new. Or an unclean election has accepted the loss. */
-void group_loss_none(struct group *group);
 
 /* Whether the replica is recovering, and its state on disk is usable. */
 bool group_loss_is_recorded(const struct group *group);

@@ -1,6 +1,5 @@
 /* Cleaning up after a crash. Nothing here is urgent or can lose data that a topic still has; what
  * fails is logged and tried again at the next start. Groups go by the steps of group_removal.h. */
-#include "broker/replica/recovery/leftovers.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -10,11 +9,12 @@
 #include "base/planted.h"
 #include "broker/config/topic_name.h"
 #include "broker/node.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/grants/superseded.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/reassignment/group_removal.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/startup.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 #include "storage/verify/small_files.h"

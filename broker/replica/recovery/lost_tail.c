@@ -4,7 +4,7 @@
 #include "broker/replica/recovery/lost_tail.h"
 
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 
 static void report(struct partition *partition, bool is_likely)
 {

@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "broker/replica/admin.h"
+
 struct group;
 struct replicas;
 
@@ -31,13 +33,7 @@ void lost_tail_open(struct group *group);
 /* The replica begins to lead, and has applied its whole log. */
 void lost_tail_lead(struct group *group);
 
-/* The event for every partition that the shard leads, at an operator's request. */
-void lost_tail_declare(struct replicas *replicas);
-
 /* Whether producers must wait. */
 bool lost_tail_holds(const struct group *group);
-
-/* Lets producers go on in the partitions of the reports up to this number. */
-void lost_tail_release(struct replicas *replicas, uint64_t report);
 
 #endif

@@ -11,12 +11,9 @@
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/replica/recovery/boot.h"
-#include "broker/replica/core/group_journal.h"
-#include "broker/replica/core/group_members.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/core/topic_logs.h"
+#include "broker/replica/startup.h"
 #include "io/clock.h"
 
 enum { HAND_OVER_EVERY_MS = 10 * 1000 };
@@ -144,4 +141,9 @@ void unread_metadata(struct group *group, enum status status)
     assert(group->topic == NULL && status != STATUS_OK);
     atomic_store(&group->shard->broker->metadata_is_unread, true);
     log_writer_fail(group->dir->writer, status);
+}
+
+bool replicas_may_log_read_error(struct replicas *replicas)
+{
+    return replicas_may_log(replicas, REPLICAS_LOG_UNREAD);
 }

@@ -14,6 +14,8 @@
 
 #include "base/list.h"
 #include "base/status.h"
+#include "broker/replica/machine.h"
+#include "broker/replica/read.h"
 
 struct shard;
 struct replicas;
@@ -29,8 +31,6 @@ struct group_unread {
     bool existed; /* as in its struct group_start */
 };
 
-enum { UNREAD_EVERY_MS = 5000 };
-
 /* At the opening, before Raft is made: whether it failed because of a read. */
 bool unread_at_opening(const struct group *group);
 
@@ -43,14 +43,5 @@ void unread_end(struct group *group);
 /* Time passes: opens the groups again whose time has come. */
 void unread_tick(struct replicas *replicas, uint64_t now_ms,
                  void (*open)(struct replicas *replicas, const struct group_start *start));
-
-/* A read of one of the group's logs has failed: whoever is nearest shall lead it. */
-void unread_log(struct group *group, enum status status);
-
-/* The same from any shard: the group's is told, if it is still there. */
-void unread_tell(struct shard *from, uint64_t group, enum status status);
-
-/* The metadata could not be read: the process is to begin anew. */
-void unread_metadata(struct group *group, enum status status);
 
 #endif

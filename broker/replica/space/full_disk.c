@@ -8,12 +8,8 @@
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peers.h"
-#include "broker/replica/core/confirm.h"
 #include "broker/replica/delay/delay_store.h"
-#include "broker/replica/core/group_members.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/reassignment/install.h"
 #include "messages/errors.h"
 #include "storage/space/disk_space.h"
 

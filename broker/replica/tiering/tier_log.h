@@ -4,8 +4,11 @@
 #ifndef OTTLA_BROKER_REPLICA_TIERING_TIER_LOG_H
 #define OTTLA_BROKER_REPLICA_TIERING_TIER_LOG_H
 
-#include "broker/replica/read/log_info.h"
+#include "broker/replica/read.h"
 #include "storage/remote/segment_list.h"
+
+struct proposal;
+struct checkpoint;
 
 #define TIER_LOG_NAME "remote-segments"
 
@@ -50,12 +53,6 @@ MUST_USE enum status tier_log_appended(struct tier_log *tiers, struct view batch
 
 /* The remote segments; never null. */
 const struct segment_list *partition_remote_segments(const struct partition *partition);
-
-/* The end offset of the remote segments; 0 without any. */
-int64_t partition_remote_end(const struct partition *partition);
-
-/* The leader epoch of the batch at this offset, in either tier; -1 if it is unknown. */
-int32_t partition_epoch_at(const struct partition *partition, int64_t offset);
 
 /* Where an epoch ends, if that is at or before the end of the remote segments. */
 bool partition_remote_epoch_end(const struct partition *partition, int32_t epoch,

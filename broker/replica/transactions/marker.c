@@ -1,9 +1,12 @@
 /* A marker has no deadline, so its proposal ends in log order with those of a coordinator on the
  * same partition, or with the leadership. */
-#include "broker/replica/transactions/marker.h"
 
 #include <assert.h>
 
+#include "broker/replica/append.h"
+#include "broker/replica/core/group.h"
+#include "broker/replica/core/partition.h"
+#include "broker/replica/transactions/gate.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/control.h"

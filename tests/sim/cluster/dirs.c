@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/jobs/dirs/dir_move.h"
-#include "broker/replica/replicas.h"
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
 #include "io/file_watch.h"

@@ -7,8 +7,8 @@
 
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/core/group.h"
-#include "broker/replica/replicas.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/dirs.h"

@@ -7,10 +7,10 @@
 #include <stdio.h>
 
 #include "broker/config/config.h"
-#include "broker/replica/replicas.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/quorum_search.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/caching/caching.h"

@@ -2,6 +2,7 @@
  * has registered. That node may then find its registration only in the snapshot. */
 #include "broker/node.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/core/group.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "broker/replica/core/group.h"
-#include "broker/replica/replicas.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "messages/add_raft_voter.h"
 #include "messages/errors.h"
 #include "messages/remove_raft_voter.h"

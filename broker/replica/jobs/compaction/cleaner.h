@@ -11,22 +11,10 @@
 
 #include "base/list.h"
 #include "broker/replica/jobs/jobs.h"
+#include "broker/replica/status.h"
 
 struct replicas;
 struct shard_dir;
-
-struct cleaner_stats {
-    uint64_t cleanings;
-    uint64_t failures;
-    uint64_t cleaning_ms;
-    uint64_t read_bytes;
-    uint64_t written_bytes;
-    /* As of the latest scan: */
-    uint64_t max_dirty_permille;
-    uint64_t max_overdue_ms;
-    uint64_t uncleanable_partitions;
-    uint64_t purge_waiting_partitions; /* their expired tombstones wait for another replica */
-};
 
 struct cleaner {
     struct list polls;     /* see purge_poll.h */

@@ -6,11 +6,12 @@
 
 #include "base/memory.h"
 #include "broker/peer/peers.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/divergence/leader_clock.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/jobs/compaction/cleaner.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/jobs/retention/hold.h"
+#include "broker/replica/peer_service.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
@@ -170,10 +171,18 @@ void purge_poll_start(struct partition *partition)
     }
 }
 
-struct peer_clean_response purge_poll_respond(struct partition *partition,
-                                              const struct peer_clean_request *request)
+struct peer_clean_response replicas_serve_clean(struct replicas *replicas, int32_t sender,
+                                                const struct peer_clean_request *request)
 {
+    struct partition *partition =
+        replicas_partition(replicas, (uint64_t)request->group, request->partition_index);
+    if (partition == NULL) {
+        return (struct peer_clean_response){.error_code = KAFKA_UNKNOWN_TOPIC_OR_PARTITION};
+    }
     struct group *group = partition->group;
+    if (!group_has_member(group, sender)) {
+        return (struct peer_clean_response){.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED};
+    }
     if (group->storage != STATUS_OK || partition->log == NULL) {
         return (struct peer_clean_response){.error_code = KAFKA_KAFKA_STORAGE_ERROR};
     }

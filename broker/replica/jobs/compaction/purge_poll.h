@@ -22,10 +22,6 @@ struct replicas;
 /* Sends PeerClean if some replica's expired tombstones are not allowed to go yet. */
 void purge_poll_start(struct partition *partition);
 
-/* Handles PeerClean from a member of the partition group. */
-struct peer_clean_response purge_poll_respond(struct partition *partition,
-                                              const struct peer_clean_request *request);
-
 /* Cancels the shard's polls, at shutdown. */
 void purge_poll_cancel_all(struct replicas *replicas);
 

@@ -5,13 +5,13 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/jobs/compaction/cleaner.h"
 #include "broker/replica/jobs/dirs/dir_move.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/jobs/repair/peer_read.h"
-#include "broker/replica/replicas.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"

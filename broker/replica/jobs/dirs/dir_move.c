@@ -6,20 +6,21 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/replica/admin.h"
 #include "broker/replica/caching/write_cache.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/jobs/dirs/raft_handover.h"
-#include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/replica/recovery/boot.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/core/topic_logs.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/node_level.h"
+#include "broker/replica/status.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "storage/dirs/dir_table.h"
@@ -558,4 +559,19 @@ void dir_move_free(struct replicas *replicas)
     boot_free(&replicas->mover->boot);
     free(replicas->mover);
     replicas->mover = NULL;
+}
+
+int16_t replicas_move_to_dir(struct replicas *replicas, uint64_t group_id, int dir)
+{
+    struct group *group = replicas_group(replicas, group_id);
+    return group != NULL ? dir_move_request(group, &replicas->dirs[dir])
+                         : KAFKA_REPLICA_NOT_AVAILABLE;
+}
+
+struct replica_dirs replica_dirs(const struct partition *partition)
+{
+    struct replica_dirs dirs = {partition->group->dir->data};
+    const struct shard_dir *target = dir_move_target(partition->group, &dirs.copied);
+    dirs.future = target != NULL ? target->data : NULL;
+    return dirs;
 }

@@ -1,15 +1,14 @@
 /* An import runs in steps: each proposes a bounded number of entries and waits for all of them. */
-#include "broker/replica/jobs/import/import.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/replica/core/batch_limit.h"
+#include "broker/replica/append.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/tiering/tier_log.h"
+#include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/import.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/control.h"

@@ -1,12 +1,12 @@
 /* The state is in the base timestamp of the last intake batch, which the schedule does not use, so
  * a new leader finds it. A complete set ends in an empty batch that has the final offset there. */
-#include "broker/replica/jobs/import/staged_delays.h"
 
 #include <assert.h>
 
-#include "broker/replica/core/batch_limit.h"
+#include "broker/replica/append.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/multi_entry.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/import.h"
 #include "broker/replica/space/full_disk.h"
 #include "io/clock.h"
 #include "messages/errors.h"

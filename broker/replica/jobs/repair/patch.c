@@ -6,9 +6,9 @@
 
 #include "base/memory.h"
 #include "broker/node.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/jobs/repair/peer_read.h"
-#include "broker/replica/replicas.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
 #include "storage/verify/log_repair.h"

@@ -4,8 +4,8 @@
 #include <assert.h>
 
 #include "broker/node.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/reassignment/throttle.h"
-#include "broker/replica/replicas.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "protocol/api_table.h"

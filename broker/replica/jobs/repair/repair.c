@@ -9,12 +9,11 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/core/partition.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/recovery/group_discard.h"
-#include "broker/replica/recovery/unread.h"
 #include "broker/replica/jobs/repair/patch.h"
 #include "broker/replica/jobs/repair/source_check.h"
-#include "broker/replica/replicas.h"
 #include "io/clock.h"
 #include "storage/verify/log_repair.h"
 

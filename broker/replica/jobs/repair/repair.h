@@ -10,11 +10,9 @@
 
 #include "broker/replica/core/group.h"
 #include "broker/replica/jobs/jobs.h"
+#include "broker/replica/machine.h"
 
 struct replicas;
-
-/* Whether a log of the group has a known corrupt range. */
-bool repair_has_corruption(const struct group *group);
 
 /* Notices new corruption and continues the repairs. */
 void repair_tick(struct replicas *replicas, uint64_t now_ms);
@@ -24,15 +22,6 @@ void repair_free(struct replicas *replicas);
 
 /* The shard's partition groups that are corrupt now. */
 size_t repair_count(const struct replicas *replicas);
-
-enum repair_action {
-    REPAIR_WAIT,
-    REPAIR_RESET_RAFT, /* open it again without its journal records */
-    REPAIR_RESET_ALL   /* and without its checkpoint and logs */
-};
-
-/* The action for the metadata group's owner; this module reopens only the groups of topics. */
-enum repair_action repair_action_of(const struct group *group);
 
 /* Drops the repairs that have nothing left to do. Call it before repair_tick. */
 void repair_end_finished(struct replicas *replicas);

@@ -8,12 +8,12 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/divergence/compare.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
+#include "broker/store/remote_node.h"
 #include "storage/verify/log_scrub.h"
 
 /* The comparison of a partition's logs with the leader's. */

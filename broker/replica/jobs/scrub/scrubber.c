@@ -1,5 +1,4 @@
 /* Each shard publishes the id of its next partition group, and the lowest id has the turn. */
-#include "broker/replica/jobs/scrub/scrubber.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -11,8 +10,10 @@
 #include "base/memory.h"
 #include "broker/config/value.h"
 #include "broker/node.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/admin.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/jobs/scrub/group_scrub.h"
+#include "broker/replica/jobs/scrub/scrub_checkpoint.h"
 #include "io/clock.h"
 
 enum {

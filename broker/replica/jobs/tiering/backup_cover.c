@@ -4,9 +4,8 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
-#include "broker/replica/core/group_members.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/jobs/tiering/backup_state.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"

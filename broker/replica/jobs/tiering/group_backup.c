@@ -12,7 +12,6 @@
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/jobs/tiering/backup_state.h"
 #include "broker/replica/jobs/tiering/group_restore.h"
-#include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 
 enum { LEASE_MS = 30000, HOLD_MS = 3000 };

@@ -50,9 +50,6 @@ void remote_leader_done(struct remote_leader *leader, enum status status,
 /* Whether the node has a store and remote.log.storage.system.enable. */
 bool remote_tiers_are_enabled(const struct broker *broker);
 
-/* The size of the partition's local segments that are due for upload. */
-uint64_t tier_upload_backlog_bytes(const struct partition *partition);
-
 /* The tasks. Each returns false if it has nothing to do, and else ends in remote_leader_done. */
 bool tier_upload_start(struct remote_leader *leader);
 bool tier_sweep_start(struct remote_leader *leader);

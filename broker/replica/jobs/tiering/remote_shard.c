@@ -5,9 +5,8 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/replica/delay/delay_store.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/divergence/leader_clock.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/jobs/tiering/group_backup.h"
 #include "broker/replica/jobs/tiering/group_restore.h"
 #include "broker/replica/jobs/tiering/remote_leader.h"
@@ -217,4 +216,27 @@ void remote_shard_close(struct replicas *replicas)
     free(remote);
     replicas->remote = NULL;
     replicas->chunks = NULL;
+}
+
+void replicas_backup_step(struct replicas *replicas, const struct backup_name *name,
+                          enum backup_phase phase, bool is_full,
+                          void (*report)(void *context, const struct group *group,
+                                         struct backup_progress progress),
+                          void *context)
+{
+    assert(replicas->remote != NULL);
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group->topic != NULL && group->leads &&
+            group->is_restoring == (phase == BACKUP_RESTORE)) {
+            report(context, group, group_backup_step(group, name, phase, is_full));
+        }
+    }
+}
+
+struct store_error replicas_remote_problem(const struct replicas *replicas)
+{
+    enum { RECENT_MS = 10000 };
+    const struct remote_shard *remote = replicas->remote;
+    return clock_monotonic_ms() < remote->error_ms + RECENT_MS ? remote->error
+                                                               : (struct store_error){0};
 }

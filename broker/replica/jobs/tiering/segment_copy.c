@@ -4,7 +4,6 @@
 #include <assert.h>
 
 #include "broker/replica/delay/delay_store.h"
-#include "broker/replica/recovery/unread.h"
 #include "broker/replica/core/topic_logs.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"

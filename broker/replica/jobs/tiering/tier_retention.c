@@ -6,8 +6,8 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
-#include "broker/replica/replicas.h"
 #include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"

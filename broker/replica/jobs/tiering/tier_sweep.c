@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/jobs/tiering/group_backup.h"
 #include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"

@@ -6,6 +6,7 @@
 
 #include "broker/balance/requests.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/core/group.h"
 #include "messages/balance.h"
 #include "messages/errors.h"
 #include "tests/sim/cluster/clients.h"

@@ -3,9 +3,8 @@
 
 #include <inttypes.h>
 
-#include "broker/replica/caching/write_cache.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/multi_entry.h"
-#include "broker/replica/replicas.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
 

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/topic_logs.h"
 #include "io/clock.h"
 #include "storage/compaction/log_cleaner.h"

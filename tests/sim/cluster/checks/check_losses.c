@@ -4,12 +4,9 @@
 #include <inttypes.h>
 
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/confirm.h"
-#include "broker/replica/core/group_members.h"
-#include "broker/replica/recovery/boot.h"
-#include "broker/replica/recovery/group_loss.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/reassignment/group_move.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/startup.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"

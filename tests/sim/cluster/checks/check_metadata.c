@@ -2,8 +2,8 @@
 #include <inttypes.h>
 
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/dir_assign.h"
-#include "broker/replica/replicas.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"

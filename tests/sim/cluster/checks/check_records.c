@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/topic_logs.h"
 #include "storage/log_content.h"
 #include "tests/sim/cluster/node.h"

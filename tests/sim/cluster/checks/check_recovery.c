@@ -2,9 +2,7 @@
  * linker wraps the functions. */
 #include <inttypes.h>
 
-#include "broker/replica/reassignment/install.h"
-#include "broker/replica/recovery/group_loss.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 

@@ -7,9 +7,8 @@
 
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/jobs/import/import.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/tiering/tier_log.h"
+#include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/import.h"
 #include "broker/replica/core/topic_logs.h"
 #include "messages/errors.h"
 #include "protocol/control.h"

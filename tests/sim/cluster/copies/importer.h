@@ -1,4 +1,4 @@
-/* Copies a generated source log into a topic, as a mirror does (broker/replica/jobs/import/import.h).
+/* Copies a generated source log into a topic, as a mirror does (broker/replica/import.h).
  * The source has gaps and transactions, and its log start offset sometimes overtakes the copy. */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_COPIES_IMPORTER_H
 #define OTTLA_TESTS_SIM_CLUSTER_COPIES_IMPORTER_H

@@ -8,9 +8,8 @@
 
 #include "broker/backup/backups.h"
 #include "broker/backup/metadata_copy.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
 #include "protocol/control.h"
 #include "protocol/records.h"

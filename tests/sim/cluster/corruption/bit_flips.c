@@ -4,9 +4,9 @@
 
 #include <inttypes.h>
 
+#include "broker/replica/admin.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/jobs/repair/repair.h"
-#include "broker/replica/replicas.h"
-#include "broker/replica/jobs/scrub/scrubber.h"
 #include "storage/log_content.h"
 #include "storage/verify/segment_check.h"
 #include "tests/sim/cluster/checks/check_records.h"

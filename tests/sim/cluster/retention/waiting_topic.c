@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "broker/replica/read/log_info.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/read.h"
 #include "messages/errors.h"
 #include "messages/find_coordinator.h"
 #include "messages/incremental_alter_configs.h"

@@ -6,10 +6,9 @@
 
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/replica/core/group_journal.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/log_reader.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/replicas.h"
 #include "messages/create_topics.h"
 #include "messages/errors.h"
 #include "messages/produce.h"

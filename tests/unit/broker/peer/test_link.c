@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "broker/api/records/fetch_session.h"
-#include "broker/replica/replicas.h"
 #include "broker/peer/peer_table.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/server/broker.h"
 #include "io/clock.h"
 #include "io/random.h"

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "broker/replica/replicas.h"
 #include "broker/peer/peers.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/server/broker.h"
 #include "tests/unit/runner.h"
 

@@ -6,7 +6,7 @@
 
 #include "broker/replica/core/group_window.h"
 #include "broker/replica/core/proposals.h"
-#include "broker/replica/replicas.h"
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/server/broker.h"
 #include "tests/unit/runner.h"
 

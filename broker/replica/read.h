@@ -1,16 +1,106 @@
-/* The read of a replica's records, for Fetch, ShareFetch, dead letters and MQTT, and the search by
- * timestamp. It chooses the tier, waits for page cache misses and downloads, and reports a corrupt
+/* Reads of a replica's records, offsets and leader epochs, for Fetch, ShareFetch, dead letters and
+ * MQTT. A read chooses the tier, waits for page cache misses and downloads, and reports a corrupt
  * or unreadable log, so that another replica becomes the leader.
  *
- * Reads run on the partition's shard, after partition_error or partition_follower_error has passed.
- * A pending read keeps no pointer to the partition: when it is woken, the caller looks the
- * partition up again and repeats the read, or cancels the reader. */
-#ifndef OTTLA_BROKER_REPLICA_READ_READ_H
-#define OTTLA_BROKER_REPLICA_READ_READ_H
+ * Read only after partition_error or one of the errors below has passed. A pending read keeps no
+ * pointer to the partition: when it is woken, the caller looks the partition up again and repeats
+ * the read, or cancels the reader. See replicas.h for threads and buffers. */
+#ifndef OTTLA_BROKER_REPLICA_READ_H
+#define OTTLA_BROKER_REPLICA_READ_H
+
+#include <stdbool.h>
+#include <stdint.h>
 
 #include "base/buffer.h"
-#include "broker/replica/read/log_info.h"
+#include "base/list.h"
+#include "broker/replica/replicas.h"
 #include "storage/log_prefetch.h"
+#include "storage/partition_log.h"
+
+/* ---- Permission ----------------------------------------------------------------------------- */
+
+/* Like partition_error, but a follower that hears its leader may serve too (KIP-392). */
+int16_t partition_follower_error(const struct partition *partition);
+
+/* The error for a reader that knows this leader epoch, or -1 (KIP-320). As in Kafka, a follower
+ * reports a wrong epoch rather than that it does not lead. */
+int16_t partition_read_error(const struct partition *partition, int32_t epoch,
+                             bool allows_follower);
+
+/* Whether the replica has Raft entries that it has not applied, so its log may soon be longer. */
+bool partition_lags(const struct partition *partition);
+
+/* On the leader: a caught-up follower in that rack that surely has the offset, or -1. */
+int32_t replica_in_rack(const struct partition *partition, struct view rack, int64_t offset);
+
+/* ---- Offsets and epochs --------------------------------------------------------------------- */
+
+/* The values are those of Kafka's protocol. */
+enum isolation_level { READ_UNCOMMITTED = 0, READ_COMMITTED = 1 };
+
+/* Whether the replica exists and has an open log, which the functions below require.
+ * `partition` may be null. */
+bool replica_is_open(const struct partition *partition);
+
+/* The log start offset, over both tiers. */
+int64_t partition_start_offset(const struct partition *partition);
+
+/* The first offset on this node's disk. */
+int64_t replica_local_start(const struct partition *partition);
+
+/* The high watermark, or the last stable offset for READ_COMMITTED. */
+int64_t replica_end(const struct partition *partition, enum isolation_level isolation);
+
+/* The same without cached records, whose sync it starts; the partition's watches run at its end.
+ * For readers that store a position without a leader epoch: if a power failure took those records,
+ * they would skip the ones that get their offsets. */
+int64_t replica_synced_end(const struct partition *partition, enum isolation_level isolation);
+
+/* The size of the local segments. */
+uint64_t replica_local_bytes(const struct partition *partition);
+
+/* An estimate of the bytes from this offset to the end, in both tiers. The offset's segment counts
+ * whole if it is remote or not in the page cache. */
+uint64_t replica_bytes_from(const struct partition *partition, int64_t offset);
+
+/* The number of local segments. */
+size_t replica_segment_count(const struct partition *partition);
+
+/* A local segment; index 0 is the oldest. */
+struct log_segment_info replica_segment(const struct partition *partition, size_t index);
+
+/* The offset below which the log is compacted. */
+int64_t replica_clean_offset(const struct partition *partition);
+
+/* The offset below which the cleaner may have removed tombstones and markers. */
+int64_t replica_cleanable_offset(const struct partition *partition);
+
+/* The producer state; never null. */
+const struct producer_state *replica_producers(const struct partition *partition);
+
+/* The leader epoch, which is the Raft term. */
+int32_t partition_epoch(const struct partition *partition);
+
+/* The largest epoch up to `epoch`, and where the next one begins or the log ends. A leader knows
+ * every epoch up to its own, with or without records. Both are -1 if the epoch is unknown. */
+struct log_epoch_end partition_epoch_end(const struct partition *partition, int32_t epoch);
+
+/* The end offset of the remote segments; 0 without any. */
+int64_t partition_remote_end(const struct partition *partition);
+
+/* The leader epoch of the batch at this offset, in either tier; -1 if it is unknown. */
+int32_t partition_epoch_at(const struct partition *partition, int64_t offset);
+
+/* ---- Records -------------------------------------------------------------------------------- */
+
+/* The wait for a partition's next record, the end of its leadership or its failure. */
+struct watch {
+    struct list_link link;             /* list_remove cancels the wait */
+    void (*wake)(struct watch *watch); /* runs once, after the watch has left the list */
+};
+
+/* Starts that wait. */
+void partition_watch(struct partition *partition, struct watch *watch);
 
 enum read_outcome {
     READ_OK,
@@ -131,5 +221,12 @@ struct read_mark replica_mark(const struct partition *partition, bool is_slow);
 /* Wakes the watch when the marked read may get further, and inside this call if it already may.
  * list_remove cancels it. */
 void replica_watch(struct partition *partition, struct read_mark mark, struct watch *watch);
+
+/* A read of a file range has failed after its replica_read, on any shard. The group's leader then
+ * transfers its leadership. */
+void unread_tell(struct shard *from, uint64_t group, enum status status);
+
+/* Whether such a failure may be logged now: one a second on each shard. */
+bool replicas_may_log_read_error(struct replicas *replicas);
 
 #endif

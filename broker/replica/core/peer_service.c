@@ -1,0 +1,133 @@
+/* The requests of other replicas that need more than one part of this one. */
+#include "broker/replica/core/awaited.h"
+#include "broker/replica/core/group.h"
+#include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/core/partition.h"
+#include "broker/replica/divergence/compare.h"
+#include "broker/replica/peer_service.h"
+#include "broker/replica/reassignment/install.h"
+#include "broker/replica/reassignment/throttle.h"
+#include "messages/errors.h"
+#include "messages/peer.h"
+#include "messages/peer_install.h"
+
+enum { READ_BYTES_MAX = 8 * 1024 * 1024, SYNC_WAIT_MS = 5 };
+
+static int16_t sender_error(const struct replicas *replicas, const struct group *group,
+                            int32_t sender)
+{
+    if (group == NULL) {
+        return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    return replicas_knows_sender(replicas, group, sender) ? KAFKA_NONE
+                                                          : KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+}
+
+void replicas_leader_announced(struct replicas *replicas, uint64_t group_id)
+{
+    awaited_end(replicas, group_id);
+    grants_pass_epoch(replicas_group(replicas, group_id));
+}
+
+/* If the membership makes the asker the only voter, this node leads no more once that has
+ * committed, and no replica could send the entries after it. */
+static uint64_t last_for(const struct group *group, int32_t asker)
+{
+    size_t count;
+    bool is_alone = true;
+    const struct raft_member *members = raft_members(group->raft, &count);
+    for (size_t i = 0; i < count; i++) {
+        is_alone = is_alone && ((members[i].flags & RAFT_LEARNER) != 0 || members[i].id == asker);
+    }
+    return is_alone ? raft_members_index(group->raft) : raft_last_index(group->raft);
+}
+
+struct peer_confirm_response group_confirmed_position(const struct group *group, int32_t asker)
+{
+    return (struct peer_confirm_response){.term = (int64_t)raft_term(group->raft),
+                                          .last_index = (int64_t)last_for(group, asker)};
+}
+
+void replicas_install(struct replicas *replicas, uint64_t group_id, struct install_order *order)
+{
+    struct group *group = replicas_group(replicas, group_id);
+    int16_t error = sender_error(replicas, group, order->leader);
+    if (error != KAFKA_NONE) {
+        order->done(order, error);
+    } else {
+        install_take(group, order);
+    }
+}
+
+/* Reads at no more than the leader's rate; *wait_ms is above 0 when it is too early. */
+static int16_t read_held(struct group *group, const struct peer_read_request *wire, size_t most,
+                         int32_t *wait_ms, struct buffer *batches)
+{
+    int32_t partition = wire->partition_index;
+    *wait_ms = (int32_t)throttle_wait_ms(group, partition, THROTTLE_LEADER);
+    if (*wait_ms == 0 && install_awaits_sync(group)) {
+        *wait_ms = SYNC_WAIT_MS;
+    }
+    if (*wait_ms > 0) {
+        return KAFKA_NONE;
+    }
+    most = throttle_bytes(group, partition, THROTTLE_LEADER, most);
+    int16_t error = install_read(group, partition, wire->offset, most, batches);
+    throttle_count(group, partition, THROTTLE_LEADER, batches->length);
+    return error;
+}
+
+static int64_t allowed_offset_of(const struct group *group, int32_t number)
+{
+    const struct partition *partition = group == NULL ? NULL : group_partition(group, number);
+    return replica_is_open(partition) ? replica_cleanable_offset(partition) : 0;
+}
+
+bool replicas_serve_read(struct replicas *replicas, struct served_read *read,
+                         const struct peer_read_request *request,
+                         struct peer_read_response *response, struct buffer *batches)
+{
+    struct group *group = replicas_group(replicas, (uint64_t)request->group);
+    size_t most = request->max_bytes < 1 ? 1 : (size_t)request->max_bytes;
+    most = most > READ_BYTES_MAX ? READ_BYTES_MAX : most;
+    int64_t allowed_offset = allowed_offset_of(group, request->partition_index);
+    const struct shard_dir *dir = group != NULL ? group->dir : &replicas->dirs[METADATA_DIR];
+    log_prefetch_begin(&read->prefetch, dir->logs, read->retry);
+    response->error_code =
+        sender_error(replicas, request->partition_index >= 0 ? group : NULL, read->sender);
+    if (response->error_code == KAFKA_NONE && read->version == 0 &&
+        request->offset < allowed_offset) {
+        response->error_code = KAFKA_UNSUPPORTED_VERSION; /* it has yet to learn the format level */
+    } else if (response->error_code == KAFKA_NONE) {
+        response->allowed_offset = allowed_offset;
+        response->error_code = read_held(group, request, most, &response->wait_ms, batches);
+    }
+    response->batches = buffer_view(batches);
+    return !log_prefetch_submit(&read->prefetch);
+}
+
+bool replicas_serve_compare(struct replicas *replicas, struct served_read *read,
+                            const struct peer_compare_request *request,
+                            struct peer_compare_response *response, struct confirm *confirm)
+{
+    struct group *group = replicas_group(replicas, (uint64_t)request->group);
+    *response =
+        (struct peer_compare_response){.error_code = sender_error(replicas, group, read->sender)};
+    if (response->error_code != KAFKA_NONE) {
+        log_prefetch_cancel(&read->prefetch);
+        return true;
+    }
+    if (request->kind != COMPARE_CONFIRM) {
+        log_prefetch_begin(&read->prefetch, group->dir->logs, read->retry);
+        *response = compare_respond(group, read->sender, request);
+        return !log_prefetch_submit(&read->prefetch);
+    }
+    response->error_code = compare_respond(group, read->sender, request).error_code;
+    if (response->error_code != KAFKA_NONE) {
+        return true;
+    }
+    confirm->has_asker = true;
+    confirm->asker = read->sender;
+    group_confirm(group, confirm);
+    return false;
+}
