@@ -73,10 +73,11 @@ SERVICE_INTERFACES = {"broker/http/api/call.h", "broker/security/node_security.h
 SERVICE_INTERFACES |= {"broker/mirror/host.h"}
 LAYERED_FOLDERS = ("broker", "client", "services", "cli")
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
-# These reach a partition's log only through broker/replica/read/.
+# These reach a partition's log only through broker/replica/read.h.
 READER_FOLDERS = ("broker/api/", "broker/share/", "broker/mqtt/", "broker/mqtt_listener/")
-READ_FOLDER = "broker/replica/read/"
-READ_INTERFACES = {READ_FOLDER + "read.h", READ_FOLDER + "log_info.h"}
+REPLICA = "broker/replica/"
+JOBS = REPLICA + "jobs/"
+MOST_REPLICA_HEADERS = 12
 MOST_FILES_IN_FOLDER = 40
 # Lower this when a planted bug becomes a patch. Never raise it.
 MOST_PLANTED_USES = 100
@@ -111,15 +112,44 @@ def layer_order(tree: Tree) -> Iterator[Violation]:
 def one_read(tree: Tree) -> Iterator[Violation]:
     """No reader uses a partition's log directly, where it would miss the remote tier."""
     for source in tree.values():
-        if not source.is_c or source.path.startswith(READ_FOLDER):
-            continue
-        for number, path in source.includes():
-            if path.startswith(READ_FOLDER) and path not in READ_INTERFACES:
-                yield source.path, number, f"{path} is private to {READ_FOLDER}"
-        if source.path.startswith(READER_FOLDERS):
+        if source.is_c and source.path.startswith(READER_FOLDERS):
             for number, line in enumerate(source.code.splitlines(), start=1):
                 if re.search(r"->\s*log\b|\bpartition_log_\w+\(", line):
-                    yield source.path, number, f"uses a partition's log: call {READ_FOLDER}"
+                    yield source.path, number, f"uses a partition's log: call {REPLICA}read.h"
+
+
+def is_replica_interface(path: str) -> bool:
+    return path.endswith(".h") and posixpath.dirname(path) + "/" == REPLICA
+
+
+def closed_replica(tree: Tree) -> Iterator[Violation]:
+    """Other layers see only a few headers of the replica, in which its structs are opaque."""
+    count = sum(map(is_replica_interface, tree))
+    if count > MOST_REPLICA_HEADERS:
+        yield REPLICA, 0, f"{count} public headers, at most {MOST_REPLICA_HEADERS}"
+    for source in tree.values():
+        is_public = is_replica_interface(source.path)
+        is_inside = source.path.startswith(REPLICA) and not is_public
+        if not source.is_c or not source.is_product or is_inside:
+            continue
+        for number, path in source.includes():
+            if path.startswith(REPLICA) and not is_replica_interface(path):
+                yield source.path, number, f"{path} is private to {REPLICA}"
+        for number, line in enumerate(source.code.splitlines(), start=1):
+            if is_public and re.match(r"struct (group|partition|replicas) \{", line):
+                yield source.path, number, "defines a struct that must stay opaque"
+
+
+def closed_jobs(tree: Tree) -> Iterator[Violation]:
+    """Only replicas.c, which runs the replica's jobs, includes more of them than jobs.h."""
+    for source in tree.values():
+        if not source.is_c or not source.is_product:
+            continue
+        if source.path.startswith(JOBS) or source.path == REPLICA + "replicas.c":
+            continue
+        for number, path in source.includes():
+            if path.startswith(JOBS) and path != JOBS + "jobs.h":
+                yield source.path, number, f"{path} is private to {JOBS}"
 
 
 def folder_sizes(tree: Tree) -> Iterator[Violation]:

@@ -2,7 +2,7 @@
 import re
 
 from file_errors import direct_file_lookups, folded_file_errors
-from layers import folder_sizes, layer_order, one_read, planted_bugs
+from layers import closed_jobs, closed_replica, folder_sizes, layer_order, one_read, planted_bugs
 
 LONGEST_FILE = 800
 LONGEST_LINE = 100
@@ -313,4 +313,4 @@ RULES = [file_lengths, line_shape, function_lengths, function_length_spread, ope
          include_cycles, banned_calls, conditions_inside_functions, hiding_typedefs,
          mutable_statics, marked_layouts, packed_structs, documented_headers, half_done,
          machine_paths, settings_that_count, layer_order, folder_sizes, planted_bugs,
-         one_read, direct_file_lookups, folded_file_errors]
+         one_read, closed_replica, closed_jobs, direct_file_lookups, folded_file_errors]
