@@ -69,7 +69,7 @@ foreach part : ['protocol', 'security', 'raft', 'storage', 'broker']
 endforeach
 subdir('schema')
 subdir('client')
-subdir('broker/takeover')
+subdir('cli/takeover')
 subdir('services/mirror')
 subdir('services/http_api')
 subdir('services/schema_registry')

@@ -10,7 +10,7 @@
 #include "broker/config/config.h"
 #include "broker/security/credentials.h"
 #include "broker/server/data_directory.h"
-#include "broker/takeover/takeover.h"
+#include "cli/takeover/takeover.h"
 #include "cli/format_scram.h"
 #include "cli/format_voters.h"
 #include "broker/quorum/history.h"

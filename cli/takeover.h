@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLI_TAKEOVER_H
 #define OTTLA_CLI_TAKEOVER_H
 
-#include "broker/takeover/takeover.h"
+#include "cli/takeover/takeover.h"
 
 /* Supplies the callbacks of the options. Returns the exit code. */
 int takeover_command(const struct config *config, struct takeover_options options);

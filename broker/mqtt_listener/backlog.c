@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "base/log.h"
-#include "broker/mqtt/writer.h"
+#include "broker/features/mqtt/writer.h"
 #include "broker/mqtt_listener/cursor.h"
 #include "io/clock.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/list_each.h"
 #include "broker/config/topic_name.h"
-#include "broker/mqtt/writer.h"
+#include "broker/features/mqtt/writer.h"
 #include "io/clock.h"
 #include "io/random.h"
 #include "messages/api_keys.h"

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "base/memory.h"
-#include "broker/mqtt/walk.h"
+#include "broker/features/mqtt/walk.h"
 #include "protocol/mqtt/record.h"
 
 enum { MAX_BYTES = 1024 * 1024 };

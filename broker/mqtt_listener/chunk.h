@@ -2,7 +2,7 @@
 #ifndef OTTLA_BROKER_MQTT_LISTENER_CHUNK_H
 #define OTTLA_BROKER_MQTT_LISTENER_CHUNK_H
 
-#include "broker/mqtt/node.h"
+#include "broker/features/mqtt/node.h"
 
 struct mqtt_chunk {
     struct list_link in_feed;

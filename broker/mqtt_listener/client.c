@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/mqtt/writer.h"
+#include "broker/features/mqtt/writer.h"
 #include "broker/quota/ledger.h"
 #include "io/clock.h"
 

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/format_level.h"
-#include "broker/mqtt/host.h"
+#include "broker/features/mqtt/host.h"
 #include "broker/mqtt_listener/client.h"
 #include "broker/security/audit.h"
 #include "io/clock.h"

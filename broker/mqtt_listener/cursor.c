@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "base/memory.h"
-#include "broker/mqtt/walk.h"
+#include "broker/features/mqtt/walk.h"
 
 enum { MAX_SPANS = 256, SHORT_RECORDS = 128, NEAR_RECORDS = 32, POOL_PART = 4 };
 

@@ -2,7 +2,7 @@
 #ifndef OTTLA_BROKER_MQTT_LISTENER_ENDPOINT_H
 #define OTTLA_BROKER_MQTT_LISTENER_ENDPOINT_H
 
-#include "broker/mqtt/node.h"
+#include "broker/features/mqtt/node.h"
 #include "broker/security/node_security.h"
 
 struct mqtt_endpoint {

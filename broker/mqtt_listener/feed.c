@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/mqtt/writer.h"
+#include "broker/features/mqtt/writer.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"

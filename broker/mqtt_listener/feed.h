@@ -3,7 +3,7 @@
 #ifndef OTTLA_BROKER_MQTT_LISTENER_FEED_H
 #define OTTLA_BROKER_MQTT_LISTENER_FEED_H
 
-#include "broker/mqtt/spans.h"
+#include "broker/features/mqtt/spans.h"
 #include "broker/mqtt_listener/chunk.h"
 #include "broker/request/node_call.h"
 

@@ -4,7 +4,7 @@
 
 #include "broker/mqtt_listener/channel.h"
 #include "broker/mqtt_listener/feed.h"
-#include "broker/mqtt/filter_tree.h"
+#include "broker/features/mqtt/filter_tree.h"
 
 /* A shard's equal part of four pools of io/service_memory.h. */
 enum mqtt_pool { POOL_INPUT, POOL_WRITES, POOL_OUTPUT, POOL_SESSIONS, POOL_COUNT };

@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
-#include "broker/mqtt/writer.h"
+#include "broker/features/mqtt/writer.h"
 #include "io/clock.h"
 
 enum { MAX_WRITES = 4096, MAX_UNRETAINED = 4096 };

@@ -8,10 +8,10 @@
 #include "base/memory.h"
 #include "broker/api/records/producer_ids.h"
 #include "broker/metadata/cluster_image.h"
-#include "broker/mqtt/indexer.h"
+#include "broker/features/mqtt/indexer.h"
 #include "broker/mqtt_listener/endpoint.h"
 #include "broker/mqtt_listener/hub.h"
-#include "broker/mqtt/writer.h"
+#include "broker/features/mqtt/writer.h"
 #include "broker/net/acceptor.h"
 #include "io/clock.h"
 

@@ -67,7 +67,7 @@ struct connection {
     bool spliced;                /* a file range is among what is still to be written */
     bool has_bare_frames;        /* SASL tokens come without a request header */
     bool has_unreadable;         /* a file range could not be read: the connection is to close */
-    bool has_share_sessions;     /* it has opened one (broker/share/session.h) */
+    bool has_share_sessions;     /* it has opened one (broker/features/share/session.h) */
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
     bool is_acting;              /* its principal is from PeerActAs, not from its login */
     bool is_service;             /* of a node's own service: no ACL or quota applies */

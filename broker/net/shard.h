@@ -55,10 +55,11 @@ struct shard {
     struct coordinators *coordinators; /* broker/coordinator/runtime.h */
     struct validator *validator;     /* broker/api/records/validation.h */
     struct fetch_converter *converter; /* broker/api/legacy/fetch_conversion.h; null until used */
-    struct consumption_writer *consumption; /* broker/consumption/writer.h; null until used */
-    struct share_shard *share;       /* broker/share/share_shard.h */
-    struct rewinds *rewinds;          /* broker/rewind/rewinds.h; null until used */
-    struct retention_poll *retention; /* broker/retention/group_poll.h; null until used */
+    struct consumption_writer
+        *consumption;                /* broker/features/consumption/writer.h; null until used */
+    struct share_shard *share;       /* broker/features/share/share_shard.h */
+    struct rewinds *rewinds;          /* broker/features/rewind/rewinds.h; null until used */
+    struct retention_poll *retention; /* broker/features/retention/group_poll.h; null until used */
     struct metadata_update *update;  /* broker/quorum/metadata_rounds.c: the round in progress */
     bool requests_grants;            /* a PeerGrant of this shard is in flight */
     struct acl_cache *acl_cache;     /* broker/authorizer/acl_cache.h */

@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "broker/config/key_status.h"
 #include "broker/http/server.h"
-#include "broker/mirror/mirrors.h"
+#include "broker/features/mirror/mirrors.h"
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/history_guard.h"

@@ -7,13 +7,13 @@
 #include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/peer_service.h"
-#include "broker/share/share_shard.h"
+#include "broker/features/share/share_shard.h"
 #include "broker/api/transactions/host.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/mqtt/host.h"
+#include "broker/features/mqtt/host.h"
 #include "broker/quorum/metadata_log.h"
-#include "broker/rewind/rewinds.h"
+#include "broker/features/rewind/rewinds.h"
 #include "broker/server/broker.h"
 
 /* Before its replicas are open and after they are closed, a shard has none to notify. */

@@ -15,8 +15,8 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/takeover/takeover.h"
-#include "broker/takeover/workspace.h"
+#include "cli/takeover/takeover.h"
+#include "cli/takeover/workspace.h"
 #include "cli/container/mounts.h"
 #include "io/file.h"
 

@@ -2,7 +2,7 @@
 #ifndef OTTLA_SERVICES_MIRROR_SERVICE_H
 #define OTTLA_SERVICES_MIRROR_SERVICE_H
 
-#include "broker/mirror/host.h"
+#include "broker/features/mirror/host.h"
 
 extern const struct mirror_service mirror_service;
 

@@ -3,7 +3,7 @@
 #define OTTLA_SERVICES_MIRROR_SESSION_H
 
 #include "base/identity.h"
-#include "broker/mirror/host.h"
+#include "broker/features/mirror/host.h"
 #include "client/admin/mirrors/mirrors.h"
 
 enum { MIRROR_CALL_MS = 5000, MIRROR_MAX_PROBLEMS = 100 };

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "broker/backup/catalog.h"
+#include "broker/features/backup/catalog.h"
 #include "broker/store/aws_credentials.h"
 #include "broker/store/xml.h"
 #include "storage/remote/chunk_index.h"

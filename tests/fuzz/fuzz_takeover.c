@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "broker/takeover/kraft_log.h"
-#include "broker/takeover/staging.h"
-#include "broker/takeover/znodes.h"
+#include "cli/takeover/kraft_log.h"
+#include "cli/takeover/staging.h"
+#include "cli/takeover/znodes.h"
 #include "protocol/records.h"
 
 #define FIRST "/00000000000000000000"

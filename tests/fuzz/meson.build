@@ -12,7 +12,7 @@ executable('fuzz_delay', 'fuzz_delay.c', '../../storage/delay/schedule_format.c'
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_mirror', 'fuzz_mirror.c', '../../services/mirror/batches.c',
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
-executable('fuzz_remote', 'fuzz_remote.c', '../../broker/backup/catalog.c',
+executable('fuzz_remote', 'fuzz_remote.c', '../../broker/features/backup/catalog.c',
   '../../broker/store/aws_credentials.c', '../../broker/store/aws_http.c',
   '../../broker/store/xml.c', dependencies: [config_dep, storage_dep],
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')

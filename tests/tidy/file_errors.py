@@ -18,13 +18,13 @@ DIRECT_LOOKUPS = {
     # They ask for permissions or owners, and the later use of the file reports an error.
     "io/kept_files.c": "access fstat",
     "broker/server/hardening/capabilities.c": "access faccessat opendir readdir",
-    "broker/takeover/workspace.c": "access",
+    "cli/takeover/workspace.c": "access",
     "cli/container/health.c": "access",
     "cli/container/owner.c": "faccessat stat",
     "cli/container/secrets.c": "stat",
     "security/kerberos/client.c": "access",
     # Both kinds; its tree walks only add up sizes and set owners.
-    "broker/takeover/files.c": "access fts_open lstat stat",
+    "cli/takeover/files.c": "access fts_open lstat stat",
     # An error only changes when a file is rotated or loaded again.
     "broker/security/audit_output.c": "fstat stat",
     "security/tls_context.c": "stat",

@@ -34,14 +34,14 @@ LAYERS = (
     "broker/coordinator/",
     "broker/request/",
     "broker/quorum/",
-    "broker/consumption/",
-    "broker/backup/",
-    "broker/balance/",
-    "broker/share/",
-    "broker/retention/",
-    "broker/rewind/",
-    "broker/mirror/",
-    "broker/mqtt/",
+    "broker/features/consumption/",
+    "broker/features/backup/",
+    "broker/features/balance/",
+    "broker/features/share/",
+    "broker/features/retention/",
+    "broker/features/rewind/",
+    "broker/features/mirror/",
+    "broker/features/mqtt/",
     "broker/api/",
     "broker/http/",
     "broker/mqtt_listener/",
@@ -51,7 +51,7 @@ LAYERS = (
     "client/admin/",
     "client/provision/",
     "client/zookeeper/",
-    "broker/takeover/",
+    "cli/takeover/",
     "services/mirror/",
     "services/schema_registry/",
     "services/http_api/",
@@ -70,11 +70,11 @@ CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cl
 CLIENT_LAYERS |= {"client/provision/", "client/zookeeper/", "cli/records/", "cli/shortcuts/"}
 # A service runs in the broker's process as a Kafka client, and includes only these of broker/.
 SERVICE_INTERFACES = {"broker/http/api/call.h", "broker/security/node_security.h"}
-SERVICE_INTERFACES |= {"broker/mirror/host.h"}
+SERVICE_INTERFACES |= {"broker/features/mirror/host.h"}
 LAYERED_FOLDERS = ("broker", "client", "services", "cli")
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 # These reach a partition's log only through broker/replica/read.h.
-READER_FOLDERS = ("broker/api/", "broker/share/", "broker/mqtt/", "broker/mqtt_listener/")
+READER_FOLDERS = ("broker/api/", "broker/features/share/", "broker/features/mqtt/", "broker/mqtt_listener/")
 REPLICA = "broker/replica/"
 JOBS = REPLICA + "jobs/"
 MOST_REPLICA_HEADERS = 12

@@ -127,8 +127,8 @@ CASES = {
     "one_read": (
         {"broker/replica/x.c": "f(partition->log);\n",
          "broker/api/x.c": '#include "broker/replica/read.h"\nf(part->log_start);\n'},
-        [{"broker/api/records/x.c": "f(partition->log);\n"}, {"broker/share/x.c": "f(at->log);\n"},
-         {"broker/mqtt/x.c": "partition_log_end(log);\n"}]),
+        [{"broker/api/records/x.c": "f(partition->log);\n"}, {"broker/features/share/x.c": "f(at->log);\n"},
+         {"broker/features/mqtt/x.c": "partition_log_end(log);\n"}]),
     "closed_replica": (
         {"broker/api/x.c": '#include "broker/replica/read.h"\n',
          "broker/replica/x.c": '#include "broker/replica/core/group.h"\n',

@@ -4,7 +4,7 @@
 #include "broker/api/access.h"
 #include "broker/api/extensions/handlers.h"
 #include "broker/api/forward.h"
-#include "broker/backup/backups.h"
+#include "broker/features/backup/backups.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/request/authorize.h"
 #include "messages/api_keys.h"

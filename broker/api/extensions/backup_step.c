@@ -5,7 +5,7 @@
 #include "base/memory.h"
 #include "broker/api/extensions/handlers.h"
 #include "broker/api/transactions/host.h"
-#include "broker/backup/defaults.h"
+#include "broker/features/backup/defaults.h"
 #include "broker/config/topic_name.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/admin.h"

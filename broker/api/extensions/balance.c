@@ -4,8 +4,8 @@
 
 #include "broker/api/controller_request.h"
 #include "broker/api/extensions/handlers.h"
-#include "broker/balance/balancer.h"
-#include "broker/balance/commands.h"
+#include "broker/features/balance/balancer.h"
+#include "broker/features/balance/commands.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "messages/api_keys.h"
 

@@ -3,7 +3,7 @@
 
 #include "broker/api/extensions/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/mirror/mirrors.h"
+#include "broker/features/mirror/mirrors.h"
 #include "broker/peer/directory.h"
 #include "broker/request/request.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/memory.h"
 #include "broker/api/extensions/handlers.h"
-#include "broker/backup/backups.h"
+#include "broker/features/backup/backups.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"

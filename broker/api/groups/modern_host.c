@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/share/state_call.h"
+#include "broker/features/share/state_call.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/group_config.h"
 #include "broker/node.h"

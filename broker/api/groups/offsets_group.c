@@ -6,7 +6,7 @@
 #include "broker/api/groups/modern_host.h"
 #include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
-#include "broker/consumption/events.h"
+#include "broker/features/consumption/events.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"

@@ -6,7 +6,7 @@
 #include "broker/coordinator/common/rewind.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/share/state_host.h"
+#include "broker/features/share/state_host.h"
 #include "messages/steering.h"
 
 struct rewind_request {

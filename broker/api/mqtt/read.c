@@ -7,7 +7,7 @@
 #include "broker/api/mqtt/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/mqtt/indexer.h"
+#include "broker/features/mqtt/indexer.h"
 #include "broker/replica/read.h"
 #include "broker/request/confirmed_part.h"
 #include "io/clock.h"

@@ -7,7 +7,7 @@
 #include <assert.h>
 
 #include "broker/api/share/fetch_state.h"
-#include "broker/consumption/events.h"
+#include "broker/features/consumption/events.h"
 #include "broker/metadata/topic_image.h"
 #include "io/clock.h"
 

@@ -7,7 +7,7 @@
 #include "broker/api/share/fetch_state.h"
 #include "broker/api/share/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/share/shard_state.h"
+#include "broker/features/share/shard_state.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"

@@ -5,8 +5,8 @@
 
 #include "broker/replica/append.h"
 #include "broker/replica/read.h"
-#include "broker/share/leader.h"
-#include "broker/share/session.h"
+#include "broker/features/share/leader.h"
+#include "broker/features/share/session.h"
 #include "broker/request/fan_out.h"
 
 /* One partition. During a round only its shard touches it. */

@@ -2,9 +2,9 @@
 #include <assert.h>
 
 #include "broker/api/share/handlers.h"
-#include "broker/share/shard_state.h"
-#include "broker/share/state_host.h"
-#include "broker/share/state_messages.h"
+#include "broker/features/share/shard_state.h"
+#include "broker/features/share/state_host.h"
+#include "broker/features/share/state_messages.h"
 #include "broker/request/fan_out.h"
 #include "protocol/api_table.h"
 

@@ -19,7 +19,7 @@
 #include "broker/peer/lag.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/machine.h"
-#include "broker/share/state_host.h"
+#include "broker/features/share/state_host.h"
 #include "storage/producer_state.h"
 
 enum {

@@ -3,7 +3,7 @@
 
 #include <assert.h>
 
-#include "broker/mirror/mirrors.h"
+#include "broker/features/mirror/mirrors.h"
 
 struct scope {
     struct exposition *out;

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "broker/http/metrics/render.h"
-#include "broker/mqtt/node.h"
+#include "broker/features/mqtt/node.h"
 
 static const struct {
     const char *name;

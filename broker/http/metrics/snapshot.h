@@ -17,7 +17,7 @@
 #include "base/arena.h"
 #include "base/buffer.h"
 #include "broker/replica/status.h"
-#include "broker/share/share_stats.h"
+#include "broker/features/share/share_stats.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/shard.h"
 #include "storage/log_writer.h"

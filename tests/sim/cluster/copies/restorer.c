@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/backup/backups.h"
-#include "broker/backup/metadata_copy.h"
+#include "broker/features/backup/backups.h"
+#include "broker/features/backup/metadata_copy.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/core/topic_logs.h"

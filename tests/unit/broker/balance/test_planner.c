@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/balance/planner.h"
+#include "broker/features/balance/planner.h"
 #include "tests/unit/runner.h"
 
 enum { SEEDS = 200, MAX_BROKERS = 10, MAX_GROUPS = 300, MAX_FACTOR = 5, MIB = 1 << 20 };

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/mqtt/filter_tree.h"
+#include "broker/features/mqtt/filter_tree.h"
 #include "protocol/mqtt/topic.h"
 #include "tests/unit/runner.h"
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "broker/mqtt/index.h"
+#include "broker/features/mqtt/index.h"
 #include "protocol/mqtt/topic.h"
 #include "tests/unit/runner.h"
 

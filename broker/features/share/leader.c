@@ -1,0 +1,574 @@
+/* Events only mark a share partition and defer its task. The task starts calls, sets the timer,
+ * wakes the waiters and frees a closed share partition, so no waiter runs inside an event. */
+#include "broker/features/share/leader.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/replica/status.h"
+#include "broker/features/share/dead_letters.h"
+#include "broker/features/share/shard_state.h"
+#include "broker/features/share/state_messages.h"
+#include "broker/config/syntax/duration.h"
+#include "broker/metadata/group_config.h"
+#include "broker/metadata/topic_image.h"
+#include "io/clock.h"
+#include "protocol/api_table.h"
+
+enum {
+    /* The state can be reset only while the group is empty, and a new member has it checked. This
+     * interval covers a member that kept its session while it was out of the group. */
+    CHECK_INTERVAL_MS = 5000,
+    SLOW_COORDINATOR_MS =
+        1000, /* requests stop waiting for the state, and serve other partitions */
+    IDLE_MS = 60000,
+};
+
+struct key_prefix {
+    struct uuid topic_id;
+    int32_t partition;
+};
+
+void share_leader_changed(struct share_leader *leader)
+{
+    shard_defer(leader->shard, &leader->task);
+}
+
+/* With KAFKA_NONE the waiting fetches load the state again. */
+static void close_leader(struct share_leader *leader, int16_t error)
+{
+    struct share_shard *share = leader->shard->share;
+    if (leader->state != SHARE_LEADER_CLOSED) {
+        assert((leader == share->leaders) == (leader->hh.prev == NULL) && share->leaders != NULL);
+        HASH_DEL(share->leaders, leader);
+        leader->state = SHARE_LEADER_CLOSED;
+        leader->error = error;
+        shard_timer_stop(&leader->timer);
+        replica_reader_cancel(&leader->seeker);
+        dead_letters_cancel(leader);
+        if (list_contains(&leader->pause.link)) {
+            list_remove(&leader->pause.link);
+        }
+        if (list_contains(&leader->watch.link)) {
+            list_remove(&leader->watch.link);
+        }
+    }
+    share_leader_changed(leader);
+}
+
+struct partition *share_leader_partition(const struct share_leader *leader)
+{
+    struct partition *partition =
+        replicas_partition(leader->shard->replicas, leader->partition_group, leader->partition);
+    return partition != NULL && partition_error(partition) == KAFKA_NONE &&
+                   partition_epoch(partition) == leader->leader_epoch
+               ? partition
+               : NULL;
+}
+
+static int64_t number_of(const struct share_leader *leader, enum config_key key)
+{
+    return group_config_number(leader->cluster, leader->shard->broker->config, leader->group, key);
+}
+
+static struct view text_of(const struct share_leader *leader, enum config_key key)
+{
+    return group_config_text(leader->cluster, leader->shard->broker->config, leader->group, key);
+}
+
+static void update_settings(struct share_leader *leader)
+{
+    struct cluster_image *cluster = leader->shard->metadata->cluster;
+    if (leader->cluster == cluster) {
+        return;
+    }
+    cluster_image_unref(leader->cluster);
+    leader->cluster = cluster_image_ref(cluster);
+    leader->machine.settings = (struct share_settings){
+        .lock_ms = number_of(leader, GROUP_CONFIG_SHARE_RECORD_LOCK_DURATION_MS),
+        .backoff_ms = number_of(leader, GROUP_CONFIG_OTTLA_SHARE_RETRY_BACKOFF_MS),
+        .max_backoff_ms = number_of(leader, GROUP_CONFIG_OTTLA_SHARE_RETRY_BACKOFF_MAX_MS),
+        .max_locks = (int32_t)number_of(leader, GROUP_CONFIG_SHARE_PARTITION_MAX_RECORD_LOCKS),
+        .delivery_limit = (int32_t)number_of(leader, GROUP_CONFIG_SHARE_DELIVERY_COUNT_LIMIT),
+        .has_dead_letters =
+            text_of(leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_TOPIC_NAME).length > 0,
+        .may_renew = group_config_bool(cluster, leader->shard->broker->config, leader->group,
+                                       GROUP_CONFIG_SHARE_RENEW_ACKNOWLEDGE_ENABLE)};
+    struct view isolation = text_of(leader, GROUP_CONFIG_SHARE_ISOLATION_LEVEL);
+    leader->isolation = view_is(isolation, "read_committed") ? READ_COMMITTED : READ_UNCOMMITTED;
+}
+
+/* ---- Calls to the coordinator --------------------------------------------------------------- */
+
+static bool is_unconfirmed(const struct share_leader *leader)
+{
+    return leader->confirmed_call < leader->required_call;
+}
+
+static void require_call(struct share_leader *leader)
+{
+    assert(leader->confirmed_call <= leader->call_count);
+    if (!is_unconfirmed(leader)) {
+        leader->required_ms = clock_monotonic_ms();
+    }
+    leader->required_call = leader->call_count + 1;
+    share_leader_changed(leader);
+}
+
+static void wake_all(struct list *waiters, int16_t error)
+{
+    struct list woken;
+    struct list_link *link;
+    list_init(&woken);
+    list_append_all(&woken, waiters);
+    while ((link = list_pop_front(&woken)) != NULL) {
+        struct share_waiter *waiter = container_of(link, struct share_waiter, link);
+        waiter->wake(waiter, error);
+    }
+}
+
+static void take_state(struct share_leader *leader, const struct share_operation *result)
+{
+    assert(leader->state == SHARE_LEADER_LOADING);
+    leader->state_epoch = result->state_epoch;
+    if (!share_batches_are_valid(result->batches, result->batch_count)) {
+        close_leader(leader, KAFKA_UNKNOWN_SERVER_ERROR);
+    } else if (result->start_offset < 0) {
+        leader->state = SHARE_LEADER_SEEKING;
+        leader->required_call = leader->call_count + 1; /* the write of the start offset */
+    } else {
+        leader->state = SHARE_LEADER_ACTIVE;
+        share_partition_load(&leader->machine, result->start_offset, result->batches,
+                             result->batch_count, (int64_t)clock_monotonic_ms());
+    }
+}
+
+static void call_succeeded(struct share_leader *leader, const struct share_operation *result)
+{
+    assert(leader->confirmed_call < leader->call_count);
+    leader->confirmed_call = leader->call_count;
+    leader->confirmed_ms = leader->call_began_ms;
+    if (result->api == API_READ_SHARE_GROUP_STATE) {
+        take_state(leader, result);
+    } else if (result->api == API_WRITE_SHARE_GROUP_STATE) {
+        share_partition_written(&leader->machine, leader->call_version);
+    } else if (result->state_epoch != leader->state_epoch ||
+               result->leader_epoch != leader->leader_epoch) {
+        close_leader(leader, KAFKA_NONE);
+    }
+}
+
+/* The locks outlast an unavailable coordinator, and the write is repeated. So an acknowledgement
+ * that fails for this reason may still take effect. */
+static void call_failed(struct share_leader *leader, int16_t error)
+{
+    assert(error != KAFKA_NONE);
+    bool is_loading = leader->state == SHARE_LEADER_LOADING;
+    if (error == KAFKA_COORDINATOR_NOT_AVAILABLE && !is_loading) {
+        wake_all(&leader->writers, error);
+    } else if (error == KAFKA_FENCED_LEADER_EPOCH) {
+        close_leader(leader, KAFKA_NOT_LEADER_OR_FOLLOWER);
+    } else if (error == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
+        close_leader(leader, error);
+    } else if (is_loading && error != KAFKA_COORDINATOR_NOT_AVAILABLE) {
+        close_leader(leader, KAFKA_UNKNOWN_SERVER_ERROR); /* not initialized; the code is Kafka's */
+    } else if (!is_loading ||
+               (list_is_empty(&leader->watchers) && list_is_empty(&leader->checkers))) {
+        close_leader(leader, KAFKA_NONE);
+    }
+}
+
+static void call_done(struct share_state_call *call, const void *response)
+{
+    struct share_leader *leader = container_of(call, struct share_leader, call);
+    struct share_operation result = {0};
+    struct share_operation *results = &result;
+    assert(leader->is_calling);
+    share_message_read(api_find((int16_t)call->api)->response, response, &results);
+    if (leader->state != SHARE_LEADER_CLOSED && result.error == KAFKA_NONE) {
+        call_succeeded(leader, &result);
+    } else if (leader->state != SHARE_LEADER_CLOSED) {
+        call_failed(leader, result.error);
+    }
+    leader->is_calling = false;
+    share_leader_changed(leader);
+}
+
+static void start_call(struct share_leader *leader, enum api_key api)
+{
+    assert(!leader->is_calling && leader->state != SHARE_LEADER_CLOSED);
+    const struct share_partition *machine = &leader->machine;
+    struct share_operation operation = {.group = leader->group,
+                                        .topic_id = leader->topic_id,
+                                        .partition = leader->partition,
+                                        .state_epoch = leader->state_epoch,
+                                        .leader_epoch = leader->leader_epoch};
+    struct share_operation *operations = &operation;
+    if (api == API_WRITE_SHARE_GROUP_STATE) {
+        struct buffer batches = {0};
+        share_partition_changes(machine, &batches);
+        operation.batches = arena_take(&leader->arena, batches.length, 1);
+        memcpy(operation.batches, buffer_view(&batches).data, batches.length);
+        operation.batch_count = (int32_t)(batches.length / sizeof *operation.batches);
+        operation.start_offset = share_partition_start_offset(machine);
+        operation.delivery_complete_count =
+            machine->complete_count < INT32_MAX ? (int32_t)machine->complete_count : INT32_MAX;
+        buffer_free(&batches);
+    }
+    leader->is_calling = true;
+    leader->call_count++;
+    leader->call_version = machine->version;
+    leader->call_began_ms = clock_monotonic_ms();
+    leader->call = (struct share_state_call){
+        .api = api,
+        .request =
+            share_message_make(api_find((int16_t)api)->request, &operations, 1, &leader->arena),
+        .arena = &leader->arena,
+        .timeout_ms = (uint64_t)config_int(leader->shard->broker->config,
+                                           CONFIG_SHARE_COORDINATOR_WRITE_TIMEOUT_MS),
+        .done = call_done};
+    share_state_call(leader->shard, &leader->call);
+}
+
+static void call_if_needed(struct share_leader *leader)
+{
+    assert(!leader->is_calling);
+    arena_free(&leader->arena);
+    if (leader->state == SHARE_LEADER_LOADING) {
+        start_call(leader, API_READ_SHARE_GROUP_STATE);
+    } else if (leader->machine.version > leader->machine.durable_version) {
+        start_call(leader, API_WRITE_SHARE_GROUP_STATE);
+    } else if (leader->state == SHARE_LEADER_ACTIVE && is_unconfirmed(leader)) {
+        start_call(leader, API_READ_SHARE_GROUP_STATE_SUMMARY);
+    }
+}
+
+/* ---- The task ------------------------------------------------------------------------------- */
+
+static void seeker_woken(struct replica_reader *reader)
+{
+    share_leader_changed(container_of(reader, struct share_leader, seeker));
+}
+
+static void pause_ended(struct watch *watch)
+{
+    share_leader_changed(container_of(watch, struct share_leader, pause));
+}
+
+void share_leader_pause(struct share_leader *leader, struct partition *partition)
+{
+    assert(leader->state != SHARE_LEADER_CLOSED);
+    if (!list_contains(&leader->pause.link)) {
+        leader->pause.wake = pause_ended;
+        replica_watch(partition, replica_mark(partition, true), &leader->pause);
+    }
+}
+
+static void seek(struct share_leader *leader, struct partition *partition)
+{
+    assert(leader->state == SHARE_LEADER_SEEKING);
+    struct view reset = text_of(leader, GROUP_CONFIG_SHARE_AUTO_OFFSET_RESET);
+    struct log_time_offset found = {.offset = -1};
+    int64_t duration_ms;
+    if (view_is(reset, "earliest")) {
+        found.offset = partition_start_offset(partition);
+    } else if (config_by_duration_parse(reset, &duration_ms)) {
+        int64_t now_ms = clock_wall_ms();
+        int64_t time_ms = duration_ms < now_ms ? now_ms - duration_ms : 0;
+        leader->seeker.wake = seeker_woken;
+        enum read_outcome outcome = replica_find_time(&leader->seeker, partition, time_ms, &found);
+        if (outcome == READ_FAILED) {
+            close_leader(leader, leader->seeker.error);
+        }
+        if (outcome != READ_OK) {
+            return;
+        }
+    }
+    leader->state = SHARE_LEADER_ACTIVE;
+    int64_t end = replica_synced_end(partition, READ_UNCOMMITTED);
+    share_partition_start(&leader->machine,
+                          found.offset >= 0 && found.offset < end ? found.offset : end);
+}
+
+int64_t share_leader_end(const struct share_leader *leader, const struct partition *partition)
+{
+    return replica_synced_end(partition, leader->isolation);
+}
+
+int64_t share_leader_next(struct share_leader *leader, const struct partition *partition,
+                          int32_t max_records, int64_t *below)
+{
+    assert(leader->state == SHARE_LEADER_ACTIVE);
+    struct share_partition *machine = &leader->machine;
+    int64_t log_start = partition_start_offset(partition);
+    if (share_partition_start_offset(machine) < log_start) {
+        uint64_t version = machine->version;
+        share_partition_skip(machine, 0, log_start);
+        if (machine->version != version) {
+            share_leader_changed(leader);
+        }
+    }
+    int64_t end = share_leader_end(leader, partition);
+    int64_t first = share_partition_next(machine, max_records, below);
+    if (first < 0 || first >= end || list_contains(&leader->pause.link)) {
+        return -1;
+    }
+    *below = *below < end ? *below : end;
+    return first;
+}
+
+static bool is_in_use(const struct share_leader *leader)
+{
+    const struct share_partition *machine = &leader->machine;
+    return machine->locked_count > 0 || machine->archiving_count > 0 ||
+           machine->version > machine->durable_version || !list_is_empty(&leader->watchers) ||
+           !list_is_empty(&leader->checkers);
+}
+
+static void timer_due(struct shard_timer *timer)
+{
+    share_leader_changed(container_of(timer, struct share_leader, timer));
+}
+
+/* A timer that is set for an earlier time stays, which saves most updates. */
+static void set_timer(struct share_leader *leader, uint64_t now_ms)
+{
+    uint64_t due_ms = leader->used_ms + IDLE_MS;
+    if (leader->state == SHARE_LEADER_ACTIVE && (uint64_t)leader->machine.deadline_ms < due_ms) {
+        due_ms = (uint64_t)leader->machine.deadline_ms;
+    }
+    if (!list_is_empty(&leader->checkers) && leader->required_ms + SLOW_COORDINATOR_MS < due_ms) {
+        due_ms = leader->required_ms + SLOW_COORDINATOR_MS;
+    }
+    if (!leader->timer.set || due_ms < leader->timer_ms) {
+        leader->timer_ms = due_ms;
+        shard_timer_set(leader->shard, &leader->timer, due_ms > now_ms ? due_ms - now_ms : 0);
+    }
+}
+
+static void notify(struct share_leader *leader, struct partition *partition, uint64_t now_ms)
+{
+    bool is_confirmed = leader->state == SHARE_LEADER_ACTIVE && !is_unconfirmed(leader);
+    int64_t below;
+    if (is_confirmed && !list_is_empty(&leader->watchers) &&
+        share_leader_next(leader, partition, 1, &below) >= 0) {
+        wake_all(&leader->watchers, KAFKA_NONE);
+    }
+    struct list_link *link;
+    while ((link = list_first(&leader->writers)) != NULL) {
+        struct share_waiter *waiter = container_of(link, struct share_waiter, link);
+        if (waiter->version > leader->machine.durable_version) {
+            break;
+        }
+        list_remove(link);
+        waiter->wake(waiter, KAFKA_NONE);
+    }
+    if (is_confirmed || now_ms >= leader->required_ms + SLOW_COORDINATOR_MS) {
+        wake_all(&leader->checkers, KAFKA_NONE);
+    }
+}
+
+static void run_closed(struct share_leader *leader)
+{
+    assert(leader->dead_letters == NULL && !leader->timer.set);
+    wake_all(&leader->writers,
+             leader->error != KAFKA_NONE ? leader->error : (int16_t)KAFKA_NOT_LEADER_OR_FOLLOWER);
+    wake_all(&leader->checkers, leader->error);
+    wake_all(&leader->watchers, leader->error);
+    if (!leader->is_calling && !list_contains(&leader->task.link)) {
+        share_partition_free(&leader->machine);
+        cluster_image_unref(leader->cluster);
+        arena_free(&leader->arena);
+        free(leader);
+    }
+}
+
+static void run(struct shard_task *task)
+{
+    struct share_leader *leader = container_of(task, struct share_leader, task);
+    if (leader->state == SHARE_LEADER_CLOSED) {
+        run_closed(leader);
+        return;
+    }
+    struct partition *partition = share_leader_partition(leader);
+    uint64_t now_ms = clock_monotonic_ms();
+    leader->used_ms = is_in_use(leader) ? now_ms : leader->used_ms;
+    if (partition == NULL || now_ms >= leader->used_ms + IDLE_MS) {
+        close_leader(leader, KAFKA_NONE);
+        return;
+    }
+    if (!list_contains(&leader->watch.link)) {
+        partition_watch(partition, &leader->watch);
+    }
+    update_settings(leader);
+    if (leader->state == SHARE_LEADER_SEEKING && !replica_reader_is_pending(&leader->seeker)) {
+        seek(leader, partition);
+    }
+    if (leader->state == SHARE_LEADER_CLOSED) {
+        return;
+    }
+    if (leader->state == SHARE_LEADER_ACTIVE && leader->machine.deadline_ms <= (int64_t)now_ms) {
+        share_partition_expire(&leader->machine, (int64_t)now_ms);
+    }
+    if (!leader->is_calling) {
+        call_if_needed(leader);
+    }
+    if (leader->machine.archiving_count > 0 && leader->dead_letters == NULL) {
+        dead_letters_write(leader);
+    }
+    set_timer(leader, now_ms);
+    notify(leader, partition, now_ms);
+}
+
+/* ---- Requests ------------------------------------------------------------------------------- */
+
+static void partition_changed(struct watch *watch)
+{
+    share_leader_changed(container_of(watch, struct share_leader, watch));
+}
+
+static struct share_leader *new_leader(struct shard *shard, struct view key,
+                                       const struct partition *partition)
+{
+    assert(key.length >= sizeof(struct key_prefix));
+    struct share_leader *leader = memory_new_zero(1, sizeof *leader + key.length);
+    size_t prefix = sizeof(struct key_prefix);
+    memcpy(leader->key, key.data, key.length);
+    leader->shard = shard;
+    leader->group = (struct view){leader->key + prefix, key.length - prefix};
+    const struct partition_place place = partition_place(partition);
+    leader->topic_id = place.topic->id;
+    leader->partition = place.number;
+    leader->partition_group = place.group_id;
+    leader->leader_epoch = partition_epoch(partition);
+    leader->machine.counters = &shard->share->counters;
+    leader->watch.wake = partition_changed;
+    leader->task.run = run;
+    leader->timer.run = timer_due;
+    list_init(&leader->watchers);
+    list_init(&leader->checkers);
+    list_init(&leader->writers);
+    arena_init(&leader->arena, SIZE_MAX / 2);
+    HASH_ADD_KEYPTR(hh, shard->share->leaders, leader->key, key.length, leader);
+    require_call(leader);
+    return leader;
+}
+
+struct share_leader *share_leader_find(struct shard *shard, struct view group,
+                                       struct partition *partition, bool create)
+{
+    assert(partition_error(partition) == KAFKA_NONE);
+    const struct partition_place place = partition_place(partition);
+    const struct key_prefix prefix = {place.topic->id, place.number};
+    struct buffer *key = &shard->share->key;
+    struct share_leader *leader;
+    key->length = 0;
+    buffer_append(key, &prefix, sizeof prefix);
+    buffer_append(key, group.data, group.length);
+    HASH_FIND(hh, shard->share->leaders, key->data, key->length, leader);
+    if (leader != NULL && leader->leader_epoch != partition_epoch(partition)) {
+        close_leader(leader, KAFKA_NONE);
+        leader = NULL;
+    }
+    if (leader == NULL && create && !shard->share->is_stopped) {
+        leader = new_leader(shard, buffer_view(key), partition);
+    }
+    if (leader != NULL) {
+        leader->used_ms = clock_monotonic_ms();
+        update_settings(leader);
+    }
+    return leader;
+}
+
+bool share_leader_is_current(struct share_leader *leader, bool is_new_member)
+{
+    bool is_old = clock_monotonic_ms() >= leader->confirmed_ms + CHECK_INTERVAL_MS;
+    if (is_new_member || (is_old && !is_unconfirmed(leader))) {
+        require_call(leader);
+    }
+    return leader->state == SHARE_LEADER_ACTIVE && !is_unconfirmed(leader);
+}
+
+bool share_leader_await_current(struct share_leader *leader, struct share_waiter *waiter)
+{
+    assert(leader->state != SHARE_LEADER_CLOSED && is_unconfirmed(leader));
+    if (clock_monotonic_ms() >= leader->required_ms + SLOW_COORDINATOR_MS) {
+        return false;
+    }
+    list_push_back(&leader->checkers, &waiter->link);
+    share_leader_changed(leader);
+    return true;
+}
+
+bool share_leader_await_durable(struct share_leader *leader, struct share_waiter *waiter)
+{
+    assert(leader->state == SHARE_LEADER_ACTIVE);
+    waiter->version = leader->machine.version;
+    if (waiter->version == leader->machine.durable_version) {
+        return false;
+    }
+    list_push_back(&leader->writers, &waiter->link);
+    return true;
+}
+
+void share_leader_watch(struct share_leader *leader, struct share_waiter *waiter)
+{
+    assert(leader->state != SHARE_LEADER_CLOSED);
+    list_push_back(&leader->watchers, &waiter->link);
+}
+
+struct release {
+    struct mail mail;
+    uint64_t holder;
+};
+
+static void release_here(struct shard *shard, struct mail *mail)
+{
+    struct release *release = container_of(mail, struct release, mail);
+    struct share_leader *leader = shard->share->leaders;
+    for (; leader != NULL; leader = leader->hh.next) {
+        uint64_t version = leader->machine.version;
+        if (leader->machine.locked_count > 0) {
+            update_settings(leader);
+            share_partition_release(&leader->machine, release->holder);
+        }
+        if (leader->machine.version != version) {
+            share_leader_changed(leader);
+        }
+    }
+    free(release);
+}
+
+void share_leaders_release(struct shard *here, uint64_t holder)
+{
+    assert(holder != 0);
+    for (int i = 0; i < here->broker->shard_count && !here->share->is_stopped; i++) {
+        struct release *release = memory_new_zero(1, sizeof *release);
+        release->mail.run = release_here;
+        release->holder = holder;
+        shard_post(&here->broker->shards[i], &release->mail);
+    }
+}
+
+void share_leader_reload(struct shard *shard, struct view group, struct uuid topic_id,
+                         int32_t partition)
+{
+    for (struct share_leader *at = shard->share->leaders; at != NULL; at = at->hh.next) {
+        if (at->partition == partition && uuid_equal(at->topic_id, topic_id) &&
+            view_equal(at->group, group)) {
+            close_leader(at, KAFKA_NONE);
+            return;
+        }
+    }
+}
+
+void share_leaders_close(struct shard *shard)
+{
+    assert(shard->share->is_stopped);
+    while (shard->share->leaders != NULL) {
+        close_leader(shard->share->leaders, KAFKA_NOT_LEADER_OR_FOLLOWER);
+    }
+}

@@ -1,0 +1,32 @@
+/* The share state of a shard, for the files of this folder. */
+#ifndef OTTLA_BROKER_FEATURES_SHARE_SHARD_STATE_H
+#define OTTLA_BROKER_FEATURES_SHARE_SHARD_STATE_H
+
+#include <stdbool.h>
+
+#include "base/list.h"
+#include "broker/coordinator/share/partition.h"
+
+struct shard;
+
+struct share_shard {
+    struct list retries;             /* state calls that wait for their next attempt */
+    struct share_leader *leaders;    /* uthash (leader.h) */
+    struct buffer key;               /* for a lookup among them */
+    struct share_sessions *sessions; /* the broker's, on shard 0 only (session.h) */
+    struct share_counters counters;
+    uint64_t dead_lettered;
+    uint64_t next_warning_ms; /* monotonic: limits the log lines about dead letters */
+    bool is_stopped;
+};
+
+/* The share sessions of the shard's broker. */
+struct share_sessions *share_sessions_of(const struct shard *shard);
+
+/* Whether every node of the cluster supports share groups. */
+bool share_groups_are_enabled(const struct shard *shard);
+
+/* Ends the state calls that wait for their next attempt. */
+void share_state_calls_stop(struct shard *shard);
+
+#endif

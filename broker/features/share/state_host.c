@@ -1,0 +1,233 @@
+/* Adapts the share coordinator's functions to the runtime's, and removes the state of topics that
+ * were deleted while no coordinator was loaded. */
+#include "broker/features/share/state_host.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/features/share/shard_state.h"
+#include "broker/config/topic_name.h"
+#include "broker/coordinator/common/texts.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/quorum/auto_create_call.h"
+
+struct host {
+    struct hosted *hosted;
+    struct share_coordinator *coordinator;
+    struct catch_up *catch_up; /* in flight, or null */
+};
+
+/* An unknown topic may be deleted, or newer than this node's metadata. A controller command
+ * completes when the local metadata is current. */
+struct catch_up {
+    struct controller_call call;
+    struct buffer body;
+    struct host *host; /* null: destroyed */
+};
+
+struct topic_image *share_state_topic(const struct shard *shard)
+{
+    struct topic_image *topic =
+        metadata_topic(shard->metadata, VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE));
+    return topic != NULL && topic->partition_count > 0 && share_groups_are_enabled(shard) ? topic
+                                                                                          : NULL;
+}
+
+int32_t share_state_partition(const struct topic_image *state_topic, struct view group,
+                              struct uuid topic_id, int32_t partition)
+{
+    char id[UUID_TEXT_LENGTH + 1];
+    struct buffer key = {0};
+    uuid_text(topic_id, id);
+    buffer_append(&key, group.data, group.length);
+    coordinator_text_print(&key, ":%s:%d", id, partition);
+    int32_t found =
+        coordinator_partition_for_transaction(buffer_view(&key), state_topic->partition_count);
+    buffer_free(&key);
+    return found;
+}
+
+bool share_partition_exists(const struct shard *shard, struct uuid topic_id, int32_t partition)
+{
+    const struct topic_image *topic = metadata_topic_by_id(shard->metadata, topic_id);
+    return topic != NULL && topic_image_has(topic, partition);
+}
+
+void share_state_topic_create(struct shard *shard, struct controller_call *call,
+                              struct buffer *body)
+{
+    auto_create_call(shard, call, VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE), body);
+}
+
+static struct hosted *hosted_of(void *owner)
+{
+    return ((struct host *)owner)->hosted;
+}
+
+static struct share_coordinator *coordinator_of(void *machine)
+{
+    return ((struct host *)machine)->coordinator;
+}
+
+struct share_coordinator *share_coordinator_at(struct shard *shard, uint64_t group_id,
+                                               int32_t partition)
+{
+    void *machine = coordinators_machine(shard, &share_coordinator_type, group_id, partition);
+    return machine != NULL ? coordinator_of(machine) : NULL;
+}
+
+static void append(void *owner, const struct coordinator_batch *batch)
+{
+    hosted_append(hosted_of(owner), batch);
+}
+
+static size_t max_batch_bytes(void *owner)
+{
+    return hosted_max_batch_bytes(hosted_of(owner));
+}
+
+static void respond(void *owner, struct share_operation *operation)
+{
+    struct coordinator_call *call =
+        &container_of(operation, struct share_coordinator_call, operation)->call;
+    hosted_answer(hosted_of(owner), call, call->api, operation);
+}
+
+static bool has_partition(void *owner, struct uuid topic_id, int32_t partition)
+{
+    return share_partition_exists(hosted_shard(hosted_of(owner)), topic_id, partition);
+}
+
+static void *create(struct hosted *hosted)
+{
+    struct host *host = memory_new_zero(1, sizeof *host);
+    const struct share_host services = {host, append, max_batch_bytes, respond, has_partition};
+    host->hosted = hosted;
+    host->coordinator = share_coordinator_new(&services);
+    return host;
+}
+
+static void destroy(void *machine)
+{
+    struct host *host = machine;
+    if (host->catch_up != NULL) {
+        host->catch_up->host = NULL;
+    }
+    share_coordinator_free(host->coordinator);
+    free(host);
+}
+
+static void replay(void *machine, int64_t producer_id, struct view key, struct view value)
+{
+    (void)producer_id; /* no transaction writes to this topic */
+    share_coordinator_replay(coordinator_of(machine), key, value);
+}
+
+/* After a failure the state stays until the next load. */
+static void caught_up(struct controller_call *call, int16_t error, struct view body)
+{
+    struct catch_up *catch_up = container_of(call, struct catch_up, call);
+    struct host *host = catch_up->host;
+    bool is_current =
+        error == KAFKA_NONE && auto_create_result(call, body) != KAFKA_LEADER_NOT_AVAILABLE;
+    buffer_free(&catch_up->body);
+    free(catch_up);
+    if (host != NULL) {
+        host->catch_up = NULL;
+    }
+    if (host != NULL && is_current) {
+        hosted_begin_event(host->hosted);
+        share_coordinator_delete_topic(host->coordinator, NULL);
+        hosted_end_event(host->hosted);
+    }
+}
+
+static void loaded(void *machine, int64_t now_ms)
+{
+    struct host *host = machine;
+    struct shard *shard = hosted_shard(host->hosted);
+    (void)now_ms;
+    if (!shard->share->is_stopped && share_coordinator_has_orphans(host->coordinator)) {
+        struct catch_up *catch_up = memory_new_zero(1, sizeof *catch_up);
+        host->catch_up = catch_up;
+        catch_up->host = host;
+        catch_up->call.done = caught_up;
+        share_state_topic_create(shard, &catch_up->call, &catch_up->body);
+    }
+}
+
+static struct share_operation *operation_of(struct coordinator_call *call)
+{
+    assert(call->type == &share_coordinator_type);
+    return &container_of(call, struct share_coordinator_call, call)->operation;
+}
+
+static void request(void *machine, struct coordinator_call *call)
+{
+    operation_of(call)->arena = call->arena;
+    share_coordinator_request(coordinator_of(machine), operation_of(call), call->context.now_ms);
+}
+
+static void reject(struct coordinator_call *call, enum kafka_error error)
+{
+    assert(error != KAFKA_NONE);
+    operation_of(call)->error = (int16_t)error;
+    operation_of(call)->message = VIEW_NULL;
+    call->answered(call, call->api, operation_of(call));
+}
+
+/* A deposed coordinator would return old state, and accepted records would be delivered again. */
+static enum coordinator_confirmation confirmation(const struct coordinator_call *call)
+{
+    (void)call;
+    return CONFIRM_AFTER;
+}
+
+static void flush(void *machine)
+{
+    share_coordinator_flush(coordinator_of(machine));
+}
+
+static void committed(void *machine, uint64_t batch_id, int64_t now_ms)
+{
+    (void)now_ms;
+    share_coordinator_committed(coordinator_of(machine), batch_id);
+}
+
+static void ignore_time(void *machine, int64_t ms)
+{
+    (void)machine;
+    (void)ms;
+}
+
+static int64_t no_deadline(const void *machine)
+{
+    (void)machine;
+    return INT64_MAX;
+}
+
+static void topic_deleted(void *machine, const struct topic_image *topic, int64_t now_ms)
+{
+    (void)now_ms;
+    share_coordinator_delete_topic(coordinator_of(machine), &topic->id);
+}
+
+const struct coordinator_type share_coordinator_type = {
+    .topic = TOPIC_SHARE_GROUP_STATE,
+    .subjects = "share partitions",
+    .create = create,
+    .destroy = destroy,
+    .replay = replay,
+    .loaded = loaded,
+    .request = request,
+    .reject = reject,
+    .confirmation = confirmation,
+    .flush = flush,
+    .committed = committed,
+    .tick = ignore_time,
+    .next_deadline_ms = no_deadline,
+    .clock_set = ignore_time,
+    .topic_deleted = topic_deleted,
+};

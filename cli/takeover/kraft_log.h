@@ -1,0 +1,11 @@
+/* Reads the metadata log of a KRaft controller: its latest snapshot and the records after it. */
+#ifndef OTTLA_CLI_TAKEOVER_KRAFT_LOG_H
+#define OTTLA_CLI_TAKEOVER_KRAFT_LOG_H
+
+#include "cli/takeover/kafka_metadata.h"
+
+/* `path` is the folder __cluster_metadata-0. Fails unless the node was the only voter, because
+ * only then is every record committed. */
+bool kraft_log_read(const char *path, int32_t node_id, struct kafka_metadata *metadata);
+
+#endif
