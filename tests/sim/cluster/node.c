@@ -442,7 +442,7 @@ void node_start(struct sim_node *node)
     settings_make(node);
     node->broker = broker_new(node->config, false);
     enum status status = broker_open(node->broker);
-    if (node->admitted_bytes > 0) {
+    if (status == STATUS_OK && node->admitted_bytes > 0) {
         node->broker->admission->usual_bytes = node->admitted_bytes;
     }
     node->is_running = false;
