@@ -154,7 +154,8 @@ bool http_gate_start(struct http_gate *gate, struct event_base *base,
     gate->logins = login_queue_new(&(struct login_queue_settings){
         base, connections, gate->api.sasl,
         config_int(gate->broker->config, CONFIG_CONNECTION_FAILED_AUTHENTICATION_DELAY_MS),
-        verified, login_done, gate});
+        verified, login_done, gate,
+        credentials_directory(node_security_credentials(gate->broker->security))});
     return gate->logins != NULL;
 }
 

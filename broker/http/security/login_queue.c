@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "broker/http/security/known_logins.h"
 #include "io/threads.h"
 
 struct job {
@@ -30,6 +31,7 @@ struct login_queue {
     struct job *running;      /* null: the worker is idle */
     struct job *_Atomic lent; /* `running` until the worker has finished it */
     struct thread_pool *worker;
+    struct known_logins *known; /* the worker's */
     int done_fd;
     struct event *done_event;
 };
@@ -39,7 +41,7 @@ static enum status verify(struct list_link *link, uint8_t **pages)
     struct job *job = container_of(link, struct job, link);
     const struct http_credentials credentials = {job->user, job->secret};
     (void)pages;
-    http_credentials_verify(job->queue->settings.sasl, &credentials, &job->login);
+    known_logins_verify(job->queue->known, job->queue->settings.sasl, &credentials, &job->login);
     return STATUS_OK;
 }
 
@@ -143,6 +145,7 @@ struct login_queue *login_queue_new(const struct login_queue_settings *settings)
         free(queue);
         return NULL;
     }
+    queue->known = known_logins_new(settings->directory);
     queue->worker = thread_pool_new((struct thread_pool_settings){"http-login", verify, hand_back});
     queue->done_event =
         event_new(settings->base, queue->done_fd, EV_READ | EV_PERSIST, worked, queue);
@@ -171,6 +174,7 @@ void login_queue_free(struct login_queue *queue)
         return;
     }
     thread_pool_free(queue->worker);
+    known_logins_free(queue->known);
     if (queue->running != NULL) {
         job_free(queue->running);
     }

@@ -10,6 +10,7 @@
 #include "broker/http/security/verify.h"
 
 struct login_queue;
+struct scram_directory;
 
 struct login_queue_settings {
     struct event_base *base;
@@ -22,6 +23,7 @@ struct login_queue_settings {
     /* The request goes on; `user` is null after a failure, which is reported after the delay. */
     void (*done)(void *context, struct evhttp_request *request, const char *user);
     void *context;
+    struct scram_directory *directory;
 };
 
 /* Null if the system has no descriptor left. */
