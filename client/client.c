@@ -82,6 +82,11 @@ int32_t client_throttle_ms(const struct client *client)
     return client->throttle_ms;
 }
 
+void client_note_throttle(struct client *client, int32_t throttle_ms)
+{
+    client->throttle_ms = throttle_ms > client->throttle_ms ? throttle_ms : client->throttle_ms;
+}
+
 struct client_config *client_settings(struct client *client)
 {
     return &client->config;
@@ -255,8 +260,7 @@ static void note_throttle(struct client *client, const struct message_struct *sh
 {
     for (int i = 0; i < shape->field_count; i++) {
         if (strcmp(shape->fields[i].name, "throttleTimeMs") == 0) {
-            int32_t ms = *(const int32_t *)(message + shape->fields[i].offset);
-            client->throttle_ms = ms > client->throttle_ms ? ms : client->throttle_ms;
+            client_note_throttle(client, *(const int32_t *)(message + shape->fields[i].offset));
         }
     }
 }

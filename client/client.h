@@ -60,6 +60,9 @@ size_t client_trim(struct client *client);
 /* The longest throttle time of a response to a call, since client_new or client_reset. */
 int32_t client_throttle_ms(const struct client *client);
 
+/* Counts the throttle time of a pipelined response for that. */
+void client_note_throttle(struct client *client, int32_t throttle_ms);
+
 /* The client's configuration. Changes apply to later calls. */
 struct client_config *client_settings(struct client *client);
 

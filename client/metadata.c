@@ -206,6 +206,11 @@ static struct cached_topic *find_cached(struct client *client, const char *name)
     return cached;
 }
 
+const char *client_cluster_id(const struct client *client)
+{
+    return client->cluster.id;
+}
+
 const struct topic_info *client_topic(struct client *client, const char *name, uint64_t deadline)
 {
     struct cached_topic *cached = find_cached(client, name);

@@ -65,6 +65,10 @@ MUST_USE bool client_fetch_topics_once(struct client *client, const struct strin
 MUST_USE bool client_cluster(struct client *client, struct arena *arena,
                              struct cluster_info *cluster);
 
+/* The cluster id of the last Metadata response, or null. Valid until the next call on the
+ * client. */
+const char *client_cluster_id(const struct client *client);
+
 /* One DescribeCluster attempt, which bypasses the cache. */
 MUST_USE bool client_describe_cluster_once(struct client *client, bool includes_fenced,
                                            uint64_t deadline, struct arena *arena,

@@ -13,6 +13,7 @@ enum {
     WARNING_INTERVAL_MS = 5000,
     /* Lets the broker's own timeout, which has a more precise error, come first. */
     RESPONSE_GRACE_MS = 1000,
+    SHORT_THROTTLE_MS = 1000,
 };
 
 struct pipeline_node *pipeline_node(struct pipeline *pipeline, int32_t id)
@@ -45,10 +46,7 @@ bool pipeline_connect(struct pipeline *pipeline, struct pipeline_node *node, boo
         return is_open(node) && (node->in_flight == 0 || !login_is_due(node->channel));
     }
     /* A lane for each node, in case two nodes advertise the same address. */
-    int lane = 1;
-    while (pipeline->nodes[lane - 1] != node) {
-        lane++;
-    }
+    int lane = node->id < INT32_MAX ? node->id + 1 : INT32_MAX;
     node->channel = client_connect(pipeline->client, TO_NODE(node->id), lane,
                                    now + (uint64_t)config->connect_timeout_ms);
     node->retry_ms = clock_monotonic_ms() + (uint64_t)config->backoff_ms;
@@ -100,6 +98,7 @@ enum pipeline_event pipeline_receive(struct pipeline *pipeline, struct arena *ar
         node->first = (node->first + 1) % CHANNEL_MAX_IN_FLIGHT;
         node->in_flight--;
         if (channel_receive(node->channel, 0, arena, response)) {
+            pipeline->responder = node;
             return PIPELINE_RESPONSE;
         }
         assert(!is_open(node));
@@ -108,6 +107,14 @@ enum pipeline_event pipeline_receive(struct pipeline *pipeline, struct arena *ar
         return PIPELINE_LOST;
     }
     return PIPELINE_NOTHING;
+}
+
+void pipeline_defer_throttle(struct pipeline *pipeline, int32_t throttle_ms)
+{
+    client_note_throttle(pipeline->client, throttle_ms);
+    if (throttle_ms > SHORT_THROTTLE_MS && pipeline->responder->in_flight == 0) {
+        channel_close(pipeline->responder->channel);
+    }
 }
 
 bool pipeline_wait(struct pipeline *pipeline, int fd, uint64_t deadline, bool *is_readable)

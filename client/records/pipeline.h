@@ -22,6 +22,7 @@ struct pipeline {
     struct client *client;
     struct pipeline_node **nodes;
     int32_t node_count;
+    struct pipeline_node *responder; /* of the last response */
     uint64_t next_warning_ms;
 };
 
@@ -45,6 +46,10 @@ MUST_USE bool pipeline_send(struct pipeline *pipeline, struct pipeline_node *nod
 /* Ends one request without blocking, and gives its context. */
 enum pipeline_event pipeline_receive(struct pipeline *pipeline, struct arena *arena, void *response,
                                      void **context);
+
+/* Leaves the throttle time of the last response to the caller, in client_throttle_ms. If it is
+ * long, the muted connection is replaced, so that the caller's work is not left half done. */
+void pipeline_defer_throttle(struct pipeline *pipeline, int32_t throttle_ms);
 
 /* Waits for network events, for `fd` (or -1) to be readable, or for the deadline. False on an
  * interrupt. `is_readable` may be null. */

@@ -38,6 +38,63 @@ void producer_close_batch(struct producer *producer, struct produce_batch *batch
     }
 }
 
+static void take_records(struct producer *producer, struct produce_batch *batch,
+                         struct record_iterator *records, int32_t count)
+{
+    const struct batch_header *whole = &records->header;
+    struct batch_header *header = &batch->builder.header;
+    int32_t first = whole->record_count - records->left_count;
+    batch_builder_start(&batch->builder);
+    header->attributes = whole->attributes;
+    if (whole->producer_id >= 0) {
+        header->producer_id = whole->producer_id;
+        header->producer_epoch = whole->producer_epoch;
+        header->base_sequence = (int32_t)(((int64_t)whole->base_sequence + first) & INT32_MAX);
+    }
+    for (int32_t i = 0; i < count; i++) {
+        struct record record;
+        enum status status = record_next(records, &record);
+        assert(status == STATUS_OK);
+        batch_builder_add_body(&batch->builder, i, record.timestamp, record.body);
+    }
+    batch->bytes = (struct buffer){0};
+    producer_close_batch(producer, batch);
+}
+
+void producer_split_batch(struct producer *producer, struct produce_batch *batch)
+{
+    const struct batch_header whole = batch->builder.header;
+    struct buffer bytes = batch->bytes;
+    struct buffer scratch = {0};
+    struct view unpacked;
+    assert(whole.record_count > 1 && !batch->is_in_flight);
+    enum status status = batch_unpack(buffer_view(&bytes), &whole, INT32_MAX, &scratch, &unpacked);
+    assert(status == STATUS_OK);
+    struct record_iterator records = record_iterator_start(&whole, unpacked);
+    struct produce_batch *second = memory_new(sizeof *second);
+    size_t kept_bytes = (size_t)(whole.record_count / 2) * sizeof(uint64_t);
+    *second = *batch;
+    second->link = (struct list_link){0};
+    second->tags = (struct buffer){0};
+    buffer_append(&second->tags, batch->tags.data + kept_bytes, batch->tags.length - kept_bytes);
+    batch->tags.length = kept_bytes;
+    second->charged_bytes = batch->charged_bytes / 2;
+    batch->charged_bytes -= second->charged_bytes;
+    take_records(producer, batch, &records, whole.record_count / 2);
+    take_records(producer, second, &records, records.left_count);
+    struct list *queue = &batch->queue->batches;
+    struct list rest;
+    assert(list_first(queue) == &batch->link);
+    list_init(&rest);
+    list_remove(&batch->link);
+    list_append_all(&rest, queue);
+    list_push_back(queue, &batch->link);
+    list_push_back(queue, &second->link);
+    list_append_all(queue, &rest);
+    buffer_free(&bytes);
+    buffer_free(&scratch);
+}
+
 void producer_finish_batch(struct producer *producer, struct produce_batch *batch,
                            struct failure failure)
 {
@@ -45,15 +102,17 @@ void producer_finish_batch(struct producer *producer, struct produce_batch *batc
     const struct delivery delivery = {failure,
                                       batch->queue->partition,
                                       batch->builder.header.record_count,
-                                      (const uint64_t *)(const void *)batch->sent_ns.data,
+                                      (const uint64_t *)(const void *)batch->tags.data,
                                       &batch->builder.header,
-                                      batch->acknowledged_offset};
+                                      batch->acknowledged_offset,
+                                      batch->append_ms,
+                                      batch->may_be_written || batch->is_in_flight};
     producer->delivered(producer->context, &delivery);
     producer->buffered_bytes -= batch->charged_bytes;
     list_remove(&batch->link);
     buffer_free(&batch->builder.records);
     buffer_free(&batch->bytes);
-    buffer_free(&batch->sent_ns);
+    buffer_free(&batch->tags);
     free(batch);
 }
 
@@ -185,7 +244,7 @@ bool producer_send(struct producer *producer, const struct producer_record *reco
     batch_builder_add(&batch->builder,
                       record->timestamp_ms >= 0 ? record->timestamp_ms : clock_wall_ms(),
                       record->key, record->value, record->headers, record->header_count);
-    buffer_append(&batch->sent_ns, &now_ns, sizeof now_ns);
+    buffer_append(&batch->tags, record->tag != 0 ? &record->tag : &now_ns, sizeof now_ns);
     batch->charged_bytes += bytes;
     producer->buffered_bytes += bytes;
     if (has_closed || now > producer->step_ms) {
@@ -208,21 +267,27 @@ bool producer_wait(struct producer *producer, int fd, uint64_t deadline)
     return true;
 }
 
+bool producer_drain(struct producer *producer, uint64_t deadline)
+{
+    bool is_fine = true;
+    producer->is_draining = true;
+    while (is_fine && producer->buffered_bytes > 0 && clock_monotonic_ms() < deadline) {
+        is_fine = sender_step(producer, -1, deadline, NULL);
+    }
+    producer->is_draining = false;
+    return is_fine;
+}
+
 bool producer_flush(struct producer *producer)
 {
     uint64_t deadline = clock_monotonic_ms() + (uint64_t)producer->settings.delivery_timeout_ms;
-    bool is_fine = true;
-    producer->is_draining = true;
-    while (is_fine && producer->buffered_bytes > 0) {
-        is_fine = sender_step(producer, -1, UINT64_MAX, NULL);
-    }
+    bool is_fine = producer_drain(producer, UINT64_MAX);
     /* With acks=0 a batch is delivered before its bytes are written. */
     while (is_fine && !pipeline_is_written(&producer->pipeline)) {
         is_fine = clock_monotonic_ms() < deadline
                       ? sender_step(producer, -1, deadline, NULL)
                       : client_check(producer->pipeline.client, KAFKA_REQUEST_TIMED_OUT, VIEW_NULL);
     }
-    producer->is_draining = false;
     return is_fine;
 }
 

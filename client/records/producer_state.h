@@ -13,12 +13,14 @@ struct produce_batch {
     struct produce_batch *next_in_request;
     struct batch_builder builder; /* its header stays valid when the batch is closed */
     struct buffer bytes;          /* empty while records can be added */
-    struct buffer sent_ns;        /* uint64_t for each record */
+    struct buffer tags;           /* uint64_t for each record */
     size_t charged_bytes;
     uint64_t created_ms;
     int64_t acknowledged_offset; /* -1: unknown */
+    int64_t append_ms;
     int32_t attempts;
     bool is_in_flight;
+    bool may_be_written; /* an attempt has had no certain result */
 };
 
 /* The batches of one partition, oldest first. */
@@ -47,6 +49,8 @@ struct producer {
     int32_t sticky_partition; /* of records without a key; -1: none is chosen */
     size_t sticky_bytes;
     size_t buffered_bytes;
+    size_t
+        rejected_bytes;  /* of the smallest batch of several records that was too large; 0: none */
     bool is_draining;    /* linger.ms does not apply */
     int64_t producer_id; /* -1: none yet */
     int16_t first_epoch;
@@ -55,11 +59,15 @@ struct producer {
     uint64_t step_ms;                /* of the last sender_step */
     struct last_failure delayed;     /* the last retriable failure, for the message of a timeout */
     bool is_in_transaction;          /* a partition was added to it */
-    struct last_failure abort_cause; /* why the transaction cannot commit; code 0: it can */
+    struct last_failure abort_cause; /* why the transaction, or an exact producer, cannot go on */
 };
 
 /* Compresses the batch and ends its appends. */
 void producer_close_batch(struct producer *producer, struct produce_batch *batch);
+
+/* Halves a closed batch that is the first of its queue. Both keep their
+ * sequence numbers. */
+void producer_split_batch(struct producer *producer, struct produce_batch *batch);
 
 /* Reports the batch's outcome and frees it. */
 void producer_finish_batch(struct producer *producer, struct produce_batch *batch,

@@ -39,6 +39,33 @@ static void take_leaders(struct producer *producer, const struct topic_info *top
     }
 }
 
+void producer_resume(struct producer *producer, const struct topic_info *topic,
+                     struct producer_identity identity)
+{
+    assert(producer->queue_count == 0 && producer->settings.transactional_id == NULL);
+    take_leaders(producer, topic);
+    producer->metadata_ms = clock_monotonic_ms();
+    if (identity.next_epoch > 0) {
+        producer->producer_id = identity.id;
+        producer->first_epoch = identity.next_epoch;
+    }
+}
+
+struct producer_identity producer_pass_on(const struct producer *producer)
+{
+    int16_t epoch = producer->first_epoch;
+    for (int32_t i = 0; i < producer->queue_count; i++) {
+        const struct produce_queue *queue = producer->queues[i];
+        if (queue->producer_id == producer->producer_id && queue->epoch > epoch) {
+            epoch = queue->epoch;
+        }
+    }
+    if (producer->producer_id < 0 || epoch >= INT16_MAX - 2) {
+        return (struct producer_identity){0};
+    }
+    return (struct producer_identity){producer->producer_id, (int16_t)(epoch + 1)};
+}
+
 static bool init_producer_id(struct producer *producer, uint64_t deadline)
 {
     struct client *client = producer->pipeline.client;
@@ -58,6 +85,11 @@ static bool init_producer_id(struct producer *producer, uint64_t deadline)
     bool is_done = client_call_once(client, &call, deadline) &&
                    client_check(client, response.error_code, VIEW_NULL);
     arena_free(&arena);
+    if (!is_done && producer->settings.is_exact && producer->step_ms == 0 &&
+        client_failure(client).code == KAFKA_CLUSTER_AUTHORIZATION_FAILED) {
+        producer->settings.is_idempotent = false; /* Kafka before 2.8 has an ACL for it */
+        return true;
+    }
     if (is_done && (response.producer_id < 0 || response.producer_epoch < 0)) {
         return failure_set(client_last_failure(client), FAILURE_PROTOCOL, "Invalid producer id.");
     }
@@ -101,6 +133,37 @@ static void drop_batch(struct producer *producer, struct produce_batch *batch,
     producer_finish_batch(producer, batch, failure);
 }
 
+bool producer_blames_record(int code)
+{
+    return code == KAFKA_MESSAGE_TOO_LARGE || code == KAFKA_RECORD_LIST_TOO_LARGE ||
+           code == KAFKA_INVALID_RECORD || code == KAFKA_INVALID_TIMESTAMP;
+}
+
+/* The rules of `is_exact`. False if the usual ones apply. */
+static bool settle_exactly(struct producer *producer, struct produce_batch *batch,
+                           bool is_out_of_sequence)
+{
+    struct client *client = producer->pipeline.client;
+    int code = client_failure(client).code;
+    if (producer_blames_record(code) && batch->builder.header.record_count > 1) {
+        if (code == KAFKA_MESSAGE_TOO_LARGE || code == KAFKA_RECORD_LIST_TOO_LARGE) {
+            producer->rejected_bytes = batch->bytes.length;
+        }
+        producer_split_batch(producer, batch);
+        return true;
+    }
+    if (!batch->may_be_written || (producer->settings.is_idempotent && !is_out_of_sequence)) {
+        return false;
+    }
+    if (is_out_of_sequence) { /* a new epoch would hide the first copy from the broker */
+        failure_set(&producer->abort_cause, KAFKA_REQUEST_TIMED_OUT,
+                    "The broker no longer knows what this producer has written.");
+        client_check(client, KAFKA_REQUEST_TIMED_OUT, view_text(producer->abort_cause.message));
+    }
+    drop_batch(producer, batch, client_failure(client));
+    return true;
+}
+
 /* Handles client_failure() for a batch that is no longer in flight. */
 static void retry_or_drop(struct producer *producer, struct produce_batch *batch)
 {
@@ -109,6 +172,9 @@ static void retry_or_drop(struct producer *producer, struct produce_batch *batch
     int code = client_failure(client).code;
     bool is_out_of_sequence =
         code == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER || code == KAFKA_UNKNOWN_PRODUCER_ID;
+    if (producer->settings.is_exact && settle_exactly(producer, batch, is_out_of_sequence)) {
+        return;
+    }
     if (is_out_of_sequence && batch == batch_at(list_first(&queue->batches))) {
         if (producer->settings.transactional_id != NULL) {
             drop_batch(producer, batch, client_failure(client));
@@ -129,16 +195,29 @@ static void retry_or_drop(struct producer *producer, struct produce_batch *batch
     queue->retry_ms = clock_monotonic_ms() + (uint64_t)client_settings(client)->backoff_ms;
 }
 
-static bool is_acknowledged(struct client *client, const struct produce_response *response,
+/* A leader that loses its leadership or its disk may have replicated the batch before. */
+static bool is_uncertain(int code)
+{
+    return code < 0 || (kafka_error_is_retriable(code) && code != KAFKA_NOT_ENOUGH_REPLICAS &&
+                        code != KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
+}
+
+static bool is_acknowledged(struct producer *producer, const struct produce_response *response,
                             struct produce_batch *batch)
 {
+    struct client *client = producer->pipeline.client;
+    bool is_exact = producer->settings.is_exact;
     int32_t partition = batch->queue->partition;
     EACH_FIELD(topic, response->responses) {
         EACH_FIELD(result, topic->partition_responses) {
             if (result->index == partition) {
+                bool names_record = is_exact && result->record_errors_count > 0;
                 batch->acknowledged_offset = result->base_offset;
+                batch->append_ms = result->log_append_time_ms;
                 return result->error_code == KAFKA_DUPLICATE_SEQUENCE_NUMBER ||
-                       client_check(client, result->error_code, result->error_message);
+                       client_check(client, result->error_code,
+                                    names_record ? result->record_errors->batch_index_error_message
+                                                 : result->error_message);
             }
         }
     }
@@ -156,10 +235,10 @@ static void end_request(struct producer *producer, struct produce_batch *first,
         next = batch->next_in_request;
         batch->is_in_flight = false;
         batch->queue->in_flight--;
-        if (response != NULL ? is_acknowledged(producer->pipeline.client, response, batch)
-                             : is_sent) {
+        if (response != NULL ? is_acknowledged(producer, response, batch) : is_sent) {
             producer_finish_batch(producer, batch, (struct failure){0});
         } else {
+            batch->may_be_written |= is_uncertain(client_failure(producer->pipeline.client).code);
             retry_or_drop(producer, batch);
         }
     }
@@ -174,6 +253,9 @@ static void receive_responses(struct producer *producer)
         void *first = NULL;
         array_arena_init(&arena);
         event = pipeline_receive(&producer->pipeline, &arena, &response, &first);
+        if (event == PIPELINE_RESPONSE && producer->settings.is_exact) {
+            pipeline_defer_throttle(&producer->pipeline, response.throttle_time_ms);
+        }
         end_request(producer, first, event == PIPELINE_RESPONSE ? &response : NULL, false);
         arena_free(&arena);
     } while (event != PIPELINE_NOTHING);
@@ -247,7 +329,8 @@ static struct produce_batch *next_batch(const struct producer *producer,
         at = list_next(&queue->batches, at);
     }
     struct produce_batch *batch = batch_at(at);
-    if (batch == NULL || queue->is_stalled || producer->abort_cause.code != KAFKA_NONE) {
+    if (batch == NULL || queue->is_stalled || producer->abort_cause.code != KAFKA_NONE ||
+        (producer->settings.is_exact && queue->in_flight > 0)) {
         return NULL;
     }
     bool lingers = batch->bytes.length == 0 && !producer->is_draining;
@@ -280,6 +363,11 @@ static void send_request(struct producer *producer, struct pipeline_node *node, 
             continue;
         }
         producer_close_batch(producer, batch);
+        while (producer->rejected_bytes > 0 &&
+               batch->bytes.length > producer->rejected_bytes / 2 + BATCH_HEADER_BYTES &&
+               batch->builder.header.record_count > 1 && !batch->may_be_written) {
+            producer_split_batch(producer, batch);
+        }
         bytes += batch->bytes.length;
         if (first != NULL && bytes > (size_t)producer->settings.max_request_bytes) {
             break;

@@ -152,6 +152,7 @@ static const char *read_producer(struct arena *arena, struct props *props,
     settings->metadata_max_age_ms =
         read_capped(&reader, "metadata.max.age.ms", 0, INT32_MAX, 300000);
     settings->is_idempotent = read_idempotence(&reader, settings);
+    settings->is_exact = false;
     settings->transactional_id = NULL;
     return reader.error;
 }

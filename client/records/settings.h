@@ -8,6 +8,9 @@
 struct producer_settings {
     int16_t acks;
     bool is_idempotent;
+    /* A rejected batch is split until only its bad records fail, and no batch is sent in a way that
+     * could store it twice. Needs max_in_flight 1. */
+    bool is_exact;
     bool ignores_keys;   /* partitioner.ignore.keys */
     bool is_round_robin; /* partitioner.class */
     enum compression compression;

@@ -74,7 +74,7 @@ static void delivered(void *context, const struct delivery *delivery)
         return;
     }
     uint64_t steady_from = test->steady.totals.start_ns;
-    EACH_OF(sent_ns, delivery->sent_ns, delivery->record_count) {
+    EACH_OF(sent_ns, delivery->tags, delivery->record_count) {
         double latency_ms = (double)(now - *sent_ns) / 1e6;
         perf_totals_add(&test->window, latency_ms);
         perf_stats_add(&test->all, latency_ms);
