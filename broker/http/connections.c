@@ -11,7 +11,9 @@
 #include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
+#include <event2/keyvalq_struct.h>
 #include <event2/listener.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -23,6 +25,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/http/body.h"
 #include "broker/http/response.h"
 #include "broker/http/security/tls_relay.h"
 #include "io/clock.h"
@@ -37,6 +40,7 @@ enum {
     PROGRESS_BYTES = 4096, /* fewer do not keep a connection open */
     TICK_US = 20000,
     DRAIN_MS = 1000,
+    DISCARD_IDLE_S = 2,
     ASIDE_FILES_PART = 16,
 };
 
@@ -51,6 +55,7 @@ struct http_connections {
     int count;
     int aside_count; /* a part of those */
     int aside_max;
+    int64_t min_deferred_bytes;
     bool is_adopting;
     uint64_t blocked_since_ms;  /* 0: it accepts connections */
     struct memory_pool *bodies; /* null: SLOTS_MIN are all */
@@ -77,6 +82,9 @@ struct http_connection {
     struct list_link paused_link;
     size_t received_bytes; /* since the last response */
     uint64_t grace_end_ms;
+    struct http_head head;
+    uint64_t discard_end_ms; /* 0: its input is not discarded */
+    bool has_lent_body;      /* of the current request */
     bool has_slot;
     bool is_busy; /* from the end of a request until its response is sent */
     bool has_served;
@@ -235,6 +243,13 @@ static void input_changed(struct evbuffer *input, const struct evbuffer_cb_info 
     if (change->n_added == 0) {
         return;
     }
+    if (connection->discard_end_ms != 0) {
+        evbuffer_drain(input, evbuffer_get_length(input));
+        set_deadline(connection,
+                     clock_monotonic_ms() < connection->discard_end_ms ? DISCARD_IDLE_S : 0);
+        return;
+    }
+    http_head_scan(&connection->head, input, connection->owner->min_deferred_bytes);
     connection->received_bytes += change->n_added;
     if (before / PROGRESS_BYTES != connection->received_bytes / PROGRESS_BYTES) {
         extend_grace(connection, GRACE_READING_MS);
@@ -251,11 +266,14 @@ static void input_changed(struct evbuffer *input, const struct evbuffer_cb_info 
 }
 
 static void output_changed(struct evbuffer *output, const struct evbuffer_cb_info *change,
-                           void *connection)
+                           void *argument)
 {
+    struct http_connection *connection = argument;
     (void)output;
-    (void)change;
     extend_grace(connection, GRACE_WRITING_MS);
+    if (change->n_deleted > 0 && connection->has_lent_body && connection->parked == NULL) {
+        set_deadline(connection, HTTP_NEXT_REQUEST_S);
+    }
 }
 
 /* Life cycle ---------------------------------------------------------------------------------- */
@@ -394,6 +412,7 @@ static void prepare_response(struct http_connection *connection, struct evhttp_r
     const struct http_connections *owner = connection->owner;
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
     set_deadline(connection, HTTP_NEXT_REQUEST_S);
+    must_close |= connection->head.body_length != 0;
     if ((must_close || ordinary_count(owner) >= HTTP_MAX_CONNECTIONS || owner->drain_end_ms != 0) &&
         evhttp_find_header(headers, "Connection") == NULL) {
         evhttp_add_header(headers, "Connection", "close");
@@ -415,7 +434,7 @@ static void timer_due(evutil_socket_t fd, short what, void *argument)
     (void)what;
     if (connection->evhttp == NULL) {
         adopt(connection);
-    } else if (connection->parked != NULL) {
+    } else if (connection->parked != NULL && !http_response_has_begun(connection->parked)) {
         http_respond_error(unpark(connection), HTTP_SERVUNAVAIL, "The request has timed out.");
     } else {
         cut_off(connection);
@@ -502,11 +521,33 @@ static bool has_unread_body(struct evhttp_request *request)
             evhttp_find_header(headers, "Transfer-Encoding") != NULL);
 }
 
+/* A client that is still sending would get a reset in place of the response if the socket closed
+ * now. evhttp decides on that after this callback, by the headers. */
+static void discard_input(struct http_connection *connection, struct evhttp_request *request)
+{
+    struct evbuffer *input = bufferevent_get_input(stream_of(connection));
+    evhttp_clear_headers(evhttp_request_get_output_headers(request));
+    evhttp_clear_headers(evhttp_request_get_input_headers(request));
+    evhttp_add_header(evhttp_request_get_input_headers(request), "Connection", "keep-alive");
+    evbuffer_drain(input, evbuffer_get_length(input));
+    connection->discard_end_ms = clock_monotonic_ms() + (uint64_t)HTTP_NEXT_REQUEST_S * 1000;
+    set_deadline(connection, DISCARD_IDLE_S);
+    if (connection->relay == NULL) {
+        shutdown(bufferevent_getfd(stream_of(connection)), SHUT_WR);
+    }
+}
+
 /* Pipelined bytes of the next request may be in the buffer already. */
 static void response_sent(struct evhttp_request *request, void *argument)
 {
     struct http_connection *connection = argument;
-    (void)request;
+    if (connection->head.body_length != 0) {
+        discard_input(connection, request);
+    }
+    connection->head = (struct http_head){0};
+    http_head_scan(&connection->head, bufferevent_get_input(stream_of(connection)),
+                   connection->owner->min_deferred_bytes);
+    connection->has_lent_body = false;
     connection->is_busy = false;
     connection->has_served = true;
     connection->received_bytes = evbuffer_get_length(bufferevent_get_input(stream_of(connection)));
@@ -521,6 +562,7 @@ static void request_received(struct evhttp_request *request, void *argument)
     struct http_connections *connections = argument;
     struct http_connection *connection = find(connections, request);
     connection->is_busy = true;
+    connection->head.has_ended = true;
     stop_waiting_for_slot(connection);
     list_remove(&connection->link);
     list_push_back(&connections->all, &connection->link);
@@ -557,6 +599,7 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     list_init(&connections->draining);
     list_init(&connections->paused);
     connections->bodies = bodies;
+    connections->min_deferred_bytes = HTTP_MAX_BODY_BYTES + 1;
     connections->tick = evtimer_new(base, tick, connections);
     struct rlimit files = {0};
     (void)getrlimit(RLIMIT_NOFILE, &files);
@@ -579,6 +622,11 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     evhttp_set_gencb(connections->http, request_received, connections);
     evhttp_bind_listener(connections->http, connections->listener);
     return connections;
+}
+
+void http_connections_defer_bodies(struct http_connections *connections)
+{
+    connections->min_deferred_bytes = 0;
 }
 
 void http_connections_drain(struct http_connections *connections)
@@ -649,7 +697,10 @@ void http_request_park(struct http_connections *connections, struct evhttp_reque
                        const void *key)
 {
     struct http_connection *connection = find(connections, request);
-    assert(connection->parked == NULL); /* evhttp reads the next request after the response */
+    assert(connection->parked == NULL);      /* evhttp reads the next request after the response */
+    if (connection->head.body_length != 0) { /* it may be read meanwhile */
+        evhttp_remove_header(evhttp_request_get_output_headers(request), "Connection");
+    }
     connection->parked = request;
     connection->parked_key = key;
     set_deadline(connection, HTTP_PARKED_S);
@@ -662,6 +713,53 @@ static struct http_connection *find_parked(struct http_connections *connections,
         connection = previous_of(connection);
     }
     return connection;
+}
+
+bool http_request_lend_body(struct http_connections *connections, struct evhttp_request *request,
+                            struct body_reader *reader)
+{
+    struct http_connection *connection = find(connections, request);
+    struct evbuffer *input = bufferevent_get_input(stream_of(connection));
+    const char *expected = evhttp_find_header(evhttp_request_get_input_headers(request), "Expect");
+    int64_t length = connection->head.body_length;
+    size_t bytes = evbuffer_get_length(input);
+    *reader = (struct body_reader){length, -1, .left_bytes = length > 0 ? (uint64_t)length : 0};
+    if (length == 0) {
+        return false;
+    }
+    bufferevent_disable(stream_of(connection), EV_READ);
+    evbuffer_remove(input, buffer_extend(&reader->received, bytes), bytes);
+    if (length < 0 || (uint64_t)length > bytes) {
+        reader->fd = fcntl(bufferevent_getfd(stream_of(connection)), F_DUPFD_CLOEXEC, 0);
+        reader->owes_continue = expected != NULL && strcasecmp(expected, "100-continue") == 0;
+    }
+    connection->has_lent_body = true;
+    return true;
+}
+
+void http_request_return_body(struct http_connections *connections, const void *key,
+                              struct body_reader *reader)
+{
+    struct http_connection *connection = find_parked(connections, key);
+    size_t next_bytes = reader->received.length - reader->taken_bytes;
+    if (connection != NULL && reader->has_ended) {
+        connection->head.body_length = 0;
+    }
+    if (connection != NULL && reader->has_ended && next_bytes > 0) {
+        evbuffer_prepend(bufferevent_get_input(stream_of(connection)),
+                         reader->received.data + reader->taken_bytes, next_bytes);
+    }
+    body_reader_free(reader);
+}
+
+struct evhttp_request *http_request_renew(struct http_connections *connections, const void *key)
+{
+    struct http_connection *connection = find_parked(connections, key);
+    if (connection == NULL) {
+        return NULL;
+    }
+    set_deadline(connection, HTTP_PARKED_S);
+    return connection->parked;
 }
 
 bool http_request_is_parked(struct http_connections *connections, const void *key)

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct body_reader;
 struct event_base;
 struct evhttp_request;
 struct http_connections;
@@ -19,10 +20,10 @@ enum {
     HTTP_MAX_CONNECTIONS = 64, /* one more closes an idle one; without one, the next ones wait */
     HTTP_MAX_SET_ASIDE = 1024, /* further ones, within 1/16 of the limit on open files */
     HTTP_MAX_HEADER_BYTES = 16 * 1024,
-    HTTP_MAX_BODY_BYTES = 1024 * 1024,
-    HTTP_FIRST_REQUEST_S = 10, /* from the accept to the end of the first request */
-    HTTP_NEXT_REQUEST_S = 30,  /* from one response to the end of the next request */
-    HTTP_PARKED_S = 60,        /* after that, a parked request gets status 503 */
+    HTTP_MAX_BODY_BYTES = 1024 * 1024, /* that evhttp reads */
+    HTTP_FIRST_REQUEST_S = 10,         /* from the accept to the end of the first request */
+    HTTP_NEXT_REQUEST_S = 30,          /* from one response to the end of the next request */
+    HTTP_PARKED_S = 60,                /* after that, a parked request gets status 503 */
 };
 
 /* Valid until the request has its response. */
@@ -39,6 +40,11 @@ typedef void http_request_handler(void *context, struct evhttp_request *request)
 struct http_connections *http_connections_new(struct event_base *base, int fd,
                                               struct tls_context *tls, struct memory_pool *bodies,
                                               http_request_handler *handle, void *context);
+
+/* From now on, a request reaches its handler before its body is read. Otherwise only those do that
+ * announce more than HTTP_MAX_BODY_BYTES. After a response to a request with an unread body, the
+ * rest is discarded and the connection closes. */
+void http_connections_defer_bodies(struct http_connections *connections);
 
 /* Rejects the parked requests, and ends the event loop once the responses are sent, or after a
  * second. */
@@ -64,6 +70,18 @@ struct http_origin http_request_origin(struct http_connections *connections,
  * HTTP_MAX_CONNECTIONS. It holds until the next call for that connection. */
 void http_request_set_aside(struct http_connections *connections, struct evhttp_request *request,
                             bool is_aside);
+
+/* Lends the request's unread body to any thread. False if there is none. */
+bool http_request_lend_body(struct http_connections *connections, struct evhttp_request *request,
+                            struct body_reader *reader);
+
+/* Ends that loan for the request that is parked with the key, if it still is, and frees the
+ * reader. */
+void http_request_return_body(struct http_connections *connections, const void *key,
+                              struct body_reader *reader);
+
+/* The request that is parked with the key, or null. Its HTTP_PARKED_S start again. */
+struct evhttp_request *http_request_renew(struct http_connections *connections, const void *key);
 
 /* Whether any request is parked with the key. */
 bool http_request_is_parked(struct http_connections *connections, const void *key);

@@ -10,7 +10,47 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/buffer.h"
 #include "broker/http/connections.h"
+#include "io/service_memory.h"
+
+static void body_sent(const void *bytes, size_t length, void *unsent)
+{
+    memory_pool_remove(unsent, length);
+    free((void *)(uintptr_t)bytes); // NOLINT(performance-no-int-to-ptr): evbuffer adds the const
+}
+
+void http_response_add(struct evbuffer *body, struct buffer *bytes, struct memory_pool *unsent)
+{
+    if (bytes->length > 0) {
+        evbuffer_add_reference(body, bytes->data, bytes->length, body_sent, unsent);
+        *bytes = (struct buffer){0};
+    }
+}
+
+static void add_headers(struct evkeyvalq *headers, const char *content_type)
+{
+    evhttp_add_header(headers, "Content-Type", content_type);
+    evhttp_add_header(headers, "Cache-Control", "no-store");
+    evhttp_add_header(headers, "X-Content-Type-Options", "nosniff");
+    evhttp_add_header(headers, "Content-Security-Policy",
+                      "default-src 'none'; frame-ancestors 'none'");
+}
+
+bool http_response_has_begun(const struct evhttp_request *request)
+{
+    return evhttp_request_get_response_code(request) != 0;
+}
+
+void http_respond_in_part(struct evhttp_request *request, const char *content_type,
+                          struct evbuffer *part)
+{
+    if (!http_response_has_begun(request)) {
+        add_headers(evhttp_request_get_output_headers(request), content_type);
+        evhttp_send_reply_start(request, HTTP_OK, NULL);
+    }
+    evhttp_send_reply_chunk(request, part);
+}
 
 void http_respond(struct evhttp_request *request, int code, const char *content_type)
 {
@@ -18,13 +58,14 @@ void http_respond(struct evhttp_request *request, int code, const char *content_
     struct evbuffer *body = evhttp_request_get_output_buffer(request);
     char length[sizeof "18446744073709551615"];
     assert(code >= HTTP_OK);
+    if (http_response_has_begun(request)) {
+        evhttp_send_reply_chunk(request, body);
+        evhttp_send_reply_end(request);
+        return;
+    }
     snprintf(length, sizeof length, "%zu", evbuffer_get_length(body));
     evhttp_add_header(headers, "Content-Length", length);
-    evhttp_add_header(headers, "Content-Type", content_type);
-    evhttp_add_header(headers, "Cache-Control", "no-store");
-    evhttp_add_header(headers, "X-Content-Type-Options", "nosniff");
-    evhttp_add_header(headers, "Content-Security-Policy",
-                      "default-src 'none'; frame-ancestors 'none'");
+    add_headers(headers, content_type);
     if (evhttp_request_get_command(request) == EVHTTP_REQ_HEAD) {
         evbuffer_drain(body, evbuffer_get_length(body)); /* libevent 2.1 would send it */
     }

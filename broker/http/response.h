@@ -38,10 +38,23 @@ enum {
     HTTP_TOO_MANY_REQUESTS = 429,
 };
 
+struct buffer;
+struct evbuffer;
 struct evhttp_request;
+struct memory_pool;
+
+/* Moves the bytes to `body` without a copy. They are counted in `unsent`, and leave it once
+ * sent. */
+void http_response_add(struct evbuffer *body, struct buffer *bytes, struct memory_pool *unsent);
 
 /* Sends what is in the request's output buffer; for HEAD, only its length. */
 void http_respond(struct evhttp_request *request, int code, const char *content_type);
+
+/* Sends and empties `part`, with status 200 before the first. http_respond then ends the
+ * response. */
+void http_respond_in_part(struct evhttp_request *request, const char *content_type,
+                          struct evbuffer *part);
+bool http_response_has_begun(const struct evhttp_request *request);
 
 /* Sends one line of plain text. */
 void http_respond_text(struct evhttp_request *request, int code, const char *line);

@@ -10,10 +10,13 @@
 #include "base/buffer.h"
 #include "base/histogram.h"
 #include "base/uuid.h"
+#include "broker/http/body.h"
 #include "broker/http/response.h"
 #include "broker/security/acl.h"
+#include "protocol/producer_identity.h"
 #include "security/http_tls.h"
 
+struct broker;
 struct dial_security;
 struct http_gateway;
 struct service_memory;
@@ -27,9 +30,9 @@ struct setting_info {
 
 struct http_api_call {
     const char *method;
-    const char *path;  /* after the service's prefix; not decoded */
-    const char *query; /* likewise; empty if there is none */
-    struct view body;
+    const char *path;          /* after the service's prefix; not decoded */
+    const char *query;         /* likewise; empty if there is none */
+    struct view body;          /* empty with `reads_bodies` */
     const char *body_type;     /* the Content-Type header, or empty */
     const char *accepted_type; /* the Accept header, or empty */
     const char *origin;        /* "http://HOST:PORT", by the Host header */
@@ -48,6 +51,20 @@ struct http_api_call {
      * false if other requests hold the memory for too long. */
     bool (*reserve)(struct http_api_call *call, size_t bytes);
     size_t max_memory_bytes;
+
+    /* Gives the reservation back, after the request has freed its memory. */
+    void (*release)(struct http_api_call *call);
+
+    /* With `reads_bodies`: the announced length, and body_read. */
+    int64_t body_length;
+    struct buffer input; /* for what it has read; a GET that runs again still has it */
+    enum body_result (*read_body)(struct http_api_call *call, struct buffer *body, size_t max_bytes,
+                                  int wait_ms);
+    /* Whether others wait for the connection, the thread or the memory that the request holds. */
+    bool (*is_in_the_way)(const struct http_api_call *call);
+    /* Sends `response` and empties it, with status 200. Then waits up to `wait_ms` without progress
+     * while the client has too much to read. False if it does not read on. */
+    bool (*flush)(struct http_api_call *call, int wait_ms);
 
     /* Before a long wait: unless it has reserved memory, the request stops counting against the
      * limit on threads. All that it reserves later is shared with the other requests. */
@@ -82,9 +99,12 @@ struct http_api_call {
     /* The same for any thread and principal, also after the call, until the service is closed. */
     int (*connect_user)(struct http_gateway *gateway, const struct principal *principal);
     struct http_gateway *gateway;
+    const struct broker *broker;
     const struct dial_security *dial; /* to other nodes, as this node; null: PLAINTEXT */
     int interrupt_fd;                 /* readable when the node stops */
     void *session; /* the connections of an earlier call by this user from this host, or null */
+    struct producer_identity producer; /* that an earlier POST has left, if any */
+    int muted_s; /* above 0: the user has exceeded a quota, so the request gets status 429 */
 
     /* The service's state, and a socket with the node's own rights for the registry's topic. */
     void *service;
@@ -147,6 +167,7 @@ struct http_api {
     void (*close)(void *service);
     /* Does not block. Null in other services than the registry. */
     struct registry_figures (*sample)(void *service);
+    bool reads_bodies; /* by itself, of any length. It must be the only service of its port */
 };
 
 struct http_services {

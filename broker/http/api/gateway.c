@@ -18,25 +18,24 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "broker/api/records/schema_lookup.h"
-#include "broker/authorizer/authorizer.h"
-#include "broker/config/describe.h"
-#include "broker/config/value.h"
+#include "broker/http/api/node_calls.h"
+#include "broker/http/api/outbox.h"
 #include "broker/http/api/session_pool.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/local_socket.h"
 #include "broker/node.h"
-#include "broker/security/audit.h"
-#include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "io/threads.h"
-#include "messages/errors.h"
 
 enum { THREADS_MAX = 8, THREAD_STACK_BYTES = 4 * 1024 * 1024 };
 enum { SMALL_RESPONSE_BYTES = 64 * 1024, MEMORY_WAIT_MS = 10000 };
+/* A request with a body counts against THREADS_MAX only this long, and may wait for other
+ * bodies. */
+enum { QUICK_BODY_MS = 200, BODY_MEMORY_WAIT_MS = 60000 };
 /* With the handler's own time, these stay below HTTP_PARKED_S. */
 enum { QUEUE_MAX_MS = 20000, REPEATED_MAX_MS = 30000, DELAY_MAX_MS = 10000 };
-enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000, PACER_MAX_MS = 50 };
+enum { BLOCKED_MAX_MS = 1000, WATCH_US = 50000, PACER_MAX_MS = 50, WATCHES_PER_RENEWAL = 100 };
 enum { REGISTRY_BLOCKED_MAX_MS = 10000 }; /* many serializers do not retry */
 
 struct http_gateway {
@@ -55,11 +54,13 @@ struct http_gateway {
     atomic_int aside;        /* a part of those, which does not count against THREADS_MAX */
     const struct job *pacer; /* the running job that others with SHORTCUT_LATER wait for */
     atomic_bool is_crowded;
+    atomic_bool is_blocked; /* new connections have waited for a while */
     bool is_stopped;
     struct service_memory *memory;
     enum memory_service kind;
     struct memory_pool *unsent; /* the responses of the service on all its ports */
     struct event *watch;        /* runs while there are jobs */
+    unsigned watch_count;
     atomic_uint next_shard;
     int done_fd;
     int interrupt_fd;
@@ -86,6 +87,9 @@ struct job {
     uint64_t blocked_max_ms;
     struct memory_reservation memory;
     uint64_t waited_ms; /* for that */
+    uint64_t start_ms;  /* of its thread */
+    struct body_reader body;
+    struct outbox *_Atomic outbox; /* null: nothing was flushed */
 };
 
 static int connect_as(struct http_gateway *gateway, const struct principal *principal)
@@ -111,29 +115,29 @@ static bool is_stopping(const struct http_gateway *gateway)
            (gateway->broker != NULL && atomic_load(&gateway->broker->stopping));
 }
 
-static void audit(const struct http_api_call *call, const char *route, const char *response,
-                  int kafka_error)
-{
-    const char *const members[][2] = {
-        {"{\"path\":", call->path}, {",\"query\":", call->query}, {",\"response\":", response}};
-    struct buffer details = {0};
-    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
-        size_t length = details.length;
-        buffer_append(&details, members[i][0], strlen(members[i][0]));
-        audit_quote(&details, view_text(members[i][1]));
-        details.length = details.length < AUDIT_DETAILS_BYTES ? details.length : length;
-    }
-    assert(details.length > 0);
-    buffer_append(&details, "}", 1);
-    audit_change(&call->principal, route, buffer_view(&details), kafka_error_name(kafka_error));
-    buffer_free(&details);
-}
-
 static bool is_crowded(const struct http_api_call *call)
 {
     const struct http_gateway *gateway = call->gateway;
     return atomic_load(&gateway->is_crowded) ||
            service_memory_is_wanted(gateway->memory, gateway->kind);
+}
+
+static void set_aside(struct job *job)
+{
+    struct http_gateway *gateway = job->gateway;
+    if (!job->is_aside && atomic_load(&gateway->aside) < HTTP_MAX_SET_ASIDE) {
+        job->is_aside = job->memory.is_extra = true;
+        atomic_fetch_add(&gateway->aside, 1);
+        eventfd_write(gateway->done_fd, 1);
+    }
+}
+
+static void step_aside(struct http_api_call *call)
+{
+    struct job *job = (struct job *)call;
+    if (job->memory.bytes == 0) {
+        set_aside(job);
+    }
 }
 
 /* The waits of a request add up, so that it fails here while it still has time for its work. One
@@ -142,23 +146,52 @@ static bool reserve(struct http_api_call *call, size_t bytes)
 {
     struct job *job = (struct job *)(call->outer != NULL ? call->outer : call);
     uint64_t start_ms = clock_monotonic_ms();
-    uint64_t wait_ms = MEMORY_WAIT_MS - min_u64(job->waited_ms, MEMORY_WAIT_MS);
+    uint64_t max_ms = job->call.body_length != 0 ? BODY_MEMORY_WAIT_MS : MEMORY_WAIT_MS;
+    uint64_t wait_ms = max_ms - min_u64(job->waited_ms, max_ms);
+    if (job->call.body_length != 0 && !job->is_aside &&
+        !memory_reserve(&job->memory, bytes, QUICK_BODY_MS, &job->call.is_abandoned)) {
+        set_aside(job);
+    }
     bool is_reserved = memory_reserve(&job->memory, bytes, (int)wait_ms, &job->call.is_abandoned);
     job->waited_ms = is_reserved ? job->waited_ms + clock_monotonic_ms() - start_ms : 0;
     return is_reserved;
 }
 
-static void step_aside(struct http_api_call *call)
+static void release(struct http_api_call *call)
 {
     struct job *job = (struct job *)call;
-    struct http_gateway *gateway = job->gateway;
-    if (job->is_aside || job->memory.bytes > 0 ||
-        atomic_load(&gateway->aside) >= HTTP_MAX_SET_ASIDE) {
-        return;
+    memory_release(&job->memory);
+    job->waited_ms = 0;
+}
+
+static enum body_result read_body(struct http_api_call *call, struct buffer *body, size_t max_bytes,
+                                  int wait_ms)
+{
+    struct job *job = (struct job *)call;
+    if (clock_monotonic_ms() - job->start_ms >= QUICK_BODY_MS) {
+        set_aside(job);
     }
-    job->is_aside = job->memory.is_extra = true;
-    atomic_fetch_add(&gateway->aside, 1);
-    eventfd_write(gateway->done_fd, 1);
+    return body_read(&job->body, body, max_bytes, wait_ms);
+}
+
+static bool is_in_the_way(const struct http_api_call *call)
+{
+    const struct job *job = (const struct job *)call;
+    const struct http_gateway *gateway = job->gateway;
+    return atomic_load(&gateway->is_blocked) ||
+           (!job->is_aside && atomic_load(&gateway->is_crowded)) ||
+           (job->memory.bytes > 0 && service_memory_is_wanted(gateway->memory, gateway->kind));
+}
+
+static bool flush(struct http_api_call *call, int wait_ms)
+{
+    struct job *job = (struct job *)call;
+    if (job->outbox == NULL) {
+        job->outbox = outbox_new(job->gateway->unsent, call->content_type);
+    }
+    outbox_add(job->outbox, &call->response);
+    eventfd_write(job->gateway->done_fd, 1);
+    return outbox_await_room(job->outbox, wait_ms, &call->is_abandoned);
 }
 
 static bool has_too_much_unsent(const struct http_gateway *gateway)
@@ -169,48 +202,6 @@ static bool has_too_much_unsent(const struct http_gateway *gateway)
 static bool has_room_for(const struct http_api_call *call, size_t bytes)
 {
     return bytes < SMALL_RESPONSE_BYTES || !has_too_much_unsent(call->gateway);
-}
-
-static bool authorize(const struct http_api_call *call, const char *route,
-                      enum acl_operation operation, enum acl_resource resource, struct view name)
-{
-    const struct broker *broker = call->gateway->broker;
-    enum acl_policy policy = broker == NULL
-                                 ? ACL_POLICY_UNRESTRICTED
-                                 : authorizer_policy(broker->authorizer, call->principal.user);
-    if (policy == ACL_POLICY_UNRESTRICTED) {
-        return true;
-    }
-    struct record_table *acls = credentials_acls(node_security_credentials(broker->security));
-    const struct acl_question question = {acls, &call->principal, policy, resource};
-    const struct acl_question of_cluster = {acls, &call->principal, policy, ACL_CLUSTER};
-    uint32_t allowed = name.data != NULL ? acl_allowed_operations(&question, name)
-                                         : acl_allowed_operations(&of_cluster, ACL_CLUSTER_NAME);
-    bool is_allowed = (allowed & 1U << operation) != 0 ||
-                      (name.data == NULL && acl_allows_any(&question, operation));
-    record_table_unref(acls);
-    if (!is_allowed && route != NULL) {
-        audit_denial(&call->principal, route, operation, resource,
-                     name.data != NULL ? name : VIEW_LITERAL("*"));
-    }
-    return is_allowed;
-}
-
-static struct setting_info describe_setting(int resource_type, const char *name)
-{
-    static const char *const statuses[] = {[CONFIG_STATUS_SUPPORTED] = "supported",
-                                           [CONFIG_STATUS_IGNORED] = "ignored",
-                                           [CONFIG_STATUS_REJECTED] = "rejected"};
-    enum config_scope scope = resource_type == CONFIG_RESOURCE_TOPIC   ? CONFIG_SCOPE_TOPIC
-                              : resource_type == CONFIG_RESOURCE_GROUP ? CONFIG_SCOPE_GROUP
-                                                                       : CONFIG_SCOPE_BROKER;
-    enum config_key key;
-    if (!config_key_find(scope, view_text(name), &key)) {
-        return (struct setting_info){0};
-    }
-    const struct config_key_info *info = &config_keys[key];
-    assert(info->status <= CONFIG_STATUS_REJECTED);
-    return (struct setting_info){statuses[info->status], info->documentation, info->allowed};
 }
 
 static void *run_job(void *argument)
@@ -233,6 +224,9 @@ static void free_job(struct job *job)
         shard_post(job->lookup->shard, &job->lookup->mail);
     }
     session_pool_put(job->gateway->sessions, &job->call.principal, job->call.session);
+    body_reader_free(&job->body);
+    buffer_free(&job->call.input);
+    outbox_free(job->outbox);
     if (job->delay != NULL) {
         event_free(job->delay);
     }
@@ -241,12 +235,6 @@ static void free_job(struct job *job)
     free(job->call.next_cursor);
     arena_free(&job->arena);
     free(job);
-}
-
-static void body_sent(const void *bytes, size_t length, void *unsent)
-{
-    memory_pool_remove(unsent, length);
-    free((void *)(uintptr_t)bytes); // NOLINT(performance-no-int-to-ptr): evbuffer adds the const
 }
 
 static void send_result(struct job *job, struct evhttp_request *request)
@@ -262,11 +250,8 @@ static void send_result(struct job *job, struct evhttp_request *request)
             headers, "Ottla-Remaining",
             (const char *)arena_format(&job->arena, "%" PRId64, call->remaining).data);
     }
-    if (call->response.length > 0) {
-        evbuffer_add_reference(evhttp_request_get_output_buffer(request), call->response.data,
-                               call->response.length, body_sent, job->gateway->unsent);
-        call->response = (struct buffer){0};
-    }
+    http_response_add(evhttp_request_get_output_buffer(request), &call->response,
+                      job->gateway->unsent);
     http_respond(request, call->status, call->content_type);
 }
 
@@ -288,6 +273,15 @@ static void reject(struct job *job, const char *reason)
     free_job(job);
 }
 
+/* The handler of a body bounds each of its waits, and has no other deadline. */
+static void attend(struct job *job)
+{
+    struct evhttp_request *request = http_request_renew(job->gateway->connections, job);
+    if (job->outbox != NULL) {
+        outbox_send(job->outbox, request);
+    }
+}
+
 /* A write is not cancelled by its client, which may only have finished sending. */
 static void check_abandoned(struct job *job)
 {
@@ -300,9 +294,8 @@ static void check_abandoned(struct job *job)
 
 static bool start_thread(struct job *job)
 {
-    if (job->call.session == NULL) {
-        job->call.session = session_pool_take(job->gateway->sessions, &job->call.principal);
-    }
+    session_pool_lend(job->gateway->sessions, &job->call);
+    job->start_ms = clock_monotonic_ms();
     check_abandoned(job);
     job->has_thread = thread_start(&job->thread, THREAD_STACK_BYTES, run_job, job);
     return job->has_thread;
@@ -376,12 +369,20 @@ static void start_waiting(struct http_gateway *gateway)
 static void watch(evutil_socket_t fd, short what, void *argument)
 {
     struct http_gateway *gateway = argument;
+    bool is_due = ++gateway->watch_count % WATCHES_PER_RENEWAL == 0;
     (void)fd;
     (void)what;
     for (struct list_link *at = list_first(&gateway->started); at != NULL;
          at = list_next(&gateway->started, at)) {
-        check_abandoned(container_of(at, struct job, link));
+        struct job *job = container_of(at, struct job, link);
+        check_abandoned(job);
+        if (job->call.body_length != 0 &&
+            (is_due || (job->outbox != NULL && outbox_is_busy(job->outbox)))) {
+            attend(job);
+        }
     }
+    atomic_store(&gateway->is_blocked,
+                 http_connections_blocked_ms(gateway->connections) > BLOCKED_MAX_MS);
     start_waiting(gateway);
 }
 
@@ -419,6 +420,11 @@ static void finish(struct job *job)
     struct http_gateway *gateway = job->gateway;
     const struct http_api_call *call = &job->call;
     join(job);
+    if (call->body_length != 0) {
+        attend(job);
+        http_request_return_body(gateway->connections, job, &job->body);
+    }
+    session_pool_note(gateway->sessions, &job->call);
     int32_t delay_ms = call->delay_ms < DELAY_MAX_MS ? call->delay_ms : DELAY_MAX_MS;
     bool has_room = has_room_for(call, call->response.length) || call->is_final ||
                     strcmp(call->method, "GET") != 0;
@@ -458,6 +464,8 @@ static void jobs_done(evutil_socket_t fd, short what, void *argument)
             finish(job);
         } else if (!job->has_thread && !http_request_is_parked(gateway->connections, job)) {
             free_job(job);
+        } else if (job->outbox != NULL && outbox_is_busy(job->outbox)) {
+            attend(job);
         }
     }
     start_waiting(gateway);
@@ -487,6 +495,9 @@ struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *
     struct http_gateway *gateway = memory_new_zero(1, sizeof *gateway);
     *gateway =
         (struct http_gateway){broker, base, connections, api, session_pool_new(base, api), service};
+    if (api->reads_bodies) {
+        http_connections_defer_bodies(connections);
+    }
     gateway->memory = memory;
     gateway->kind = memory_service_of(kind);
     gateway->unsent = service_memory_pool(memory, gateway->kind, MEMORY_OUTPUT);
@@ -552,17 +563,18 @@ static struct http_api_call new_call(struct http_gateway *gateway)
     struct http_api_call call = {.arrival_ns = clock_monotonic_ns(),
                                  .is_crowded = is_crowded,
                                  .reserve = reserve,
+                                 .release = release,
+                                 .read_body = read_body,
+                                 .is_in_the_way = is_in_the_way,
+                                 .flush = flush,
                                  .step_aside = step_aside,
                                  .has_room = has_room_for,
                                  .max_memory_bytes = large->max_bytes,
-                                 .authorize = authorize,
                                  .host = gateway->host,
                                  .port = gateway->listener.advertised_port != 0
                                              ? gateway->listener.advertised_port
                                              : gateway->listener.port,
-                                 .audit = audit,
                                  .derive = derive,
-                                 .describe_setting = describe_setting,
                                  .service = gateway->service,
                                  .connect_as_service = connect_as_service,
                                  .connect_local = connect_local,
@@ -570,10 +582,7 @@ static struct http_api_call new_call(struct http_gateway *gateway)
                                  .gateway = gateway,
                                  .dial = gateway->dial,
                                  .interrupt_fd = gateway->interrupt_fd};
-    if (gateway->broker != NULL) {
-        call.is_read_only = config_bool(gateway->broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);
-        call.incarnation = gateway->broker->self.incarnation;
-    }
+    node_calls_attach(&call, gateway->broker);
     return call;
 }
 
@@ -593,6 +602,7 @@ static struct job *add_job(struct http_gateway *gateway)
     job->arrival_ms = clock_monotonic_ms();
     job->blocked_max_ms = REGISTRY_BLOCKED_MAX_MS;
     job->call = new_call(gateway);
+    job->body.fd = -1;
     job->memory = (struct memory_reservation){gateway->memory, gateway->kind};
     arena_init(&job->arena, SIZE_MAX / 2);
     list_push_back(&gateway->waiting, &job->link);
@@ -686,6 +696,15 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
     http_request_set_aside(gateway->connections, request, is_for_application);
     fill_call(job, request, principal);
     http_request_park(gateway->connections, request, job);
+    if (http_request_lend_body(gateway->connections, request, &job->body) &&
+        !gateway->api->reads_bodies) {
+        http_respond_error(http_request_unpark(gateway->connections, job), HTTP_ENTITYTOOLARGE,
+                           "A body may have at most 1 MiB.");
+        free_job(job);
+        return;
+    }
+    job->call.body_length = job->body.length;
+    job->body.has_ended = job->body.length == 0;
     job->shortcut = gateway->api->try_shortcut != NULL ? SHORTCUT_LATER : SHORTCUT_NONE;
     if (take_shortcut(job)) {
         respond(job);

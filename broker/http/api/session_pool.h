@@ -1,5 +1,5 @@
-/* Keeps the Kafka connections of finished API requests for a short time. Without it each request
- * would connect and log in to the other brokers. All functions run on the HTTP thread. */
+/* The state that outlives a request: its Kafka connections for a short time, its producer id, and
+ * the throttle time of its user. All functions run on the HTTP thread. */
 #ifndef OTTLA_BROKER_HTTP_API_SESSION_POOL_H
 #define OTTLA_BROKER_HTTP_API_SESSION_POOL_H
 
@@ -14,8 +14,12 @@ struct session_pool *session_pool_new(struct event_base *base, const struct http
 /* Frees the sessions too. Null is allowed. */
 void session_pool_free(struct session_pool *pool);
 
-/* Removes a session of the same user and host; null if there is none. */
-void *session_pool_take(struct session_pool *pool, const struct principal *principal);
+/* Gives the call a session of the same user and host if it lacks one, a producer id if it is a
+ * POST, and its user's remaining throttle time. */
+void session_pool_lend(struct session_pool *pool, struct http_api_call *call);
+
+/* Takes over the call's producer id and its delay. */
+void session_pool_note(struct session_pool *pool, struct http_api_call *call);
 
 /* Takes over the session, if that is not null. */
 void session_pool_put(struct session_pool *pool, const struct principal *principal, void *session);
