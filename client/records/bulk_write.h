@@ -1,16 +1,32 @@
-/* Writes the records of one HTTP request to a topic: one batch for each partition, with acks=all.
- * A batch is sent again only when the broker has certainly not taken it, so none is written twice.
- */
+/* Writes the records of an HTTP request to a topic, through an idempotent producer with acks=all.
+ * A record is stored once, or its result says that it is not, or may not be. */
 #ifndef OTTLA_CLIENT_RECORDS_BULK_WRITE_H
 #define OTTLA_CLIENT_RECORDS_BULK_WRITE_H
 
 #include "client/metadata.h"
 #include "client/records/producer.h"
 
+/* A write needs about BULK_COPIES times the bytes of its records, in batches and requests. */
+enum { BULK_COPIES = 3, BULK_TIMEOUT_MS = 18000 };
+
+/* The caller sets the first part, and may use it for several writes. */
+struct bulk_writer {
+    struct client *client;
+    struct producer_identity *identity; /* is renewed by each write */
+    enum compression compression;
+    int32_t timeout_ms; /* of each write */
+
+    bool has_keyless_partition;
+    int32_t keyless_partition;
+    int64_t stored_count; /* of all writes */
+    int64_t bad_count;    /* records that the broker rejects for what they are */
+    int failure;          /* the first error of any other record; 0: none */
+};
+
 struct bulk_record {
     struct producer_record record; /* gets the partition and the timestamp that it is stored with */
     int64_t offset;                /* the result: -1 after a failure, and for delayed records */
-    struct failure failure;        /* likewise */
+    struct failure failure;        /* likewise; the message is in the arena */
 };
 
 struct bulk_records {
@@ -19,8 +35,9 @@ struct bulk_records {
 };
 
 /* Sets the result of each record. Those without a key or a partition go to one partition, so that
- * they keep their order. False, with nothing written, if a record's partition does not exist. */
-MUST_USE bool bulk_write(struct client *client, struct arena *arena, const struct topic_info *topic,
-                         enum compression compression, struct bulk_records records);
+ * they keep their order. False, with nothing written, if the topic or a record's partition is not
+ * found. It may drop the topic from the client's cache. */
+MUST_USE bool bulk_write(struct bulk_writer *writer, struct arena *arena, const char *topic,
+                         struct bulk_records records);
 
 #endif

@@ -16,13 +16,10 @@
 
 enum { CONNECT_TIMEOUT_MS = 3000, BACKOFF_MS = 20, BACKOFF_MAX_MS = 200, REQUEST_MAX_MS = 18000 };
 
-enum { MUTE_WAIT_MS = 1000 }; /* a request holds its thread while it waits */
-
 /* A client, which later requests of the same user reuse for its connections. */
 struct session {
     struct client *client;
     struct client_proxy proxy; /* of the current request */
-    uint64_t muted_until_ms;   /* a quota has muted one of its connections */
 };
 
 /* Percent-decodes a part of the URL, and complains about a zero byte. */
@@ -133,12 +130,10 @@ static json_t *run(struct exchange *exchange)
                         "This node changes nothing over HTTP: ottla.http.api.read.only is set.");
     }
     exchange->name = decode(exchange, (const char *)name.data, name.length, false);
-    const struct session *session = call->session;
-    uint64_t now_ms = clock_monotonic_ms();
-    if (session->muted_until_ms > now_ms + MUTE_WAIT_MS) {
-        return error_of(call, HTTP_TOO_MANY_REQUESTS, "THROTTLING_QUOTA_EXCEEDED",
-                        text_format(exchange->arena, "A quota is exceeded for another %d s.",
-                                    (int)((session->muted_until_ms - now_ms) / 1000)));
+    if (call->muted_s > 0) {
+        return error_of(
+            call, HTTP_TOO_MANY_REQUESTS, "THROTTLING_QUOTA_EXCEEDED",
+            text_format(exchange->arena, "A quota is exceeded for another %d s.", call->muted_s));
     }
     read_query(exchange);
     bool has_body = api_read_body(exchange, method->body, route->path);
@@ -218,10 +213,6 @@ static void handle(struct http_api_call *call)
         buffer_append(&call->response, "\n", 1);
     }
     call->delay_ms = client_throttle_ms(exchange.client);
-    if (call->delay_ms > 0) {
-        ((struct session *)call->session)->muted_until_ms =
-            clock_monotonic_ms() + (uint64_t)call->delay_ms;
-    }
     json_decref(result);
     json_decref(exchange.body);
     json_decref(exchange.taken);

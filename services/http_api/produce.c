@@ -1,5 +1,6 @@
 /* Writes records from the body, and reports their offsets. */
 #include <assert.h>
+#include <event2/http.h>
 
 #include "services/http_api/handlers.h"
 #include "services/http_api/schemas.h"
@@ -18,7 +19,8 @@ static void read_record(struct exchange *exchange, json_t *object, struct produc
     }
 }
 
-static json_t *results_of(struct exchange *exchange, struct bulk_records records)
+static json_t *results_of(struct exchange *exchange, const struct bulk_writer *writer,
+                          struct bulk_records records)
 {
     int32_t failed = 0;
     assert(records.count > 0);
@@ -37,6 +39,12 @@ static json_t *results_of(struct exchange *exchange, struct bulk_records records
             json_object_set_new(item, "error", api_json_failure(result->failure));
         }
         json_array_append_new(items, item);
+    }
+    if (writer->failure != KAFKA_NONE) {
+        const struct failure failure = {writer->failure,
+                                        "Not all records are stored; see \"items\"."};
+        exchange->call->status = HTTP_SERVUNAVAIL;
+        return json_pack("{soso}", "error", api_json_failure(failure), "items", items);
     }
     exchange->call->status = failed > 0 ? HTTP_MULTI_STATUS : exchange->call->status;
     return json_pack("{so}", "items", items);
@@ -68,8 +76,10 @@ json_t *api_produce_records(struct exchange *exchange)
         return NULL;
     }
     const struct topic_info *topic = api_topic(exchange);
-    return topic != NULL &&
-                   bulk_write(exchange->client, exchange->arena, topic, COMPRESSION_NONE, records)
-               ? results_of(exchange, records)
-               : NULL;
+    struct bulk_writer writer = {exchange->client, &exchange->call->producer, COMPRESSION_NONE,
+                                 BULK_TIMEOUT_MS};
+    if (topic == NULL || !bulk_write(&writer, exchange->arena, exchange->name, records)) {
+        return NULL;
+    }
+    return results_of(exchange, &writer, records);
 }

@@ -5,14 +5,17 @@
 #include <assert.h>
 #include <string.h>
 
+#include "io/clock.h"
+
 enum { UNRESERVED_BYTES = 64 * 1024, METER_STEP_BYTES = 8 * 1024 };
-enum { DECODED_FACTOR = 10 };
+enum { DECODED_FACTOR = 10, REQUEST_MAX_MS = 18000 };
 
 static bool reserve(struct rest_exchange *exchange, size_t bytes)
 {
     struct http_api_call *call = exchange->call;
     bytes += exchange->held_bytes + exchange->frame_bytes + exchange->meter.max_bytes +
-             exchange->arena->used_bytes + call->response.length;
+             exchange->arena->used_bytes + call->response.length + call->input.length -
+             exchange->dropped_bytes + exchange->encoded.length;
     if (bytes <= UNRESERVED_BYTES || bytes <= exchange->reserved_bytes) {
         return true;
     }
@@ -34,12 +37,35 @@ static const char *shortage_text(const struct rest_exchange *exchange)
                                              "less, or raise ottla.memory.bytes.";
 }
 
-void rest_hold(struct rest_exchange *exchange, size_t bytes)
+void rest_make_room(struct rest_exchange *exchange, size_t bytes)
 {
     if (!reserve(exchange, bytes)) {
         task_fail(exchange->task, TASK_LIMIT, "%s", shortage_text(exchange));
     }
+}
+
+void rest_hold(struct rest_exchange *exchange, size_t bytes)
+{
+    rest_make_room(exchange, bytes);
     exchange->held_bytes += bytes;
+}
+
+void rest_release(struct rest_exchange *exchange)
+{
+    exchange->meter.max_bytes = exchange->meter.bytes;
+    exchange->held_bytes = exchange->frame_bytes = 0;
+    if (exchange->reserved_bytes > 0) {
+        exchange->reserved_bytes = 0;
+        exchange->call->release(exchange->call);
+    }
+}
+
+void rest_renew_time(struct rest_exchange *exchange)
+{
+    exchange->end_ms = clock_monotonic_ms() + REQUEST_MAX_MS;
+    if (exchange->client != NULL) {
+        client_settings(exchange->client)->end_ms = exchange->end_ms;
+    }
 }
 
 void rest_raise_meter(struct task *task, size_t bytes)

@@ -17,10 +17,12 @@ enum rest_code {
     REST_BAD_REQUEST = 400,
     REST_NOT_FOUND = 404,
     REST_BAD_METHOD = 405,
+    REST_TIMEOUT = 408,
     REST_TOO_LARGE = 413,
     REST_BAD_MEDIA_TYPE = 415,
     REST_UNPROCESSABLE = 422,
     REST_TOO_MANY = 429,
+    REST_FAILED = 500,
     REST_BUSY = 503,
     REST_KAFKA_REJECTED = 40002,
     REST_KAFKA_LOGIN = 40101,
@@ -81,6 +83,13 @@ struct rest_exchange {
     struct rest_instance *instance; /* is released after the handler */
     struct dict schemas;
 
+    bool has_body_ended;
+    bool has_results;   /* of a v3 stream, so an error is one more line */
+    size_t fresh_bytes; /* of the body, in the last slow_ms of waiting for it */
+    uint64_t slow_ms;
+    size_t dropped_bytes;  /* of call->input, whose memory was given back */
+    struct buffer encoded; /* the records of a v2 produce request */
+
     size_t held_bytes;
     size_t frame_bytes; /* the memory of Kafka responses in transfer */
     int fetch_count;    /* how many Fetch responses can be in transfer at once */
@@ -92,6 +101,15 @@ typedef void rest_handler(struct rest_exchange *exchange);
 
 /* Reserves memory until the request ends, beside its tasks, its arena and its response so far. */
 void rest_hold(struct rest_exchange *exchange, size_t bytes);
+
+/* Reserves that much more for a moment. */
+void rest_make_room(struct rest_exchange *exchange, size_t bytes);
+
+/* Gives the request's reservation back, once it has freed all but its first task. */
+void rest_release(struct rest_exchange *exchange);
+
+/* Gives the request's next step the time of a whole request. */
+void rest_renew_time(struct rest_exchange *exchange);
 
 /* The `raise` of the exchange's meter. */
 void rest_raise_meter(struct task *task, size_t bytes);

@@ -199,8 +199,7 @@ static void find_version(struct rest_exchange *exchange, struct rest_schema *sch
     }
 }
 
-void rest_schema_stamp(struct rest_exchange *exchange, struct rest_schema *schema,
-                       struct view *data)
+void rest_schema_stamp(struct rest_exchange *exchange, struct rest_schema *schema, struct view data)
 {
     if (schema != NULL && schema->id < 0) {
         register_text(exchange, schema);
@@ -208,10 +207,9 @@ void rest_schema_stamp(struct rest_exchange *exchange, struct rest_schema *schem
     if (schema != NULL && schema->version < 0 && exchange->is_v3) {
         find_version(exchange, schema);
     }
-    if (schema != NULL && data->data != NULL && load_be32(data->data + 1) != (uint32_t)schema->id) {
-        uint8_t *copy = (uint8_t *)task_copy(exchange->task, data->data, data->length);
-        store_be32(copy + 1, (uint32_t)schema->id);
-        data->data = copy;
+    if (schema != NULL && data.data != NULL) {
+        // NOLINTNEXTLINE(performance-no-int-to-ptr): the request has encoded these bytes itself
+        store_be32((uint8_t *)(uintptr_t)data.data + 1, (uint32_t)schema->id);
     }
 }
 
@@ -308,13 +306,6 @@ static void find_schema(struct decoding *decoding, enum rest_side side, const st
     }
 }
 
-/* The response counts by its length, so this reserves only for the moment. */
-static void make_room(struct rest_exchange *exchange, size_t bytes)
-{
-    rest_hold(exchange, bytes);
-    exchange->held_bytes -= bytes;
-}
-
 void rest_put_decoded(struct rest_exchange *exchange, enum rest_format format, const char *topic,
                       enum rest_side side, const struct record *record)
 {
@@ -322,7 +313,7 @@ void rest_put_decoded(struct rest_exchange *exchange, enum rest_format format, c
     if (data.data == NULL || (data.length == 0 && format == FORMAT_JSON)) {
         rest_put(exchange, "null");
     } else if (format == FORMAT_BINARY) {
-        make_room(exchange, data.length / 3 * 4);
+        rest_make_room(exchange, data.length / 3 * 4);
         rest_put(exchange, "'");
         base64_encode(data, &exchange->call->response);
         rest_put(exchange, "'");
@@ -333,7 +324,7 @@ void rest_put_decoded(struct rest_exchange *exchange, enum rest_format format, c
             find_schema(&decoding, side, record);
         }
         run_in_scratch(&decoding, convert);
-        make_room(exchange, decoding.json.length);
+        rest_make_room(exchange, decoding.json.length);
         buffer_append(&exchange->call->response, decoding.json.data, decoding.json.length);
     }
 }

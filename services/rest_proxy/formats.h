@@ -57,7 +57,7 @@ struct view rest_encode(struct task *task, enum rest_format format,
 /* Registers the schema if necessary, and puts its id into the result of rest_encode. This is a
  * step of its own so that a bad record registers nothing. `schema` may be null. */
 void rest_schema_stamp(struct rest_exchange *exchange, struct rest_schema *schema,
-                       struct view *data);
+                       struct view data);
 
 /* Appends the key or the value of a consumed record to the response. */
 void rest_put_decoded(struct rest_exchange *exchange, enum rest_format format, const char *topic,

@@ -1,8 +1,10 @@
 # The REST Proxy.
 rest_proxy_sources = files(
+  'body.c',
   'exchange.c',
   'formats.c',
   'json.c',
+  'json_span.c',
   'lookups.c',
   'produce.c',
   'proxy.c',
@@ -13,8 +15,10 @@ rest_proxy_sources = files(
   'v2/instances.c',
   'v2/metadata.c',
   'v2/offsets.c',
+  'v2/produce.c',
   'v2/read.c',
   'v3/configs.c',
+  'v3/produce.c',
   'v3/resources.c',
   'v3/topics.c',
 )

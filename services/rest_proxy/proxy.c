@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "io/clock.h"
+#include "services/rest_proxy/body.h"
 #include "services/rest_proxy/json.h"
 #include "services/rest_proxy/lookups.h"
 #include "services/rest_proxy/routes.h"
@@ -14,8 +14,6 @@
 #include "services/schema_registry/registry.h"
 
 #define PROPERTIES "ottla.rest.proxy.properties"
-
-enum { REQUEST_MAX_MS = 18000, MUTE_WAIT_MS = 1000 };
 
 static void open_session(struct rest_exchange *exchange)
 {
@@ -26,10 +24,9 @@ static void open_session(struct rest_exchange *exchange)
     client_reset(session->client);
     client_settings(session->client)->auto_creates_topics = false;
     rest_session_attach(session, exchange);
-    uint64_t now_ms = clock_monotonic_ms();
-    if (session->muted_until_ms > now_ms + MUTE_WAIT_MS) {
+    if (call->muted_s > 0) {
         task_fail(exchange->task, REST_TOO_MANY, "A quota is exceeded for another %d s.",
-                  (int)((session->muted_until_ms - now_ms) / 1000));
+                  call->muted_s);
     }
 }
 
@@ -38,6 +35,9 @@ static void run(struct task *task, void *context)
     struct rest_exchange *exchange = context;
     rest_handler *handler = rest_route(exchange);
     (void)task;
+    if (handler != v2_produce && handler != v3_produce) {
+        rest_read_body(exchange); /* before it takes a consumer instance */
+    }
     if (exchange->parts[PART_GROUP] == NULL) { /* an instance has its own */
         open_session(exchange);
     }
@@ -54,8 +54,13 @@ static void put_error(struct rest_exchange *exchange)
     }
     exchange->call->status = code >= 1000 ? code / 100 : code;
     exchange->call->content_type = NULL;
-    buffer_free(&exchange->call->response);
+    if (!exchange->has_results) {
+        buffer_free(&exchange->call->response);
+    }
     rest_put(exchange, "{'error_code':%d,'message':%s}", code, exchange->task->message);
+    if (exchange->has_results) {
+        rest_put(exchange, "\r\n");
+    }
 }
 
 static const char *response_type(const struct rest_exchange *exchange)
@@ -71,13 +76,9 @@ static void handle(struct http_api_call *call)
     struct task task;
     struct task scratch;
     struct arena arena;
-    struct rest_exchange exchange = {{.raise = rest_raise_meter},
-                                     call,
-                                     call->service,
-                                     &task,
-                                     &scratch,
-                                     &arena,
-                                     .end_ms = clock_monotonic_ms() + REQUEST_MAX_MS};
+    struct rest_exchange exchange = {
+        {.raise = rest_raise_meter}, call, call->service, &task, &scratch, &arena};
+    rest_renew_time(&exchange);
     task_init(&task);
     task_init(&scratch);
     task.meter = scratch.meter = &exchange.meter;
@@ -93,10 +94,9 @@ static void handle(struct http_api_call *call)
     if (session != NULL && session->exchange != NULL) {
         rest_session_detach(session);
         call->delay_ms = client_throttle_ms(session->client);
-        session->muted_until_ms = call->delay_ms > 0
-                                      ? clock_monotonic_ms() + (uint64_t)call->delay_ms
-                                      : session->muted_until_ms;
     }
+    rest_end_body(&exchange);
+    buffer_free(&exchange.encoded);
     task_free(&scratch);
     task_free(&task);
     arena_free(&arena);
@@ -168,4 +168,4 @@ static void *open_in_broker(const struct service_settings *given)
 }
 
 const struct http_api rest_proxy_api = {handle, rest_session_free, .open = open_in_broker,
-                                        .close = close_proxy};
+                                        .close = close_proxy, .reads_bodies = true};

@@ -127,7 +127,7 @@ static void admit(struct rest_exchange *exchange)
     if (exchange->parts[PART_GROUP] != NULL) {
         rest_authorize(exchange, ACL_READ, ACL_GROUP, view_text(exchange->parts[PART_GROUP]));
     }
-    if (call->body.length > 0 && *call->body_type != 0 &&
+    if (call->body_length != 0 && *call->body_type != 0 &&
         strcasestr(call->body_type, "json") == NULL) {
         task_fail(exchange->task, REST_BAD_MEDIA_TYPE, "Send Content-Type: %s.",
                   exchange->is_v3                       ? "application/json"

@@ -8,7 +8,6 @@ struct rest_session {
     struct client *client;
     struct client_proxy proxy;
     struct rest_exchange *exchange; /* null between requests */
-    uint64_t muted_until_ms;        /* a quota has muted one of its connections */
     int (*connect_user)(struct http_gateway *gateway, const struct principal *principal);
     struct http_gateway *gateway;
     struct rest_proxy *owner;

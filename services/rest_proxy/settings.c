@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/log.h"
+#include "client/records/bulk_write.h"
 
 enum { MIB = 1024 * 1024 };
 
@@ -26,18 +27,20 @@ static const char *read_consumer(struct arena *arena, struct props *props,
                : error;
 }
 
-static const char *read_compression(struct arena *arena, struct props *props,
-                                    enum compression *compression)
+static const char *read_producer(struct arena *arena, struct props *props,
+                                 struct rest_settings *settings)
 {
     static const char *const prefixes[] = {"", "client.", "producer.", NULL};
     struct props own = props_below(arena, props, prefixes);
     struct prop type = {"compression.type", props_take(&own, "compression.type")};
     struct producer_settings producer;
+    const char *timeout_error =
+        props_take_int(arena, &own, "delivery.timeout.ms", 1, &settings->delivery_ms);
     props_mark_below(arena, props, prefixes, own);
     const char *error =
         producer_settings_read(arena, &(struct props){&type, type.value != NULL}, &producer);
-    *compression = producer.compression;
-    return error;
+    settings->compression = producer.compression;
+    return error != NULL ? error : timeout_error;
 }
 
 static struct remote_registry read_registry(struct arena *arena, struct props *props,
@@ -68,6 +71,9 @@ const char *rest_settings_read(struct arena *arena, struct props *props,
         .read_ms = 1000,
         .read_max_bytes = 64 * MIB,
         .instance_timeout_ms = 300000,
+        .request_max_bytes = 64 * MIB,
+        .idle_ms = 30000,
+        .delivery_ms = BULK_TIMEOUT_MS,
         .registry = read_registry(arena, props, default_registry)};
     const char *errors[] = {
         settings->registry.error,
@@ -79,7 +85,9 @@ const char *rest_settings_read(struct arena *arena, struct props *props,
         props_take_int(arena, props, "consumer.instance.timeout.ms", 1,
                        &settings->instance_timeout_ms),
         read_consumer(arena, props, &settings->consumer),
-        read_compression(arena, props, &settings->compression),
+        props_take_int(arena, props, "request.max.bytes", 1, &settings->request_max_bytes),
+        props_take_int(arena, props, "idle.timeout.ms", 1, &settings->idle_ms),
+        read_producer(arena, props, settings),
     };
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         if (errors[i] != NULL) {

@@ -16,6 +16,9 @@ struct rest_settings {
     int32_t read_min_bytes; /* below 1: a read lasts its whole time */
     int32_t read_max_bytes;
     int32_t instance_timeout_ms;
+    int32_t request_max_bytes; /* of a body, or of one record of a v3 stream */
+    int32_t idle_ms;
+    int32_t delivery_ms;
     enum compression compression;
     struct consumer_settings consumer; /* of new instances */
     struct remote_registry registry;   /* without URLs: the broker's own */
