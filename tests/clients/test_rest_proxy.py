@@ -18,7 +18,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import registry
 import toolchains
-from rest_proxy import Standalone, in_broker, media_type
+from client import wait_for
+from cluster import Cluster
+from kcat import kcat
+from rest_proxy import Standalone, add_to, in_broker, media_type
 
 registry.enter_venv()
 
@@ -33,7 +36,7 @@ PROTO = """syntax = "proto3";
 message User { string first_name = 1; int64 age = 2; repeated int32 marks = 3; User boss = 4; }"""
 
 
-def node_client():
+def node_client(script="round_trip.js"):
     sources = sorted(Path(toolchains.CLIENTS, "rest_proxy").glob("*.js*"))
     env = toolchains.tool_environment()
     with toolchains.cached("kafka-rest", sources) as (folder, new):
@@ -41,7 +44,7 @@ def node_client():
             for path in sources:
                 shutil.copy(path, folder)
             toolchains.run(["npm", "ci", "--no-audit", "--no-fund"], cwd=folder, env=env)
-    return [toolchains.node(), os.path.join(folder, "round_trip.js")]
+    return [toolchains.node(), os.path.join(folder, script)]
 
 
 def user_class():
@@ -132,6 +135,36 @@ def test_all_formats_in_a_process_of_its_own():
         Standalone(broker.bootstrap, SCHEMA_REGISTRY_URL=registry.of_broker(broker).url) as process,
     ):
         exchange(broker, process.api)
+
+
+def test_accepted_records_survive_restarts_and_kills():
+    def await_progress():
+        size = os.path.getsize(output.name)
+        wait_for("accepted records", lambda: os.path.getsize(output.name) > size + 2000, 60)
+
+    cluster = Cluster(3, {"min.insync.replicas": 2})
+    proxies = [add_to(cluster[node]) for node in cluster]
+    with (
+        cluster,
+        Standalone(cluster.bootstrap) as process,
+        tempfile.NamedTemporaryFile("w+") as output,
+    ):
+        cluster.wait_brokers(3)
+        cluster.create_topic("t", 6)
+        words = [*node_client("ship.js"), *(one.url for one in [*proxies, process.api])]
+        with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=output) as shipper:
+            for end in (cluster.stop, cluster.kill):
+                for node in cluster:
+                    await_progress()
+                    end(node)
+                    await_progress()
+                    cluster.start(node)
+                    cluster.wait_brokers(3)
+        assert shipper.returncode == 0
+        accepted = Path(output.name).read_text().split()
+        found = kcat(cluster.bootstrap, "-Ceq", "-t", "t")
+        assert set(accepted) - set(found) == set() and len(set(found)) == len(found)
+        return f"{len(accepted)} accepted, {len(found)} stored"
 
 
 cases.main("clients", globals())

@@ -243,5 +243,27 @@ def test_every_service_under_load_fits_a_container_of_512_mib():
         return f"peak {peak // MIB} MiB"
 
 
+@cases.tag("slow")
+def test_twenty_rest_bodies_at_the_limit_fit_the_budget():
+    line = json.dumps({"value": "x" * 275}).encode()
+    count = 64 * MIB // (len(line) + 1) - 1
+    body = (b'{"records":[' + b",".join([line] * count) + b"]}").ljust(64 * MIB)
+    settings = {"ottla.memory.bytes": 512 * MIB, "ottla.shards": 2, "compression.type": "lz4"}
+    with rest_proxy.in_broker(settings) as (broker, proxy), ThreadPoolExecutor(20) as pool:
+
+        def post(_):
+            with closing(proxy.begin("POST", "/topics/t", body, "json")) as connection:
+                response = connection.getresponse()
+                return response.status, response.read().count(b'"error":null')
+
+        results = Counter(pool.map(post, range(20)))
+        peak = broker.memory_bytes()
+        assert results[200, count] > 0 and set(results) <= {(200, count), (503, 0)}, results
+        with Client(broker.port) as client:
+            assert client.list_offset("t", 0)[2] == results[200, count] * count
+        assert peak < 512 * MIB, f"peak {peak // MIB} MiB"
+        return f"peak {peak // MIB} MiB, {results[200, count]} stored"
+
+
 if __name__ == "__main__":
     cases.main("limits", globals())
