@@ -2,15 +2,13 @@
  * The error types are named as if the writer's schema had been changed into the reader's. */
 #include "schema/json/json_schema.h"
 
-#define PCRE2_CODE_UNIT_WIDTH 8
-
 #include <assert.h>
 #include <math.h>
-#include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { MATCH_LIMIT = 10000, MATCH_HEAP_KIB = 1024, MATCH_STEPS = 200 };
+#include "schema/json/pattern.h"
+
 enum { LONG_LIST_PARTS = 16 };
 
 /* The two schemas at one place. */
@@ -171,36 +169,6 @@ static void compare_values(const struct sides *at)
 
 /* Objects and arrays -------------------------------------------------------------------------- */
 
-/* The pattern is anchored behind a lazy prefix, so that one match limit covers all offsets. */
-static bool pattern_matches(struct task *task, const char *pattern, const char *name)
-{
-    int error;
-    PCRE2_SIZE offset;
-    task_step(task, MATCH_STEPS + strlen(pattern) + strlen(name) * 8);
-    const char *whole = task_format(task, "(?s:.*?)(?:%s)", pattern);
-    pcre2_code *code =
-        pcre2_compile((PCRE2_SPTR)whole, PCRE2_ZERO_TERMINATED,
-                      PCRE2_UTF | PCRE2_ALT_BSUX | PCRE2_ANCHORED | PCRE2_NEVER_BACKSLASH_C, &error,
-                      &offset, NULL);
-    if (code == NULL) {
-        return false;
-    }
-    pcre2_match_data *data = pcre2_match_data_create(1, NULL);
-    pcre2_match_context *limits = pcre2_match_context_create(NULL);
-    assert(data != NULL && limits != NULL);
-    pcre2_set_match_limit(limits, MATCH_LIMIT);
-    pcre2_set_heap_limit(limits, MATCH_HEAP_KIB);
-    int result = pcre2_match(code, (PCRE2_SPTR)name, PCRE2_ZERO_TERMINATED, 0, 0, data, limits);
-    pcre2_match_context_free(limits);
-    pcre2_match_data_free(data);
-    pcre2_code_free(code);
-    if (result == PCRE2_ERROR_MATCHLIMIT || result == PCRE2_ERROR_HEAPLIMIT) {
-        task_fail(task, TASK_LIMIT, "The pattern '%.200s' needs more than %d steps", pattern,
-                  MATCH_LIMIT);
-    }
-    return result >= 0;
-}
-
 static bool is_open(const struct json_schema *schema)
 {
     return schema->rest == NULL && schema->patterns.list.count == 0;
@@ -217,7 +185,7 @@ static const struct json_schema *cover_of(struct task *task, const struct json_s
 {
     EACH_IN(const struct json_property, pattern, container->patterns.list) {
         assert(name != NULL);
-        if (pattern_matches(task, pattern->name, name)) {
+        if (pattern_search(task, pattern->name, name) == PATTERN_FOUND) {
             return pattern->schema;
         }
     }

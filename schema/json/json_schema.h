@@ -1,4 +1,4 @@
-/* JSON Schema, drafts 4 to 2020-12, as far as compatibility checks need it. A schema with
+/* JSON Schema, drafts 4 to 2020-12, as a graph for compatibility checks. A schema with
  * several kinds of constraints is the allOf of one node for each kind. */
 #ifndef OTTLA_SCHEMA_JSON_JSON_SCHEMA_H
 #define OTTLA_SCHEMA_JSON_JSON_SCHEMA_H
@@ -51,10 +51,15 @@ struct json_schema {
     struct json_properties properties;
     struct json_properties patterns;
     struct json_properties dependencies;
+    const struct locator *locator; /* of the root */
 };
 
 /* See schema_parse. A "$ref" resolves only within the source; nothing is fetched. */
 const struct json_schema *json_schema_parse(struct task *task, const struct schema_source *source);
+
+/* Fails the task, with the place and the keyword, unless the value is valid. `schema` is a root. */
+void json_schema_validate(struct task *task, const struct json_schema *schema,
+                          const struct doc *value);
 
 /* See schema_compare. */
 void json_schema_compare(struct comparison *check, const struct json_schema *reader,

@@ -69,8 +69,8 @@ struct loader {
     bool has_ref_siblings; /* since 2019-09, keywords beside "$ref" count */
 };
 
-static const struct json_schema *load(struct loader *loader, const struct doc *doc,
-                                      const struct place *place);
+static struct json_schema *load(struct loader *loader, const struct doc *doc,
+                                const struct place *place);
 
 static const struct json_schema *load_member(struct loader *loader, const struct doc *doc,
                                              const char *key, const struct place *place)
@@ -234,8 +234,8 @@ static void add_constraints(struct loader *loader, struct vector *nodes, const s
     }
 }
 
-static const struct json_schema *load(struct loader *loader, const struct doc *doc,
-                                      const struct place *place)
+static struct json_schema *load(struct loader *loader, const struct doc *doc,
+                                const struct place *place)
 {
     struct task *task = loader->task;
     struct vector *nodes = dict_of_pair(task, &loader->loaded, doc, NULL, sizeof *nodes);
@@ -273,7 +273,7 @@ const struct json_schema *json_schema_parse(struct task *task, const struct sche
     EACH_IN(const struct schema_import, import, source->imports) {
         locator_add(&loader.locator, import->name, doc_parse(task, view_text(import->text), 0));
     }
-    const struct json_schema *root = load(&loader, doc, NULL);
+    struct json_schema *root = load(&loader, doc, NULL);
     for (int i = 0; i < loader.references.count; i++) {
         struct json_schema *reference = loader.references.items[i];
         const char *uri = doc_get_text(task, reference->doc, "$ref");
@@ -289,5 +289,6 @@ const struct json_schema *json_schema_parse(struct task *task, const struct sche
                         uri);
         }
     }
+    root->locator = memcpy(TASK_NEW(task, struct locator), &loader.locator, sizeof loader.locator);
     return root;
 }
