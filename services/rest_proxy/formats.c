@@ -10,14 +10,12 @@
 #include "base/bytes.h"
 #include "client/records/headers.h"
 #include "schema/avro/avro.h"
+#include "schema/json/json_schema.h"
 #include "schema/payload.h"
 #include "schema/protobuf/protobuf.h"
 #include "services/rest_proxy/json.h"
 #include "services/rest_proxy/lookups.h"
 #include "services/schema_registry/names.h"
-
-#define NO_VALIDATOR \
-    "The format jsonschema is not supported, because records would not be validated. Use json."
 
 const char *const rest_format_names[] = {"BINARY", "JSON",     "STRING",
                                          "AVRO",   "PROTOBUF", "JSONSCHEMA"};
@@ -25,16 +23,15 @@ const char *const rest_side_names[] = {"key", "value"};
 
 enum rest_format rest_format_named(struct task *task, const char *name, int code)
 {
-    for (enum rest_format format = 0; format < FORMAT_JSONSCHEMA; format++) {
+    for (enum rest_format format = 0; format < FORMAT_ANY; format++) {
         if (strcasecmp(name, rest_format_names[format]) == 0) {
             return format;
         }
     }
-    if (strcasecmp(name, rest_format_names[FORMAT_JSONSCHEMA]) == 0) {
-        task_fail(task, code, NO_VALIDATOR);
-    }
-    task_fail(task, code,
-              "The format \"%.200s\" is none of binary, json, string, avro and protobuf.", name);
+    task_fail(
+        task, code,
+        "The format \"%.200s\" is none of binary, json, string, avro, protobuf and jsonschema.",
+        name);
 }
 
 bool rest_format_is_in(struct task *task, enum rest_format format, const char *header)
@@ -52,11 +49,17 @@ static enum rest_format format_of(const struct schema *schema)
                                              : FORMAT_JSONSCHEMA;
 }
 
+static enum schema_type type_of(enum rest_format format)
+{
+    assert(format >= FORMAT_AVRO && format < FORMAT_ANY);
+    if (format == FORMAT_AVRO) {
+        return SCHEMA_AVRO;
+    }
+    return format == FORMAT_PROTOBUF ? SCHEMA_PROTOBUF : SCHEMA_JSON;
+}
+
 static void check_format(struct task *task, const struct schema *schema, enum rest_format wanted)
 {
-    if (format_of(schema) == FORMAT_JSONSCHEMA) {
-        task_fail(task, REST_BAD_SCHEMA, NO_VALIDATOR);
-    }
     if (wanted != FORMAT_ANY && wanted != format_of(schema)) {
         task_fail(task, REST_BAD_SCHEMA, "The schema is %s, not %s.",
                   rest_format_names[format_of(schema)], rest_format_names[wanted]);
@@ -107,8 +110,7 @@ static void parse_text(struct task *task, void *context)
         task_reject(task, "\"type\" is missing");
     }
     schema->parsed =
-        schema_parse(task, schema->format == FORMAT_AVRO ? SCHEMA_AVRO : SCHEMA_PROTOBUF,
-                     &(struct schema_source){schema->text});
+        schema_parse(task, type_of(schema->format), &(struct schema_source){schema->text});
 }
 
 static const char *subject_by_record(struct rest_exchange *exchange, const char *strategy,
@@ -121,6 +123,9 @@ static const char *subject_by_record(struct rest_exchange *exchange, const char 
     if (schema != NULL && schema->type == SCHEMA_PROTOBUF &&
         schema->protobuf->root->messages.count > 0) {
         name = ((const struct proto_decl *)schema->protobuf->root->messages.items[0])->full;
+    }
+    if (schema != NULL && schema->type == SCHEMA_JSON) {
+        name = doc_get_text(task, schema->json->doc, "title");
     }
     if (name == NULL || (!has_topic && strcasecmp(strategy, "RECORD_NAME") != 0)) {
         task_reject(task, "\"subject_name_strategy\" must be TOPIC_NAME, or with \"schema\" or "
@@ -175,7 +180,8 @@ static void register_text(struct rest_exchange *exchange, struct rest_schema *sc
     rest_authorize(exchange, ACL_WRITE, ACL_TOPIC, name_topic(schema->subject));
     doc_set_text(task, body, "schema", schema->text);
     /* A registry before 5.5 knows only Avro, and rejects this member. */
-    doc_set_text(task, body, "schemaType", schema->format == FORMAT_PROTOBUF ? "PROTOBUF" : NULL);
+    doc_set_text(task, body, "schemaType",
+                 schema->format != FORMAT_AVRO ? schema_type_names[type_of(schema->format)] : NULL);
     const char *path =
         task_format(task, "/subjects/%s/versions", remote_quote(task, schema->subject));
     const struct doc *result = remote_call(task, &registry, "POST", path, body);
@@ -233,6 +239,9 @@ struct view rest_encode(struct task *task, enum rest_format format,
 {
     if (value == NULL) {
         return VIEW_NULL;
+    }
+    if (schema != NULL && schema->format == FORMAT_JSONSCHEMA) {
+        json_schema_validate(task, schema->parsed->json, value);
     }
     if (schema != NULL) {
         return payload_encode(task, schema->parsed, schema->id >= 0 ? schema->id : 0, NULL, value,

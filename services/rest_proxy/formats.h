@@ -41,7 +41,7 @@ struct rest_schema {
     int32_t version; /* -1: not looked up */
 };
 
-/* The format of that name, in any case. Fails with `code` for another, and for JSON Schema. */
+/* The format of that name, in any case. Fails with `code` for another. */
 enum rest_format rest_format_named(struct task *task, const char *name, int code);
 
 /* Whether a Content-Type or Accept header names the format. */

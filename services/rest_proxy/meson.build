@@ -17,6 +17,7 @@ rest_proxy_sources = files(
   'v2/offsets.c',
   'v2/produce.c',
   'v2/read.c',
+  'v3/access.c',
   'v3/configs.c',
   'v3/produce.c',
   'v3/resources.c',

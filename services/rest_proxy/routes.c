@@ -55,6 +55,11 @@ static const struct route {
     {"GET " CLUSTER, v3_clusters},
     {"GET " CLUSTER "/brokers", v3_brokers},
     {"GET " CLUSTER "/brokers/{broker}", v3_brokers},
+    {"GET " CLUSTER "/brokers/{broker}/partition-replicas", v3_broker_replicas},
+    {"GET " CLUSTER "/acls", v3_acls},
+    {"GET " CLUSTER "/consumer-groups", v3_groups},
+    {"GET " CLUSTER "/consumer-groups/{name}", v3_groups},
+    {"GET " TOPIC "/partitions/{partition}/reassignment", v3_reassignments},
     {"GET " CLUSTER "/topics", v3_topics},
     {"POST " CLUSTER "/topics", v3_create_topic},
     {"GET " TOPIC, v3_topics},
@@ -164,7 +169,6 @@ rest_handler *rest_route(struct rest_exchange *exchange)
     }
     task_fail(task, has_path ? REST_BAD_METHOD : REST_NOT_FOUND, "%s",
               has_path          ? "HTTP 405 Method Not Allowed"
-              : exchange->is_v3 ? "HTTP 404 Not Found. Of v3, this proxy has clusters, brokers, "
-                                  "topics, partitions, replicas, configs and records."
+              : exchange->is_v3 ? "HTTP 404 Not Found. docs/rest-proxy.md lists the routes of v3."
                                 : "HTTP 404 Not Found");
 }

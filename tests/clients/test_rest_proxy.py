@@ -6,6 +6,7 @@ import base64
 import importlib
 import json
 import os
+import random
 import shutil
 import subprocess
 import sys
@@ -26,12 +27,15 @@ from rest_proxy import Standalone, add_to, in_broker, media_type
 registry.enter_venv()
 
 from confluent_kafka import Consumer, Producer, TopicPartition
-from confluent_kafka.schema_registry import SchemaRegistryClient, avro, protobuf
+from confluent_kafka.schema_registry import SchemaRegistryClient, avro, json_schema, protobuf
 from confluent_kafka.serialization import SerializationContext
 from grpc_tools import protoc
+from jsonschema import Draft202012Validator
 
+OPTIONS = None
 TAGS = {"*": "node"}
 AVRO = registry.record("User", name="string", age=["null", "int"])
+JSON = '{"title":"A","type":"object","required":["a"]}'
 PROTO = """syntax = "proto3";
 message User { string first_name = 1; int64 age = 2; repeated int32 marks = 3; User boss = 4; }"""
 
@@ -75,6 +79,14 @@ def formats(url):
         {"name": "é", "age": 3},
         avro.AvroSerializer(schemas, AVRO),
         avro.AvroDeserializer(schemas),
+    )
+    yield (
+        "jsonschema",
+        JSON,
+        value,
+        value,
+        json_schema.JSONSerializer(JSON, schemas),
+        json_schema.JSONDeserializer(JSON),
     )
     yield (
         "protobuf",
@@ -135,6 +147,63 @@ def test_all_formats_in_a_process_of_its_own():
         Standalone(broker.bootstrap, SCHEMA_REGISTRY_URL=registry.of_broker(broker).url) as process,
     ):
         exchange(broker, process.api)
+
+
+VALUES = [None, True, 0, 1, 2.0, 2.5, -3, "", "a", "ab", "é1"]
+TYPES = ["null", "boolean", "integer", "number", "string", "array", "object"]
+
+
+def random_value(source, depth=0):
+    if depth > 1 or source.random() < 0.4:
+        return source.choice(VALUES)
+    items = [random_value(source, depth + 1) for _ in range(source.randrange(4))]
+    return items if source.random() < 0.5 else dict(zip(source.sample("abc", 3), items, strict=False))
+
+
+def random_schema(source, depth=0):
+    def one():
+        return random_schema(source, depth + 1)
+
+    if depth > 2 or (depth > 0 and source.random() < 0.15):
+        return source.random() < 0.7
+    makers = {
+        "type": lambda: source.sample(TYPES, 4),
+        "enum": lambda: [random_value(source) for _ in range(9)],
+        "const": lambda: random_value(source),
+        "minimum exclusiveMinimum maximum exclusiveMaximum": lambda: source.choice([0, 1, 2.5]),
+        "multipleOf": lambda: source.choice([2, 0.5]),
+        "minLength maxLength minItems maxItems minProperties maxProperties minContains maxContains": (
+            lambda: source.randrange(3)
+        ),
+        "pattern": lambda: source.choice(["^a", "b$", "\\d"]),
+        "uniqueItems": lambda: True,
+        "required": lambda: source.sample("abc", 1),
+        "dependentRequired": lambda: {"a": ["b"]},
+        "properties dependentSchemas patternProperties": lambda: {source.choice("abc"): one()},
+        "allOf anyOf oneOf prefixItems": lambda: [one(), one()],
+        "not if then else items contains additionalProperties propertyNames": one,
+        "unevaluatedProperties unevaluatedItems": one,
+    }
+    makers = {key: make for keys, make in makers.items() for key in keys.split()}
+    return {key: makers[key]() for key in source.sample(sorted(makers), 4)}
+
+
+def test_json_schemas_accept_what_pythons_validator_does():
+    source, outcomes = random.Random(OPTIONS.seed), set()
+    with in_broker() as (_, proxy):
+        path = proxy.cluster() + "/topics/t/records"
+        for number in range(150):
+            schema = {"$defs": {"x": random_schema(source)}, "$ref": "#/$defs/x"}
+            schema |= random_schema(source) | {"$schema": Draft202012Validator.META_SCHEMA["$id"]}
+            values = [random_value(source) for _ in range(20)]
+            values = [one for one in values if one is not None]  # null is no record
+            choice = {"type": "JSONSCHEMA", "schema": json.dumps(schema), "subject": f"s{number}"}
+            body = "".join(json.dumps({"value": choice | {"data": one}}) for one in values)
+            for value, line in zip(values, proxy.send("POST", path, body.encode())[1], strict=True):
+                expected = 200 if Draft202012Validator(schema).is_valid(value) else 400
+                assert line["error_code"] == expected, (schema, value, line)
+                outcomes.add(expected)
+    assert outcomes == {200, 400}
 
 
 def test_accepted_records_survive_restarts_and_kills():

@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import acls
 import cases
 import registry
-from client import Client, wait_for
+from client import Client, batch, wait_for
 from cluster import Cluster
 from http_api import Api
 from image_nodes import Stack
@@ -32,6 +32,7 @@ from sasl import password_of, plain_users
 OPTIONS = None
 USER = registry.record("User", name="string", age=(["null", "int"], None))
 ADA = {"name": "Ada", "age": {"int": 36}}
+NUMBERS = json.dumps({"properties": {"a": {"items": {"type": "integer"}}}})
 T0 = {"topic": "t", "partition": 0}
 
 
@@ -130,7 +131,8 @@ def test_a_bad_record_writes_and_registers_nothing():
             ("binary", {"value": "no base64"}, {}, 400, "records[1].value"),
             ("json", {"headers": []}, {}, 422, '"headers" is unknown'),
             ("json", {}, {"value_schema": USER}, 422, "Content-Type"),
-            ("jsonschema", {}, {}, 415, "not be validated"),
+            ("xml", {}, {}, 415, "Content-Type"),
+            ("jsonschema", {"value": {"a": [1, "x"]}}, {"value_schema": NUMBERS}, 400, "#/a/1"),
             ("avro", {"value": {"name": 1}}, {"value_schema": USER}, 400, "'name'"),
             ("avro", {"key": 1}, {"value_schema": USER}, 42201, "key_schema"),
             ("avro", {"value": 1}, {}, 42202, "value_schema"),
@@ -349,6 +351,34 @@ def test_v3_manages_topics_and_configs():
         assert proxy.error("DELETE", "/v3/clusters/other/topics/t") == 404
         proxy.call("DELETE", base + "/topics/t")
         assert proxy.error("DELETE", base + "/topics/t") == 40403
+
+
+def test_every_link_of_v3_leads_to_a_route():
+    def links(value):
+        for key, one in value.items() if isinstance(value, dict) else enumerate(value):
+            if key in ("related", "self"):
+                yield one
+            elif isinstance(one, dict | list):
+                yield from links(one)
+
+    with in_broker(acls.AUTHORIZER | {"super.users": "User:ANONYMOUS"}) as (broker, proxy):
+        proxy.produce("t", 1)
+        Instance(proxy, "a%2Fb", "t").take(1)
+        with Client(broker.port) as client:
+            acls.grant(client, acls.acl("a&b", acls.READ, acls.TOPIC, "t"))
+        found, waiting = {}, {proxy.url + "/v3/clusters"}
+        while waiting:
+            url = waiting.pop()
+            found[url] = proxy.get(url.removeprefix(proxy.url))
+            waiting |= set(links(found[url])) - set(found)
+        base = proxy.url + proxy.cluster()
+        (group,) = found[base + "/consumer-groups"]["data"]
+        assert (group["consumer_group_id"], group["state"]) == ("a/b", "STABLE")
+        (acl,) = found[base + "/acls"]["data"]
+        assert acl["principal"] == "User:a&b" and found[acl["metadata"]["self"]]["data"] == [acl]
+        assert proxy.get(proxy.cluster() + "/acls?operation=write")["data"] == []
+        replicas = found[base + "/brokers/1/partition-replicas"]["data"]
+        assert "t" in [one["topic_name"] for one in replicas]
 
 
 def test_v3_answers_each_record_of_a_stream():
@@ -573,6 +603,48 @@ def test_reads_of_any_size_return_each_record_once_across_a_failover():
             assert [one["value"][0] for one in found if one["partition"] == partition] == list(
                 range(60)
             )
+
+
+@cases.tag("ci")
+def test_consumers_lose_no_record_and_no_commit_in_restarts():
+    def step():
+        """Writes and reads a record of each partition, and commits."""
+        for partition in range(3):
+            cluster.produce("t", partition, batch([b"%d" % len(written)]))
+            written.append(len(written))
+        for group, (proxy, commits) in groups.items():
+            if proxy is proxies[1] and 1 not in cluster.running():
+                continue
+            if group not in readers:
+                readers[group] = Instance(proxy.wait(), group, "t", auto_commit_enable=commits)
+            while set(written) - set(seen[group]):
+                seen[group] += readers[group].values(1)
+            if not commits:
+                readers[group].post("/offsets")
+
+    cluster = Cluster(3, {PROPERTIES: "session.timeout.ms=6000"})
+    proxies = {node: add_to(cluster[node]) for node in cluster}
+    with cluster, Standalone(cluster.bootstrap) as process:
+        cluster.wait_brokers(3)
+        cluster.create_topic("t", 3)
+        groups = {
+            f"{name}-{commits}": (proxy, commits)
+            for name, proxy in (("inside", proxies[1]), ("outside", process.api))
+            for commits in (False, True)
+        }
+        written, readers, seen = [], {}, {group: [] for group in groups}
+        for end in (cluster.stop, cluster.kill):
+            for node in cluster:
+                step()
+                end(node)
+                if node == 1:
+                    del readers["inside-False"], readers["inside-True"]
+                step()
+                cluster.start(node)
+                cluster.wait_brokers(3)
+        step()
+        assert set(seen.pop("inside-True")) == set(written)  # a kill repeats the uncommitted ones
+        assert all(sorted(values) == written for values in seen.values()), seen
 
 
 def mutated(source, value):

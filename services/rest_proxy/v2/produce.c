@@ -63,7 +63,8 @@ static struct rest_schema *schema_of_body(struct rest_exchange *exchange, const 
         return NULL;
     }
     if (format < FORMAT_AVRO) {
-        task_fail(task, REST_UNPROCESSABLE, "A schema needs the Content-Type of avro or protobuf.");
+        task_fail(task, REST_UNPROCESSABLE,
+                  "A schema needs the Content-Type of avro, protobuf or jsonschema.");
     }
     return rest_schema_choose(exchange,
                               (struct schema_choice){format, side, text, (int32_t)id, -1});

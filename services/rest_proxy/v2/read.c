@@ -39,6 +39,7 @@ static const char *const media_types[] = {
     [FORMAT_STRING] = "application/vnd.kafka.string.v2+json",
     [FORMAT_AVRO] = "application/vnd.kafka.avro.v2+json",
     [FORMAT_PROTOBUF] = "application/vnd.kafka.protobuf.v2+json",
+    [FORMAT_JSONSCHEMA] = "application/vnd.kafka.jsonschema.v2+json",
 };
 
 /* False at the end of the Fetch response. */

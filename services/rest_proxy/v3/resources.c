@@ -32,6 +32,13 @@ struct v3_place v3_numbered(struct v3_place parent, const char *type, int32_t id
     return v3_below(parent, type, task_format(parent.exchange->task, "%d", id));
 }
 
+struct v3_place v3_child(struct v3_place parent, const char *type)
+{
+    parent.url = task_format(parent.exchange->task, "%s/%s", parent.url, type);
+    parent.name = task_format(parent.exchange->task, "%s/%s", parent.name, type);
+    return parent;
+}
+
 void v3_begin(struct v3_place place, const char *kind)
 {
     rest_put(place.exchange,

@@ -18,6 +18,9 @@ struct v3_place v3_open(struct rest_exchange *exchange);
 struct v3_place v3_below(struct v3_place parent, const char *type, const char *id);
 struct v3_place v3_numbered(struct v3_place parent, const char *type, int32_t id);
 
+/* The only item of its type below the parent. */
+struct v3_place v3_child(struct v3_place parent, const char *type);
+
 /* Begins an object, with the id of the cluster. The caller closes it. */
 void v3_begin(struct v3_place place, const char *kind);
 

@@ -1,4 +1,5 @@
 /* Topics, partitions and replicas in v3. */
+#include "client/admin/replicas.h"
 #include "client/admin/topics.h"
 
 #include "services/rest_proxy/json.h"
@@ -158,14 +159,16 @@ void v3_partitions(struct rest_exchange *exchange)
     rest_put(exchange, "]}");
 }
 
-static void put_replica(struct v3_place cluster, struct v3_place parent,
+static void put_replica(struct v3_place cluster, const char *topic,
                         const struct partition_info *partition, int32_t id)
 {
     struct rest_exchange *exchange = cluster.exchange;
+    struct v3_place parent =
+        v3_numbered(v3_below(cluster, "topic", topic), "partition", partition->index);
     v3_begin(v3_numbered(parent, "replica", id), "KafkaReplica");
     rest_put(exchange,
              ",'topic_name':%s,'partition_id':%d,'broker_id':%d,'is_leader':%c,'is_in_sync':%c",
-             exchange->parts[PART_TOPIC], partition->index, id, id == partition->leader,
+             topic, partition->index, id, id == partition->leader,
              ints_contain(partition->isr, id));
     v3_link(v3_numbered(cluster, "broker", id), "broker", "");
     rest_put(exchange, "}");
@@ -183,13 +186,81 @@ void v3_replicas(struct rest_exchange *exchange)
     if (wanted == NULL) {
         v3_begin_list(place, "KafkaReplica", "/replicas");
         EACH(replica, partition->replicas) {
-            put_replica(cluster, place, partition, *replica);
+            put_replica(cluster, topic->name, partition, *replica);
         }
         rest_put(exchange, "]}");
     } else if (text_to_int32(wanted, &id) && ints_contain(partition->replicas, id)) {
-        put_replica(cluster, place, partition, id);
+        put_replica(cluster, topic->name, partition, id);
     } else {
         task_fail(exchange->task, REST_NOT_FOUND, "Broker %s has no replica of %s-%d.", wanted,
                   topic->name, partition->index);
+    }
+}
+
+void v3_broker_replicas(struct rest_exchange *exchange)
+{
+    struct v3_place cluster = v3_open(exchange);
+    int32_t id = v3_broker(cluster)->id;
+    struct topic_infos topics;
+    rest_check(exchange, client_fetch_topics(exchange->client, NULL, exchange->arena, &topics));
+    v3_begin_list(v3_numbered(cluster, "broker", id), "KafkaReplica", "/partition-replicas");
+    EACH(topic, topics) {
+        EACH(partition, topic->partitions) {
+            if (ints_contain(partition->replicas, id)) {
+                put_replica(cluster, topic->name, partition, id);
+            }
+        }
+    }
+    rest_put(exchange, "]}");
+}
+
+static void put_ids(struct rest_exchange *exchange, const char *member, struct ints ids)
+{
+    rest_put(exchange, ",%s:[", member);
+    EACH(id, ids) {
+        rest_put(exchange, ",%d", *id);
+    }
+    rest_put(exchange, "]");
+}
+
+static void put_reassignment(struct v3_place cluster, const struct reassignment *move)
+{
+    struct rest_exchange *exchange = cluster.exchange;
+    struct v3_place partition =
+        v3_numbered(v3_below(cluster, "topic", move->key.topic), "partition", move->key.partition);
+    v3_begin(v3_child(partition, "reassignment"), "KafkaReassignment");
+    rest_put(exchange, ",'topic_name':%s,'partition_id':%d", move->key.topic, move->key.partition);
+    put_ids(exchange, "adding_replicas", move->adding);
+    put_ids(exchange, "removing_replicas", move->removing);
+    v3_link(partition, "replicas", "/replicas");
+    rest_put(exchange, "}");
+}
+
+/* In the path, "-" stands for all topics or partitions. */
+void v3_reassignments(struct rest_exchange *exchange)
+{
+    struct v3_place cluster = v3_open(exchange);
+    const char *topic = exchange->parts[PART_TOPIC];
+    struct reassignments moves = {0};
+    bool is_list = same_text(exchange->parts[PART_PARTITION], "-");
+    struct reassignment one = {
+        {topic, is_list ? -1 : rest_partition(exchange, rest_topic(exchange))->index}};
+    rest_check(exchange, admin_list_reassignments(exchange->client, exchange->arena, &moves));
+    if (is_list) {
+        v3_begin_list(v3_below(cluster, "topic", topic), "KafkaReassignment",
+                      "/partitions/-/reassignment");
+    }
+    EACH(move, moves) {
+        bool is_of_topic = same_text(move->key.topic, topic);
+        if (is_list && (is_of_topic || same_text(topic, "-"))) {
+            put_reassignment(cluster, move);
+        } else if (is_of_topic && move->key.partition == one.key.partition) {
+            one = *move;
+        }
+    }
+    if (is_list) {
+        rest_put(exchange, "]}");
+    } else {
+        put_reassignment(cluster, &one);
     }
 }

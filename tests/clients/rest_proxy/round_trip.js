@@ -20,7 +20,7 @@ const topic = kafka.topic(format);
 await promisify(topic.produce).call(topic, ...message);
 
 const group = kafka.consumer(`node-${format}`);
-if (format === "json" || format === "protobuf") group.schemaClass = schema;
+if (format !== "binary" && format !== "avro") group.schemaClass = schema;
 const instance = await promisify(group.join).call(group, {
   format,
   "auto.offset.reset": "smallest",
