@@ -81,6 +81,13 @@ def test_a_loading_coordinator_fails_no_classic_member():
             assert client.call("Heartbeat", 1, **member)["errorCode"] == NONE
 
 
+@cases.tag("ci")
+def test_a_producer_id_without_a_controller_is_retriable_for_all_clients():
+    with Cluster(2, voters=1) as cluster, cluster.connect(2) as client:
+        cluster.kill(1)
+        assert client.init_producer_id()[0] == LOADING
+
+
 def stop_together(cluster, nodes):
     """Pauses the nodes first, so that each has the signal before another one reacts to its own."""
     for node in nodes:

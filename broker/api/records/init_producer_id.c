@@ -69,10 +69,9 @@ static void block_came(struct controller_call *call, int16_t error, struct view 
     assert(ids->asking);
     assert(ids->next == ids->end);
     ids->asking = false;
-    if (error == KAFKA_NONE && !read_block(ids, body)) {
-        error = KAFKA_COORDINATOR_LOAD_IN_PROGRESS; /* retriable */
-    }
-    give(ids, error == KAFKA_NOT_CONTROLLER ? KAFKA_COORDINATOR_LOAD_IN_PROGRESS : error);
+    /* As in Kafka, whatever went wrong: some clients fail on REQUEST_TIMED_OUT. */
+    bool has_block = error == KAFKA_NONE && read_block(ids, body);
+    give(ids, has_block ? KAFKA_NONE : KAFKA_COORDINATOR_LOAD_IN_PROGRESS);
     if (!list_is_empty(&ids->waiting)) {
         ask(call->shard, ids);
     }
