@@ -17,7 +17,7 @@ import cases
 import toolchains
 from client import Client, wait_for
 from cluster import Cluster
-from kafka_peer import KafkaBroker, java_command
+from kafka_peer import KafkaBroker, KafkaNode
 from kcat import kcat
 from leash import on_leash
 from mirroring import PRODUCER_ID_BASE, SMALL, Mirror, read_log, wait_equal
@@ -28,28 +28,6 @@ TAGS = {"*": "slow"}
 TOPIC, PARTITIONS, WAIT_S = "orders", 6, 180
 CODECS = ("none", "zstd")
 CONTROL = 0x20
-
-
-class KafkaNode(KafkaBroker):
-    """A node of a Cluster with a static quorum."""
-
-    start_timeout_s = WAIT_S
-
-    def __init__(self, overrides, **arguments):
-        own = {"process.roles": "broker,controller", "controller.listener.names": "CONTROLLER"}
-        super().__init__(overrides=overrides | own | {"min.insync.replicas": 2}, **arguments)
-
-    def command(self):
-        settings = self.overrides | {"log.dirs": self.data_dir}
-        Path(self.config).write_text("".join(f"{k}={v}\n" for k, v in settings.items()))
-        if not os.path.exists(self.data_dir):
-            words = ("format", "-c", self.config, "--cluster-id=" + settings["cluster.id"])
-            subprocess.run(java_command("kafka.tools.StorageTool", *words), check=True)
-        return java_command("kafka.Kafka", self.config, heap="512m", log="broker")
-
-    def stop(self):
-        """The last node has no quorum for a controlled shutdown."""
-        self.kill9()
 
 
 class StockClient:

@@ -139,3 +139,26 @@ class KafkaBroker(ottla.Broker):
             time.sleep(0.1)
 
     starts_seen = 0
+
+
+class KafkaNode(KafkaBroker):
+    """A node of a Cluster with a static quorum."""
+
+    start_timeout_s = 180
+
+    def __init__(self, overrides, **arguments):
+        own = {"process.roles": "broker,controller", "controller.listener.names": "CONTROLLER"}
+        super().__init__(overrides=overrides | own | {"min.insync.replicas": 2}, **arguments)
+
+    def command(self):
+        settings = self.overrides | {"log.dirs": self.data_dir}
+        with open(self.config, "w") as out:
+            out.writelines(f"{key}={value}\n" for key, value in settings.items())
+        if not os.path.exists(self.data_dir):
+            words = ("format", "-c", self.config, "--cluster-id=" + settings["cluster.id"])
+            subprocess.run(java_command("kafka.tools.StorageTool", *words), check=True)
+        return java_command("kafka.Kafka", self.config, heap="512m", log="broker")
+
+    def stop(self):
+        """The last node has no quorum for a controlled shutdown."""
+        self.kill9()
