@@ -41,8 +41,10 @@ enum kafka_error modern_check_commit(const struct modern_group *group,
     if (!modern_has_offsets(group)) {
         return KAFKA_GROUP_ID_NOT_FOUND;
     }
-    if (group->is_ending) {
-        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+    if (group->is_ending) { /* clients of TxnOffsetCommit v0 and v1 fail on the second error */
+        return committer->is_transactional && committer->version < 2
+                   ? KAFKA_COORDINATOR_NOT_AVAILABLE
+                   : KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
     bool is_anonymous = committer->epoch == -1 && committer->member_id.length == 0 &&
                         committer->instance_id.data == NULL;
