@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/min_max.h"
 
 #define GROUP partition_groups_record_partition_group
 
@@ -139,10 +140,15 @@ uint32_t placement_cap(const struct command *command, const struct topic_image *
     enum config_key key = is_internal ? CONFIG_OTTLA_INTERNAL_TOPIC_PARTITION_GROUPS
                                       : CONFIG_OTTLA_TOPIC_PARTITION_GROUPS;
     bool shares = topic != NULL && topic->group_count < (uint32_t)topic->partition_count;
-    bool separates = config_origin(config, key) == CONFIG_ORIGIN_DEFAULT && !shares &&
-                     count_after <= PLACEMENT_SEPARATE_MAX &&
-                     has_several_nodes(command->controller);
-    return separates ? PLACEMENT_SEPARATE_MAX : (uint32_t)config_int(config, key);
+    uint32_t cap = (uint32_t)config_int(config, key);
+    if (config_origin(config, key) != CONFIG_ORIGIN_DEFAULT ||
+        !has_several_nodes(command->controller)) {
+        return cap;
+    }
+    if (!shares && count_after <= PLACEMENT_SEPARATE_MAX) {
+        return PLACEMENT_SEPARATE_MAX;
+    }
+    return (uint32_t)max_u64(cap, (uint64_t)command->broker_count * PLACEMENT_GROUPS_PER_BROKER);
 }
 
 enum status placement_spread(struct command *command, const struct topic_image *topic,

@@ -43,11 +43,12 @@ MUST_USE struct refusal placement_reach(const struct command *command, int32_t r
 /* The `cap` for a topic that is to have `count_after` partitions; `topic` is null for a new one.
  * Unless a cap is configured, a cluster gives each partition of a topic with up to
  * PLACEMENT_SEPARATE_MAX its own partition group, so that each can be reassigned alone. A wider
- * topic would share groups anyway, and so keeps the low default. */
+ * topic would share groups anyway. It gets the low default, or enough for the shards of each
+ * broker. */
 uint32_t placement_cap(const struct command *command, const struct topic_image *topic,
                        bool is_internal, const struct topic_override *overrides,
                        uint32_t override_count, int32_t count_after);
 
-enum { PLACEMENT_SEPARATE_MAX = 1024 };
+enum { PLACEMENT_SEPARATE_MAX = 1024, PLACEMENT_GROUPS_PER_BROKER = 16 };
 
 #endif

@@ -322,6 +322,7 @@ START_TEST(a_cluster_separates_up_to_1024_partitions)
     } cases[] = {{1, NULL, 1024, 64},
                  {2, NULL, 1024, 1024},
                  {2, NULL, 1025, 64},
+                 {7, NULL, 1025, 7 * 16},
                  {2, "ottla.topic.partition.groups=64", 100, 64},
                  {1, "controller.quorum.voters=1@a:1,2@b:1", 100, 100}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
