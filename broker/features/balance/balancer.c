@@ -30,6 +30,7 @@ struct balancer {
     struct list waits;
     struct sample_wait step_wait;
     struct metadata_command command;
+    struct move_queue queue;
     uint64_t stepped_ms;
     bool is_stepping;
     bool is_busy;
@@ -61,6 +62,7 @@ static struct balancer *balancer_of(struct broker *broker)
     if (is_active(broker) && balancer->term != raft_term(group_raft(broker->metadata->group))) {
         balancer->term = raft_term(group_raft(broker->metadata->group));
         samples_free(&balancer->samples);
+        move_queue_clear(&balancer->queue);
     }
     return balancer;
 }
@@ -145,7 +147,7 @@ static void run_step(struct metadata_command *command, struct image *image,
     }
     arena_init(&arena, SIZE_MAX / 2);
     struct model model = balancer_model(balancer->broker, &arena);
-    balancer->is_busy = balance_step(&model, records);
+    balancer->is_busy = balance_step(&model, &balancer->samples, &balancer->queue, records);
     balance_warnings(&model, true, warnings);
     for (int i = 0; i < BALANCE_MAX_WARNINGS; i++) {
         if (warnings[i].data != NULL && !balancer->has_warned[i]) {
@@ -163,6 +165,22 @@ static void end_step(struct metadata_command *command, int16_t error)
     assert(balancer->is_stepping);
     balancer->is_stepping = false;
     balancer->stepped_ms = clock_monotonic_ms();
+}
+
+static void run_advance(struct metadata_command *command, struct image *image,
+                        struct record_list *records)
+{
+    struct balancer *balancer = container_of(command, struct balancer, command);
+    if (is_active(balancer->broker) && requests_get(image, REQUEST_PAUSE, "") == 0) {
+        move_queue_advance(&balancer_of(balancer->broker)->queue, image, &balancer->samples,
+                           clock_monotonic_ms(), records);
+    }
+}
+
+static void end_advance(struct metadata_command *command, int16_t error)
+{
+    (void)error;
+    container_of(command, struct balancer, command)->is_stepping = false;
 }
 
 static void submit_step(struct sample_wait *wait)
@@ -202,12 +220,18 @@ void balancer_tick(struct broker *broker, uint64_t now_ms)
         balancer->is_stepping = true;
         balancer->step_wait.done = submit_step;
         balancer_await_samples(broker, &balancer->step_wait);
+    } else if (has_work && !balancer->is_stepping && move_queue_is_due(&balancer->queue, image)) {
+        balancer->is_stepping = true;
+        balancer->command = (struct metadata_command){.run = run_advance, .done = end_advance};
+        metadata_submit(&broker->shards[0], &balancer->command);
     }
 }
 
 void balancer_wake(struct broker *broker)
 {
-    balancer_of(broker)->is_busy = true;
+    struct balancer *balancer = balancer_of(broker);
+    balancer->is_busy = true;
+    move_queue_clear(&balancer->queue);
 }
 
 void balancer_free(struct broker *broker)
@@ -215,6 +239,7 @@ void balancer_free(struct broker *broker)
     if (broker->balancer != NULL) {
         assert(broker->balancer->calls == 0);
         samples_free(&broker->balancer->samples);
+        move_queue_clear(&broker->balancer->queue);
         free(broker->balancer);
     }
 }

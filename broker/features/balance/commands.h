@@ -3,6 +3,7 @@
 #define OTTLA_BROKER_FEATURES_BALANCE_COMMANDS_H
 
 #include "broker/features/balance/model.h"
+#include "broker/features/balance/move_queue.h"
 
 enum { BALANCE_MAX_WARNINGS = 6 };
 
@@ -11,9 +12,11 @@ MUST_USE struct refusal balance_alter(struct model *model,
                                       const struct alter_balance_request *request,
                                       struct record_list *records);
 
-/* step.c: starts the next reassignments, and removes the requests that are fulfilled. Returns
- * whether any reassignment of the balancer can make progress. */
-bool balance_step(struct model *model, struct record_list *records);
+/* step.c: replaces the queue by a new plan, starts its first reassignments, and removes the
+ * requests that are fulfilled. Returns whether any reassignment of the balancer can make
+ * progress. */
+bool balance_step(struct model *model, struct samples *samples, struct move_queue *queue,
+                  struct record_list *records);
 
 /* describe.c: the response borrows from the model. */
 void balance_describe(struct model *model, const struct describe_balance_request *request,
