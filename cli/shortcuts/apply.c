@@ -22,6 +22,7 @@ static const struct option_spec apply_options[] = {
      OPTION_REPEATS},
     {"dry-run|n", NULL, "Print the changes, and make none."},
     {"add-partitions", NULL, "Add partitions to existing topics, which moves their keys."},
+    {"keep-partitions", NULL, "Only warn if a topic has more partitions than the file says."},
     {"change-replication", NULL, "Change the replication factor of existing topics, on Ottla."},
     {"no-wait", NULL, "Do not wait until their replicas have moved.", 0, "change-replication"},
     {"update-passwords", NULL, "Also set the passwords of existing users."},
@@ -68,7 +69,11 @@ static void report(struct apply *apply, enum apply_event event, const char *plac
 {
     const struct output *output = apply->context;
     (void)code;
-    if (event != APPLY_CHANGE) {
+    if (event == APPLY_DIFFERENCE) {
+        if (apply->is_check) { /* the real pass would repeat it */
+            print_error(apply->arena, text_format(apply->arena, "WARN %s: %s", place, text));
+        }
+    } else if (event == APPLY_FAILURE) {
         print_error(apply->arena, text_format(apply->arena, "%s: %s", place, text));
     } else if (apply->is_check != options_has(output->command->options, "dry-run")) {
         return;
@@ -148,6 +153,7 @@ static int run_apply(struct command *command)
                           registry_access_of(&registry),
                           .is_check = true,
                           .adds_partitions = options_has(given, "add-partitions"),
+                          .keeps_partitions = options_has(given, "keep-partitions"),
                           .updates_passwords = options_has(given, "update-passwords"),
                           .replicate = options_has(given, "change-replication") ? replicate : NULL,
                           .report = report,

@@ -10,7 +10,7 @@
 
 enum apply_event {
     APPLY_CHANGE,     /* made, or in a check one that is due */
-    APPLY_DIFFERENCE, /* left as it is, because of `only_creates` */
+    APPLY_DIFFERENCE, /* left as it is, because of `only_creates` or `keeps_partitions` */
     APPLY_FAILURE,
 };
 
@@ -22,6 +22,7 @@ struct apply {
     bool is_check;
     bool only_creates;
     bool adds_partitions;
+    bool keeps_partitions; /* more partitions than declared are no failure */
     bool updates_passwords;
     /* Changes a replication factor; a failure is the client's. Null: that is not allowed. */
     bool (*replicate)(struct apply *apply, const char *topic, int32_t factor);

@@ -104,12 +104,17 @@ static void update_layout(struct apply *apply, const struct manifest_topic *topi
                                                   topic->partitions, NULL),
                       topic->place, "give topic %s %d partitions instead of %d", topic->name,
                       topic->partitions, partitions);
+    } else if (topic->partitions > 0 && topic->partitions < partitions && apply->keeps_partitions) {
+        apply_report(apply, APPLY_DIFFERENCE, topic->place,
+                     "topic %s is declared with partitions=%d, and keeps its %d.", topic->name,
+                     topic->partitions, partitions);
     } else if (topic->partitions > 0 && topic->partitions != partitions) {
         report_mismatch(
             apply, topic, "partitions", topic->partitions, partitions,
             topic->partitions > partitions
                 ? ". More partitions move keys; allow that with --add-partitions."
-                : ". Partitions cannot be removed; correct the file, or use a new topic.");
+                : ". Partitions cannot be removed; correct the file, use a new topic, or accept "
+                  "them with --keep-partitions.");
     }
     int32_t factor = topic->replication_factor;
     if (factor > 0 && factor != replicas && apply->replicate != NULL) {

@@ -246,6 +246,12 @@ def test_risky_updates_need_a_flag_and_other_settings_stay():
                 "config": {"segment.ms": 3600000, "retention.ms": 86400000},
             }
         ]
+        assert apply("partitions: 2", "--add-partitions").returncode == 1
+        assert apply("partitions: 4", "--keep-partitions").returncode == 1
+        done = apply("partitions: 2, config: {retention.ms: 2d}", "--keep-partitions")
+        assert done.returncode == 0 and done.stderr.count("keeps its 3") == 1, done
+        (topic,) = yaml.safe_load(output("export", "-b", f"127.0.0.1:{dev.port()}"))["topics"]
+        assert (topic["partitions"], topic["config"]["retention.ms"]) == (3, 172800000)
 
 
 def test_a_dev_cluster_enforces_the_files_users_and_acls():

@@ -3,10 +3,13 @@
 {{- $_ := set $hooks "provision" "post-install,post-upgrade,post-rollback" }}
 {{- $own := .Values.hooks | default dict }}
 {{- $podLabels := merge (include "ottla.labels" . | fromYaml) ($own.podLabels | default dict) .Values.podLabels }}
+{{- $account := include "ottla.serviceAccount" . }}
+{{- /* An account that this change creates does not exist before it, as at Argo CD's first sync. */}}
+{{- $isNew := and (dig "create" true .Values.serviceAccount) (not (lookup "v1" "ServiceAccount" .Release.Namespace $account)) }}
 {{- range $step, $events := $hooks }}
 {{- $annotations := merge (dict "helm.sh/hook" $events) ($own.annotations | default dict) (dict
   "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded"
-  "helm.sh/hook-output-log-policy" "hook-failed") }}
+  "helm.sh/hook-output-log-policy" (eq $step "provision" | ternary "hook-failed,hook-succeeded" "hook-failed")) }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -18,6 +21,9 @@ spec:
     metadata: {{- include "ottla.labelsAndAnnotations" (dict "root" $ "labels" $podLabels "annotations" $own.podAnnotations) | nindent 6 }}
     spec:
       {{- include "ottla.pod" $ | nindent 6 }}
+      {{- if not (and $isNew (eq $step "pre-upgrade")) }}
+      serviceAccountName: {{ quote $account }}
+      {{- end }}
       {{- with ($.Values.affinity).nodeAffinity }}
       affinity: {nodeAffinity: {{ toJson . }}}
       {{- end }}
