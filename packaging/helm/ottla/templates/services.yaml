@@ -24,6 +24,16 @@ spec:
     - {name: kafka, port: 9092, targetPort: kafka}
     - {name: controller, port: 9093, targetPort: controller}
     - {name: http, port: 9404, targetPort: http}
+---
+# Its name exists while a pod is ready and not terminating. The preStop hook looks it up.
+apiVersion: v1
+kind: Service
+metadata: {{- include "ottla.metadata" (dict "root" . "suffix" "-ready") | nindent 2 }}
+spec:
+  clusterIP: None
+  selector: {{- include "ottla.selector" . | nindent 4 }}
+  ports:
+    - {name: internal, port: 9091, targetPort: internal}
 {{- if .Values.mqtt.enabled }}
 ---
 apiVersion: v1
