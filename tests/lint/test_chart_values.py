@@ -4,8 +4,10 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 import yaml
@@ -19,6 +21,9 @@ from ottla import TOP
 ON = {"enabled": True}
 TLS = {"tls": {**ON, "secret": "certificate"}}
 SASL = {"sasl": {**ON, "secret": "passwords"}}
+PROXIED = {**ON, "type": "ClusterIP", "host": "kafka-{id}.example.com"}
+CHART = "packaging/helm/ottla"
+RELEASES = ("dd67d6515780aa3e8c95dbc045acfc40d37ebe54", "8c2a3f33c608faa862dc5a305e371ecd9db659ca")
 BLANK = re.compile(r"\bnull\b|<nil>|<no value>|[:,] [\]},]|(: |=)$")
 MISTAKES = [
     ({"replica": 3}, "'replica'"),
@@ -33,6 +38,11 @@ MISTAKES = [
     ({"config": {"listeners": "PLAINTEXT://:1"}}, "may not set listeners"),
     ({**SASL, "config": {"ottla.http.listener.name": ""}}, "may not set"),
     ({"external": {**ON, "type": "LoadBalancer"}}, "external.host"),
+    ({"external": {**ON, "type": "ClusterIP", "host": "kafka.example.com"}}, "with {id}"),
+    ({"external": {**PROXIED, "sourceRanges": ["10.0.0.0/8"]}}, "needs external.type=LoadBalancer"),
+    ({"external": {**PROXIED, "port": 65536}}, "/external/port"),
+    ({"external": {**ON, "port": 443}}, "external.firstNodePort"),
+    ({"rack": {"enabled": False, "fetchFromFollower": True}}, "needs rack.enabled"),
     ({"store": {"backupIntervalHours": 1}}, "needs store.url"),
     ({"fullnameOverride": "a.b"}, "no dot"),
     ({"commonLabels": {"app.kubernetes.io/component": "broker"}}, "sets the label"),
@@ -43,9 +53,9 @@ MISTAKES = [
 ]
 
 
-def template(values):
+def template(values, chart=CHART):
     helm = conda.programs("kubernetes-helm==4.2.0") + "/helm"
-    words = [helm, "template", "my", Path(TOP, "packaging/helm/ottla"), "--values", "-"]
+    words = [helm, "template", "my", Path(TOP, chart), "--values", "-"]
     return subprocess.run(words, input=json.dumps(values), capture_output=True, text=True)
 
 
@@ -88,11 +98,11 @@ def test_the_usual_values_reach_their_objects():
         assert main["securityContext"]["capabilities"] == {"drop": ["ALL"]}
         assert pod["imagePullSecrets"] == [{"name": "own"}, {"name": "shared"}]
         assert pod["affinity"]["nodeAffinity"] == values["affinity"]["nodeAffinity"]
-        assert pod["schedulerName"] == "other"
+        assert (pod["schedulerName"], pod["serviceAccountName"]) == ("other", "existing")
     assert hook["spec"]["containers"][0]["resources"] == values["hooks"]["resources"]
     assert job["metadata"]["annotations"]["helm.sh/hook-weight"] == "5"
     pod = broker["spec"]
-    assert (brokers["spec"]["replicas"], pod["serviceAccountName"]) == (5, "existing")
+    assert brokers["spec"]["replicas"] == 5
     (spread,) = pod["topologySpreadConstraints"]
     assert (spread["maxSkew"], spread["labelSelector"]) == (2, brokers["spec"]["selector"])
     assert "podAntiAffinity" in pod["affinity"]
@@ -128,6 +138,42 @@ def test_a_restore_reads_the_store_or_its_own_url():
     assert [found["ottla.restore." + key] for key in keys] == ["s3://old", "name", "true", "false"]
 
 
+def test_no_hook_needs_an_account_before_it_exists():
+    def accounts(values):
+        objects, steps = render(values), ("pre-upgrade", "pre-rollback", "provision")
+        pods = [objects["Job/my-ottla-" + step]["spec"]["template"]["spec"] for step in steps]
+        return [pod.get("serviceAccountName") for pod in pods]
+
+    assert accounts({}) == [None, "my-ottla", "my-ottla"]
+    assert accounts({"serviceAccount": {"create": False, "name": "own"}}) == ["own"] * 3
+
+
+def test_the_external_port_is_served_and_advertised():
+    for kind in ("ClusterIP", "LoadBalancer"):
+        for given, port in (({}, 9094), ({"port": 443}, 443)):
+            objects = render({"external": {**PROXIED, "type": kind, **given}})
+            service = objects["Service/my-ottla-external-2"]["spec"]
+            assert (service["type"], service["ports"][0]["port"]) == (kind, port)
+            (broker,) = objects["StatefulSet/my-ottla"]["spec"]["template"]["spec"]["containers"]
+            assert {"name": "EXTERNAL_PORT", "value": str(port)} in broker["env"]
+
+
+def test_the_values_of_earlier_releases_give_the_same_objects():
+    """`helm upgrade --reuse-values` takes the defaults of the installed chart."""
+    selector = {"replica.selector.class": "org.apache.kafka.common.replica.LeaderSelector"}
+    values = {"external": {**PROXIED, "type": "LoadBalancer"}, "config": selector}
+    for commit in RELEASES:
+        words = ["git", "show", f"{commit}:{CHART}/values.yaml"]
+        old = subprocess.run(words, cwd=TOP, capture_output=True, text=True)
+        if old.returncode != 0:
+            raise cases.Skip("needs the git history: " + old.stderr)
+        with tempfile.TemporaryDirectory() as folder:
+            chart = shutil.copytree(Path(TOP, CHART), Path(folder, "ottla"))
+            (chart / "values.yaml").write_text(old.stdout)
+            done = template(values, chart)
+        assert done.returncode == 0 and done.stdout == template(values).stdout, done.stderr
+
+
 def paths_of(values, parent=()):
     for key, value in values.items():
         yield (*parent, key)
@@ -143,7 +189,7 @@ def replaced(values, path, value):
 @cases.tag("slow")
 def test_any_value_may_be_null():
     """The result is that of the default, of false or of an empty value; or a named mistake."""
-    defaults = yaml.safe_load(Path(TOP, "packaging/helm/ottla/values.yaml").read_text())
+    defaults = yaml.safe_load(Path(TOP, CHART, "values.yaml").read_text())
     features = dict.fromkeys(("external", "registry", "mqtt", "serviceMonitor", "restore"), ON)
     values = {**TLS, **SASL, **features, "store": {"url": "s3://b"}, "topics": [{"name": "t"}]}
     usual = template(values).stdout

@@ -36,6 +36,7 @@ rack:
   # Sets broker.rack to this label of the pod's node. It needs a ClusterRole that may get nodes.
   enabled: true
   label: topology.kubernetes.io/zone
+  fetchFromFollower: false # a consumer with client.rack reads from the replica in that zone
 
 # How pods spread: `preferred`, or `required`, which leaves a pod pending instead.
 spread:
@@ -87,8 +88,9 @@ users: []
 # A Service for each pod, for clients outside Kubernetes. {id} stands for the pod's number.
 external:
   enabled: false
-  type: NodePort # or LoadBalancer, on port 9094
+  type: NodePort # or LoadBalancer, or ClusterIP behind one proxy that routes by TLS name
   host: "" # such as kafka-{id}.example.com; for NodePort the default is the node's IP address
+  port: 9094 # for LoadBalancer and ClusterIP: the port of the Services, and the advertised one
   firstNodePort: 30094
   annotations: {}
   sourceRanges: [] # for LoadBalancer

@@ -12,7 +12,7 @@ if ((id < VOTERS)); then
   listeners+=,CONTROLLER://:9093
 fi
 if [ -n "${EXTERNAL_HOST-}" ]; then
-  host=${EXTERNAL_HOST//'{id}'/$id} port=9094
+  host=${EXTERNAL_HOST//'{id}'/$id} port=${EXTERNAL_PORT:-9094}
   [[ $host != *:* ]] || host="[$host]"
   [ -z "${FIRST_NODE_PORT-}" ] || port=$((FIRST_NODE_PORT + id))
   listeners+=,EXTERNAL://:9094

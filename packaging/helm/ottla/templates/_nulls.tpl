@@ -25,7 +25,7 @@ tls: {enabled: false}
 sasl: {enabled: false, superUsers: []}
 topics: []
 users: []
-external: {enabled: false, type: NodePort, host: "", firstNodePort: 30094, sourceRanges: []}
+external: {enabled: false, type: NodePort, host: "", port: 9094, firstNodePort: 30094, sourceRanges: []}
 console: {allowedHosts: []}
 registry: {enabled: false}
 mqtt: {enabled: false, serviceType: ClusterIP}

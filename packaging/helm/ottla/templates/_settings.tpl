@@ -18,6 +18,9 @@ listener.security.protocol.map: {{ with $protocols }}CLIENT:{{ .client }},INTERN
 ottla.http.listener: ":9404"
 ottla.http.allowed.hosts: {{ concat $hosts .Values.console.allowedHosts | join "," }}
 ottla.balance.enable: {{ .Values.balance.enabled }}
+{{- if .Values.rack.fetchFromFollower }}
+replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector
+{{- end }}
 {{- if or .Values.tls.enabled .Values.sasl.enabled }}
 ottla.http.listener.name: CLIENT
 {{- end }}

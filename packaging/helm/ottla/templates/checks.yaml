@@ -74,12 +74,20 @@
     {{- fail (printf "The replicationFactor of topic %s exceeds replicas." .name) }}
   {{- end }}
 {{- end }}
-{{- if eq $v.external.type "LoadBalancer" }}
-  {{- if and $v.external.enabled (not (contains "{id}" $v.external.host)) }}
-    {{- fail "A LoadBalancer needs external.host with {id}, such as kafka-{id}.example.com." }}
+{{- with $v.external }}
+  {{- if eq .type "NodePort" }}
+    {{- if ne (int .port) 9094 }}
+      {{- fail "external.port needs external.type=LoadBalancer or ClusterIP. For NodePort, set external.firstNodePort." }}
+    {{- end }}
+  {{- else if and .enabled (not (contains "{id}" .host)) }}
+    {{- fail (printf "A %s needs external.host with {id}, such as kafka-{id}.example.com." .type) }}
   {{- end }}
-{{- else if $v.external.sourceRanges }}
-  {{- fail "external.sourceRanges needs external.type=LoadBalancer." }}
+  {{- if and .sourceRanges (ne .type "LoadBalancer") }}
+    {{- fail "external.sourceRanges needs external.type=LoadBalancer." }}
+  {{- end }}
+{{- end }}
+{{- if and $v.rack.fetchFromFollower (not $v.rack.enabled) }}
+  {{- fail "rack.fetchFromFollower needs rack.enabled." }}
 {{- end }}
 {{- with $v.store }}
   {{- if and .url .claim }}{{ fail "Set only one of store.url and store.claim." }}{{ end }}

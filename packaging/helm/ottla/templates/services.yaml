@@ -62,7 +62,7 @@ spec:
   {{- end }}
   ports:
     - name: external
-      port: 9094
+      port: {{ $external.port }}
       targetPort: external
       {{- if eq $external.type "NodePort" }}
       nodePort: {{ add $external.firstNodePort $id }}

@@ -81,6 +81,8 @@ spec:
               {{- end }}
             {{- if eq .type "NodePort" }}
             - {name: FIRST_NODE_PORT, value: {{ quote .firstNodePort }}}
+            {{- else }}
+            - {name: EXTERNAL_PORT, value: {{ quote .port }}}
             {{- end }}
             {{- end }}
             {{- end }}
