@@ -1,11 +1,14 @@
-"""Helm and a real Kubernetes control plane: etcd, API server, controllers and scheduler.
+"""Helm, kubectl and a Kubernetes control plane: etcd, API server, controllers and scheduler.
 
-They listen on the loopback interface of engine.py's network namespace. There is no kubelet, which
-would change the machine's kernel settings; pod_runner.py takes its place.
+They run in engine.py's namespaces, which reach no other host, and end with them. nodes.py adds the
+kubelets.
 """
 
+import atexit
+import functools
 import json
 import os
+import shutil
 import ssl
 import subprocess
 import urllib.error
@@ -13,23 +16,45 @@ import urllib.request
 from pathlib import Path
 
 import engine
+
 import conda
 from client import wait_for
 from ottla import TOP
 
 CHART = os.path.join(TOP, "packaging", "helm", "ottla")
-PACKAGES = ("kubernetes-helm==4.2.0", "kubernetes-server==1.34.3", "etcd==3.4.16")
-HOME, ADDRESS, PORT, TOKEN = "/run/kubernetes", "10.90.0.1", 6443, "test-token"
-CERTIFICATE, KEY, CONFIG = (f"{HOME}/{name}" for name in ("tls.crt", "tls.key", "config"))
-CONTROLLERS = (
-    "statefulset,job,disruption,garbagecollector,serviceaccount,root-ca-cert-publisher,"
-    "persistentvolume-binder"
+HELM = "kubernetes-helm==4.2.0"
+PACKAGES = (
+    *(f"kubernetes-{part}==1.34.3" for part in ("server", "node", "client")),
+    "etcd==3.4.16",
+    "coredns==1.8.4",
 )
-ZONES = "aaabc"  # of the nodes
+HOME = Path(engine.STORE, "kubernetes")  # on a disk, and guarded by the store's lock
+CERTIFICATE, CONFIG = str(HOME / "tls.crt"), str(HOME / "config")
+BRIDGE, ADDRESS, PORT, TOKEN = "nodes", "10.90.0.1", 6443, "test-token"
+SERVICE_RANGE = "10.96.0.0/16"
+# Generous for a loaded machine, but below the 555 s that the chart's preStop hook may wait.
+DEADLINE_S = 400
+
+
+def until(what, check):
+    return wait_for(what, check, DEADLINE_S, 1)
 
 
 def install():
-    os.environ["PATH"] = conda.programs(*PACKAGES) + os.pathsep + os.environ["PATH"]
+    """While the package mirror is reachable."""
+    folders = (conda.programs(HELM), conda.programs(*PACKAGES), os.environ["PATH"])
+    os.environ["PATH"] = os.pathsep.join(folders)
+    shutil.rmtree(HOME, ignore_errors=True)
+    HOME.mkdir()
+    atexit.register(remove_home)
+
+
+def remove_home():
+    """The logs stay with the test's results."""
+    if results := os.environ.get("OTTLA_LOG_DIR"):
+        for log in (*HOME.glob("*.log"), *HOME.glob("node*/*.log")):
+            shutil.copy(log, Path(results, "-".join(log.relative_to(HOME).parts)))
+    shutil.rmtree(HOME)
 
 
 def make_certificate(folder, names):
@@ -39,28 +64,38 @@ def make_certificate(folder, names):
     return {name: Path(folder, name).read_text() for name in ("tls.crt", "tls.key")}
 
 
-def api(path, body=None, method=None, allowed=()):
-    """The response's JSON; with a status of `allowed` that is a Status object."""
+def request(path, body=None, method=None, timeout_s=60):
     kind = "application/strategic-merge-patch+json" if method == "PATCH" else "application/json"
-    request = urllib.request.Request(
+    message = urllib.request.Request(
         f"https://{ADDRESS}:{PORT}{path if path.startswith('/') else '/api/v1/' + path}",
         None if body is None else json.dumps(body).encode(),
         {"Authorization": "Bearer " + TOKEN, "Content-Type": kind},
         method=method,
     )
     context = ssl.create_default_context(cafile=CERTIFICATE)
+    return urllib.request.urlopen(message, timeout=timeout_s, context=context)
+
+
+def api(path, body=None, method=None, allowed=()):
+    """The response's JSON; with a status of `allowed` that is a Status object."""
     try:
-        with urllib.request.urlopen(request, timeout=60, context=context) as response:
+        with request(path, body, method) as response:
             return json.load(response)
     except urllib.error.HTTPError as error:
         assert error.code in allowed, f"{path}: {error.read()}"
         return json.load(error)
 
 
+def is_ready(status):
+    """Takes the status of a pod or a node."""
+    conditions = status.get("conditions", [])
+    return any((one["type"], one["status"]) == ("Ready", "True") for one in conditions)
+
+
 def helm(*words, values=None, check=True):
     options = () if values is None else ("--values", "-")
     return engine.run(
-        "helm", *words, *options, stdin=json.dumps(values), check=check, timeout_s=420
+        "helm", *words, *options, stdin=json.dumps(values), check=check, timeout_s=3 * DEADLINE_S
     )
 
 
@@ -69,24 +104,9 @@ def add_namespace(name):
     api("namespaces", {"metadata": {"name": name, "labels": labels}})
 
 
-def spawn(command):
-    with open(f"{HOME}/{command.split()[0]}.log", "w") as log:
-        return subprocess.Popen(command.split(), stdout=log, stderr=log)
-
-
-def add_machines():
-    room = {"cpu": "16", "memory": "64Gi", "pods": "100"}
-    for number, zone in enumerate(ZONES):
-        name = f"node{number}"
-        labels = {"kubernetes.io/hostname": name, "topology.kubernetes.io/zone": zone}
-        api("nodes", {"metadata": {"name": name, "labels": labels}, "status": {"capacity": room}})
-    for number in range(20):
-        spec = {
-            "capacity": {"storage": "20Gi"},
-            "accessModes": ["ReadWriteOnce", "ReadWriteMany"],
-            "hostPath": {"path": "/unused"},
-        }
-        api("persistentvolumes", {"metadata": {"name": f"volume{number}"}, "spec": spec})
+def spawn(name, words, folder=HOME):
+    with open(HOME / f"{name}.log", "a") as log:
+        return subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=folder)
 
 
 def add_service_monitor_type():
@@ -104,14 +124,9 @@ def add_service_monitor_type():
     )
 
 
-def start():
-    """After engine.start(). The processes end with its PID namespace."""
-    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
-        del os.environ[name]
-    os.environ.update(KUBECONFIG=CONFIG, KUBECACHEDIR=HOME, HELM_CACHE_HOME=HOME)
-    engine.run("ip", "address", "add", ADDRESS, "dev", "lo")
-    make_certificate(HOME, "IP:" + ADDRESS)
-    engine.write(f"{HOME}/tokens", f"{TOKEN},test,test,system:masters\n")
+def write_credentials():
+    make_certificate(HOME, f"IP:{ADDRESS},IP:10.96.0.1")
+    engine.write(HOME / "tokens", f"{TOKEN},test,test,system:masters\n")
     server = {"server": f"https://{ADDRESS}:{PORT}", "certificate-authority": CERTIFICATE}
     config = {
         "clusters": [{"name": "test", "cluster": server}],
@@ -120,28 +135,38 @@ def start():
         "current-context": "test",
     }
     engine.write(CONFIG, json.dumps(config))
-    spawn(f"etcd --data-dir={HOME}/etcd")
-    process = spawn(
+
+
+@functools.cache
+def start():
+    """After engine.start(), whose `prepare` has called install()."""
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        del os.environ[name]
+    os.environ.update(KUBECONFIG=CONFIG, KUBECACHEDIR=str(HOME), HELM_CACHE_HOME=str(HOME))
+    engine.run("ip", "link", "add", BRIDGE, "address", "02:00:00:00:00:01", "up", "type", "bridge")
+    engine.run("ip", "address", "add", ADDRESS + "/24", "dev", BRIDGE)
+    write_credentials()
+    spawn("etcd", ["etcd", "--data-dir=/run/etcd"])
+    command = (
         f"kube-apiserver --etcd-servers=http://127.0.0.1:2379 --bind-address={ADDRESS} "
-        f"--advertise-address={ADDRESS} --secure-port={PORT} --tls-cert-file={CERTIFICATE} "
-        f"--tls-private-key-file={KEY} --token-auth-file={HOME}/tokens --authorization-mode=RBAC "
-        f"--service-account-key-file={KEY} --service-account-signing-key-file={KEY} "
-        f"--service-account-issuer=https://{ADDRESS} --service-cluster-ip-range=10.96.0.0/16 "
-        "--disable-admission-plugins=TaintNodesByCondition"
+        f"--advertise-address={ADDRESS} --secure-port={PORT} --tls-cert-file=tls.crt "
+        "--tls-private-key-file=tls.key --token-auth-file=tokens --authorization-mode=RBAC "
+        "--service-account-key-file=tls.key --service-account-signing-key-file=tls.key "
+        f"--service-account-issuer=https://{ADDRESS} --service-cluster-ip-range={SERVICE_RANGE} "
+        "--kubelet-preferred-address-types=InternalIP"
     )
+    process = spawn("kube-apiserver", command.split())
 
     def is_up():
-        assert process.poll() is None, Path(HOME, "kube-apiserver.log").read_text()[-3000:]
+        assert process.poll() is None, (HOME / "kube-apiserver.log").read_text()[-3000:]
         try:
             return api("services", allowed=(429, 503)).get("items")
         except OSError:
             return False
 
-    wait_for("the API server", is_up, 180, 0.5)
-    add_machines()
+    until("the API server", is_up)
     add_service_monitor_type()
-    common = f"--kubeconfig={CONFIG} --leader-elect=false --secure-port=0"
-    spawn(f"kube-scheduler {common}")
-    spawn(
-        f"kube-controller-manager {common} --controllers={CONTROLLERS} --root-ca-file={CERTIFICATE}"
-    )
+    common = ["--kubeconfig=config", "--leader-elect=false", "--secure-port=0"]
+    spawn("kube-scheduler", ["kube-scheduler", *common])
+    own = ["--root-ca-file=tls.crt", "--flex-volume-plugin-dir=/run/flex"]
+    spawn("kube-controller-manager", ["kube-controller-manager", *common, *own])

@@ -13,9 +13,9 @@ from dist import artifact
 
 import cases
 import engine
-import kubernetes
+import nodes
 import tutorial
-from chart_release import BOOTSTRAP, ON, Release
+from chart_release import NODE_PORTS, ON, Release
 from client import wait_for
 from context import MACHINES
 from engine import Container, podman, run
@@ -34,10 +34,10 @@ def image(architecture):
 
 
 def prepare():
-    kubernetes.install()
     for architecture in MACHINES:
         pulled = podman("pull", "--arch", architecture, f"oci-archive:{artifact('*.oci.tar')}")
         podman("tag", pulled.split()[-1], image(architecture))
+    nodes.install(image("amd64"))
     steps = "apt-get update -qq && apt-get install -y -qq --no-install-recommends rpm libssl3"
     engine.write("/run/context/Dockerfile", f"FROM {engine.BASE}\nRUN {steps}\n")
     engine.build(WITH_RPM, "/run/context")
@@ -140,13 +140,12 @@ def test_both_images_keep_their_health_check():
 
 
 def test_the_chart():
-    kubernetes.start()
     values = {"image": {"repository": "localhost/released", "tag": "amd64"}, "external": ON}
     with Release("released", values) as release:
         version = artifact("*.oci.tar").name.removesuffix(".oci.tar")
         release.chart = str(artifact(version + ".tgz"))
         release.apply()
-        dist.round_trip(BOOTSTRAP)
+        dist.round_trip(NODE_PORTS)
 
 
 if __name__ == "__main__":
