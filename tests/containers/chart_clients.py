@@ -66,7 +66,7 @@ class Load:
     def __enter__(self):
         settings = ("-Xenable.idempotence=true", "-Xmessage.timeout.ms=0")
         self.producer = self.start_kcat("producer", "-P", "-K:", "-t", "orders", *settings)
-        reading = ("-u", "-f", "%k\n", "-Xauto.offset.reset=earliest")
+        reading = ("-u", "-q", "-f", "%k\n", "-Xauto.offset.reset=earliest")
         self.consumer = self.start_kcat("consumer", *reading, "-G", "load", "orders")
         threading.Thread(target=self.feed, daemon=True).start()
         return self

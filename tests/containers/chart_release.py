@@ -41,7 +41,7 @@ class Release:
         nodes.start()
         self.namespace, self.dns = namespace, ClusterDns(dns_ttl_s)
         self.home = kubernetes.HOME / "releases" / namespace
-        # Each node claims all of the machine's CPUs, of which there may be two.
+        # A node offers only as many CPUs as the machine has.
         self.values = {"image": image(engine.IMAGE), "resources": {"requests": {"cpu": "200m"}}}
         self.values |= values
         self.host = f"ottla.{namespace}.svc.cluster.local"
@@ -66,13 +66,15 @@ class Release:
         try:
             if kind is not None or self.crashes:
                 self.print_state()
-            helm("uninstall", "ottla", "-n", self.namespace, "--ignore-not-found")
+            if api("namespaces/" + self.namespace, allowed=(404,))["status"] == {"phase": "Active"}:
+                helm("uninstall", "ottla", "-n", self.namespace, "--ignore-not-found")
             if kind is None:
                 self.wait_until_empty()
                 assert self.watcher.is_alive() and not self.crashes, self.crashes
         finally:
             self.kubectl("delete", "jobs,pods", "--all", "--grace-period=1", check=False)
             self.dns.stop()
+            nodes.empty_volumes()
 
     def watch(self, events):
         ready = {}

@@ -178,6 +178,12 @@ def start():
     until("the nodes", lambda: all(node.is_ready() for node in NODES))
 
 
+def empty_volumes():
+    """Returns their disk space after a release's end."""
+    for folder in HOME.glob("node*/lib/volumes/*/ottla"):
+        shutil.rmtree(folder, ignore_errors=True)
+
+
 def empty_store():
     shutil.rmtree(STORE, ignore_errors=True)
     STORE.mkdir()

@@ -138,11 +138,6 @@ def test_scaling_fills_and_drains_a_broker():
                 until("the end of the fourth pod", lambda: release.uids() == first)
 
 
-def is_running(release, number):
-    (status,) = release.pods()[number]["status"]["containerStatuses"]
-    return "running" in status["state"]
-
-
 def test_a_node_loses_power():
     with Release("power", ORDERS) as release:
         release.apply()
@@ -167,6 +162,11 @@ def test_a_node_loses_power():
             load.flows()
         assert release.ottla("consume", "meanwhile", "-e", pod=victim) == "written\n"
         release.crashes.discard(f"ottla-{victim}")
+
+
+def is_running(release, number):
+    (status,) = release.pods()[number]["status"]["containerStatuses"]
+    return "running" in status["state"]
 
 
 def test_a_majority_stays_while_a_node_is_drained():
@@ -229,7 +229,8 @@ def test_no_pod_waits_for_one_that_is_gone_for_good():
         assert release.ottla("consume", "orders", "-e") == "kept\n"
 
         stop_one()
-        release.kubectl("delete", "namespace", "ends")
+        release.kubectl("delete", "namespace", "ends", "--wait=false")
+        release.wait_until_empty()
 
 
 def mqtt_code(release, user, password):
@@ -353,20 +354,21 @@ def test_one_proxy_routes_by_tls_name():
 
 
 def test_a_consumer_fetches_from_the_follower_in_its_zone():
-    def bytes_out(number):
+    def metric(number, name):
         page = engine.run("curl", "-sf", f"http://{release.ip(number)}:9404/metrics").stdout
-        return sum(map(float, re.findall(r'bytesout_total\{.*topic="near".*\} (\S+)', page)))
+        return sum(map(float, re.findall(name + r'\{.*topic="near".*\} (\S+)', page)))
 
     def senders(*options):
-        before = [bytes_out(number) for number in range(3)]
+        before = [metric(number, "bytesout_total") for number in range(3)]
         assert kcat(release.host, "-C", "-t", "near", "-e", "-q", *options) == lines
-        return [number for number in range(3) if bytes_out(number) > before[number]]
+        return [n for n in range(3) if metric(n, "bytesout_total") > before[n]]
 
     values = {"rack": {"fetchFromFollower": True}, "topics": [{"name": "near", "partitions": 1}]}
     with Release("zones", values) as release:
         release.apply()
         lines = [f"{number:0100}" for number in range(1000)]
         kcat(release.host, "-P", "-t", "near", lines=lines)
+        until("every replica", lambda: all(metric(n, "logendoffset") == 1000 for n in range(3)))
         (topic,) = json.loads(kcat(release.host, "-L", "-J", "-t", "near")[0])["topics"]
         assert senders() == [topic["partitions"][0]["leader"]]
         for number in range(3):
