@@ -169,6 +169,21 @@ def is_running(release, number):
     return "running" in status["state"]
 
 
+def test_no_broker_stops_while_dns_is_down():
+    with Release("dns", ORDERS) as release:
+        release.apply()
+        old = release.uids()
+        with Load(release) as load:
+            load.flows()
+            with release.dns.outage():
+                release.kubectl("delete", "pod", "ottla-2", "--wait=false")
+                time.sleep(25)
+                load.flows()
+                assert release.uids() == old and is_running(release, 2)
+            until("the waiting pod's end", lambda: len(release.uids() & old) == 2)
+            release.wait_until_ready()
+
+
 def test_a_majority_stays_while_a_node_is_drained():
     with Release("drain", ORDERS) as release:
         release.apply()
@@ -183,8 +198,8 @@ def test_a_majority_stays_while_a_node_is_drained():
                 release.kubectl("delete", "pod", "ottla-2", "--wait=false")
                 time.sleep(75)  # longer than the hook waits among terminating pods
                 load.flows()
-                with release.dns.outage():
-                    time.sleep(25)
+                with release.dns.outage():  # must not look like an uninstall
+                    time.sleep(15)
                     load.flows()
                 assert needed in release.uids() and is_running(release, 2)
                 claim = "persistentvolumeclaims/data-ottla-1"
@@ -266,6 +281,7 @@ def test_a_secured_cluster_with_every_feature():
         assert mqtt_code(release, b"admin", b"wrong") != 0
         until("an MQTT session", lambda: mqtt_code(release, b"admin", b"secret") == 0)
         assert "Created backup" in release.ottla("backup", "create")
+        assert "86400000" in release.ottla("topic", "describe", "orders")
 
         old = release.uids()
         release.api("secrets/certificate", {"stringData": release.new_certificate()}, "PATCH")
@@ -274,8 +290,11 @@ def test_a_secured_cluster_with_every_feature():
         assert kcat(*shop, "-C", "-t", "orders", "-e", "-q") == ["hello"]
 
         release.api("secrets/passwords", {"stringData": {"admin": "new"}}, "PATCH")
-        release.apply()
+        orders = {"name": "orders", "partitions": 4, "config": {"cleanup.policy": "compact,delete"}}
+        release.apply(topics=[orders])
         assert release.status_of("/metrics", "-u", "admin:new") == 200
+        assert "compact,delete" in release.ottla("topic", "describe", "orders")
+        assert "with 4 partitions" in "".join(kcat(*shop, "-L"))
         assert release.uids() == old
 
 
