@@ -72,7 +72,8 @@ class Release:
                 self.wait_until_empty()
                 assert self.watcher.is_alive() and not self.crashes, self.crashes
         finally:
-            self.kubectl("delete", "jobs,pods", "--all", "--grace-period=1", check=False)
+            hurry = ("--grace-period=1", "--timeout=60s")  # a running preStop hook still goes on
+            self.kubectl("delete", "jobs,pods", "--all", *hurry, check=False)
             self.dns.stop()
             nodes.empty_volumes()
 
