@@ -198,6 +198,16 @@ def test_a_partition_that_is_elsewhere_is_not_led_here():
         assert part["errorCode"] == NONE and records(part) == [b"one"] and nodes == {}, part
 
 
+def test_a_fetch_response_without_endpoints_names_no_leader():
+    """kafka-python would never again fetch from a leader that its last Metadata did not list."""
+    with Cluster(3) as cluster:
+        holder = only_replica(cluster, "t")
+        for version, named in ((12, -1), (15, -1), (16, holder)):
+            part, _ = fetch(cluster, others(cluster, holder)[0], "t", version=version)
+            assert part["errorCode"] == NOT_LEADER, part
+            assert part.get("currentLeader", {}).get("leaderId", -1) == named, (version, part)
+
+
 def test_epochs_that_are_past_or_to_come_are_told():
     with Cluster(3) as cluster:
         cluster.create_topic("t", 1, 3)

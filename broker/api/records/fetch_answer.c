@@ -14,7 +14,9 @@
 #include "messages/errors.h"
 #include "protocol/records.h"
 
-enum { FIRST_LEADER_VERSION = 12, FIRST_ENDPOINTS_VERSION = 16 };
+/* Version 12 has the field, but no endpoints. Kafka leaves it empty there, and kafka-python stops
+ * fetching from a leader whose address it does not know yet. */
+enum { FIRST_LEADER_VERSION = 16 };
 
 static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
 {
@@ -127,9 +129,7 @@ static void fill_partition(struct fetch *fetch, const struct fetch_part *part,
         struct told_leader leader = told_leader_of(fetch->request, part->part.group_id);
         out->current_leader.leader_id = leader.id;
         out->current_leader.leader_epoch = leader.epoch;
-        if (fetch->request->api_version >= FIRST_ENDPOINTS_VERSION) {
-            told_nodes_add(&fetch->leaders, fetch->request, leader.id);
-        }
+        told_nodes_add(&fetch->leaders, fetch->request, leader.id);
     }
 }
 
