@@ -10,6 +10,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 import kafka_peer
+import steady_clients
 from results import add_row
 
 LAYER = "clients"
@@ -50,6 +51,18 @@ def version(package, pins):
     if pins is None:
         return "the system's"
     return re.search(re.escape(package) + r'[ =":v]+(\d+\.[\d.]+)', (HERE / pins).read_text())[1]
+
+
+def release_of(steady):
+    """The release of a client of steady_clients.py."""
+    pins = next(one[2] for one in PACKAGES.values() if one[1] == steady.package)
+    return steady.release or version(steady.package, pins)
+
+
+def restarts_cell(title):
+    """The releases that the layer `restarts` runs."""
+    own = [one for one in steady_clients.CLIENTS.values() if one.package == title]
+    return ", ".join(map(release_of, own)) or "n/a"
 
 
 def cell(verdicts, patterns):
@@ -94,9 +107,9 @@ def check(results, write):
     head, rest = PAGE.read_text().split(BEGIN)
     table, tail = rest.split(END)
     old = [line.strip("| ").split(" | ") for line in table.strip().splitlines()[2:]]
-    lines = {**{tuple(cells[:2]): cells[2:] for cells in old}, **lines_of(results)}
-    heading = ["language", "client", "version", *COLUMNS]
-    rows = [heading, *([*key, *cells] for key, cells in sorted(lines.items()))]
+    lines = {tuple(cells[:2]): cells[2 : 3 + len(COLUMNS)] for cells in old} | lines_of(results)
+    heading = ["language", "client", "version", *COLUMNS, "restarts"]
+    rows = [heading, *([*key, *lines[key], restarts_cell(key[1])] for key in sorted(lines))]
     text = ["| " + " | ".join(row) + " |" for row in rows]
     text.insert(1, "|---" * len(heading) + "|")
     page = head + BEGIN + "\n" + "\n".join(text) + "\n\n" + END + tail

@@ -37,6 +37,8 @@ EXAMPLES = (
     ("clients", "transactions", "franz-go:transactions", "franz-go:headers"),
     ("clients", "kcat:committed_read", "kcat:committed_read", "java:committed_write"),
     ("clients", "java_tls", "security:java_tls", "java:headers"),
+    ("restarts", "java-2.8", "java-2.8:kill", "java-3.9:kill"),
+    ("restarts", ":pause", "sarama:pause", "sarama:kill"),
     ("suites", "txn", "franz-go:TestTxnEtl", "franz-go:TestGroupETL"),
     ("kafka", "kafka.tools", "TopicCommandTest", "FetchRequestTest"),
     ("kafka", "FetchRequestTest:testZStd", "FetchRequestTest", "OffsetFetchRequestTest"),
@@ -100,7 +102,7 @@ def test_full_and_nightly_have_every_test():
     assert quick < default < ci < full and full | nightly == every | fresh and not every & fresh
     assert {name.split()[0] for name in every - full} == {"oracle", "planted", "search"}
     assert "disk bit_flips:one_node" in nightly
-    wanted = {"lint", "sanitize", "upgrade", "fuzz", "clients", "console", "containers"}
+    wanted = {"lint", "sanitize", "upgrade", "fuzz", "clients", "restarts", "console", "containers"}
     assert wanted <= {name.split()[0] for name in ci - default}
 
 
@@ -134,6 +136,7 @@ def test_a_change_selects_the_tests_of_its_feature():
         ("tests/cluster/test_moves.py", "cluster moves:moves_go_on_after_failures"),
         ("tests/lib/mounts.py", "disk full_disk:full_ext4"),
         ("tests/lib/mounts.py", "lint ruff:tests/lib/mounts.py"),
+        ("tests/clients/steady/Steady.java", "restarts java-2.8:kill"),
         ("README.md", "smoke first_steps:readme_on_one_node"),
         ("a_new_folder/a.c", "disk full_disk:full_ext4"),
     ):

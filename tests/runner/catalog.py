@@ -18,6 +18,7 @@ from layer_table import BUILD, TESTS, UsageError
 RUNNERS = {
     **{name: TESTS / name / "run.py" for name in ("lint", "field", "clients", "suites", "oracle")},
     "kafka": TESTS / "kafka" / "run.py",
+    "restarts": TESTS / "restarts" / "run.py",
     "systems": TESTS / "systems" / "run.py",
     "field-san": TESTS / "field" / "run.py",
     "planted": TESTS / "sim" / "mutants" / "run.py",

@@ -42,6 +42,7 @@ LAYERS = {
     "field": Layer("default", CLIENTS),
     "field-san": Layer("full", CLIENTS, variant="sanitize"),
     "clients": Layer("default", f"{CLIENTS} {KERBEROS}"),
+    "restarts": Layer("full"),
     "apps": Layer("full", f"{CLIENTS} strace"),
     "tools": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "testkit": Layer("full"),
@@ -55,7 +56,7 @@ LAYERS = {
     "planted": Layer("nightly", CLIENTS, uses_java=False),
     "search": Layer("nightly", f"{CLIENTS} {CLANG}"),
 }
-WITH_REFERENCE = ("field", "clients", "apps", "suites")
+WITH_REFERENCE = ("field", "clients", "restarts", "apps", "suites")
 
 
 def is_within(tier, limit):
