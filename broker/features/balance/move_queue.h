@@ -27,6 +27,7 @@ bool move_queue_is_due(const struct move_queue *queue, const struct image *image
 void move_queue_advance(struct move_queue *queue, const struct image *image,
                         struct samples *samples, uint64_t now_ms, struct record_list *records);
 
+/* Frees the moves. Running reassignments go on. */
 void move_queue_clear(struct move_queue *queue);
 
 #endif

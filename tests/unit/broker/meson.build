@@ -1,5 +1,5 @@
 # The folders mirror broker/; one executable for each source file under test.
-foreach part : ['balance', 'config', 'controller', 'metadata', 'coordinator/group',
+foreach part : ['config', 'controller', 'balance', 'metadata', 'coordinator/group',
     'coordinator/transaction', 'coordinator/share', 'coordinator/mqtt']
   subdir(part)
 endforeach
