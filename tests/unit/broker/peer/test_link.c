@@ -73,7 +73,7 @@ static struct node *open_node(int32_t id, const char *cluster_id)
         connections_init(shard->connections);
         shard->replicas = calloc(1, sizeof *shard->replicas);
         shard->replicas->shard = shard;
-        shard->metadata->cluster = cluster_image_new(NULL, &broker->self);
+        shard->metadata = metadata_cache_new(cluster_image_new(NULL, &broker->self));
         shard->sessions = calloc(1, sizeof *shard->sessions);
         fetch_sessions_init(shard->sessions, 1);
         peers_open(shard);
@@ -139,7 +139,7 @@ static void free_node(struct node *node)
         shard_run_pending(&broker->shards[i]);
         shard_close(&broker->shards[i]);
         connections_free(broker->shards[i].connections);
-        cluster_image_unref(broker->shards[i].metadata->cluster);
+        metadata_cache_free(broker->shards[i].metadata);
         free(broker->shards[i].replicas->leadership.guards);
         free(broker->shards[i].replicas);
         fetch_sessions_free(broker->shards[i].sessions);

@@ -4,9 +4,11 @@
 
 #include <stdlib.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/core/group_window.h"
 #include "broker/replica/core/proposals.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/reassignment/throttle.h"
 #include "broker/server/broker.h"
 #include "tests/unit/runner.h"
 
@@ -16,7 +18,10 @@ struct bench {
         struct broker broker; /* server.node */
     };
     struct replicas replicas;
+    struct metadata_cache metadata;
     struct data_dir data_dir;
+    struct admission admission;
+    struct throttle throttle;
     struct shard_dir dir;
     struct shard shard;
     struct group group;
@@ -42,7 +47,9 @@ static inline struct bench *bench_new(size_t count)
     bench->shard.replicas = &bench->replicas;
     bench->replicas.window_max_bytes = (uint64_t)256 << 20;
     bench->dir.data = &bench->data_dir;
-    struct admission *admission = bench->broker.admission;
+    bench->shard.metadata = &bench->metadata;
+    bench->broker.throttle = &bench->throttle;
+    struct admission *admission = bench->broker.admission = &bench->admission;
     admission->backlog.max_bytes = admission->replay.max_bytes = INT32_MAX;
     bench->dir.backlog = memory_usage_of(&admission->backlog, 1);
     bench->dir.replay = memory_usage_of(&admission->replay, 1);

@@ -55,7 +55,7 @@ static void ask(struct group *group, struct asker *asker, struct asker *next)
 static struct bench *bench_leading(size_t voters)
 {
     struct bench *bench = bench_new(voters);
-    list_init(&bench->group.confirms);
+    list_init(&bench->group.confirms.waiting);
     bench->group.leads = true;
     steps.rounds = 0;
     steps.context = 0;

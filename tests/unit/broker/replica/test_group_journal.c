@@ -69,7 +69,7 @@ START_TEST(an_entry_that_is_dropped_within_the_turn_is_written_whole)
     memset(expected, 'a', BYTES);
     list_init(&bench->shard.after);
     list_init(&bench->dir.writes);
-    list_init(&bench->group.writes);
+    list_init(&bench->group.journal.writes);
     list_init(&bench->group.placing.held);
     list_init(&bench->dir.runs.waiting);
     list_init(&bench->dir.runs.unsealed);

@@ -55,7 +55,7 @@ static struct world *world_new(void)
     world->cluster = (struct cluster_image){.brokers = world->brokers, .broker_count = 4};
     world->place = (struct partition_group){.replicas = world->replicas, .replica_count = 3};
     world->topic = (struct topic_image){.groups = &world->place, .group_count = 1};
-    bench->replicas.cluster = &world->cluster;
+    bench->metadata.cluster = &world->cluster;
     bench->replicas.lag_ms = LAG_MS;
     bench->group.topic = &world->topic;
     directory_add(bench->broker.directory, 0);

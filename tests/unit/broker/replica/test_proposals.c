@@ -92,10 +92,10 @@ START_TEST(deadlines_pass_in_any_order)
     ck_assert_int_eq(waiters[0].told, 0);
     ck_assert_int_eq(waiters[1].status, STATUS_TIMEOUT);
     ck_assert_int_eq(waiters[2].status, STATUS_TIMEOUT);
-    ck_assert_uint_eq(bench->group.deadline_ms, 30);
+    ck_assert_uint_eq(bench->group.proposals.deadline_ms, 30);
     proposals_expire(&bench->group, 30);
     ck_assert_int_eq(waiters[0].told, 1);
-    ck_assert_uint_eq(bench->group.deadline_ms, UINT64_MAX);
+    ck_assert_uint_eq(bench->group.proposals.deadline_ms, UINT64_MAX);
     proposals_fail(&bench->group, STATUS_CLOSED);
     ck_assert_int_eq(waiters[3].status, STATUS_CLOSED);
     ck_assert_int_eq(waiters[0].told, 1);

@@ -42,7 +42,7 @@ static struct world *world_new(void)
     world->overrides[1].key = TOPIC_CONFIG_LEADER_REPLICATION_THROTTLED_REPLICAS;
     world->overrides[1].value = VIEW_LITERAL("4:1,4:2");
     world->topic = (struct topic_image){.overrides = world->overrides, .override_count = 2};
-    world->bench->replicas.cluster = &world->cluster;
+    world->bench->metadata.cluster = &world->cluster;
     world->bench->group.topic = &world->topic;
     return world;
 }
@@ -77,7 +77,7 @@ START_TEST(all_shards_share_one_rate)
     struct world *world = world_new();
     struct shard second = world->bench->shard;
     struct group other = world->bench->group;
-    struct replicas replicas = {.cluster = &world->cluster};
+    struct replicas replicas = {0};
     second.replicas = &replicas;
     second.number = 1;
     other.shard = &second;

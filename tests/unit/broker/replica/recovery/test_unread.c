@@ -1,5 +1,6 @@
 /* A group that could not be read is opened again with all that the journal had of it, also when its
  * checkpoint is lost as well; it is given up only when the group really begins. */
+#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/unread.h"
 
 #include "broker/metadata/topic_image.h"
@@ -35,7 +36,7 @@ void __wrap_group_close(struct group *group, bool deleted)
 {
     ck_assert(!deleted);
     unread_end(group);
-    group->is_unread = false;
+    group->unread.is_unread = false;
 }
 
 static void open_again(struct replicas *replicas, const struct group_start *start)
@@ -75,7 +76,7 @@ static struct world *open_world(void)
 static void close_world(struct world *world)
 {
     ck_assert_int_eq(atomic_load(&world->broker.groups_catching_up), 0);
-    free(world->group.members);
+    free(world->group.members.items);
     boot_free(&world->boot);
     free(world);
 }
@@ -89,9 +90,9 @@ static void open_in_vain(struct world *world)
     unread_note(group, &world->start);
     ck_assert(world->start.boot->used); /* not taken for a group that is gone */
     ck_assert_int_eq(atomic_load(&world->broker.groups_catching_up), 1);
-    unread_tick(&world->replicas, group->unread_ms + UNREAD_EVERY_MS - 1, open_again);
+    unread_tick(&world->replicas, group->unread.failed_ms + UNREAD_EVERY_MS - 1, open_again);
     ck_assert_int_eq(opened_times, before);
-    unread_tick(&world->replicas, group->unread_ms + UNREAD_EVERY_MS, open_again);
+    unread_tick(&world->replicas, group->unread.failed_ms + UNREAD_EVERY_MS, open_again);
     ck_assert_int_eq(opened_times, before + 1);
     group->storage = STATUS_OK;
 }
@@ -120,7 +121,8 @@ static void lose_checkpoint(enum status how)
     }
     ck_assert(group_loss_of_checkpoint(&world->group, &world->start, how));
     group_loss_begin(&world->group, &world->start, NULL, true);
-    ck_assert_ptr_nonnull(world->group.loss); /* it takes itself for no whole one, and votes not */
+    ck_assert_ptr_nonnull(
+        world->group.recovery.loss); /* it takes itself for no whole one, and votes not */
     ck_assert(world->start.boot->used);
     ck_assert_uint_eq(world->start.boot->count, 0);
     group_loss_end(&world->group);
