@@ -47,6 +47,8 @@ struct broker {
     /* Lifecycle */
     atomic_bool serving;         /* client requests run; before that they are parked */
     atomic_bool is_provisioning; /* it serves, but is not ready before ottla.init.file is applied */
+    atomic_bool
+        is_leaving; /* from shortly before `stopping`: it takes no leadership by a transfer */
     atomic_bool stopping;
     atomic_bool closing;           /* leadership is transferred: no partition group opens or ends */
     atomic_int handing_over;       /* shards that still transfer leadership at shutdown */

@@ -528,6 +528,7 @@ void broker_begin_shutdown(struct broker *broker)
         return;
     }
     atomic_store(&broker->handing_over, broker->shard_count + 1); /* and the departure */
+    atomic_store(&broker->is_leaving, true);
     atomic_store(&broker->stopping, true);
     for (int i = 0; i < broker->shard_count; i++) {
         broker->shards[i].stop_mail.run = stop_asked;

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <event2/event.h>
 #include <malloc.h>
+#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -102,6 +103,18 @@ static void harden(const struct config *config)
     }
 }
 
+/* Nodes that are stopped together get their signals some milliseconds apart. Without this wait, the
+ * first would transfer its leaderships to the others, and clients would see two changes of
+ * leader. */
+static void await_other_signals(struct broker *broker)
+{
+    enum { SIGNALS_MS = 30 };
+    atomic_store(&broker->is_leaving, true);
+    if (broker->in_cluster) {
+        poll(NULL, 0, SIGNALS_MS);
+    }
+}
+
 static int run_once(const struct config *config, const struct ready_listener *listener,
                     const struct http_services *api, const struct mirror_service *mirror,
                     const sigset_t *signals, uint64_t *dir_retry_ms)
@@ -129,6 +142,9 @@ static int run_once(const struct config *config, const struct ready_listener *li
         code = wait_for_stop(broker, signals, dir_retry_ms);
     }
     disk_watchdog_set_exit_status(server_of(broker)->watchdog, code == 0 ? 0 : 1);
+    if (status == STATUS_OK && code == 0) {
+        await_other_signals(broker);
+    }
     http_server_stop_proxy(http);
     mirrors_stop(mirrors);
     broker_stop(broker);

@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import sys
+import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -114,6 +115,19 @@ def test_stopping_nodes_pass_no_leadership_around():
         for node in cluster:
             won = leaderships_after_stop(cluster[node])
             assert len(won) == len(set(won)), won
+
+
+@cases.tag("realtime")
+def test_nodes_that_get_their_signals_in_turn_elect_no_leader():
+    """librdkafka 2.1 can stall if the restart is the second change of leader."""
+    with Cluster(3, STEADY) as cluster:
+        cluster.create_on("t", [1, 2, 3], [2, 3, 1], [3, 1, 2])
+        for node in cluster:
+            cluster[node].process.terminate()
+            time.sleep(0.005)
+        for node in cluster:
+            cluster[node].stop_after_signal()
+        assert [leaderships_after_stop(cluster[node]) for node in cluster] == [[], [], []]
 
 
 @cases.tag("realtime")

@@ -198,7 +198,7 @@ static void send_out(struct group *group, struct raft_action *action)
             (action->message.kind == RAFT_APPEND || action->message.kind == RAFT_HEARTBEAT)) {
             action->message.hint_index = known_commit(group);
         }
-        if (group->shard->stop_asked ||
+        if (atomic_load_explicit(&group->shard->broker->is_leaving, memory_order_relaxed) ||
             (group->topic == NULL && metadata_lags(&replicas_of(group)->lag))) {
             action->message.withdrawn |= action->message.kind == RAFT_APPEND_REPLY ||
                                          action->message.kind == RAFT_HEARTBEAT_REPLY;

@@ -86,7 +86,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
         return;
     }
-    if (message->kind == RAFT_TIMEOUT_NOW && replicas->shard->stop_asked) {
+    if (message->kind == RAFT_TIMEOUT_NOW && atomic_load(&replicas->shard->broker->is_leaving)) {
         return; /* a stopping node takes no leadership; its responses say "withdrawn" */
     }
     if (has_leader_commit && replicas->current_metadata_index == 0) {
