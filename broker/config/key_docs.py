@@ -26,6 +26,7 @@ SUBJECTS = {
     "elections. replica. two.replicas slow.disk takeover. zookeeper.",
     "Balancing": "balance. auto.leader leader. follower. cordoned.",
     "Topics and records": "delete.topic deletion. topic. internal.topic init. compression. "
+    "partitions. "
     "log.message max.decompressed validate. delayed. max.request",
     "Retention and segments": "log.retention log.roll log.segment log.index log.initial",
     "Compaction": "log.clean",

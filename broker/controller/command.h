@@ -20,6 +20,7 @@ struct command {
     int cordoned_count;
     int brokers_to_come;    /* that are not registered yet; only internal topics wait for them */
     uint64_t next_group;    /* the next group id to give out */
+    struct capacity *capacity; /* of capacity.c; null until the command adds partitions */
 };
 
 /* No refusal. */

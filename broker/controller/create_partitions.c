@@ -2,6 +2,7 @@
  *
  * Happy path: the new partitions are placed behind those that are there, one record. The checks
  * come in Kafka's order. Names that stand there twice are answered once, before the others. */
+#include "broker/controller/capacity.h"
 #include "broker/controller/placement.h"
 
 #include <assert.h>
@@ -109,6 +110,9 @@ static enum status add_partitions(struct command *command, const struct WISH *wi
     enum status status = STATUS_OK;
     if (refusal->error == KAFKA_NONE) {
         status = place(command, wish, topic, &record, refusal);
+    }
+    if (status == STATUS_OK && refusal->error == KAFKA_NONE) {
+        status = capacity_take(command, (struct growth){topic, .record = &record}, refusal);
     }
     if (status == STATUS_OK && refusal->error == KAFKA_NONE && !validate_only) {
         *refusal = command_mutate(command, wish->count - topic->partition_count);

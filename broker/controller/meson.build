@@ -2,6 +2,7 @@
 # links its own.
 controller_lib = static_library('controller',
   'acls.c', 'alter_configs.c', 'auto_create.c', 'broker_change.c', 'brokers.c', 'command.c',
+  'capacity.c',
   'create_partitions.c', 'create_topics.c', 'delete_topics.c', 'moves.c', 'placement.c',
   'producer_ids.c', 'topic_change.c', 'topic_plan.c', 'voters.c',
   'client_quotas.c', 'group_change.c', 'store_change.c', 'mirrors.c', 'mirror_updates.c',

@@ -9,6 +9,7 @@
 
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
+#include "broker/controller/capacity.h"
 #include "broker/metadata/format_level.h"
 #include "io/random.h"
 
@@ -227,8 +228,14 @@ enum status topic_plan_make(struct command *command, const struct topic_wish *wi
         return STATUS_OK;
     }
     plan->id = random_uuid();
-    return wish->topic->assignments_count > 0 ? place_by_hand(command, wish, plan, refusal)
-                                              : place_by_count(command, wish, plan, refusal);
+    status = wish->topic->assignments_count > 0 ? place_by_hand(command, wish, plan, refusal)
+                                                : place_by_count(command, wish, plan, refusal);
+    if (status != STATUS_OK || refusal->error != KAFKA_NONE || wish->is_internal) {
+        return status;
+    }
+    const struct growth growth = {NULL, plan->name, plan->overrides, plan->override_count,
+                                  &plan->groups};
+    return capacity_take(command, growth, refusal);
 }
 
 void topic_plan_record(struct command *command, const struct topic_plan *plan)
