@@ -227,7 +227,7 @@ def announced_level(release):
                                       (FORMAT_LEVEL, TOO_OLD, FORMAT_LEVEL)):
             link = wire.Conn(address)
             accepted = link.call("PeerHello", 1, **hello, formatLevel=1)
-            assert (accepted["errorCode"], accepted["version"]) == (NONE, 4), accepted
+            assert (accepted["errorCode"], accepted["version"]) == (NONE, 5), accepted
             link.send("PeerFormatLevel", 0, level=level)
             wait_logged(cluster[1], logged)
             assert stored_level(cluster[1]) == stored
