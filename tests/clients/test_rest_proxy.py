@@ -157,7 +157,8 @@ def random_value(source, depth=0):
     if depth > 1 or source.random() < 0.4:
         return source.choice(VALUES)
     items = [random_value(source, depth + 1) for _ in range(source.randrange(4))]
-    return items if source.random() < 0.5 else dict(zip(source.sample("abc", 3), items, strict=False))
+    members = dict(zip(source.sample("abc", 3), items, strict=False))
+    return items if source.random() < 0.5 else members
 
 
 def random_schema(source, depth=0):
@@ -172,9 +173,8 @@ def random_schema(source, depth=0):
         "const": lambda: random_value(source),
         "minimum exclusiveMinimum maximum exclusiveMaximum": lambda: source.choice([0, 1, 2.5]),
         "multipleOf": lambda: source.choice([2, 0.5]),
-        "minLength maxLength minItems maxItems minProperties maxProperties minContains maxContains": (
-            lambda: source.randrange(3)
-        ),
+        "minLength minItems minProperties minContains": lambda: source.randrange(3),
+        "maxLength maxItems maxProperties maxContains": lambda: source.randrange(3),
         "pattern": lambda: source.choice(["^a", "b$", "\\d"]),
         "uniqueItems": lambda: True,
         "required": lambda: source.sample("abc", 1),

@@ -74,7 +74,12 @@ SERVICE_INTERFACES |= {"broker/features/mirror/host.h"}
 LAYERED_FOLDERS = ("broker", "client", "services", "cli")
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 # These reach a partition's log only through broker/replica/read.h.
-READER_FOLDERS = ("broker/api/", "broker/features/share/", "broker/features/mqtt/", "broker/mqtt_listener/")
+READER_FOLDERS = (
+    "broker/api/",
+    "broker/features/share/",
+    "broker/features/mqtt/",
+    "broker/mqtt_listener/",
+)
 REPLICA = "broker/replica/"
 JOBS = REPLICA + "jobs/"
 MOST_REPLICA_HEADERS = 12

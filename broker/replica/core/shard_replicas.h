@@ -87,17 +87,17 @@ struct replicas {
     struct raft_limits raft_limits; /* of the topics' groups */
     struct raft_limits metadata_limits;
     struct raft_actions actions[REPLICAS_STEP_DEPTH];
-    int depth;
     uint64_t checkpoint_interval_ms;
     uint64_t next_retention_ms;
     uint64_t last_retention_ms;
     struct awaited *awaited;                      /* broker/replica/core/awaited.h */
     const struct image_changes *deferred_changes; /* of the first update; see replicas_change */
     unsigned groups_starting;                     /* not open yet, or without a leader */
-    bool is_in_round; /* from replicas_round_begin until that is 0 again */
     unsigned checkpoints_pending;
     uint64_t released_report;        /* recovery/lost_tail.h */
     uint64_t current_metadata_index; /* see replicas_metadata_is_current; one more, 0: unknown */
+    bool is_in_round; /* from replicas_round_begin until groups_starting is 0 again */
+    int depth;        /* of group_step, into `actions` */
     bool is_closing;
 };
 
