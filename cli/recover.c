@@ -69,6 +69,21 @@ static void failed(void *context, enum status status)
     recovery->status = status;
 }
 
+/* After a catch-up from the logs, the journal may have only a vote. */
+static bool has_metadata_log(const struct recovery *recovery)
+{
+    const struct journal_boot *part = boot_find(&recovery->boot, METADATA_GROUP_ID);
+    struct checkpoint checkpoint;
+    if (part == NULL || part->count > 0 || part->mark > 0) {
+        return part != NULL;
+    }
+    enum status status =
+        checkpoint_read(log_dir_groups_path(recovery->dir), METADATA_GROUP_ID, &checkpoint);
+    bool has_entries = status == STATUS_OK && checkpoint.index > 0;
+    checkpoint_free(&checkpoint);
+    return has_entries;
+}
+
 bool recovery_open_journal(struct recovery *recovery, bool is_new)
 {
     const struct journal_handler handler = {.context = recovery,
@@ -87,9 +102,7 @@ bool recovery_open_journal(struct recovery *recovery, bool is_new)
     if (cached_boot_load(&recovery->boot, settings.directory) != STATUS_OK) {
         return recovery_refuse("cannot read the cache files in the journal's directory");
     }
-    const struct journal_boot *metadata = boot_find(&recovery->boot, METADATA_GROUP_ID);
-    return is_new || recovery->dir_index != METADATA_DIR ||
-           (metadata != NULL && (metadata->count > 0 || metadata->mark > 0)) ||
+    return is_new || recovery->dir_index != METADATA_DIR || has_metadata_log(recovery) ||
            recovery_refuse("this node has no metadata log; use a node that has one");
 }
 
