@@ -12,7 +12,7 @@ import cases
 import share
 import tiering
 import volumes
-from client import NONE, batch, wait_log
+from client import NONE, batch, wait_for, wait_log
 from faulty import HeldClock
 from group_members import UNKNOWN_MEMBER, ClassicMember, Member, StreamsMember
 from kcat import kcat
@@ -65,6 +65,12 @@ def cache_after(cluster, durable, cached):
     """The topic t with so many synced records, and then cached ones."""
     write(cluster, b"durable", durable)
     cluster.alter_configs(2, "t", {"write.caching": "true"})
+    for node in cluster:  # each replica decides by its own metadata
+        with cluster.connect(node) as client:
+            wait_for(
+                "the config",
+                lambda: "true" in str(client.describe_configs(2, "t", ["write.caching"])),
+            )
     write(cluster, b"cached", cached)
 
 

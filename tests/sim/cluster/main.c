@@ -219,6 +219,7 @@ static void finish(void)
     } else if (world_chance(6)) {
         fence_hung_one();
     }
+    require_soon(is_whole, tell_whole, "a restore that has waited for its turn does not end");
     check_replicas();
     importer_check();
     restorer_check();

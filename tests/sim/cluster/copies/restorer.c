@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "broker/features/backup/backups.h"
 #include "broker/features/backup/metadata_copy.h"
 #include "broker/replica/core/shard_replicas.h"
@@ -182,9 +183,14 @@ static void check_log(const struct restore *restore, const struct partition *par
     expect_source(&expected, buffer_view(&committed_log(restore->source_id, number)->batches), cut);
     struct view wanted = buffer_view(&expected.batches);
     while (wanted.length > 0 && !partition->group->log_settings.compact) {
-        world_require(
-            view_equal(take_batch_from(&wanted, 0), take_batch_from(&copy, cut.start_offset)),
-            "%s-%d differs from its source", restore->name, number);
+        struct view original = take_batch_from(&wanted, 0);
+        struct view restored = take_batch_from(&copy, cut.start_offset);
+        world_require(view_equal(original, restored),
+                      "%s-%d has a batch at offset %" PRId64 " in place of its source's at %" PRId64
+                      "; the cut is from %" PRId64 " to %" PRId64,
+                      restore->name, number,
+                      restored.length > 0 ? (int64_t)load_be64(restored.data) : -1,
+                      (int64_t)load_be64(original.data), cut.start_offset, cut.end_offset);
     }
     while (!restore->has_delays && (batch = take_batch_from(&copy, cut.end_offset)).length > 0) {
         bool commits;
