@@ -551,6 +551,7 @@ static int16_t begin_session(struct fetch *fetch)
     }
     session->epoch = fetch_session_next_epoch(session->epoch);
     session->busy = true;
+    session->used_ms = fetch->request->started_ns / 1000000;
     fetch->session = session;
     return KAFKA_NONE;
 }

@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
+#include "io/clock.h"
 #include "io/random.h"
 
 void fetch_sessions_init(struct fetch_sessions *sessions, unsigned limit)
@@ -81,23 +82,27 @@ void fetch_sessions_free(struct fetch_sessions *sessions)
     }
 }
 
-static bool make_room(struct fetch_sessions *sessions)
+static void evict_stale(struct fetch_sessions *sessions, uint64_t now_ms)
 {
     struct list_link *link = list_first(&sessions->by_use);
     while (sessions->count >= sessions->limit && link != NULL) {
         struct list_link *next = list_next(&sessions->by_use, link);
         struct fetch_session *session = container_of(link, struct fetch_session, link);
+        if (now_ms - session->used_ms < FETCH_SESSION_STALE_MS) {
+            break;
+        }
         if (!session->busy) {
             fetch_session_end(sessions, session);
         }
         link = next;
     }
-    return sessions->count < sessions->limit;
 }
 
 struct fetch_session *fetch_session_new(struct fetch_sessions *sessions, bool uses_ids)
 {
-    if (!make_room(sessions)) {
+    uint64_t now_ms = clock_monotonic_ms();
+    evict_stale(sessions, now_ms);
+    if (sessions->count >= sessions->limit) {
         return NULL;
     }
     struct fetch_session *session = memory_new_zero(1, sizeof *session);
@@ -105,6 +110,7 @@ struct fetch_session *fetch_session_new(struct fetch_sessions *sessions, bool us
         session->id = (int32_t)random_below(INT32_MAX - 1) + 1;
     } while (fetch_session_find(sessions, session->id) != NULL);
     session->epoch = 1;
+    session->used_ms = now_ms;
     session->uses_ids = uses_ids;
     enter(sessions, session);
     return session;
@@ -130,7 +136,9 @@ struct fetch_session *fetch_session_take(struct fetch_sessions *sessions, int32_
 void fetch_session_put(struct fetch_sessions *sessions, struct fetch_session *session)
 {
     assert(!session->busy);
-    if (fetch_session_find(sessions, session->id) == NULL && make_room(sessions)) {
+    evict_stale(sessions, clock_monotonic_ms());
+    if (fetch_session_find(sessions, session->id) == NULL &&
+        sessions->count < 2 * (uint64_t)sessions->limit) {
         enter(sessions, session);
     } else {
         release(session);

@@ -2,7 +2,8 @@
  *
  * Sessions are kept by the shard of the connection that began them, go with it to another one, and
  * are a cache: a client whose session is gone is told so and begins a new one. Bounded by
- * max.incremental.fetch.session.cache.slots; the one unused for longest goes first.
+ * max.incremental.fetch.session.cache.slots. As in Kafka, a full cache evicts only a session that
+ * has been unused for two minutes, and otherwise declines the new one.
  */
 #ifndef OTTLA_BROKER_API_RECORDS_FETCH_SESSION_H
 #define OTTLA_BROKER_API_RECORDS_FETCH_SESSION_H
@@ -17,6 +18,7 @@
 #include "messages/fetch.h"
 
 enum { FETCH_SESSION_NONE = 0, FETCH_EPOCH_FULL = 0, FETCH_EPOCH_FINAL = -1 };
+enum { FETCH_SESSION_STALE_MS = 120000 };
 
 /* A partition of a session. Its name is the session's own copy. */
 struct session_partition {
@@ -39,6 +41,7 @@ struct fetch_session {
     struct list_link link;           /* least recently used first */
     int32_t id;
     int32_t epoch;                   /* of the next request */
+    uint64_t used_ms;                /* monotonic: the start of its last request */
     bool uses_ids;
     bool busy;                       /* a request of it is under way */
     struct session_partition *partitions;
@@ -59,7 +62,7 @@ void fetch_sessions_init(struct fetch_sessions *sessions, unsigned limit);
 /* Ends all sessions. */
 void fetch_sessions_free(struct fetch_sessions *sessions);
 
-/* A new session with a fresh id; null when every slot is taken by a session in use. */
+/* A new session with a fresh id; null when no slot is free or stale. */
 struct fetch_session *fetch_session_new(struct fetch_sessions *sessions, bool uses_ids);
 
 /* The session, or null. */
@@ -72,8 +75,8 @@ void fetch_session_end(struct fetch_sessions *sessions, struct fetch_session *se
  * this id or a request of it is under way. */
 struct fetch_session *fetch_session_take(struct fetch_sessions *sessions, int32_t id);
 
-/* Takes a session over from another cache. It ends when its id is one of a session here or every
- * slot is taken by a session in use. */
+/* Takes a session over from another cache. A full cache takes it too, up to twice its slots,
+ * because the session is live. It ends beyond that, or when its id is one of a session here. */
 void fetch_session_put(struct fetch_sessions *sessions, struct fetch_session *session);
 
 /* Takes over what a request adds, changes and forgets. */

@@ -49,6 +49,9 @@ START_TEST(slots_are_bounded_and_busy_ones_stay)
     struct fetch_session *first = fetch_session_new(&sessions, true);
     int32_t first_id = first->id;
     struct fetch_session *second = fetch_session_new(&sessions, true);
+    ck_assert_ptr_null(fetch_session_new(&sessions, true));
+    first->used_ms -= FETCH_SESSION_STALE_MS;
+    second->used_ms -= FETCH_SESSION_STALE_MS;
     second->busy = true;
     struct fetch_session *third = fetch_session_new(&sessions, true);
     ck_assert_ptr_nonnull(third);
@@ -87,14 +90,17 @@ START_TEST(a_session_goes_over_to_another_cache)
     ck_assert_ptr_null(fetch_session_find(&here, id));
     ck_assert_uint_eq(here.count, 0);
     int32_t unused = fetch_session_new(&there, false)->id;
+    fetch_session_find(&there, unused)->used_ms -= FETCH_SESSION_STALE_MS;
     fetch_session_put(&there, session);
     ck_assert_ptr_null(fetch_session_find(&there, unused));
     ck_assert_ptr_eq(fetch_session_find(&there, id), session);
     ck_assert_int_eq(session->partitions->asked.fetch_offset, 5);
     ck_assert_uint_eq(there.count, 1);
-    session->busy = true;
-    fetch_session_put(&there, fetch_session_take(&here, fetch_session_new(&here, false)->id));
-    ck_assert_uint_eq(there.count, 1); /* no room: it ended */
+    for (int i = 0; i < 2; i++) { /* the second one exceeds twice the slots, and ends */
+        fetch_session_put(&there, fetch_session_take(&here, fetch_session_new(&here, false)->id));
+        ck_assert_uint_eq(there.count, 2);
+    }
+    ck_assert_ptr_eq(fetch_session_find(&there, id), session);
     fetch_sessions_free(&here);
     fetch_sessions_free(&there);
 }
