@@ -64,7 +64,8 @@ static void look(struct shard_timer *timer)
     uint64_t now_ms = clock_monotonic_ms();
     struct list_link *at;
     size_t left = count(&connections->leaderless);
-    while (left > 0 && (at = list_pop_front(&connections->leaderless)) != NULL) {
+    while (left > 0 && !shard_slice_is_over(shard) &&
+           (at = list_pop_front(&connections->leaderless)) != NULL) {
         struct leader_wait *wait = container_of(at, struct leader_wait, link);
         left--;
         if (now_ms >= wait->deadline_ms || !wait->lacks_leader(wait->request)) {

@@ -88,6 +88,24 @@ static bool is_unauthenticated(const struct connection *connection)
     return unauthenticated_is_pending(&connection->unauthenticated);
 }
 
+/* Other nodes never wait for a time slice. */
+static bool is_postponed(struct connection *connection)
+{
+    return connection->peer == NULL && shard_postpones(connection->shard, &connection->resume);
+}
+
+static void cancel_resume(struct connection *connection)
+{
+    if (list_contains(&connection->resume.link)) {
+        list_remove(&connection->resume.link);
+    }
+}
+
+bool connection_may_begin(struct connection *connection)
+{
+    return !is_postponed(connection);
+}
+
 /* Whether another request may be begun. */
 static bool may_take(struct connection *connection)
 {
@@ -100,6 +118,7 @@ static bool may_take(struct connection *connection)
     }
     return !connection->closed && !connection->closing_after_answers && !connection->mute.set &&
            connection->request_count < pipelined && !list_contains(&connection->paused) &&
+           !list_contains(&connection->resume.link) &&
            evbuffer_get_length(connection->out) < unsent_bytes;
 }
 
@@ -198,6 +217,7 @@ void connection_becomes_peer(struct connection *connection, struct liveness_node
     assert(!connection->closed && node != NULL);
     assert(connection->peer == NULL);
     connection->peer = node;
+    cancel_resume(connection);
     connection_uncount(connection);
     connection->moves_to = home == connection->shard || connection->is_reversed ? NULL : home;
     /* Connections from a vanished host must not count as the node's when it is back. */
@@ -232,6 +252,7 @@ static void leave_shard(struct connection *connection)
     struct connections *connections = connection->shard->connections;
     assert(list_contains(&connection->link));
     transport_detach(connection->transport);
+    cancel_resume(connection);
     list_remove(&connection->link);
     if (list_contains(&connection->paused)) {
         list_remove(&connection->paused);
@@ -392,6 +413,9 @@ static void write_out(struct connection *connection)
 static void flush_due(struct shard_task *task)
 {
     struct connection *connection = container_of(task, struct connection, flush);
+    if (!connection->closed && is_postponed(connection)) {
+        return;
+    }
     handler_of(connection)->begin_requests(connection);
     if (!connection->closed) {
         write_out(connection);
@@ -402,7 +426,9 @@ static void flush_due(struct shard_task *task)
 
 static void writable(void *argument)
 {
-    write_out(argument);
+    if (!is_postponed(argument)) {
+        write_out(argument);
+    }
 }
 
 void connection_answered(struct connection *connection)
@@ -668,9 +694,8 @@ static bool read_once(struct connection *connection)
     return !connection->closed && (size_t)got == direct + behind;
 }
 
-static void readable(void *argument)
+static void read_in(struct connection *connection)
 {
-    struct connection *connection = argument;
     for (int i = 0; i < READS_PER_TURN; i++) {
         if (!read_once(connection) || !may_take(connection)) {
             break;
@@ -687,6 +712,29 @@ static void readable(void *argument)
     }
     if (!connection->closed && connection->peer != NULL) {
         handler_of(connection)->peer_heard(connection->peer, connection->active_ms);
+    }
+}
+
+/* Most postponed connections resume in the same turn, so reading stays on until the next one. */
+static void readable(void *argument)
+{
+    struct connection *connection = argument;
+    if (list_contains(&connection->resume.link)) {
+        update_reading(connection);
+    } else if (!is_postponed(connection)) {
+        read_in(connection);
+    }
+}
+
+static void resume(struct shard_task *task)
+{
+    struct connection *connection = container_of(task, struct connection, resume);
+    handler_of(connection)->begin_requests(connection);
+    if (!connection->closed) {
+        read_in(connection);
+    }
+    if (!connection->closed) {
+        write_out(connection);
     }
 }
 
@@ -725,6 +773,7 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
     connection->activity.opened_ms = clock_wall_ms();
     connection->came_late = atomic_load_explicit(&shard->broker->stopping, memory_order_relaxed);
     connection->flush.run = flush_due;
+    connection->resume.run = resume;
     connection->out = evbuffer_new();
     assert(connection->out != NULL);
     /* Lets file ranges go out with sendfile. */

@@ -52,6 +52,7 @@ struct frame_reader {
 
 struct connection {
     struct shard_task flush;
+    struct shard_task resume;    /* while it is queued, the connection waits and is not read */
     struct list_link link;       /* in the shard's connections, least recently active first */
     struct list_link paused;     /* in the list of those waiting for memory */
     struct unauthenticated unauthenticated;
@@ -194,6 +195,9 @@ void connection_works_for(struct connection *connection, struct shard *shard);
 /* Called when a request at any place of the queue has its answer: writes what is due in order; to
  * another node whatever has its answer. */
 void connection_answered(struct connection *connection);
+
+/* Whether the connection's next request may begin now. If not, begin_requests runs when it may. */
+bool connection_may_begin(struct connection *connection);
 
 /* Throttling: reads nothing for so long, unless it is muted for longer already. 0 does nothing. */
 void connection_mute(struct connection *connection, int32_t duration_ms);

@@ -19,7 +19,7 @@ static const char *why_stale(const struct connection *connection, uint64_t now_m
                              uint64_t max_idle_ms)
 {
     uint64_t quiet_ms = now_ms > connection->active_ms ? now_ms - connection->active_ms : 0;
-    if (list_contains(&connection->paused)) {
+    if (list_contains(&connection->paused) || list_contains(&connection->resume.link)) {
         return NULL; /* it waits for the broker */
     }
     if (connection->frame.length > 0 && connection->reading && quiet_ms > STALLED_FRAME_MS) {

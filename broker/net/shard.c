@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <sys/eventfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -40,9 +41,32 @@ static void flush_outbox(void)
     outbox.count = 0;
 }
 
+/* Every request asks, so it reads the coarse clock, which costs a fraction of the exact one. */
+bool shard_slice_is_over(struct shard *shard)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+    uint64_t now_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    if (shard->slice_end_ms == 0) {
+        shard->slice_end_ms = now_ms + SHARD_SLICE_MS;
+    }
+    return now_ms >= shard->slice_end_ms && !shard->stopping;
+}
+
+static void run_postponed(struct shard *shard)
+{
+    shard->slice_end_ms = 0;
+    while (!list_is_empty(&shard->postponed) && !shard_slice_is_over(shard)) {
+        struct list_link *link = list_pop_front(&shard->postponed);
+        struct shard_task *task = container_of(link, struct shard_task, link);
+        task->run(task);
+    }
+}
+
 static void run_deferred(struct shard *shard)
 {
     struct list_link *link;
+    shard->slice_end_ms = 0;
     while ((link = list_pop_front(&shard->after)) != NULL) {
         struct shard_task *task = container_of(link, struct shard_task, link);
         task->run(task);
@@ -55,6 +79,7 @@ static void run_background(struct shard *shard)
     struct list steps;
     struct list_link *link;
     list_init(&steps);
+    shard->slice_end_ms = 0;
     while ((link = list_pop_front(&shard->background)) != NULL) {
         list_push_back(&steps, link);
     }
@@ -68,6 +93,7 @@ static bool run_mail(struct shard *shard)
 {
     struct mail *mail = mailbox_drain(&shard->mailbox);
     bool any = mail != NULL;
+    shard->slice_end_ms = 0;
     while (mail != NULL) {
         struct mail *next = mail->next;
         shard->work++;
@@ -114,6 +140,7 @@ enum status shard_open(struct shard *shard, int number, struct broker *broker,
     *shard = (struct shard){.number = number, .broker = broker, .tick = tick, .wake_fd = -1};
     list_init(&shard->after);
     list_init(&shard->background);
+    list_init(&shard->postponed);
     shard->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (shard->wake_fd < 0) {
         return STATUS_IO;
@@ -138,7 +165,8 @@ enum status shard_open(struct shard *shard, int number, struct broker *broker,
  * looked at, and a sender looks at `asleep` after its mail is in: one of the two sees the other. */
 static void wait_for_events(struct shard *shard)
 {
-    bool busy = !list_is_empty(&shard->background);
+    bool busy = !list_is_empty(&shard->background) || !list_is_empty(&shard->postponed);
+    shard->slice_end_ms = 0;
     atomic_store(&shard->asleep, true);
     bool mail = atomic_load(&shard->mailbox.newest) != NULL;
     /* Without EVLOOP_ONCE, the loop would go on for as long as any socket stays readable. */
@@ -154,6 +182,7 @@ static void *shard_main(void *argument)
     while (!shard->stopping) {
         wait_for_events(shard);
         run_mail(shard);
+        run_postponed(shard);
         flush_outbox();
         run_deferred(shard);
         flush_outbox();
@@ -291,8 +320,10 @@ void shard_join(struct shard *shard)
 bool shard_run_pending(struct shard *shard)
 {
     assert(!shard->started);
-    bool any = shard->base != NULL && (run_mail(shard) || !list_is_empty(&shard->after));
+    bool any = shard->base != NULL && (run_mail(shard) || !list_is_empty(&shard->after) ||
+                                       !list_is_empty(&shard->postponed));
     if (any) {
+        run_postponed(shard);
         run_deferred(shard);
     }
     return any;

@@ -2,6 +2,9 @@
  *
  * A shard owns connections and partition groups; nothing else touches them. Work for another shard
  * is mail. Callbacks run to the end and never block.
+ *
+ * Each phase of a turn gives clients one time slice. Their further work is postponed, so that other
+ * nodes, timers and the tick are served in every turn, whatever the load.
  */
 #ifndef OTTLA_BROKER_NET_SHARD_H
 #define OTTLA_BROKER_NET_SHARD_H
@@ -43,6 +46,8 @@ struct shard {
     bool stop_begun;             /* what is dirty was handed to be written; then the loop may end */
     struct list after;           /* struct shard_task: run when the current callbacks are done */
     struct list background;      /* struct shard_task: long work, a step at each turn */
+    struct list postponed;       /* struct shard_task: clients' work that missed its time slice */
+    uint64_t slice_end_ms;       /* 0: this phase has not started its time slice */
     void (*tick)(struct shard *shard);
     struct connections *connections; /* broker/net/connection.h */
     struct metadata_cache *metadata; /* broker/metadata/cache/metadata_cache.h */
@@ -112,6 +117,21 @@ void shard_defer(struct shard *shard, struct shard_task *task);
  * For long work in steps: a step asks for the next. To cancel, take the task off its list. */
 void shard_background(struct shard *shard, struct shard_task *task);
 
+/* Whether this phase of the turn has used up its time slice, which starts with the first call.
+ * Only from the shard's own thread. */
+bool shard_slice_is_over(struct shard *shard);
+
+/* The rule for clients' work: false if it may run now. Otherwise the task runs in a later time
+ * slice, in the order of arrival. To cancel, take the task off its list. */
+static inline bool shard_postpones(struct shard *shard, struct shard_task *task)
+{
+    bool is_over = shard_slice_is_over(shard);
+    if (is_over && !list_contains(&task->link)) {
+        list_push_back(&shard->postponed, &task->link);
+    }
+    return is_over;
+}
+
 /* From now on somebody needs every tick at its time, or nobody does. Only from the shard's own
  * thread. */
 void shard_keep_time(struct shard *shard, bool on);
@@ -141,6 +161,6 @@ static inline struct shard *broker_shard_of(const struct broker *broker, uint64_
     return &broker->shards[group % (unsigned)broker->shard_count];
 }
 
-enum { SHARD_TICK_MS = 50, SHARD_IDLE_MS = 250 };
+enum { SHARD_TICK_MS = 50, SHARD_IDLE_MS = 250, SHARD_SLICE_MS = 10 };
 
 #endif

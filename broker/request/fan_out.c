@@ -8,10 +8,15 @@
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request_quota.h"
+#include "messages/api_keys.h"
 #include "messages/errors.h"
+#include "protocol/api_table.h"
 
 struct fan_leg {
-    struct mail mail;
+    union {
+        struct mail mail;
+        struct shard_task task; /* while it is postponed */
+    };
     struct fan_out *fan;
     struct part *first;
     struct part **end;
@@ -67,26 +72,53 @@ void fan_out_add_group(struct fan_out *fan, struct part *part, uint64_t group_id
     leg->parts_open++;
 }
 
-struct shard *part_shard(const struct part *part)
+static struct shard *shard_of(const struct fan_leg *leg)
 {
-    const struct fan_out *fan = part->leg->fan;
-    return &fan->request->home->broker->shards[part->leg - fan->legs];
+    return &leg->fan->request->home->broker->shards[leg - leg->fan->legs];
 }
 
-static void leg_home(struct shard *shard, struct mail *mail)
+struct shard *part_shard(const struct part *part)
 {
-    struct fan_leg *leg = container_of(mail, struct fan_leg, mail);
-    struct fan_out *fan = leg->fan;
-    assert(shard == fan->request->home);
+    return shard_of(part->leg);
+}
+
+/* Only a client's read waits for a time slice, because changes must keep their order. */
+static bool is_postponed(struct shard *shard, struct fan_leg *leg,
+                         void (*run)(struct shard_task *task))
+{
+    const struct request *request = leg->fan->request;
+    if (request->api_key == API_PRODUCE || !shard_slice_is_over(shard) ||
+        request->connection == NULL || api_is_for_peers(request->api_key) ||
+        shard->broker->dispatcher->changes_state(request->api_key)) {
+        return false;
+    }
+    leg->task = (struct shard_task){.run = run};
+    list_push_back(&shard->postponed, &leg->task.link);
+    return true;
+}
+
+static void end_leg(struct shard_task *task)
+{
+    struct fan_out *fan = container_of(task, struct fan_leg, task)->fan;
     assert(fan->legs_away > 0);
     if (--fan->legs_away == 0) {
         fan->done(fan->request);
     }
 }
 
-static void leg_arrived(struct shard *shard, struct mail *mail)
+static void leg_home(struct shard *shard, struct mail *mail)
 {
     struct fan_leg *leg = container_of(mail, struct fan_leg, mail);
+    assert(shard == leg->fan->request->home);
+    if (leg->fan->legs_away > 1 || !is_postponed(shard, leg, end_leg)) {
+        end_leg(&leg->task);
+    }
+}
+
+static void run_leg(struct shard_task *task)
+{
+    struct fan_leg *leg = container_of(task, struct fan_leg, task);
+    struct shard *shard = shard_of(leg);
     /* A part may be ended, and with the last one the leg be gone home, before `run` returns: the
      * next part is read first, and only while there is one. */
     struct part *part = leg->first;
@@ -100,6 +132,14 @@ static void leg_arrived(struct shard *shard, struct mail *mail)
         part = next;
     }
     quota_span_end(&span);
+}
+
+static void leg_arrived(struct shard *shard, struct mail *mail)
+{
+    struct fan_leg *leg = container_of(mail, struct fan_leg, mail);
+    if (!is_postponed(shard, leg, run_leg)) {
+        run_leg(&leg->task);
+    }
 }
 
 void fan_out_go(struct fan_out *fan)
@@ -119,7 +159,7 @@ void fan_out_go(struct fan_out *fan)
         }
     }
     if (fan->legs[home].first != NULL) {
-        leg_arrived(fan->request->home, &fan->legs[home].mail);
+        run_leg(&fan->legs[home].task);
     }
     if (--fan->legs_away == 0) {
         fan->done(fan->request);

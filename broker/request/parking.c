@@ -7,6 +7,7 @@
 #include "broker/net/connection.h"
 #include "broker/net/probation.h"
 #include "broker/node.h"
+#include "broker/request/request_order.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
 
@@ -33,13 +34,16 @@ static bool is_early(const struct request *request)
            request->api_key == API_API_VERSIONS;
 }
 
+/* They begin again like new requests, so that many of them do not take one turn. */
 static void start_all(struct list *parked)
 {
     struct list_link *link;
     while ((link = list_pop_front(parked)) != NULL) {
         struct request *request = container_of(link, struct request, parked);
         request->cancel = NULL;
-        request_start(request);
+        request->begun = false;
+        request->connection->waiting_count++;
+        requests_begin(request->connection);
     }
 }
 

@@ -224,7 +224,10 @@ static void wake_up(struct fetch *fetch)
 
 static void wake_deferred(struct shard_task *task)
 {
-    wake_up(container_of(task, struct fetch, wake));
+    struct fetch *fetch = container_of(task, struct fetch, wake);
+    if (!shard_postpones(fetch->request->home, task)) {
+        wake_up(fetch);
+    }
 }
 
 /* At home: a partition on another shard moved. This mail is never under way when the answer is
@@ -236,7 +239,7 @@ static void woken(struct shard *shard, struct mail *mail)
     assert(shard == fetch->request->home);
     (void)shard;
     atomic_store(&leg->posted, false);
-    wake_up(fetch);
+    wake_deferred(&fetch->wake);
 }
 
 /* On the partition's shard. */

@@ -23,6 +23,7 @@ enum status shard_open(struct shard *shard, int number, struct broker *broker,
     *shard = (struct shard){.number = number, .broker = broker, .tick = tick, .wake_fd = -1};
     list_init(&shard->after);
     list_init(&shard->background);
+    list_init(&shard->postponed);
     struct sim_loop *loop = &node->loops[node->loop_count++];
     *loop = (struct sim_loop){.node = node, .shard = shard};
     loop->tick_ns = world.now_ns + world_random(SHARD_TICK_MS) * MS_NS;
@@ -71,6 +72,16 @@ void shard_background(struct shard *shard, struct shard_task *task)
         list_push_back(&shard->background, &task->link);
     }
     node_wake(loop_of(shard)->node, 0);
+}
+
+/* Work takes no virtual time, so in one seed of three a time slice ends by chance. */
+bool shard_slice_is_over(struct shard *shard)
+{
+    bool is_over = world.seed % 3 == 0 && !shard->stopping && world_chance(8);
+    if (is_over) {
+        node_wake(loop_of(shard)->node, 0);
+    }
+    return is_over;
 }
 
 void shard_keep_time(struct shard *shard, bool on)
@@ -205,6 +216,7 @@ bool loop_run(struct sim_loop *loop)
     bool any = run_due(loop);
     any |= atomic_load_explicit(&shard->mailbox.newest, memory_order_relaxed) != NULL &&
            run_mail(shard);
+    any |= run_tasks(&shard->postponed);
     while (run_tasks(&shard->after)) {
         any = true;
     }
@@ -244,7 +256,8 @@ void shard_join(struct shard *shard)
 
 bool shard_run_pending(struct shard *shard)
 {
-    bool any = shard->base != NULL && (run_mail(shard) || !list_is_empty(&shard->after));
+    bool any = shard->base != NULL && (run_mail(shard) || run_tasks(&shard->postponed) ||
+                                       !list_is_empty(&shard->after));
     while (shard->base != NULL && run_tasks(&shard->after)) {
     }
     return any;
