@@ -57,6 +57,7 @@ void connections_init(struct connections *connections)
     *connections = (struct connections){0};
     list_init(&connections->all);
     list_init(&connections->paused);
+    list_init(&connections->responses.waiting);
     list_init(&connections->over_limit);
     unauthenticated_set_init(&connections->unauthenticated);
     list_init(&connections->parked);
@@ -70,6 +71,7 @@ void connections_free(struct connections *connections)
     for (int pool = 0; pool < FRAME_POOL_COUNT; pool++) {
         assert(connections->budget.used_bytes[pool] == 0);
     }
+    assert(connections->responses.used_bytes == 0);
     block_pool_free(connections->pool);
     client_history_free(connections->history);
     buffer_free(&connections->error_counts);
@@ -99,11 +101,21 @@ static void cancel_resume(struct connection *connection)
     if (list_contains(&connection->resume.link)) {
         list_remove(&connection->resume.link);
     }
+    if (list_contains(&connection->awaits_room)) {
+        list_remove(&connection->awaits_room);
+    }
 }
 
-bool connection_may_begin(struct connection *connection)
+bool connection_may_begin(struct connection *connection, int16_t api_key)
 {
-    return !is_postponed(connection);
+    return connection->peer != NULL ||
+           (response_budget_admits(connection, api_key) && !is_postponed(connection));
+}
+
+static void release_unsent(struct connection *connection)
+{
+    response_budget_release(connection->shard, connection->unsent_bytes);
+    connection->unsent_bytes = 0;
 }
 
 /* Whether another request may be begun. */
@@ -115,10 +127,11 @@ static bool may_take(struct connection *connection)
     if (is_unauthenticated(connection)) {
         pipelined = 1;
         unsent_bytes = 1;
+    } else if (connection->unsent_bytes > 0 && response_budget_is_full(connection->shard)) {
+        unsent_bytes = 1;
     }
     return !connection->closed && !connection->closing_after_answers && !connection->mute.set &&
-           connection->request_count < pipelined && !list_contains(&connection->paused) &&
-           !list_contains(&connection->resume.link) &&
+           connection->request_count < pipelined && !connection_is_waiting(connection) &&
            evbuffer_get_length(connection->out) < unsent_bytes;
 }
 
@@ -292,6 +305,7 @@ struct transport *connection_take_transport(struct connection *connection)
     unauthenticated_remove(connection);
     leave_shard(connection);
     evbuffer_free(connection->out);
+    release_unsent(connection);
     buffer_free(&connection->rest);
     drop_frame(connection);
     connection->transport = NULL;
@@ -385,6 +399,9 @@ static void write_out(struct connection *connection)
     }
     assert(!connection->closed);
     touch(connection);
+    if (evbuffer_get_length(connection->out) == 0) {
+        release_unsent(connection);
+    }
     if (connection->sends.length > 0) {
         send_times_count(connection);
     }

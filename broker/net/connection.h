@@ -19,6 +19,7 @@
 #include "base/view.h"
 #include "broker/net/clients/activity.h"
 #include "broker/net/frame_budget.h"
+#include "broker/net/response_budget.h"
 #include "broker/net/shard.h"
 #include "broker/net/unauthenticated.h"
 
@@ -55,6 +56,7 @@ struct connection {
     struct shard_task resume;    /* while it is queued, the connection waits and is not read */
     struct list_link link;       /* in the shard's connections, least recently active first */
     struct list_link paused;     /* in the list of those waiting for memory */
+    struct list_link awaits_room; /* in the response budget's list */
     struct unauthenticated unauthenticated;
     struct shard *shard;
     const struct listener *listener;
@@ -87,6 +89,7 @@ struct connection {
     int32_t session_id;          /* of the fetch session used last here; 0: none */
     struct fetch_session *session; /* that one, while it goes over with the connection; owned */
     struct evbuffer *out;
+    size_t unsent_bytes;         /* its charge (broker/net/response_budget.h) */
     struct frame_reader frame;
     struct buffer rest;          /* read, but not begun: too many requests are under way */
     struct list ranges;          /* of files, in `out` (broker/net/file_range.h) */
@@ -135,6 +138,7 @@ struct connections {
     struct list over_limit;      /* struct probation, oldest first */
     struct unauthenticated_set unauthenticated;
     struct frame_budget budget;
+    struct response_budget responses;
     struct shard_task resume;    /* gives freed memory to the paused ones */
     uint64_t received_bytes;     /* of complete frames, since the start */
     struct list parked;          /* struct request: broker/request/parking.h */
@@ -152,6 +156,7 @@ struct connections {
 struct connection_limits {
     size_t max_frame_bytes;          /* socket.request.max.bytes */
     size_t max_queued_bytes;         /* each shard's frame budget */
+    size_t max_unsent_bytes;         /* each shard's response budget */
     uint64_t max_idle_ms;            /* connections.max.idle.ms */
     size_t max_login_frame_bytes;    /* sasl.server.max.receive.size */
     uint64_t authentication_ms;      /* ottla.authentication.timeout.ms */
@@ -197,7 +202,7 @@ void connection_works_for(struct connection *connection, struct shard *shard);
 void connection_answered(struct connection *connection);
 
 /* Whether the connection's next request may begin now. If not, begin_requests runs when it may. */
-bool connection_may_begin(struct connection *connection);
+bool connection_may_begin(struct connection *connection, int16_t api_key);
 
 /* Throttling: reads nothing for so long, unless it is muted for longer already. 0 does nothing. */
 void connection_mute(struct connection *connection, int32_t duration_ms);
@@ -209,6 +214,13 @@ void connection_release_frame(struct connection *connection, struct frame_charge
 static inline bool connection_is_internal(const struct connection *connection)
 {
     return connection->is_local || connection->is_acting || connection->is_reversed;
+}
+
+/* Whether it waits for the broker: for memory, or for a time slice. It is not read meanwhile. */
+static inline bool connection_is_waiting(const struct connection *connection)
+{
+    return list_contains(&connection->paused) || list_contains(&connection->awaits_room) ||
+           list_contains(&connection->resume.link);
 }
 
 /* Whether it has no request in flight, and no byte to read or write. */

@@ -11,6 +11,7 @@ enum {
     PEER_SILENT_MS = 10000,    /* without a byte from a node, on any connection */
     STALLED_FRAME_MS = 30000,  /* without a byte of an incomplete frame */
     CONTENDED_FRAME_MS = 5000, /* the same while other frames wait for memory */
+    UNREAD_MS = 5000,          /* without a byte sent, while requests wait for that memory */
     QUIET_MS = 100,            /* at shutdown, before an idle connection closes */
 };
 
@@ -19,7 +20,11 @@ static const char *why_stale(const struct connection *connection, uint64_t now_m
                              uint64_t max_idle_ms)
 {
     uint64_t quiet_ms = now_ms > connection->active_ms ? now_ms - connection->active_ms : 0;
-    if (list_contains(&connection->paused) || list_contains(&connection->resume.link)) {
+    if (connection->unsent_bytes >= RESPONSE_HELD_BYTES && quiet_ms > UNREAD_MS &&
+        !list_is_empty(&connection->shard->connections->responses.waiting)) {
+        return "it read none of its responses for 5 s while others wait for memory";
+    }
+    if (connection_is_waiting(connection)) {
         return NULL; /* it waits for the broker */
     }
     if (connection->frame.length > 0 && connection->reading && quiet_ms > STALLED_FRAME_MS) {

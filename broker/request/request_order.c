@@ -50,7 +50,7 @@ void requests_begin(struct connection *connection)
     assert(connection->waiting_count <= connection->request_count);
     while (connection->waiting_count > 0) {
         struct request *request = next_one(connection);
-        if (request == NULL || !connection_may_begin(connection)) {
+        if (request == NULL || !connection_may_begin(connection, request->api_key)) {
             break;
         }
         connection->waiting_count--;

@@ -329,6 +329,7 @@ static void read_limits(struct broker *broker)
     *broker->connection_limits = (struct connection_limits){
         .max_frame_bytes = (size_t)config_int(config, CONFIG_SOCKET_REQUEST_MAX_BYTES),
         .max_queued_bytes = (size_t)memory->frame_bytes / (size_t)broker->shard_count,
+        .max_unsent_bytes = (size_t)memory->response_bytes / (size_t)broker->shard_count,
         .max_idle_ms = (uint64_t)config_long(config, CONFIG_CONNECTIONS_MAX_IDLE_MS),
         .max_login_frame_bytes = (size_t)config_int(config, CONFIG_SASL_SERVER_MAX_RECEIVE_SIZE),
         .authentication_ms = (uint64_t)config_int(config, CONFIG_OTTLA_AUTHENTICATION_TIMEOUT_MS),

@@ -23,6 +23,7 @@ enum {
     FREED_SECONDS = 3,
     FRAME_PART = 4,
     DEFAULT_FRAME_PART = 8, /* leaves room for the frames of other nodes */
+    RESPONSE_PART = 16,     /* without their records */
     TAIL_PART = 6,          /* a quarter, with the room for unwritten batches */
     RAFT_LOG_PART = 8,
     UNCOMMITTED_PART = 16,
@@ -90,6 +91,7 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
         .total_bytes = total,
         .frame_bytes = within_share(config, CONFIG_QUEUED_MAX_REQUEST_BYTES,
                                     "queued.max.request.bytes", total / frame_part),
+        .response_bytes = total / RESPONSE_PART,
         .tail_bytes = has_no_tails ? 0
                                    : within_share(config, CONFIG_OTTLA_FETCH_TAIL_BYTES,
                                                   "ottla.fetch.tail.bytes", total / TAIL_PART),

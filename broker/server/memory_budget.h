@@ -1,8 +1,9 @@
 /* The broker's memory budget (ottla.memory.bytes) and its division.
  *
  * Log tails, in-memory Raft logs and the followers' backlog get a quarter each, and request frames
- * an eighth, or up to a quarter by their key. The rest is for the journal's buffers, responses,
- * metadata and the allocator's overhead. The services have io/service_memory.h beside these.
+ * an eighth, or up to a quarter by their key. Unsent responses get a sixteenth. The rest is for the
+ * journal's buffers, metadata and the allocator's overhead. The services have io/service_memory.h
+ * beside these.
  */
 #ifndef OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
 #define OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
@@ -15,6 +16,7 @@
 struct memory_budget {
     uint64_t total_bytes;
     uint64_t frame_bytes;
+    uint64_t response_bytes;    /* encoded, and not yet sent to clients */
     uint64_t tail_bytes;        /* writers are held back at 1.5 times this */
     uint64_t raft_log_bytes;    /* applied entries that are kept for followers */
     uint64_t uncommitted_bytes; /* twice this may be proposed and not committed */

@@ -61,6 +61,7 @@ static struct node *open_node(int32_t id, const char *cluster_id)
     broker->shards = calloc(SHARDS, sizeof *broker->shards);
     broker->connection_limits->max_frame_bytes = 1 << 20;
     broker->connection_limits->max_queued_bytes = 1 << 20;
+    broker->connection_limits->max_unsent_bytes = 1 << 20;
     liveness_init(broker->liveness, SILENT_MS);
     broker->self.incarnation = random_uuid();
     connection_register_init(broker->connection_register, 1000, 1000);
