@@ -58,6 +58,7 @@ void connections_init(struct connections *connections)
     list_init(&connections->all);
     list_init(&connections->paused);
     list_init(&connections->responses.waiting);
+    list_init(&connections->shared_bodies);
     list_init(&connections->over_limit);
     unauthenticated_set_init(&connections->unauthenticated);
     list_init(&connections->parked);

@@ -139,6 +139,7 @@ struct connections {
     struct unauthenticated_set unauthenticated;
     struct frame_budget budget;
     struct response_budget responses;
+    struct list shared_bodies;   /* broker/net/shared_body.h */
     struct shard_task resume;    /* gives freed memory to the paused ones */
     uint64_t received_bytes;     /* of complete frames, since the start */
     struct list parked;          /* struct request: broker/request/parking.h */

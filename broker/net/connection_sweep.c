@@ -3,6 +3,7 @@
 
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
+#include "broker/net/shared_body.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
@@ -53,6 +54,7 @@ void connections_tick(struct shard *shard, uint64_t now_ms)
 {
     struct connections *connections = shard->connections;
     unauthenticated_tick(shard, now_ms);
+    shared_bodies_expire(shard, now_ms);
     struct list_link *link = list_first(&connections->all);
     while (link != NULL) {
         struct list_link *next = list_next(&connections->all, link);

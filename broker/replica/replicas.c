@@ -283,6 +283,7 @@ void replicas_set_cluster(struct replicas *replicas, struct cluster_image *clust
         cluster_image_find(cluster, replicas->shard->broker->node_id);
     assert(self != NULL);
     replicas->shard->metadata->cluster = cluster_image_ref(cluster);
+    replicas->shard->metadata->version++;
     replicas->is_struck_off =
         !cluster->is_registered && (replicas->is_struck_off || before->is_registered);
     atomic_store(&replicas->shard->health.is_fenced, self->is_fenced || replicas->is_struck_off);
@@ -488,6 +489,7 @@ void replicas_change(struct replicas *replicas, const struct image_changes *chan
         }
     }
     replicas->waits.min_starting = UINT_MAX;
+    replicas->shard->metadata->version++;
     image_changes_apply(changes, &replicas->shard->metadata->topics_by_name);
     image_changes_apply(changes, &replicas->shard->metadata->topics_by_id);
     for (size_t i = 0; i < changes->count; i++) {

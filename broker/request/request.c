@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/net/detail_counters.h"
+#include "broker/net/shared_body.h"
 #include "broker/request/accounting.h"
 #include "broker/request/request_header.h"
 #include "broker/request/request_quota.h"
@@ -25,6 +26,7 @@ enum {
     DECODED_EXTRA = 64 * 1024,
     DECODED_MOST = 16 * 1024 * 1024,       /* so that a frame of tiny elements stays small */
     COPY_BELOW_BYTES = 16 * 1024,          /* smaller answers are copied into the output */
+    OWN_BYTES = 4,                         /* of a shared body: the place of the throttle time */
 };
 
 static struct request *new_request(struct shard *home, struct block *frame, size_t length)
@@ -269,14 +271,14 @@ void request_answer(struct request *request, struct shard *here, const void *res
 struct view request_answer_body(const struct request *request)
 {
     const struct buffer *answer = &request->answer;
-    assert(request->gap_count == 0);
+    assert(request->gap_count == 0 && request->shared == NULL);
     assert(request->answer_body <= answer->length);
     return request->silent ? VIEW_EMPTY
                            : view_slice(buffer_view(answer), request->answer_body,
                                         answer->length - request->answer_body);
 }
 
-void request_answer_as_is(struct request *request, struct view body)
+static void copy_body(struct request *request, struct view body)
 {
     struct response_header header = {.correlation_id = request->correlation_id};
     struct message_output output = {.buffer = &request->answer};
@@ -291,7 +293,25 @@ void request_answer_as_is(struct request *request, struct view body)
     bool fits = set_size(request, &output);
     assert(fits); /* it came in a frame */
     (void)fits;
+}
+
+void request_answer_as_is(struct request *request, struct view body)
+{
+    copy_body(request, body);
     accounting_find_errors(request, body);
+    request_go_home(request, request->home);
+}
+
+void request_answer_shared(struct request *request, struct shared_body *body)
+{
+    buffer_free(&request->answer);
+    copy_body(request, (struct view){body->bytes.data, OWN_BYTES});
+    store_be32(request->answer.data, (uint32_t)(request->answer_body - 4 + body->bytes.length));
+    request->error_codes.length = 0;
+    if (body->error_codes.length > 0) {
+        buffer_append(&request->error_codes, body->error_codes.data, body->error_codes.length);
+    }
+    request->shared = shared_body_ref(body);
     request_go_home(request, request->home);
 }
 
@@ -357,6 +377,12 @@ void request_write_answer(struct request *request, struct evbuffer *out)
     if (request->gap_count > 0) {
         connection->spliced = true;
         write_spliced(request, out);
+    } else if (request->shared != NULL) {
+        /* A token charge: the connection holds a large response, which is counted elsewhere. */
+        response_budget_charge(connection, request->api_key, RESPONSE_HELD_BYTES, true);
+        connection->spliced = true;
+        add_piece(out, answer->data, answer->length);
+        shared_body_send(request->shared, OWN_BYTES, out);
     } else if (answer->length < COPY_BELOW_BYTES && !connection->spliced) {
         evbuffer_add(out, answer->data, answer->length);
     } else {
@@ -370,6 +396,7 @@ void request_free(struct request *request)
     if (request->release != NULL) {
         request->release(request);
     }
+    shared_body_unref(request->shared);
     memory_free(request->gaps);
     buffer_free(&request->answer);
     buffer_free(&request->error_codes);

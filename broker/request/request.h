@@ -24,6 +24,7 @@
 #include "protocol/codec.h"
 
 struct api;
+struct shared_body;
 
 /* On whose behalf a request runs (broker/request/authorize.h). */
 struct request_sender {
@@ -67,6 +68,7 @@ struct request {
     uint64_t phase_ends_ns[3];    /* broker/request/request_phases.h; written only at home */
     struct buffer answer;         /* size, header and body */
     size_t answer_body;           /* where the body begins in it */
+    struct shared_body *shared;   /* a reference; if set, the rest of the body is there */
     struct buffer error_codes;    /* int16_t: those of the response (accounting.h) */
     struct message_gap *gaps;     /* where file ranges and slices go into the answer */
     size_t gap_count;
@@ -119,6 +121,10 @@ struct view request_answer_body(const struct request *request);
 
 /* Gives the answer whose body another node has encoded. On the request's home. */
 void request_answer_as_is(struct request *request, struct view body);
+
+/* Responds with a body that other requests share (broker/net/shared_body.h), in place of anything
+ * that was encoded. On the home of a request that has a connection. */
+void request_answer_shared(struct request *request, struct shared_body *body);
 
 /* Encodes the answer, a message of the api's response type, and brings the request home. `here` is
  * the shard that holds it now. After this the caller no longer has the request. */

@@ -48,6 +48,7 @@
 #include "broker/quorum/cluster.h"
 #include "broker/quota/ledger.h"
 #include "broker/security/audit_output.h"
+#include "broker/net/shared_body.h"
 #include "broker/net/workers.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
@@ -592,6 +593,7 @@ static void close_shards(struct broker *broker)
         topic_traffic_free(shard);
         free(shard->sessions);
         free(shard->producer_ids);
+        shared_bodies_expire(shard, UINT64_MAX);
         connections_free(shard->connections);
     }
     free(broker->shards);

@@ -14,6 +14,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/leader_wait.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/net/shared_body.h"
 #include "broker/node.h"
 #include "broker/replica/status.h"
 #include "broker/request/name_set.h"
@@ -25,6 +26,7 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/lag.h"
 #include "broker/peer/peers.h"
+#include "broker/peer/routes/reach.h"
 #include "broker/quorum/metadata_log.h"
 #include "io/clock.h"
 #include "messages/errors.h"
@@ -311,7 +313,7 @@ static void add_brokers(struct request *request, struct metadata_response *respo
     }
 }
 
-static void answer(struct request *request)
+static void encode(struct request *request)
 {
     const struct metadata_request *message = request->message;
     struct metadata_state *state = request->state;
@@ -329,7 +331,87 @@ static void answer(struct request *request)
     } else {
         add_asked(request);
     }
-    request_answer(request, request->home, response);
+    request_encode(request, response);
+}
+
+static void add_word(struct buffer *key, uint64_t word)
+{
+    buffer_append(key, &word, sizeof word);
+}
+
+/* Everything that a response with all topics depends on. It has the sender's rights and not its
+ * name, so users with equal rights share a response. */
+static struct buffer listing_key(struct request *request)
+{
+    const struct metadata_request *message = request->message;
+    const struct metadata_cache *metadata = request->home->metadata;
+    const struct broker *broker = request->home->broker;
+    struct buffer key = {0};
+    add_word(&key, metadata->version);
+    add_word(&key, (uint64_t)request->api_version);
+    add_word(&key, (uintptr_t)request->connection->listener);
+    add_word(&key, (uint64_t)node_endpoint_controller(request));
+    add_word(&key, message->include_topic_authorized_operations);
+    add_word(&key, message->include_cluster_authorized_operations
+                       ? (uint64_t)request_authorized_operations(request, ACL_CLUSTER,
+                                                                 ACL_CLUSTER_NAME)
+                       : UINT64_MAX);
+    for (int32_t i = 0; i < metadata->cluster->broker_count; i++) {
+        add_word(&key, reach_is_serving(broker, metadata->cluster->brokers[i].id));
+    }
+    const struct topic_image *topic;
+    uint32_t cursor = 0;
+    while ((topic = topic_index_next(&metadata->topics_by_id, &cursor)) != NULL) {
+        if (!is_visible(request, topic->name)) {
+            continue;
+        }
+        add_word(&key, cursor);
+        if (message->include_topic_authorized_operations) {
+            add_word(&key,
+                     (uint64_t)request_authorized_operations(request, ACL_TOPIC, topic->name));
+        }
+        for (uint32_t g = 0; g < topic->group_count; g++) {
+            struct group_leader leader = directory_get(broker->directory, topic->groups[g].id);
+            add_word(&key, (uint64_t)(uint32_t)leader.leader << 32 | (uint32_t)leader.epoch);
+            add_word(&key, directory_lag(broker->directory, topic->groups[g].id));
+        }
+    }
+    return key;
+}
+
+/* Other threads change leaders meanwhile, and such a response does not belong to its key. */
+static struct shared_body *encode_listing(struct request *request, struct buffer *key)
+{
+    encode(request);
+    if (request->silent || request->answer.length < RESPONSE_LARGE_BYTES) {
+        return NULL;
+    }
+    struct buffer after = listing_key(request);
+    bool is_unchanged = view_equal(buffer_view(key), buffer_view(&after));
+    buffer_free(&after);
+    return is_unchanged ? shared_body_add(request->home, key, request_answer_body(request),
+                                          buffer_view(&request->error_codes))
+                        : NULL;
+}
+
+static void answer(struct request *request)
+{
+    struct shared_body *body = NULL;
+    if (asks_for_all(request)) {
+        struct buffer key = listing_key(request);
+        body = shared_body_find(request->home, buffer_view(&key));
+        if (body == NULL) {
+            body = encode_listing(request, &key);
+        }
+        buffer_free(&key);
+    } else {
+        encode(request);
+    }
+    if (body != NULL) {
+        request_answer_shared(request, body);
+    } else {
+        request_go_home(request, request->home);
+    }
 }
 
 static bool is_electing(const struct request *request, const struct topic_image *topic)

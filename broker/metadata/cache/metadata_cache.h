@@ -18,6 +18,7 @@ struct metadata_cache {
     struct topic_index topics_by_name;
     struct topic_index topics_by_id;
     struct topic_refs topic_refs;
+    uint64_t version;               /* rises when the cluster image or a topic changes */
     int64_t inherited_producer_ids; /* the highest of any topic so far */
     uint64_t new_groups_until_ms;   /* monotonic; until then, some partition groups are new */
     bool has_retention_groups;      /* a topic has had ottla.retention.groups */
