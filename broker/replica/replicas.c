@@ -385,19 +385,17 @@ void replicas_open_group(struct replicas *replicas, const struct group_start *fr
     }
 }
 
-static void open_group(struct replicas *replicas, struct topic_image *topic, uint64_t id)
+void replicas_open_assigned(struct replicas *replicas, struct topic_image *topic, uint64_t id,
+                            bool is_first_round)
 {
-    if (replicas->has_image && disk_waits_defer_open(replicas, topic, id)) {
-        return;
-    }
     struct shard_dir *dir = dir_assign_find(replicas, id);
     struct group_start start = {
         .id = id,
         .dir = dir,
         .topic = topic,
         /* What comes later comes anew: the journal has at most something of an earlier stay. */
-        .boot = replicas->has_image ? NULL : boot_find(dir->data->boot, id),
-        .existed = !replicas->has_image && id < replicas->shard->broker->groups_before,
+        .boot = is_first_round ? boot_find(dir->data->boot, id) : NULL,
+        .existed = is_first_round && id < replicas->shard->broker->groups_before,
     };
     replicas_open_group(replicas, &start);
 }
@@ -411,7 +409,9 @@ static void put_group(struct replicas *replicas, struct topic_image *topic,
     } else if (group != NULL) {
         leave_group(replicas, group, topic);
     } else if (superseded_or_assigned(replicas, place)) {
-        open_group(replicas, topic, place->id);
+        if (!disk_waits_defer_open(replicas, topic, place->id)) {
+            replicas_open_assigned(replicas, topic, place->id, !replicas->has_image);
+        }
     } else {
         directory_add(replicas->shard->broker->directory, place->id);
         awaited_add(replicas, place);

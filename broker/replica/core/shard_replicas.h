@@ -104,6 +104,10 @@ struct replicas {
 /* Opens, updates or removes a partition group that has missed changes of its topic. */
 void replicas_update_group(struct replicas *replicas, struct uuid topic_id, uint64_t id);
 
+/* Opens a partition group in its directory. In the first round it gets its journal records. */
+void replicas_open_assigned(struct replicas *replicas, struct topic_image *topic, uint64_t id,
+                            bool is_first_round);
+
 /* Opens a partition group of a topic, with its topic's state machine if it has one. */
 void replicas_open_group(struct replicas *replicas, const struct group_start *from);
 

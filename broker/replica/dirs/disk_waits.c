@@ -20,6 +20,7 @@ struct unopened_group {
     uint64_t id;
     struct topic_image *topic; /* a reference */
     bool is_starting;          /* counted in groups_starting */
+    bool is_of_first_round;    /* it waits only for time, and no other round comes meanwhile */
 };
 
 static bool is_closing(const struct replicas *replicas)
@@ -111,17 +112,35 @@ static struct unopened_group *find_unopened(const struct replicas *replicas, uin
     return unopened;
 }
 
+static void retry_due(struct shard_task *task)
+{
+    disk_waits_retry(container_of(task, struct replicas, waits.retry));
+}
+
+/* Opening thousands of partition groups in one turn would make the node look dead. */
+static bool yields(struct replicas *replicas)
+{
+    if (is_closing(replicas) || !shard_slice_is_over(replicas->shard)) {
+        return false;
+    }
+    replicas->waits.retry.run = retry_due;
+    shard_background(replicas->shard, &replicas->waits.retry);
+    return true;
+}
+
 bool disk_waits_defer_open(struct replicas *replicas, struct topic_image *topic, uint64_t id)
 {
     if (find_unopened(replicas, id) != NULL) {
         return true;
     }
-    if (may_open(replicas, topic, id)) {
+    if ((!replicas->has_image || may_open(replicas, topic, id)) && !yields(replicas)) {
         return false;
     }
     struct unopened_group *unopened = memory_new(sizeof *unopened);
-    *unopened =
-        (struct unopened_group){.id = id, .topic = topic_image_ref(topic), .is_starting = true};
+    *unopened = (struct unopened_group){.id = id,
+                                        .topic = topic_image_ref(topic),
+                                        .is_starting = true,
+                                        .is_of_first_round = !replicas->has_image};
     HASH_ADD(hh, replicas->waits.unopened, id, sizeof unopened->id, unopened);
     directory_add(replicas->shard->broker->directory, id);
     replicas->groups_starting++;
@@ -141,7 +160,9 @@ static void end_wait(struct replicas *replicas, struct unopened_group *unopened)
     uint64_t id = unopened->id;
     assert((unopened == replicas->waits.unopened) == (unopened->hh.prev == NULL));
     HASH_DELETE(hh, replicas->waits.unopened, unopened);
-    if (!is_closing(replicas)) {
+    if (!is_closing(replicas) && unopened->is_of_first_round) {
+        replicas_open_assigned(replicas, unopened->topic, id, true);
+    } else if (!is_closing(replicas)) {
         replicas_update_group(replicas, unopened->topic->id, id);
         if (replicas_group(replicas, id) == NULL && find_unopened(replicas, id) == NULL) {
             dir_table_remove(replicas->shard->broker->dir_table, id);
@@ -156,8 +177,15 @@ void disk_waits_retry(struct replicas *replicas)
 {
     struct unopened_group *unopened;
     struct unopened_group *next;
+    if (list_contains(&replicas->waits.retry.link)) {
+        list_remove(&replicas->waits.retry.link);
+    }
     HASH_ITER(hh, replicas->waits.unopened, unopened, next) {
-        if (is_closing(replicas) || may_open(replicas, unopened->topic, unopened->id)) {
+        if (is_closing(replicas) || unopened->is_of_first_round ||
+            may_open(replicas, unopened->topic, unopened->id)) {
+            if (yields(replicas)) {
+                return;
+            }
             end_wait(replicas, unopened);
         }
     }

@@ -2,13 +2,15 @@
  *
  * A shard applies every round at once. A partition group that cannot follow yet is skipped, and
  * gets the latest image of its topic when its wait ends. It is either held, while its files are
- * being replaced, or not open yet, until its directory is ready for it. */
+ * being replaced, or not open yet, until its directory is ready for it and the shard has time. */
 #ifndef OTTLA_BROKER_REPLICA_DIRS_DISK_WAITS_H
 #define OTTLA_BROKER_REPLICA_DIRS_DISK_WAITS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 #include <uthash.h>
+
+#include "broker/net/shard.h"
 
 struct group;
 struct replicas;
@@ -32,6 +34,7 @@ struct disk_waits {
     struct unopened_group *unopened; /* likewise */
     unsigned min_starting;           /* the lowest groups_starting of the current round */
     uint64_t round_deadline_ms;      /* unless that falls further */
+    struct shard_task retry;         /* in the next turn, after a time slice has ended */
 };
 
 /* Metadata rounds skip the partition group from now on, whether it is open or not. Its files stay
@@ -54,7 +57,8 @@ bool disk_waits_defer_removal(struct replicas *replicas, uint64_t id);
  * are being removed. */
 bool disk_waits_dir_is_ready(const struct shard_dir *dir, const struct topic_image *topic);
 
-/* True if the partition group cannot be opened yet; disk_waits_retry then does it. */
+/* True if the partition group cannot be opened yet, or the time slice is over; disk_waits_retry
+ * then does it. */
 bool disk_waits_defer_open(struct replicas *replicas, struct topic_image *topic, uint64_t id);
 
 /* Opens the partition groups whose directories have become ready. At shutdown it forgets all. */
