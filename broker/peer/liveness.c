@@ -21,7 +21,7 @@ struct node_mail {
 void liveness_init(struct liveness *liveness, uint32_t silent_ms)
 {
     assert(silent_ms > LIVENESS_BEAT_MS);
-    *liveness = (struct liveness){.silent_ms = silent_ms};
+    *liveness = (struct liveness){.silent_ms = silent_ms, .timeout_ms = silent_ms};
     for (int i = 0; i < LIVENESS_NODES; i++) {
         liveness->nodes[i].silent_ms = silent_ms;
     }
@@ -295,14 +295,42 @@ int liveness_controllers(struct liveness *liveness, uint64_t now_ms,
     return count;
 }
 
+/* An alarm was false if the same process is heard again before it counts as dead. */
+static void adapt_timeout(struct liveness *liveness, uint64_t now_ms)
+{
+    for (int i = 0; i < LIVENESS_NODES; i++) {
+        struct liveness_node *node = &liveness->nodes[i];
+        if (node->timed_out_ms != 0 && atomic_load(&node->alive)) {
+            if (atomic_load(&node->since_ms) < node->timed_out_ms &&
+                now_ms - node->timed_out_ms < LIVENESS_GONE_MS) {
+                false_alarms_add(&liveness->alarms, node->timed_out_ms, now_ms);
+            }
+            node->timed_out_ms = 0;
+        }
+    }
+    uint32_t timeout_ms = false_alarms_timeout_ms(&liveness->alarms, liveness->silent_ms, now_ms);
+    uint32_t before_ms = atomic_exchange(&liveness->timeout_ms, timeout_ms);
+    if (timeout_ms == before_ms) {
+        return;
+    }
+    log_at(timeout_ms > before_ms ? LOG_WARN : LOG_INFO, "peer",
+           "The failure detection timeout is now %u ms. It rises while live nodes time out, which "
+           "points to a lack of CPU time or to an unstable network.", timeout_ms);
+    for (int i = 0; i < LIVENESS_NODES; i++) {
+        liveness->nodes[i].silent_ms = timeout_ms;
+    }
+}
+
 void liveness_check(struct broker *broker, uint64_t now_ms)
 {
+    adapt_timeout(broker->liveness, now_ms);
     for (int i = 0; i < LIVENESS_NODES; i++) {
         struct liveness_node *node = &broker->liveness->nodes[i];
         if (liveness_id(node) < 0) {
             break;
         }
         if (atomic_load(&node->alive) && !was_heard(node, now_ms) && become_lost(broker, node)) {
+            node->timed_out_ms = now_ms;
             log_warn("peer", "Node %d is unreachable: no message from it for %u ms. Check that "
                      "node and the network.", liveness_id(node), node->silent_ms);
         }

@@ -15,6 +15,7 @@
 
 #include "base/status.h"
 #include "base/uuid.h"
+#include "broker/peer/false_alarms.h"
 
 struct broker;
 struct shard;
@@ -57,7 +58,8 @@ struct liveness_node {
     atomic_bool alive;           /* not lost since it was last heard */
     atomic_bool is_foreign;      /* its metadata log has another history (histories.h) */
     atomic_bool back_told;       /* and the shards were told so */
-    uint32_t silent_ms;          /* nothing came for so long: it is lost */
+    _Atomic uint32_t silent_ms;  /* nothing came for so long: it is lost */
+    uint64_t timed_out_ms;       /* when it was lost for that reason; only for liveness_check */
     struct uuid incarnation;     /* of the process that said hello; guarded by the lock */
     struct uuid listening;       /* of the process that last responded at its address; likewise */
     struct uuid controller;      /* likewise: its data directory, if it is a controller; or zero */
@@ -67,6 +69,8 @@ struct liveness_node {
 struct liveness {
     pthread_mutex_t lock;        /* for hellos */
     uint32_t silent_ms;          /* ottla.node.silent.ms */
+    _Atomic uint32_t timeout_ms; /* the same, or more after false alarms */
+    struct false_alarms alarms;  /* only for liveness_check */
     _Atomic int32_t disk_latency_us;     /* of this node, for PeerClock */
     _Atomic uint64_t disk_slow_until_ms; /* likewise; monotonic */
     struct liveness_node nodes[LIVENESS_NODES];

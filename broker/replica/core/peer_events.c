@@ -243,6 +243,10 @@ void replicas_raft_tick(struct replicas *replicas, uint64_t now_ms)
 {
     struct list due;
     struct list_link *link;
+    /* Election timeouts follow the failure detection timeout (broker/peer/false_alarms.h). */
+    uint32_t timeout_ticks = replicas->shard->broker->liveness->timeout_ms / SHARD_TICK_MS;
+    replicas->raft_limits.election_ticks = timeout_ticks;
+    replicas->metadata_limits.election_ticks = timeout_ticks;
     tell_gone(replicas, now_ms);
     early_tick(&replicas->early, now_ms);
     list_init(&due);

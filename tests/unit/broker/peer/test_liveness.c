@@ -99,6 +99,53 @@ START_TEST(silence_is_told_once)
 }
 END_TEST
 
+/* The nodes time out together, and are heard again after `away_ms`. Returns the time. */
+static uint64_t time_out(struct broker *broker, uint64_t now_ms, uint64_t away_ms, uint8_t process)
+{
+    now_ms += broker->liveness->timeout_ms;
+    liveness_check(broker, now_ms);
+    ck_assert(liveness_is_alive(liveness_find(broker->liveness, 2), now_ms));
+    liveness_check(broker, ++now_ms);
+    ck_assert(!liveness_is_alive(liveness_find(broker->liveness, 2), now_ms));
+    now_ms += away_ms;
+    for (int32_t id = 2; id <= 3; id++) {
+        ck_assert(liveness_join(broker, liveness_add(broker->liveness, id),
+                                (struct uuid){{process}}, now_ms));
+    }
+    liveness_check(broker, now_ms);
+    told(broker);
+    return now_ms;
+}
+
+START_TEST(repeated_false_alarms_raise_the_timeout_for_a_while)
+{
+    struct broker *broker = open_world();
+    uint64_t now_ms = 1000;
+    for (int32_t id = 2; id <= 3; id++) {
+        ck_assert(liveness_join(broker, liveness_add(broker->liveness, id), (struct uuid){{1}},
+                                now_ms));
+    }
+    for (uint8_t process = 2; process <= 4; process++) { /* restarts and outages are real */
+        now_ms = time_out(broker, now_ms, 100, process);
+        now_ms = time_out(broker, now_ms, LIVENESS_GONE_MS, process);
+    }
+    static const uint32_t raised_ms[] = {SILENT_MS, 1000, 2000, 4000, 4000};
+    for (size_t i = 0; i < sizeof raised_ms / sizeof *raised_ms; i++) {
+        now_ms = time_out(broker, now_ms, 100, 4);
+        ck_assert_uint_eq(broker->liveness->timeout_ms, raised_ms[i]);
+    }
+    for (uint32_t timeout_ms = 4000; timeout_ms > SILENT_MS; timeout_ms /= 2) {
+        now_ms += FALSE_ALARMS_CALM_MS;
+        liveness_check(broker, now_ms - 1);
+        ck_assert_uint_eq(broker->liveness->timeout_ms, timeout_ms);
+        liveness_check(broker, now_ms);
+        ck_assert_uint_eq(broker->liveness->timeout_ms, timeout_ms / 2);
+    }
+    told(broker);
+    close_world(broker);
+}
+END_TEST
+
 START_TEST(gone_is_who_is_lost_for_long)
 {
     struct broker *broker = open_world();
@@ -260,6 +307,7 @@ int main(void)
     tcase_add_test(tests, another_process_of_a_node_means_that_it_was_lost);
     tcase_add_test(tests, a_late_hello_of_a_dead_process_does_not_lock_out_its_successor);
     tcase_add_test(tests, silence_is_told_once);
+    tcase_add_test(tests, repeated_false_alarms_raise_the_timeout_for_a_while);
     tcase_add_test(tests, gone_is_who_is_lost_for_long);
     tcase_add_test(tests, the_last_connection_decides);
     tcase_add_test(tests, controllers_are_known_for_a_while);
