@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "broker/api/dispatch.h"
 #include "broker/api/login.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/security/sasl_login.h"
@@ -12,6 +13,7 @@
 #include "broker/peer/routes/reverse.h"
 #include "broker/request/request.h"
 #include "broker/request/request_order.h"
+#include "protocol/api_table.h"
 
 static void frame_received(struct connection *connection, struct block *frame, size_t length,
                            struct frame_charge charge)
@@ -54,10 +56,17 @@ static void arrived(struct connection *connection)
     }
 }
 
+static bool is_routine(int16_t api_key)
+{
+    const struct service *service = service_find(api_key);
+    return service == NULL || service->is_routine || api_is_for_peers(api_key);
+}
+
 const struct connection_handler kafka_connection_handler = {
     .frame_received = frame_received,
     .secured = login_by_certificate,
     .begin_requests = requests_begin,
+    .is_routine = is_routine,
     .write_responses = requests_write_responses,
     .closed = closed,
     .leaving = leaving,

@@ -33,7 +33,8 @@ struct service {
     /* What comes behind it on its connection is to see what it changed (request_order.h), and where
      * it was passed on to it is not asked again. Not set for what waits for a group's members. */
     bool changes;
-    /* Its changes are the daily work of producers and consumers. All others are audited. */
+    /* Part of a client's ordinary traffic. It is left out of the audit log, and on a busy shard it
+     * passes the other requests, whose cost may grow with the cluster. */
     bool is_routine;
     /* Responds to a request that fails ACCESS_WHOLE. Null: `refuse` does, or else the response has
      * only its top-level error. */

@@ -91,28 +91,6 @@ static bool is_unauthenticated(const struct connection *connection)
     return unauthenticated_is_pending(&connection->unauthenticated);
 }
 
-/* Other nodes never wait for a time slice. */
-static bool is_postponed(struct connection *connection)
-{
-    return connection->peer == NULL && shard_postpones(connection->shard, &connection->resume);
-}
-
-static void cancel_resume(struct connection *connection)
-{
-    if (list_contains(&connection->resume.link)) {
-        list_remove(&connection->resume.link);
-    }
-    if (list_contains(&connection->awaits_room)) {
-        list_remove(&connection->awaits_room);
-    }
-}
-
-bool connection_may_begin(struct connection *connection, int16_t api_key)
-{
-    return connection->peer != NULL ||
-           (response_budget_admits(connection, api_key) && !is_postponed(connection));
-}
-
 static void release_unsent(struct connection *connection)
 {
     response_budget_release(connection->shard, connection->unsent_bytes);
@@ -231,7 +209,7 @@ void connection_becomes_peer(struct connection *connection, struct liveness_node
     assert(!connection->closed && node != NULL);
     assert(connection->peer == NULL);
     connection->peer = node;
-    cancel_resume(connection);
+    connection_stop_waiting(connection);
     connection_uncount(connection);
     connection->moves_to = home == connection->shard || connection->is_reversed ? NULL : home;
     /* Connections from a vanished host must not count as the node's when it is back. */
@@ -266,7 +244,7 @@ static void leave_shard(struct connection *connection)
     struct connections *connections = connection->shard->connections;
     assert(list_contains(&connection->link));
     transport_detach(connection->transport);
-    cancel_resume(connection);
+    connection_stop_waiting(connection);
     list_remove(&connection->link);
     if (list_contains(&connection->paused)) {
         list_remove(&connection->paused);
@@ -431,7 +409,7 @@ static void write_out(struct connection *connection)
 static void flush_due(struct shard_task *task)
 {
     struct connection *connection = container_of(task, struct connection, flush);
-    if (!connection->closed && is_postponed(connection)) {
+    if (!connection->closed && connection_is_postponed(connection)) {
         return;
     }
     handler_of(connection)->begin_requests(connection);
@@ -444,7 +422,7 @@ static void flush_due(struct shard_task *task)
 
 static void writable(void *argument)
 {
-    if (!is_postponed(argument)) {
+    if (!connection_is_postponed(argument)) {
         write_out(argument);
     }
 }
@@ -739,7 +717,7 @@ static void readable(void *argument)
     struct connection *connection = argument;
     if (list_contains(&connection->resume.link)) {
         update_reading(connection);
-    } else if (!is_postponed(connection)) {
+    } else if (!connection_is_postponed(connection)) {
         read_in(connection);
     }
 }
@@ -752,6 +730,17 @@ static void resume(struct shard_task *task)
         read_in(connection);
     }
     if (!connection->closed) {
+        write_out(connection);
+    }
+}
+
+static void take_turn(struct shard_task *task)
+{
+    struct connection *connection = container_of(task, struct connection, turn);
+    connection->has_turn = true;
+    handler_of(connection)->begin_requests(connection);
+    connection->has_turn = false;
+    if (!connection->closed && !list_contains(&connection->turn.link)) {
         write_out(connection);
     }
 }
@@ -792,6 +781,7 @@ struct connection *connection_open(struct shard *shard, struct transport *transp
     connection->came_late = atomic_load_explicit(&shard->broker->stopping, memory_order_relaxed);
     connection->flush.run = flush_due;
     connection->resume.run = resume;
+    connection->turn.run = take_turn;
     connection->out = evbuffer_new();
     assert(connection->out != NULL);
     /* Lets file ranges go out with sendfile. */

@@ -53,16 +53,17 @@ struct frame_reader {
 
 struct connection {
     struct shard_task flush;
-    struct shard_task resume;    /* while it is queued, the connection waits and is not read */
+    struct shard_task resume;    /* in the shard's `postponed` */
+    struct shard_task turn;      /* in its `queued`, or waiting for the response budget */
     struct list_link link;       /* in the shard's connections, least recently active first */
     struct list_link paused;     /* in the list of those waiting for memory */
-    struct list_link awaits_room; /* in the response budget's list */
     struct unauthenticated unauthenticated;
     struct shard *shard;
     const struct listener *listener;
     struct transport *transport; /* null when closed */
     bool closed;
     bool reading;
+    bool has_turn;               /* `turn` is running, and has begun no request yet */
     bool closing_after_answers;
     bool closing_when_idle;      /* with the answer behind which nothing is under way */
     bool came_late;              /* while the broker stops */
@@ -119,6 +120,8 @@ struct connection_handler {
     void (*secured)(struct connection *connection);
     /* Begins the requests that had to wait for earlier ones. */
     void (*begin_requests)(struct connection *connection);
+    /* Whether requests of the API pass those that may be expensive. */
+    bool (*is_routine)(int16_t api_key);
     /* Appends the responses that are due to `out`, unless it is closed, and ends their requests. */
     void (*write_responses)(struct connection *connection);
     /* The socket was closed; the requests in flight are to end. */
@@ -205,6 +208,12 @@ void connection_answered(struct connection *connection);
 /* Whether the connection's next request may begin now. If not, begin_requests runs when it may. */
 bool connection_may_begin(struct connection *connection, int16_t api_key);
 
+/* Whether the time slice is over for it. It then reads and writes in a later one. */
+bool connection_is_postponed(struct connection *connection);
+
+/* Takes it out of the queues of the last two functions. */
+void connection_stop_waiting(struct connection *connection);
+
 /* Throttling: reads nothing for so long, unless it is muted for longer already. 0 does nothing. */
 void connection_mute(struct connection *connection, int32_t duration_ms);
 
@@ -220,7 +229,7 @@ static inline bool connection_is_internal(const struct connection *connection)
 /* Whether it waits for the broker: for memory, or for a time slice. It is not read meanwhile. */
 static inline bool connection_is_waiting(const struct connection *connection)
 {
-    return list_contains(&connection->paused) || list_contains(&connection->awaits_room) ||
+    return list_contains(&connection->paused) || list_contains(&connection->turn.link) ||
            list_contains(&connection->resume.link);
 }
 

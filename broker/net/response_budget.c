@@ -26,9 +26,7 @@ bool response_budget_admits(struct connection *connection, int16_t api_key)
         (budget->large_apis[bit / 64] >> bit % 64 & 1) == 0) {
         return true;
     }
-    if (!list_contains(&connection->awaits_room)) {
-        list_push_back(&budget->waiting, &connection->awaits_room);
-    }
+    list_push_back(&budget->waiting, &connection->turn.link);
     return false;
 }
 
@@ -55,11 +53,7 @@ void response_budget_release(struct shard *shard, size_t bytes)
         budget->large_apis[0] = 0;
         budget->large_apis[1] = 0;
     }
-    while (!list_is_empty(&budget->waiting) && !response_budget_is_full(shard)) {
-        struct list_link *link = list_pop_front(&budget->waiting);
-        struct connection *connection = container_of(link, struct connection, awaits_room);
-        if (!list_contains(&connection->resume.link)) {
-            list_push_back(&shard->postponed, &connection->resume.link);
-        }
+    if (!list_is_empty(&budget->waiting) && !response_budget_is_full(shard)) {
+        list_append_all(&shard->queued, &budget->waiting);
     }
 }

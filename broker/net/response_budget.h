@@ -29,7 +29,7 @@ enum {
 struct response_budget {
     size_t used_bytes;
     uint64_t large_apis[2]; /* a bit for each API key; the last one stands for all higher keys */
-    struct list waiting;    /* struct connection, oldest first */
+    struct list waiting;    /* the `turn` tasks of connections, oldest first */
 };
 
 /* Whether the shard's unsent responses exceed their share. */

@@ -53,11 +53,11 @@ bool shard_slice_is_over(struct shard *shard)
     return now_ms >= shard->slice_end_ms && !shard->stopping;
 }
 
-static void run_postponed(struct shard *shard)
+static void run_slice(struct shard *shard, struct list *tasks)
 {
     shard->slice_end_ms = 0;
-    while (!list_is_empty(&shard->postponed) && !shard_slice_is_over(shard)) {
-        struct list_link *link = list_pop_front(&shard->postponed);
+    while (!list_is_empty(tasks) && !shard_slice_is_over(shard)) {
+        struct list_link *link = list_pop_front(tasks);
         struct shard_task *task = container_of(link, struct shard_task, link);
         task->run(task);
     }
@@ -141,6 +141,7 @@ enum status shard_open(struct shard *shard, int number, struct broker *broker,
     list_init(&shard->after);
     list_init(&shard->background);
     list_init(&shard->postponed);
+    list_init(&shard->queued);
     shard->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (shard->wake_fd < 0) {
         return STATUS_IO;
@@ -165,7 +166,7 @@ enum status shard_open(struct shard *shard, int number, struct broker *broker,
  * looked at, and a sender looks at `asleep` after its mail is in: one of the two sees the other. */
 static void wait_for_events(struct shard *shard)
 {
-    bool busy = !list_is_empty(&shard->background) || !list_is_empty(&shard->postponed);
+    bool busy = !list_is_empty(&shard->background) || shard_has_waiting_work(shard);
     shard->slice_end_ms = 0;
     atomic_store(&shard->asleep, true);
     bool mail = atomic_load(&shard->mailbox.newest) != NULL;
@@ -182,7 +183,8 @@ static void *shard_main(void *argument)
     while (!shard->stopping) {
         wait_for_events(shard);
         run_mail(shard);
-        run_postponed(shard);
+        run_slice(shard, &shard->postponed);
+        run_slice(shard, &shard->queued);
         flush_outbox();
         run_deferred(shard);
         flush_outbox();
@@ -321,9 +323,10 @@ bool shard_run_pending(struct shard *shard)
 {
     assert(!shard->started);
     bool any = shard->base != NULL && (run_mail(shard) || !list_is_empty(&shard->after) ||
-                                       !list_is_empty(&shard->postponed));
+                                       shard_has_waiting_work(shard));
     if (any) {
-        run_postponed(shard);
+        run_slice(shard, &shard->postponed);
+        run_slice(shard, &shard->queued);
         run_deferred(shard);
     }
     return any;

@@ -4,7 +4,8 @@
  * is mail. Callbacks run to the end and never block.
  *
  * Each phase of a turn gives clients one time slice. Their further work is postponed, so that other
- * nodes, timers and the tick are served in every turn, whatever the load.
+ * nodes, timers and the tick are served in every turn, whatever the load. Requests that may be
+ * expensive wait in a second queue, so that routine ones pass them.
  */
 #ifndef OTTLA_BROKER_NET_SHARD_H
 #define OTTLA_BROKER_NET_SHARD_H
@@ -47,6 +48,7 @@ struct shard {
     struct list after;           /* struct shard_task: run when the current callbacks are done */
     struct list background;      /* struct shard_task: long work, a step at each turn */
     struct list postponed;       /* struct shard_task: clients' work that missed its time slice */
+    struct list queued;          /* likewise, if it may be expensive: it has a slice of its own */
     uint64_t slice_end_ms;       /* 0: this phase has not started its time slice */
     void (*tick)(struct shard *shard);
     struct connections *connections; /* broker/net/connection.h */
@@ -130,6 +132,12 @@ static inline bool shard_postpones(struct shard *shard, struct shard_task *task)
         list_push_back(&shard->postponed, &task->link);
     }
     return is_over;
+}
+
+/* Whether any work of clients waits for a time slice. */
+static inline bool shard_has_waiting_work(const struct shard *shard)
+{
+    return !list_is_empty(&shard->postponed) || !list_is_empty(&shard->queued);
 }
 
 /* From now on somebody needs every tick at its time, or nobody does. Only from the shard's own

@@ -93,7 +93,8 @@ static bool is_postponed(struct shard *shard, struct fan_leg *leg,
         return false;
     }
     leg->task = (struct shard_task){.run = run};
-    list_push_back(&shard->postponed, &leg->task.link);
+    list_push_back(request->api_key == API_FETCH ? &shard->postponed : &shard->queued,
+                   &leg->task.link);
     return true;
 }
 

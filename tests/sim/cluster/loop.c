@@ -24,6 +24,7 @@ enum status shard_open(struct shard *shard, int number, struct broker *broker,
     list_init(&shard->after);
     list_init(&shard->background);
     list_init(&shard->postponed);
+    list_init(&shard->queued);
     struct sim_loop *loop = &node->loops[node->loop_count++];
     *loop = (struct sim_loop){.node = node, .shard = shard};
     loop->tick_ns = world.now_ns + world_random(SHARD_TICK_MS) * MS_NS;
@@ -217,6 +218,7 @@ bool loop_run(struct sim_loop *loop)
     any |= atomic_load_explicit(&shard->mailbox.newest, memory_order_relaxed) != NULL &&
            run_mail(shard);
     any |= run_tasks(&shard->postponed);
+    any |= run_tasks(&shard->queued);
     while (run_tasks(&shard->after)) {
         any = true;
     }
@@ -257,7 +259,7 @@ void shard_join(struct shard *shard)
 bool shard_run_pending(struct shard *shard)
 {
     bool any = shard->base != NULL && (run_mail(shard) || run_tasks(&shard->postponed) ||
-                                       !list_is_empty(&shard->after));
+                                       run_tasks(&shard->queued) || !list_is_empty(&shard->after));
     while (shard->base != NULL && run_tasks(&shard->after)) {
     }
     return any;
