@@ -16,7 +16,8 @@
  * writes or syncs of .log files wait like those reads. "KILL 7": the process is killed at its
  * seventh sync from now on. "HOLD history": the replacement of metadata.history waits.
  * "STALL on PART": only writes and syncs of paths with that part stall. "HOLD checkpoint": opening
- * a checkpoint waits, as a shard does for each new partition group.
+ * a checkpoint waits, as a shard does for each new partition group. "SLOW checkpoint": it takes
+ * 20 ms.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -91,6 +92,9 @@ static int fault_of(enum what what, const char *path)
     if (strcmp(trigger.name, "KILL") == 0) {
         static _Atomic int syncs;
         return what == SYNCS && ++syncs == atoi(trigger.only) ? raise(SIGKILL) : 0;
+    }
+    if (strcmp(trigger.name, "SLOW") == 0) {
+        return 0;
     }
     if (strcmp(trigger.name, "DELAY") == 0) {
         usleep(waits ? (useconds_t)atoi(trigger.only) * 1000 : 0);
@@ -244,6 +248,9 @@ int open64(const char *path, int flags, ...)
     int fault = (flags & O_CREAT) != 0 && is_under(path) ? fault_of(WRITES, path) : 0;
     if (is_under(path) && strstr(path, "/checkpoint") != NULL) {
         hold("checkpoint");
+        if (is_set("SLOW", "checkpoint")) {
+            usleep(20000);
+        }
     }
     if (is_under(path) && is_set("EMFILE", NULL) && strstr(path, read_trigger().part) != NULL) {
         fault = EMFILE;
