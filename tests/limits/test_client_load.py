@@ -298,6 +298,34 @@ def test_a_herd_causes_no_election():
             assert (epochs(), alarms()) == before, request
 
 
+@cases.tag("slow", "realtime")
+def test_a_cluster_with_repeated_stalls_settles():
+    """Each node in turn gets no CPU time for 1.4 s, while all partitions are written."""
+
+    def epochs():
+        for partition in range(6):
+            cluster.produce("t", partition, batch([b"x"]))
+        with cluster.connect(1) as client:
+            topics = client.call("Metadata", 7, topics=[{"name": "t"}])["topics"]
+        return [found["leaderEpoch"] for found in topics[0]["partitions"]]
+
+    def stall_all():
+        for node in (1, 2, 3):
+            epochs()
+            cluster.pause(node)
+            time.sleep(1.4)
+            cluster.resume(node)
+            time.sleep(0.5)
+        return epochs()
+
+    with Cluster(3, {"ottla.shards": 1, "auto.leader.rebalance.enable": "false"}) as cluster:
+        cluster.create_topic("t", 6)
+        assert epochs() != stall_all()
+        settled = stall_all()
+        assert stall_all() == settled
+        assert "The failure detection timeout is now 2000 ms" in cluster[1].log()
+
+
 if __name__ == "__main__":
     all_descriptors()
     cases.main("limits", globals())
