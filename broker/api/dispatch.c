@@ -239,6 +239,9 @@ enum { SERVICE_COUNT = sizeof services / sizeof services[0] };
 
 static const struct service *find_row(int16_t key)
 {
+    if (key >= 0 && key < SERVICE_COUNT && services[key].key == key) {
+        return &services[key]; /* Produce and Fetch */
+    }
     size_t low = 0;
     size_t high = SERVICE_COUNT;
     while (low < high) {
