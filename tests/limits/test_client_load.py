@@ -268,6 +268,31 @@ def test_a_node_stays_reachable_while_it_starts():
     check_slow_opening(restarts=True)
 
 
+@cases.tag("slow")
+def test_a_stop_while_replicas_open_loses_nothing():
+    """The last records are only in the journal. The stop comes when some replicas are open."""
+    names = [f"t{n}" for n in range(300)]
+    with Faulty({"ottla.shards": 1}) as broker:
+        for offset in range(2):
+            with Client(broker.port) as client:
+                client.create_topics([(name, 1, {}) for name in names])
+                for name in names:
+                    assert client.produce(name, 0, batch([b"x"])) == (0, offset)
+            if offset == 0:
+                broker.restart()
+        broker.kill9()
+        broker.fault("SLOW checkpoint")
+        starts = broker.log().count("ready after")
+        broker.spawn()
+        time.sleep(3)
+        broker.stop()
+        print("Stopped before it was ready:", broker.log().count("ready after") == starts)
+        broker.heal()
+        broker.start()
+        with Client(broker.port) as client:
+            assert {client.list_offset(name, 0)[-1] for name in names} == {2}
+
+
 @cases.tag("slow", "realtime")
 def test_a_herd_causes_no_election():
     def epochs():
