@@ -18,6 +18,10 @@ enum status controller_register_broker(const struct controller *controller,
         *epoch = known->broker_epoch; /* asked again: the first answer was lost */
         return STATUS_OK;
     }
+    if (known == NULL && image_broker_count(controller->image) >= CONTROLLER_MAX_BROKERS) {
+        records->exceeds_limit = true;
+        return STATUS_OK;
+    }
     size_t count = request->listeners_count < 0 ? 0 : (size_t)request->listeners_count;
     struct register_broker_record record = register_broker_record_default;
     record.end_points = message_elements(arena, count,

@@ -137,9 +137,11 @@ MUST_USE enum status controller_balance_move(const struct topic_image *topic,
 void controller_allocate_producer_ids(const struct controller *controller, int32_t broker_id,
                                       struct record_list *records, int64_t *first);
 
+enum { CONTROLLER_MAX_BROKERS = 256 }; /* registered ones, fenced or not */
+
 /* A process of a broker registers. Its epoch is the offset of its record, which will be
  * `next_offset`. The same process again changes nothing and gets the epoch it has. STATUS_LIMIT
- * when the arena is full. */
+ * when the arena is full. A new id beyond the max sets records->exceeds_limit. */
 MUST_USE enum status controller_register_broker(const struct controller *controller,
                                                 const struct broker_registration_request *request,
                                                 int64_t next_offset, struct arena *arena,

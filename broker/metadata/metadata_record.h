@@ -16,6 +16,7 @@ struct record_list {
     size_t *ends;        /* of each record in the bytes */
     size_t count;
     size_t capacity;
+    bool exceeds_limit;  /* the change is rejected with POLICY_VIOLATION, and nothing is written */
 };
 
 /* Appends one record. The message must be encodable: its texts are no longer than Kafka's strings

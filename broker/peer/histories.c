@@ -12,6 +12,7 @@
 static const struct history_claim no_claim = {.first.offset = -1, .last.offset = -1};
 
 struct other {
+    int32_t node; /* an entry of the liveness table may pass to another node */
     struct history_claim claim;
     struct history_verdict verdict;
 };
@@ -114,11 +115,21 @@ static const char *conflict(const struct histories *histories, const struct hist
                : NULL;
 }
 
+/* With the lock. */
+static struct other *other_at(struct histories *histories, int index)
+{
+    int32_t node = liveness_id(&histories->liveness->nodes[index]);
+    if (histories->others[index].node != node) {
+        histories->others[index] = (struct other){.node = node, .claim = no_claim};
+    }
+    return &histories->others[index];
+}
+
 /* Unlocks after a change of the local side, which may contradict a claim that was accepted. */
 static void compare_and_unlock(struct histories *histories)
 {
     for (int i = 0; i < LIVENESS_NODES && liveness_id(&histories->liveness->nodes[i]) >= 0; i++) {
-        if (conflict(histories, &histories->others[i].claim) != NULL) {
+        if (conflict(histories, &other_at(histories, i)->claim) != NULL) {
             histories->others[i].claim = no_claim;
             atomic_store(&histories->liveness->nodes[i].is_foreign, true);
         }
@@ -224,7 +235,7 @@ void histories_accept(struct histories *histories, int32_t node, const struct hi
     int index = index_of(histories, node);
     if (index >= 0) {
         pthread_mutex_lock(&histories->lock);
-        histories->others[index].claim = *claim;
+        other_at(histories, index)->claim = *claim;
         atomic_store(&histories->liveness->nodes[index].is_foreign, false);
         compare_and_unlock(histories);
     }
@@ -238,7 +249,7 @@ void histories_set_verdict(struct histories *histories, int32_t node,
         return;
     }
     pthread_mutex_lock(&histories->lock);
-    histories->others[index].verdict = verdict;
+    other_at(histories, index)->verdict = verdict;
     if (verdict.is_foreign) {
         histories->others[index].claim = no_claim;
         atomic_store(&histories->liveness->nodes[index].is_foreign, true);
@@ -252,7 +263,7 @@ static struct other other_of(struct histories *histories, int32_t node)
     int index = index_of(histories, node);
     if (index >= 0) {
         pthread_mutex_lock(&histories->lock);
-        other = histories->others[index];
+        other = *other_at(histories, index);
         pthread_mutex_unlock(&histories->lock);
     }
     return other;

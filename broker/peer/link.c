@@ -602,8 +602,9 @@ static void try_now(struct peer_link *link)
     }
     const struct place *place = reverse_place_to_dial(link);
     assert(link->transport == NULL && link->job == NULL);
-    if (place == NULL) { /* an address was recorded that is none */
+    if (place == NULL) { /* an address was recorded that is none, or the node is to connect */
         arm(link, BACKOFF_MOST_MS);
+        peers_link_broken(link);
         return;
     }
     link->place = *place;

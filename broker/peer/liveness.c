@@ -31,6 +31,10 @@ void liveness_init(struct liveness *liveness, uint32_t silent_ms)
 static struct liveness_node *find(const struct liveness *liveness, int32_t node, int32_t key)
 {
     assert(node >= 0 && node < INT32_MAX);
+    int hint = atomic_load_explicit(&liveness->hints[node % LIVENESS_HINTS], memory_order_relaxed);
+    if (atomic_load_explicit(&liveness->nodes[hint].key, memory_order_acquire) == key) {
+        return (struct liveness_node *)(uintptr_t)&liveness->nodes[hint];
+    }
     for (int i = 0; i < LIVENESS_NODES; i++) {
         const struct liveness_node *place = &liveness->nodes[i];
         int32_t found = atomic_load_explicit(&place->key, memory_order_acquire);
@@ -41,16 +45,62 @@ static struct liveness_node *find(const struct liveness *liveness, int32_t node,
     return NULL;
 }
 
-struct liveness_node *liveness_add(struct liveness *liveness, int32_t node)
+/* An unused entry, or else that of the node that has been dead longest, or null. With the lock. */
+static struct liveness_node *find_vacant(struct liveness *liveness, uint64_t now_ms)
 {
-    int32_t key = node + 1;
+    struct liveness_node *oldest = NULL;
+    uint64_t oldest_ms = now_ms;
     for (int i = 0; i < LIVENESS_NODES; i++) {
-        int32_t found = 0;
-        if (atomic_compare_exchange_strong(&liveness->nodes[i].key, &found, key) || found == key) {
-            return &liveness->nodes[i];
+        struct liveness_node *node = &liveness->nodes[i];
+        if (liveness_id(node) < 0) {
+            return node;
+        }
+        uint64_t heard_ms = atomic_load(&node->heard_ms);
+        uint64_t used_ms = heard_ms > node->added_ms ? heard_ms : node->added_ms;
+        if (used_ms < oldest_ms && !atomic_load(&node->alive) &&
+            atomic_load(&node->incoming) == 0) {
+            oldest = node;
+            oldest_ms = used_ms;
         }
     }
-    return NULL;
+    return now_ms - oldest_ms > LIVENESS_GONE_MS ? oldest : NULL;
+}
+
+/* Forgets the entry's previous node. With the lock; other threads may still read the entry. */
+static void assign(struct liveness *liveness, struct liveness_node *node, int32_t id)
+{
+    node->heard_ms = node->since_ms = node->first_report_ms = node->last_report_ms = 0;
+    node->wall_ms = 0;
+    node->metadata = LIVENESS_NOT_ASKED;
+    node->max_format_level = node->version = 0;
+    node->disk_latency_us = 0;
+    node->is_relayed = node->is_disk_slow = node->is_disk_full = false;
+    node->is_foreign = node->back_told = false;
+    node->incarnation = node->listening = node->controller = (struct uuid){0};
+    for (int i = 0; i < LIVENESS_NODES / 64; i++) {
+        node->reached[i] = 0;
+    }
+    node->key = id + 1;
+    liveness->hints[id % LIVENESS_HINTS] = (uint16_t)(node - liveness->nodes);
+}
+
+struct liveness_node *liveness_add(struct liveness *liveness, int32_t node)
+{
+    struct liveness_node *found = find(liveness, node, node + 1);
+    if (found != NULL && atomic_load(&found->alive)) {
+        return found;
+    }
+    uint64_t now_ms = clock_monotonic_ms();
+    pthread_mutex_lock(&liveness->lock);
+    found = find(liveness, node, node + 1);
+    if (found == NULL && (found = find_vacant(liveness, now_ms)) != NULL) {
+        assign(liveness, found, node);
+    }
+    if (found != NULL) {
+        found->added_ms = now_ms;
+    }
+    pthread_mutex_unlock(&liveness->lock);
+    return found;
 }
 
 const struct liveness_node *liveness_find(const struct liveness *liveness, int32_t node)
@@ -266,16 +316,10 @@ uint64_t liveness_known_ms(const struct liveness_node *node, uint64_t now_ms)
     return now_ms > since_ms ? now_ms - since_ms : 0;
 }
 
-int liveness_gone(const struct liveness *liveness, uint64_t now_ms, int32_t nodes[LIVENESS_NODES])
+bool liveness_is_dead(const struct liveness_node *node, uint64_t now_ms)
 {
-    int count = 0;
-    for (int i = 0; i < LIVENESS_NODES && liveness_id(&liveness->nodes[i]) >= 0; i++) {
-        const struct liveness_node *node = &liveness->nodes[i];
-        if (liveness_silent_ms(node, now_ms) > LIVENESS_GONE_MS && !atomic_load(&node->alive)) {
-            nodes[count++] = liveness_id(node);
-        }
-    }
-    return count;
+    return node == NULL ||
+           (liveness_silent_ms(node, now_ms) > LIVENESS_GONE_MS && !atomic_load(&node->alive));
 }
 
 int liveness_controllers(struct liveness *liveness, uint64_t now_ms,

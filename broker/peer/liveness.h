@@ -2,8 +2,9 @@
  *
  * Whatever comes from a node proves it alive; a node from which nothing came for
  * ottla.node.silent.ms, or whose last incoming connection broke, is lost, and every shard is told
- * so once; likewise when it is back. The table only grows, by node ids that peers name; reading
- * takes no lock.
+ * so once; likewise when it is back. Reading takes no lock. When the table is full, a new id takes
+ * the entry of the node that has been dead longest, so state that is kept by an entry's position
+ * must also store the id.
  */
 #ifndef OTTLA_BROKER_PEER_LIVENESS_H
 #define OTTLA_BROKER_PEER_LIVENESS_H
@@ -31,7 +32,8 @@ struct peer_listener {
 };
 
 enum {
-    LIVENESS_NODES = 128,
+    LIVENESS_NODES = 320,        /* CONTROLLER_MAX_BROKERS, controllers and new nodes */
+    LIVENESS_HINTS = 1021,
     LIVENESS_BEAT_MS = 100,
     LIVENESS_GONE_MS = 5000,     /* nobody waits for a node that is lost for so long */
     LIVENESS_LEFT_MS = 300000    /* a controller that was silent for so long does not come back */
@@ -64,6 +66,7 @@ struct liveness_node {
     struct uuid listening;       /* of the process that last responded at its address; likewise */
     struct uuid controller;      /* likewise: its data directory, if it is a controller; or zero */
     _Atomic uint64_t since_ms;   /* when that process was first met */
+    uint64_t added_ms;           /* of the last liveness_add while it was not alive; locked */
 };
 
 struct liveness {
@@ -74,6 +77,7 @@ struct liveness {
     _Atomic int32_t disk_latency_us;     /* of this node, for PeerClock */
     _Atomic uint64_t disk_slow_until_ms; /* likewise; monotonic */
     struct liveness_node nodes[LIVENESS_NODES];
+    _Atomic uint16_t hints[LIVENESS_HINTS]; /* by id modulo the size: its likely entry */
     atomic_int relayed_links;    /* of this node, that are up */
     atomic_bool any;             /* a link to another node was made */
 };
@@ -81,7 +85,8 @@ struct liveness {
 /* Starts with none; a node is lost when nothing came from it for so long. */
 void liveness_init(struct liveness *liveness, uint32_t silent_ms);
 
-/* The node's place, made when it has none; null when the table is full. Any thread. */
+/* The node's entry, made if it has none; null if the table is full and no node in it is dead. The
+ * entry stays the node's while it is connected, and for LIVENESS_GONE_MS at least. Any thread. */
 struct liveness_node *liveness_add(struct liveness *liveness, int32_t node);
 
 /* The node has answered hello: which process it is, and whether it has anything of the metadata
@@ -139,9 +144,9 @@ void liveness_left(struct broker *broker, struct liveness_node *node);
 /* Whether it was heard within ottla.node.silent.ms and is not lost. */
 bool liveness_is_alive(const struct liveness_node *node, uint64_t now_ms);
 
-/* The nodes that are lost for LIVENESS_GONE_MS or were never heard; returns how many. The shards
- * are told when one is back. Any thread. */
-int liveness_gone(const struct liveness *liveness, uint64_t now_ms, int32_t nodes[LIVENESS_NODES]);
+/* Whether it has been unreachable for LIVENESS_GONE_MS, was never heard, or is null. The shards are
+ * notified when it is back. Any thread. */
+bool liveness_is_dead(const struct liveness_node *node, uint64_t now_ms);
 
 /* For how long its process is known; 0 while it is not alive. */
 uint64_t liveness_known_ms(const struct liveness_node *node, uint64_t now_ms);

@@ -10,6 +10,8 @@
 #include "broker/peer/link.h"
 #include "broker/peer/peers.h"
 
+enum { PEERS_HINTS = 257 };
+
 struct peers {
     struct shard *shard;
     struct list links;           /* struct peer_link */
@@ -21,6 +23,7 @@ struct peers {
     struct shard_task flush;     /* at the end of the turn */
     struct shard_timer beat;     /* on shard 0, when there are others */
     uint64_t beat_ms;            /* the last one */
+    struct peer_link *hints[PEERS_HINTS]; /* by node id modulo the size: a main link, or null */
 };
 
 /* The main link to the node, or null. */

@@ -21,13 +21,23 @@
 /* A check that comes later than this says nothing about the others: this node was stopped. */
 enum { LATE_CHECK_MS = 3 * LIVENESS_BEAT_MS };
 
+static struct peer_link **hint_of(struct peers *peers, int32_t node)
+{
+    return &peers->hints[(uint32_t)node % PEERS_HINTS];
+}
+
 struct peer_link *peers_link(const struct shard *shard, int32_t node)
 {
-    const struct peers *peers = shard->peers;
+    struct peers *peers = shard->peers;
+    struct peer_link **hint = hint_of(peers, node);
+    if (*hint != NULL && (*hint)->node == node) {
+        return *hint;
+    }
     for (struct list_link *at = list_first(&peers->links); at != NULL;
          at = list_next(&peers->links, at)) {
         struct peer_link *link = container_of(at, struct peer_link, link);
         if (link->node == node && link->main == NULL) {
+            *hint = link;
             return link;
         }
     }
@@ -175,6 +185,7 @@ static void leave(struct peers *peers, struct peer_link *link)
 {
     peer_calls_closed(link);
     list_remove(&link->link);
+    *hint_of(peers, link->node) = NULL;
     list_push_back(&peers->leaving, &link->link);
     shard_defer(peers->shard, &peers->flush);
 }
@@ -285,8 +296,8 @@ void peers_link_broken(struct peer_link *link)
 {
     const struct broker *broker = link->shard->broker;
     assert(link->state != LINK_UP);
-    if (link->node != LINK_ANYBODY && link->main == NULL && link->places.recorded.port == 0 &&
-        !peers_is_alive(broker, link->node)) {
+    if (link->node != LINK_ANYBODY && link->main == NULL && link->purpose == NULL &&
+        link->places.recorded.port == 0 && !peers_is_alive(broker, link->node)) {
         peers_leave(link);
     }
 }

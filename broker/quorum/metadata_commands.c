@@ -135,6 +135,11 @@ static void run_current(struct metadata_log *log)
     struct record_list records = {0};
     assert(log->ready);
     log->current->run(log->current, log->image, &records);
+    if (records.exceeds_limit) {
+        record_list_free(&records);
+        fail_current(log, KAFKA_POLICY_VIOLATION);
+        return;
+    }
     if (records.count == 0) {
         record_list_free(&records);
         confirm_current(log);

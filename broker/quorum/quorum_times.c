@@ -5,15 +5,15 @@
 
 static struct quorum_time *place_of(struct quorum_times *times, int32_t node)
 {
+    struct quorum_time *oldest = &times->items[0];
     for (int i = 0; i < times->count; i++) {
         if (times->items[i].node == node) {
             return &times->items[i];
         }
+        oldest = times->items[i].had_ms < oldest->had_ms ? &times->items[i] : oldest;
     }
-    if (times->count == LIVENESS_NODES) {
-        return NULL;
-    }
-    struct quorum_time *made = &times->items[times->count++];
+    struct quorum_time *made =
+        times->count < LIVENESS_NODES ? &times->items[times->count++] : oldest;
     *made = (struct quorum_time){.node = node};
     return made;
 }
@@ -24,10 +24,7 @@ static void look_at(struct quorum_times *times, const struct raft *raft, int32_t
     struct raft_peer_info peer;
     bool is_peer = raft_peer_info(raft, node, &peer);
     if (is_peer && peer.recently_active && peer.match_index >= raft_commit_index(raft)) {
-        struct quorum_time *time = place_of(times, node);
-        if (time != NULL) {
-            time->had_ms = now_ms;
-        }
+        place_of(times, node)->had_ms = now_ms;
     }
 }
 

@@ -20,8 +20,8 @@ struct quorum_times {
     struct quorum_time items[LIVENESS_NODES];
 };
 
-/* Looks at all peers, when this node leads; what was seen in an earlier term is forgotten. Nodes
- * that the table has no place for are left out. */
+/* Looks at all peers, when this node leads; what was seen in an earlier term is forgotten. A full
+ * table drops its oldest entry. */
 void quorum_times_tick(struct quorum_times *times, const struct raft *raft, uint64_t now_ms);
 
 /* When the node last had everything; 0: not yet in this term. */

@@ -11,17 +11,19 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/controller/controller.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/quorum/metadata_log.h"
+#include "io/clock.h"
 #include "messages/broker_heartbeat.h"
 #include "messages/broker_registration.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
 
-enum { REGISTRATION_VERSION = 2, HEARTBEAT_VERSION = 2 };
+enum { REGISTRATION_VERSION = 2, HEARTBEAT_VERSION = 2, FULL_RETRY_MS = 5000 };
 
 struct registration {
     struct broker *broker;
@@ -140,6 +142,15 @@ static int16_t read_answer(struct view body, int64_t *epoch)
     return status == STATUS_OK ? response.error_code : KAFKA_UNKNOWN_SERVER_ERROR;
 }
 
+static void retry(struct metadata_wait *wait, int16_t error)
+{
+    struct registration *registration = container_of(wait, struct registration, wait);
+    (void)error;
+    if (!atomic_load(&registration->broker->stopping)) {
+        ask(registration);
+    }
+}
+
 static void answered(struct controller_call *call, int16_t error, struct view body)
 {
     struct registration *registration = container_of(call, struct registration, call);
@@ -149,6 +160,14 @@ static void answered(struct controller_call *call, int16_t error, struct view bo
     }
     if (error == KAFKA_NOT_CONTROLLER) {
         return; /* the broker stops */
+    }
+    if (error == KAFKA_POLICY_VIOLATION) {
+        log_error("cluster", "This broker cannot register: the cluster has its max of %d brokers. "
+                  "Unregister one that is no longer used. Retrying.", CONTROLLER_MAX_BROKERS);
+        registration->wait = (struct metadata_wait){.offset = INT64_MAX, .done = retry};
+        registration->wait.deadline_ms = clock_monotonic_ms() + FULL_RETRY_MS;
+        metadata_await(call->shard, &registration->wait);
+        return;
     }
     if (error != KAFKA_NONE) {
         log_warn("cluster", "This broker is not registered yet (%s); retrying. Check that a "

@@ -108,7 +108,9 @@ static void let_in(struct request *request, const struct peer_hello_request *hel
     struct liveness_node *node = liveness_add(broker->liveness, hello->node_id);
     if (node == NULL) {
         response->error_code = KAFKA_POLICY_VIOLATION;
-        response->error_message = VIEW_LITERAL("the cluster has too many nodes");
+        response->error_message = arena_format(
+            &request->arena, "the cluster has too many nodes: node %d already has %d peers",
+            broker->node_id, LIVENESS_NODES);
         return;
     }
     if (!liveness_join(broker, node, hello->incarnation, clock_monotonic_ms())) {

@@ -221,19 +221,22 @@ static void tick_group(struct group *group, uint64_t now_ms)
  * for a while. */
 static void tell_gone(struct replicas *replicas, uint64_t now_ms)
 {
-    int32_t nodes[LIVENESS_NODES];
+    const struct broker *broker = replicas->shard->broker;
     if (now_ms < replicas->next_gone_ms) {
         return;
     }
     replicas->next_gone_ms = now_ms + GONE_EVERY_MS;
-    int count = liveness_gone(replicas->shard->broker->liveness, now_ms, nodes);
-    for (struct list_link *at = list_first(&replicas->ticking); at != NULL && count > 0;
+    for (struct list_link *at = list_first(&replicas->ticking); at != NULL;
          at = list_next(&replicas->ticking, at)) {
         struct group *group = container_of(at, struct group, ticking);
-        for (int i = 0; i < count && group->leads; i++) {
-            if (group_has_member(group, nodes[i])) {
-                struct raft_event gone = {.kind = RAFT_EVENT_PEER_GONE, .node = nodes[i]};
-                group_step(group, &gone);
+        size_t count;
+        const struct raft_member *members = raft_members(group->raft, &count);
+        for (size_t i = 0; i < count && group->leads; i++) {
+            int32_t node = members[i].id;
+            if (node != broker->node_id &&
+                liveness_is_dead(liveness_find(broker->liveness, node), now_ms)) {
+                group_step(group, &(struct raft_event){.kind = RAFT_EVENT_PEER_GONE, .node = node});
+                members = raft_members(group->raft, &count);
             }
         }
     }

@@ -12,6 +12,11 @@
 
 enum { TICK_MS = 1000 };
 
+struct node_guard {
+    int32_t node;
+    struct flap_guard guard;
+};
+
 static uint64_t unit_ms(const struct replicas *replicas)
 {
     const struct config *config = replicas->shard->broker->config;
@@ -22,9 +27,14 @@ static uint64_t unit_ms(const struct replicas *replicas)
 static struct flap_guard *guard_of(struct replicas *replicas, const struct liveness_node *peer)
 {
     if (replicas->leadership.guards == NULL) {
-        replicas->leadership.guards = memory_new_zero(LIVENESS_NODES, sizeof(struct flap_guard));
+        replicas->leadership.guards = memory_new_zero(LIVENESS_NODES, sizeof(struct node_guard));
     }
-    return &replicas->leadership.guards[peer - replicas->shard->broker->liveness->nodes];
+    struct node_guard *entry =
+        &replicas->leadership.guards[peer - replicas->shard->broker->liveness->nodes];
+    if (entry->node != liveness_id(peer)) {
+        *entry = (struct node_guard){.node = liveness_id(peer)};
+    }
+    return &entry->guard;
 }
 
 void leadership_tick(struct replicas *replicas, uint64_t now_ms)

@@ -6,15 +6,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct flap_guard;
 struct group;
+struct node_guard;
 struct replicas;
 
 enum { LEADERSHIP_MAX_TRANSFERS = 256 }; /* that a shard starts in a second, for one reason */
 
 struct leadership {
     uint64_t next_tick_ms;
-    struct flap_guard *guards; /* owned; one for each place of the liveness table, or null */
+    struct node_guard *guards; /* owned; one for each place of the liveness table, or null */
 };
 
 /* Observes the other nodes and this node's disks, once a second. */

@@ -146,21 +146,48 @@ START_TEST(repeated_false_alarms_raise_the_timeout_for_a_while)
 }
 END_TEST
 
+START_TEST(a_full_table_forgets_the_node_that_is_dead_longest)
+{
+    struct broker *broker = open_world();
+    struct liveness *liveness = broker->liveness;
+    const struct uuid process = {{1}};
+    for (int32_t id = 0; id < LIVENESS_NODES; id++) { /* all with the same hint */
+        struct liveness_node *node = liveness_add(liveness, id * LIVENESS_HINTS);
+        ck_assert(liveness_join(broker, node, process, 10 + (uint64_t)id));
+        liveness_set_max_format_level(liveness, id * LIVENESS_HINTS, 7);
+        liveness_is_controller(liveness, node, process);
+        node->added_ms = 0;
+    }
+    ck_assert_ptr_null(liveness_add(liveness, 5));
+    liveness_left(broker, &liveness->nodes[9]);
+    liveness_left(broker, &liveness->nodes[4]);
+    ck_assert_int_eq(told(broker), 2 * SHARDS);
+    ck_assert_ptr_eq(liveness_add(liveness, 5), &liveness->nodes[4]);
+    ck_assert_ptr_null(liveness_find(liveness, 4 * LIVENESS_HINTS));
+    ck_assert_int_eq(liveness_max_format_level(liveness_find(liveness, 5)), 0);
+    ck_assert(uuid_is_zero(liveness_controller(liveness, 5)));
+    ck_assert(!liveness_knows_process(liveness, 5, process));
+    ck_assert_ptr_eq(liveness_add(liveness, 6), &liveness->nodes[9]);
+    ck_assert_ptr_null(liveness_add(liveness, 7)); /* 5 and 6 may be about to join */
+    ck_assert_ptr_eq(liveness_find(liveness, 10 * LIVENESS_HINTS), &liveness->nodes[10]);
+    close_world(broker);
+}
+END_TEST
+
 START_TEST(gone_is_who_is_lost_for_long)
 {
     struct broker *broker = open_world();
     struct liveness_node *node = liveness_add(broker->liveness, 2);
-    int32_t gone[LIVENESS_NODES];
-    ck_assert_int_eq(liveness_gone(broker->liveness, LIVENESS_GONE_MS + 1, gone), 1);
+    ck_assert(liveness_is_dead(liveness_find(broker->liveness, 3), 0));
+    ck_assert(liveness_is_dead(node, LIVENESS_GONE_MS + 1));
     liveness_heard(node, 1000);
-    ck_assert_int_eq(liveness_gone(broker->liveness, 100000, gone), 0); /* not seen to be lost */
+    ck_assert(!liveness_is_dead(node, 100000)); /* not seen to be lost */
     liveness_check(broker, 100000);
-    ck_assert_int_eq(liveness_gone(broker->liveness, 1000 + LIVENESS_GONE_MS, gone), 0);
-    ck_assert_int_eq(liveness_gone(broker->liveness, 1001 + LIVENESS_GONE_MS, gone), 1);
-    ck_assert_int_eq(gone[0], 2);
+    ck_assert(!liveness_is_dead(node, 1000 + LIVENESS_GONE_MS));
+    ck_assert(liveness_is_dead(node, 1001 + LIVENESS_GONE_MS));
     ck_assert_int_eq(told(broker), SHARDS);
     liveness_heard(node, 200000);
-    ck_assert_int_eq(liveness_gone(broker->liveness, 200000, gone), 0);
+    ck_assert(!liveness_is_dead(node, 200000));
     liveness_check(broker, 200000);
     ck_assert_int_eq(told(broker), SHARDS); /* those who rested without it wake */
     close_world(broker);
@@ -306,6 +333,7 @@ int main(void)
     tcase_add_test(tests, each_node_has_one_place);
     tcase_add_test(tests, another_process_of_a_node_means_that_it_was_lost);
     tcase_add_test(tests, a_late_hello_of_a_dead_process_does_not_lock_out_its_successor);
+    tcase_add_test(tests, a_full_table_forgets_the_node_that_is_dead_longest);
     tcase_add_test(tests, silence_is_told_once);
     tcase_add_test(tests, repeated_false_alarms_raise_the_timeout_for_a_while);
     tcase_add_test(tests, gone_is_who_is_lost_for_long);
