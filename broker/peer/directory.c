@@ -127,21 +127,22 @@ struct group_leader directory_get(const struct directory *directory, uint64_t gr
     return (struct group_leader){(int32_t)(packed >> 32), (int32_t)packed};
 }
 
-uint64_t directory_next_led(const struct directory *directory, uint64_t from, int32_t leader)
+uint64_t directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
+                            int32_t leader)
 {
     uint64_t group = from;
     uint64_t end = atomic_load(&directory->group_end);
-    assert(leader >= 0);
+    assert(leader >= 0 && step > 0);
     while (group < end) {
+        uint64_t skipped = 1;
         if (table_of(directory, group) == NULL) {
-            group = (group / TABLE_GROUPS + 1) * TABLE_GROUPS;
+            skipped = TABLE_GROUPS - group % TABLE_GROUPS;
         } else if (page_of(directory, group) == NULL) {
-            group = (group / DIRECTORY_PAGE_GROUPS + 1) * DIRECTORY_PAGE_GROUPS;
+            skipped = DIRECTORY_PAGE_GROUPS - group % DIRECTORY_PAGE_GROUPS;
         } else if (directory_get(directory, group).leader == leader) {
             return group;
-        } else {
-            group++;
         }
+        group += skipped <= step ? step : (skipped + step - 1) / step * step;
     }
     return DIRECTORY_NO_GROUP;
 }

@@ -27,8 +27,8 @@ struct told_leader {
 struct leaders_leg {
     struct mail mail;
     int32_t leader;
-    uint32_t its_shard;          /* which said so */
-    uint32_t its_shard_count;    /* 0: these are not all of that shard */
+    uint64_t first;              /* of the group ids that the sender's shard and this one share */
+    uint64_t step;               /* between those ids; 0: the list is not complete */
     size_t count;
     struct told_leader told[];
 };
@@ -54,11 +54,11 @@ static void end_others(const struct shard *shard, struct leaders_leg *leg)
     if (leg->count > 0) {
         qsort(leg->told, leg->count, sizeof leg->told[0], by_group);
     }
-    uint64_t group = directory_next_led(directory, 0, leg->leader);
+    uint64_t group = directory_next_led(directory, leg->first, leg->step, leg->leader);
     for (; group != DIRECTORY_NO_GROUP;
-         group = directory_next_led(directory, group + 1, leg->leader)) {
-        if (broker_shard_of(shard->broker, group) == shard &&
-            group % leg->its_shard_count == leg->its_shard && !is_named(leg, group)) {
+         group = directory_next_led(directory, group + leg->step, leg->step, leg->leader)) {
+        assert(broker_shard_of(shard->broker, group) == shard);
+        if (!is_named(leg, group)) {
             directory_set_ended(directory, group, leg->leader,
                                 directory_get(directory, group).epoch);
         }
@@ -79,7 +79,7 @@ static void arrived(struct shard *shard, struct mail *mail)
             directory_set_ended(directory, told->group, leg->leader, told->epoch);
         }
     }
-    if (leg->its_shard_count > 0) {
+    if (leg->step > 0) {
         end_others(shard, leg);
     }
     free(leg);
@@ -90,40 +90,56 @@ static bool is_possible(const struct peer_leaders_request_leader *wire)
     return wire->group >= 0 && wire->epoch >= 0 && (uint64_t)wire->group < PARTITION_GROUP_ID_END;
 }
 
-static bool belongs_to(const struct peer_leaders_request_leader *wire, const struct shard *shard)
+/* The sender's shard has the ids shard, shard + shard_count, ... They cycle through some of the
+ * shards here. Sets the first id of each of those, and returns the length of a cycle in ids. */
+static uint64_t find_shared(const struct broker *broker, const struct peer_leaders_request *wire,
+                            uint64_t firsts[SHARDS_MAX])
 {
-    return is_possible(wire) && broker_shard_of(shard->broker, (uint64_t)wire->group) == shard;
+    for (int i = 0; i < broker->shard_count; i++) {
+        firsts[i] = DIRECTORY_NO_GROUP;
+    }
+    if (wire->shard < 0 || wire->shard >= wire->shard_count) {
+        return 0;
+    }
+    uint64_t group = (uint64_t)wire->shard;
+    while (firsts[broker_shard_of(broker, group)->number] == DIRECTORY_NO_GROUP) {
+        firsts[broker_shard_of(broker, group)->number] = group;
+        group += (uint64_t)wire->shard_count;
+    }
+    return group - (uint64_t)wire->shard;
 }
 
-static void post_leg(const struct request *request, struct shard *shard)
+static void post_legs(struct broker *broker, const struct peer_leaders_request *wire,
+                      int32_t leader)
 {
-    const struct peer_leaders_request *wire = request->message;
-    size_t count = 0;
+    size_t counts[SHARDS_MAX] = {0};
+    struct leaders_leg *legs[SHARDS_MAX] = {0};
+    uint64_t firsts[SHARDS_MAX];
+    uint64_t step = find_shared(broker, wire, firsts);
     for (int32_t i = 0; i < wire->leaders_count; i++) {
-        count += belongs_to(&wire->leaders[i], shard);
+        counts[broker_shard_of(broker, (uint64_t)wire->leaders[i].group)->number]++;
     }
-    bool are_all = wire->shard_count > 0 && wire->shard >= 0;
-    if (count == 0 && !are_all) {
-        return;
-    }
-    struct leaders_leg *leg = memory_new(sizeof *leg + count * sizeof leg->told[0]);
-    *leg = (struct leaders_leg){
-        .mail.run = arrived,
-        .leader = request->api_version >= 1 ? wire->leader_id
-                                            : liveness_id(request->connection->peer),
-        .its_shard = are_all ? (uint32_t)wire->shard : 0,
-        .its_shard_count = are_all ? (uint32_t)wire->shard_count : 0,
-    };
-    for (int32_t i = 0; i < wire->leaders_count; i++) {
-        if (belongs_to(&wire->leaders[i], shard)) {
-            leg->told[leg->count++] =
-                (struct told_leader){.group = (uint64_t)wire->leaders[i].group,
-                                     .epoch = wire->leaders[i].epoch,
-                                     .lag = (uint64_t)wire->leaders[i].lag,
-                                     .leads = wire->leaders[i].leads};
+    for (int i = 0; i < broker->shard_count; i++) {
+        bool is_shared = firsts[i] != DIRECTORY_NO_GROUP;
+        if (counts[i] > 0 || is_shared) {
+            legs[i] = memory_new(sizeof *legs[i] + counts[i] * sizeof legs[i]->told[0]);
+            *legs[i] = (struct leaders_leg){.mail.run = arrived, .leader = leader,
+                                            .first = firsts[i], .step = is_shared ? step : 0};
         }
     }
-    shard_post(shard, &leg->mail);
+    for (int32_t i = 0; i < wire->leaders_count; i++) {
+        const struct peer_leaders_request_leader *one = &wire->leaders[i];
+        struct leaders_leg *leg = legs[broker_shard_of(broker, (uint64_t)one->group)->number];
+        if (is_possible(one)) {
+            leg->told[leg->count++] = (struct told_leader){(uint64_t)one->group, one->epoch,
+                                                           (uint64_t)one->lag, one->leads};
+        }
+    }
+    for (int i = 0; i < broker->shard_count; i++) {
+        if (legs[i] != NULL) {
+            shard_post(&broker->shards[i], &legs[i]->mail);
+        }
+    }
 }
 
 static bool is_from_controller(const struct connection *connection)
@@ -143,10 +159,11 @@ void peer_leaders_handle(struct request *request)
         return;
     }
     const struct peer_leaders_request *wire = request->message;
-    bool is_wanted = request->api_version == 0 || (is_from_controller(request->connection) &&
-                                                   reach_note_serving(broker, wire->leader_id));
-    for (int i = 0; i < broker->shard_count && is_wanted; i++) {
-        post_leg(request, &broker->shards[i]);
+    if (request->api_version == 0) {
+        post_legs(broker, wire, liveness_id(request->connection->peer));
+    } else if (is_from_controller(request->connection) &&
+               reach_note_serving(broker, wire->leader_id)) {
+        post_legs(broker, wire, wire->leader_id);
     }
     request->home->work++;
     request_finish_silently(request, request->home, false);

@@ -10,6 +10,7 @@
 #include "messages/api_keys.h"
 
 enum { VALID_MS = 3 * REACH_INTERVAL_MS, LEADERS_PER_REQUEST = 512, WORDS = LIVENESS_NODES / 64 };
+enum { SETTLE_MS = 2 * REACH_INTERVAL_MS };
 
 bool reach_is_direct(const struct peer_link *link)
 {
@@ -31,7 +32,7 @@ static void send_leaderships(struct peer_link *link, int32_t leader)
     const struct directory *directory = link->shard->broker->directory;
     struct peer_leaders_request_leader leaders[LEADERS_PER_REQUEST];
     struct peer_leaders_request request = {.leaders = leaders, .leader_id = leader};
-    uint64_t group = directory_next_led(directory, METADATA_GROUP_ID + 1, leader);
+    uint64_t group = directory_next_led(directory, METADATA_GROUP_ID + 1, 1, leader);
     while (group != DIRECTORY_NO_GROUP) {
         const struct group_leader known = directory_get(directory, group);
         leaders[request.leaders_count++] =
@@ -39,12 +40,18 @@ static void send_leaderships(struct peer_link *link, int32_t leader)
                                                  .epoch = known.epoch,
                                                  .lag = (int64_t)directory_lag(directory, group),
                                                  .leads = known.leader == leader};
-        group = directory_next_led(directory, group + 1, leader);
+        group = directory_next_led(directory, group + 1, 1, leader);
         if (group == DIRECTORY_NO_GROUP || request.leaders_count == LEADERS_PER_REQUEST) {
             link_send(link, API_PEER_LEADERS, 1, &request);
             request.leaders_count = 0;
         }
     }
+}
+
+/* Until then its node's reports may lack others only because it is still connecting to them. */
+static bool is_settled(const struct peer_link *link, uint64_t now_ms)
+{
+    return now_ms >= link->changed_ms + SETTLE_MS;
 }
 
 void reach_send(struct peer_link *link, uint64_t now_ms)
@@ -60,7 +67,7 @@ void reach_send(struct peer_link *link, uint64_t now_ms)
     request.disk_latency_us = atomic_load(&broker->liveness->disk_latency_us);
     request.is_disk_slow = now_ms < atomic_load(&broker->liveness->disk_slow_until_ms);
     bool sends_leaderships = config_is_controller_only(broker->config) && !link->is_to_controller &&
-                             peers_is_alive(broker, link->node) &&
+                             peers_is_alive(broker, link->node) && is_settled(link, now_ms) &&
                              evbuffer_get_length(link->out) == 0;
     for (struct list_link *at = list_first(links); at != NULL; at = list_next(links, at)) {
         struct peer_link *other = container_of(at, struct peer_link, link);
@@ -69,7 +76,8 @@ void reach_send(struct peer_link *link, uint64_t now_ms)
             continue;
         }
         reached[request.reached_count++] = other->node; /* a live node has a table entry */
-        if (sends_leaderships && !reach_has(broker, link->node, other->node)) {
+        if (sends_leaderships && is_settled(other, now_ms) &&
+            !reach_has(broker, link->node, other->node)) {
             send_leaderships(link, other->node);
         }
     }

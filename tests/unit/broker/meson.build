@@ -6,6 +6,7 @@ endforeach
 
 # Functions that a test replaces with its own.
 wrapped = {
+  'peer/test_link': ['directory_next_led'],
   'replica/test_in_sync': ['clock_monotonic_ms'],
   'replica/test_confirm': ['group_step'],
   'replica/test_group_journal': ['group_step', 'journal_submit_all'],

@@ -318,6 +318,54 @@ START_TEST(leaders_are_told)
 }
 END_TEST
 
+static uint64_t scanned; /* entries of the leader cache with an id below 60 */
+
+uint64_t __real_directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
+                                   int32_t node);
+uint64_t __wrap_directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
+                                   int32_t node);
+
+uint64_t __wrap_directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
+                                   int32_t node)
+{
+    uint64_t found = __real_directory_next_led(directory, from, step, node);
+    for (uint64_t group = from; group < 60 && group <= found; group += step) {
+        scanned++;
+    }
+    return found;
+}
+
+static int count_led(const struct node *node)
+{
+    int count = 0;
+    for (uint64_t group = 0; group < 60; group++) {
+        count += leader(node, group).leader == 1;
+    }
+    return count;
+}
+
+/* Node 1 claims to have `_i` shards, and each in turn lists its leaderships: none. */
+START_TEST(the_lists_of_all_shards_cost_one_pass)
+{
+    struct world world = open_linked_world();
+    struct broker *sender = &world.nodes[0]->broker;
+    struct broker *receiver = &world.nodes[1]->broker;
+    for (uint64_t group = 0; group < 60; group++) {
+        peers_tell_leader(&sender->shards[group % SHARDS], group, 1, 0);
+    }
+    RUN_UNTIL(&world, count_led(world.nodes[1]) == 60);
+    scanned = 0;
+    for (int32_t shard = 0; shard < _i; shard++) {
+        const struct peer_leaders_request all = {.shard = shard, .shard_count = _i};
+        link_send(peers_link(&sender->shards[0], 2), API_PEER_LEADERS, 0, &all);
+        RUN_UNTIL(&world, count_led(world.nodes[1]) == 60 - (shard + 1) * 60 / _i);
+        ck_assert_int_eq(directory_get(receiver->directory, (uint64_t)shard).leader, -1);
+    }
+    ck_assert_uint_eq(scanned, 60);
+    close_world(&world);
+}
+END_TEST
+
 START_TEST(raft_messages_arrive)
 {
     struct world world = open_linked_world();
@@ -699,6 +747,7 @@ int main(void)
     tcase_add_test(tests, an_address_that_is_none_is_waited_with);
     tcase_add_test(tests, the_wrong_node_is_noticed);
     tcase_add_test(tests, leaders_are_told);
+    tcase_add_loop_test(tests, the_lists_of_all_shards_cost_one_pass, 1, 7);
     tcase_add_test(tests, raft_messages_arrive);
     tcase_add_test(tests, what_nobody_takes_is_dropped);
     tcase_add_test(tests, calls_are_answered);
