@@ -5,6 +5,11 @@
  * Anything else than such a heartbeat wakes a node. While a group rests, the caller vouches for the
  * leader's life: it feeds PEER_LOST for a broker whose link breaks to every group that knows it.
  *
+ * A steady group, in which nothing but proposals has happened for hibernate_ticks, does not wait
+ * that long if the caller watches its leader (raft_event.is_watched). The heartbeat that brings
+ * the commit index also quiesces it, so a proposal costs at most one round. ReadIndex costs one
+ * round too, in which the followers stay quiesced.
+ *
  * A learner that may not vote yet is waited for too: that it may is said with its answers.
  *
  * A member that is dead for long would keep its group awake. After PEER_GONE the leader rests when
@@ -18,24 +23,45 @@
  */
 #include "raft/state.h"
 
-void raft_wake(struct raft *raft)
+/* Ends quiescing, or the attempt. Returns whether this is a leader that was quiesced. */
+static bool resume(struct raft *raft)
 {
-    raft->idle = 0;
     raft->rest_round = 0;
     for (uint32_t i = 0; i < raft->peer_count; i++) {
         raft->peers[i].asleep = false;
     }
     if (!raft->asleep) {
-        return;
+        return false;
     }
     raft->asleep = false;
     raft->elapsed = 0;
-    if (raft->role == RAFT_LEADER) {
-        /* Silence meant rest, not absence: the quorum check begins anew. */
-        for (uint32_t i = 0; i < raft->peer_count; i++) {
-            raft->peers[i].active = true;
-        }
+    raft->heartbeat_elapsed = 0;
+    /* Silence meant rest, not absence: the quorum check begins anew. */
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
+        raft->peers[i].active = true;
+    }
+    return raft->role == RAFT_LEADER;
+}
+
+void raft_wake(struct raft *raft)
+{
+    raft->idle = 0;
+    raft->steady = 0;
+    if (resume(raft)) {
         raft_send_heartbeats(raft);
+    }
+}
+
+void raft_wake_for_data(struct raft *raft)
+{
+    raft->idle = 0;
+    resume(raft);
+}
+
+void raft_wake_for_round(struct raft *raft)
+{
+    if (raft->asleep && resume(raft)) {
+        raft->rest_round = raft->round + 1;
     }
 }
 
@@ -50,7 +76,8 @@ static bool is_here(const struct raft *raft, const struct raft_peer *peer, uint6
 static bool is_complete(const struct raft *raft)
 {
     uint64_t last = raft_window_last(&raft->window);
-    if (raft->commit < last || raft->durable < last || raft->read_count > 0 ||
+    bool has_asker = raft->read_count > 0 && raft->reads[0].asker != RAFT_NO_NODE;
+    if (raft->commit < last || raft->durable < last || has_asker ||
         raft->transfer_to != RAFT_NO_NODE || raft->active.index > raft->commit) {
         return false;
     }
@@ -65,16 +92,33 @@ static bool is_complete(const struct raft *raft)
     return raft_has_quorum(raft, is_here, 0);
 }
 
-void raft_rest_tick(struct raft *raft)
+/* A quiesced leader releases the entries that a missing peer would need when it returns. */
+static bool are_all_replicating(const struct raft *raft)
 {
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
+        if (raft->peers[i].gone || raft->peers[i].state != RAFT_PEER_REPLICATE) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void raft_rest_tick(struct raft *raft, bool is_watched)
+{
+    uint32_t min_ticks = raft->limits->hibernate_ticks;
     assert(raft->role == RAFT_LEADER && !raft->asleep);
-    if (raft->limits->hibernate_ticks == 0 || ++raft->idle < raft->limits->hibernate_ticks) {
+    if (min_ticks == 0) {
         return;
     }
-    if (!is_complete(raft)) {
+    raft->steady = are_all_replicating(raft) ? raft->steady + 1 : 0;
+    bool is_due = ++raft->idle >= min_ticks || raft->rest_round != 0;
+    if (!is_due && (!is_watched || raft->steady < min_ticks)) {
+        return;
+    }
+    if (is_complete(raft)) {
+        raft->rest_round = raft->rest_round != 0 ? raft->rest_round : raft->round + 1;
+    } else if (is_due) {
         raft_wake(raft);
-    } else if (raft->rest_round == 0) {
-        raft->rest_round = raft->round + 1;
     }
 }
 
@@ -113,7 +157,8 @@ void raft_rest_answered(struct raft *raft, struct raft_peer *peer,
             return;
         }
     }
-    raft->asleep = is_complete(raft); /* some may have gone since the call */
+    /* Some may have gone since the call. */
+    raft->asleep = is_complete(raft) && raft->read_count == 0;
 }
 
 void raft_peer_lost(struct raft *raft, int32_t node, bool hold)

@@ -217,9 +217,9 @@ static void check_quorum(struct raft *raft)
     raft_expire_read(raft);
 }
 
-static void tick_leader(struct raft *raft)
+static void tick_leader(struct raft *raft, bool is_watched)
 {
-    raft_rest_tick(raft);
+    raft_rest_tick(raft, is_watched);
     raft_transfer_tick(raft);
     check_quorum(raft);
     if (raft->role == RAFT_LEADER && ++raft->heartbeat_elapsed >= raft->limits->heartbeat_ticks) {
@@ -228,13 +228,13 @@ static void tick_leader(struct raft *raft)
     }
 }
 
-static void tick(struct raft *raft, bool hold)
+static void tick(struct raft *raft, bool hold, bool is_watched)
 {
     if (!raft_needs_ticks(raft)) {
         return;
     }
     if (raft->role == RAFT_LEADER) {
-        tick_leader(raft);
+        tick_leader(raft, is_watched);
         return;
     }
     raft->elapsed += raft->elapsed < UINT32_MAX ? 1 : 0;
@@ -303,7 +303,7 @@ static enum raft_result handle(struct raft *raft, const struct raft_event *event
         raft_reason(raft, "started before");
         return RAFT_INVALID;
     case RAFT_EVENT_TICK:
-        tick(raft, event->hold);
+        tick(raft, event->hold, event->is_watched);
         return RAFT_OK;
     case RAFT_EVENT_MESSAGE:
         return handle_message(raft, event->message);

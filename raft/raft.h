@@ -168,6 +168,8 @@ struct raft_event {
     uint8_t kind; /* enum raft_event_kind */
     bool hold;    /* TICK, PEER_LOST, CAMPAIGN: begin no election, however due; see
                    * raft_awaits_election() */
+    bool is_watched; /* TICK: followers soon get PEER_LOST if this leader's thread or links fail,
+                      * so a steady group may quiesce between its proposals */
     union {
         const struct raft_message *message; /* MESSAGE; borrowed during the step */
         struct {

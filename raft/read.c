@@ -33,7 +33,11 @@ enum raft_result raft_read(struct raft *raft, uint64_t context, int32_t asker)
         raft->read_capacity = raft->read_capacity == 0 ? 4 : raft->read_capacity * 2;
         raft->reads = memory_resize(raft->reads, raft->read_capacity, sizeof *raft->reads);
     }
-    raft_wake(raft);
+    if (asker == RAFT_NO_NODE) {
+        raft_wake_for_round(raft);
+    } else {
+        raft_wake(raft);
+    }
     raft_send_heartbeats(raft);
     uint64_t found = raft->commit > raft->floor ? raft->commit : raft->floor;
     raft->reads[raft->read_count++] = (struct raft_read){

@@ -176,7 +176,11 @@ void raft_publish(struct raft *raft, uint64_t first)
     action->append.first = first;
     action->append.last = raft_window_last(&raft->window);
     action->append.term = raft->term;
-    raft_wake(raft);
+    if (raft_window_at(&raft->window, first)->kind == RAFT_ENTRY_DATA) {
+        raft_wake_for_data(raft);
+    } else {
+        raft_wake(raft);
+    }
     raft_send_to_all(raft);
 }
 
@@ -362,6 +366,7 @@ void raft_handle_heartbeat_reply(struct raft *raft, const struct raft_message *m
         /* This heartbeat left after the latest append, so that its answer tells what arrived. */
         find_loss(raft, peer, message);
     }
+    raft_serve_reads(raft); /* first, because a pending read keeps the leader awake */
     raft_rest_answered(raft, peer, message);
     after_answer(raft, peer);
 }

@@ -85,6 +85,7 @@ struct raft {
     uint32_t timeout;
     uint32_t heartbeat_elapsed;
     uint32_t idle; /* leader: ticks since something happened */
+    uint32_t steady; /* likewise, not counting proposals, and with all peers replicating */
 
     struct raft_peer *peers; /* all members but this node; only with a role above follower */
     struct raft_read *reads;
@@ -293,7 +294,11 @@ void raft_expire_read(struct raft *raft);
 
 /* Something happened: the group does not rest. */
 void raft_wake(struct raft *raft);
-void raft_rest_tick(struct raft *raft);
+/* The same for a leader's new data entries, whose appends wake the followers. */
+void raft_wake_for_data(struct raft *raft);
+/* A quiesced leader ticks until the next round of heartbeats, which wakes no follower, is over. */
+void raft_wake_for_round(struct raft *raft);
+void raft_rest_tick(struct raft *raft, bool is_watched);
 /* Fills in a heartbeat's call to rest, if there is one. */
 void raft_call_to_rest(const struct raft *raft, struct raft_message *heartbeat);
 /* Follower: goes to rest if it has all that the leader has; whether it did. */

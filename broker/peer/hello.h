@@ -32,8 +32,8 @@ enum { HELLO_VERSION_COMPARE = 4 };
 /* Likewise for reverse links and relays, with the message version of its PeerHello. */
 enum { HELLO_VERSION_ROUTES = 4, HELLO_BODY_ROUTES = 3 };
 
-/* The protocol version that added PeerRewind. */
-enum { HELLO_VERSION_REWIND = 5 };
+/* The protocol version that added PeerRewind and shard_beats.h. */
+enum { HELLO_VERSION_REWIND = 5, HELLO_VERSION_SHARD_BEATS = 5 };
 
 /* The message version with a quorum recovery. It needs no protocol version, because a PeerHello may
  * be longer than its reader knows. */

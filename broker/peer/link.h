@@ -93,6 +93,7 @@ struct peer_link {
     int32_t correlation_id;      /* of the latest request */
     struct list calls;           /* struct peer_call, under way */
     bool sent;                   /* something since the last beat */
+    uint32_t beats_left;         /* of a main link (shard_beats.h) */
     uint64_t clock_due_ms;       /* of the next PeerClock; monotonic */
     uint64_t dropped;            /* Raft messages that found no room; told once in a while */
     uint64_t dropped_told_ms;

@@ -20,6 +20,7 @@
 
 struct broker;
 struct shard;
+struct silent_shard;
 
 /* The layer above the links. All functions run on the shard. */
 struct peer_listener {
@@ -29,6 +30,7 @@ struct peer_listener {
     void (*each_led)(struct shard *shard,
                      void (*each)(void *context, uint64_t group_id, int32_t epoch, uint64_t lag),
                      void *context);
+    void (*shard_lost)(struct shard *shard, const struct silent_shard *lost); /* shard_beats.h */
 };
 
 enum {

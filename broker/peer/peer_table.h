@@ -23,6 +23,8 @@ struct peers {
     struct shard_task flush;     /* at the end of the turn */
     struct shard_timer beat;     /* on shard 0, when there are others */
     uint64_t beat_ms;            /* the last one */
+    struct shard_timer shard_beat; /* shard_beats.h */
+    struct list watches;         /* likewise */
     struct peer_link *hints[PEERS_HINTS]; /* by node id modulo the size: a main link, or null */
 };
 

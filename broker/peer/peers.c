@@ -14,6 +14,7 @@
 #include "broker/peer/peer_table.h"
 #include "broker/peer/routes/reach.h"
 #include "broker/peer/routes/relay.h"
+#include "broker/peer/shard_beats.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/peer.h"
@@ -111,6 +112,7 @@ void peers_open(struct shard *shard)
     list_init(&peers->leaving);
     list_init(&peers->failed);
     list_init(&peers->relays);
+    list_init(&peers->watches);
     shard->peers = peers;
 }
 
@@ -230,6 +232,7 @@ void peers_close(struct shard *shard)
         peers_leave(container_of(at, struct peer_link, link));
     }
     relays_close(peers);
+    shard_beats_close(peers);
     peer_calls_fail(peers);
     free_leaving(peers);
     assert(list_is_empty(&peers->due));
@@ -248,6 +251,9 @@ void peers_send(struct shard *shard, uint64_t group, const struct raft_message *
     assert(message->to != shard->broker->node_id);
     assert(message->from == shard->broker->node_id);
     if (link != NULL) {
+        if (message->kind == RAFT_HEARTBEAT && message->sleep) {
+            shard_beats_extend(link);
+        }
         link_send_raft(group == METADATA_GROUP_ID ? link : data_link_of(link), group, message,
                        place);
         if (detail_counters_of(shard) != NULL && group != METADATA_GROUP_ID) {

@@ -17,6 +17,7 @@
 #include "storage/log_prefetch.h"
 
 struct cluster_broker;
+struct silent_shard;
 
 /* ---- Raft and failure detection ------------------------------------------------------------- */
 
@@ -28,6 +29,9 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
 /* The node is unreachable, or is reachable again. */
 void replicas_peer_lost(struct replicas *replicas, int32_t node);
 void replicas_peer_back(struct replicas *replicas, int32_t node);
+
+/* One shard of a reachable node has stopped its heartbeats (peer/shard_beats.h). */
+void replicas_shard_lost(struct replicas *replicas, const struct silent_shard *lost);
 
 /* Whether the node is a registered broker or a voter of the controller quorum. */
 bool replicas_knows_node(const struct replicas *replicas, int32_t node);
@@ -41,6 +45,11 @@ void replicas_each_led(struct replicas *replicas,
 
 /* Another node has announced that it leads the group, and the leader cache has that. */
 void replicas_leader_announced(struct replicas *replicas, uint64_t group_id);
+
+/* The node has announced that it no longer leads the group in this epoch. A quiesced follower
+ * starts its election timer. */
+void replicas_leader_ended(struct replicas *replicas, uint64_t group_id, int32_t node,
+                           int32_t epoch);
 
 /* PeerTransfer: transfers the leadership to a follower that keeps up. No error means that the
  * transfer has begun, or that the node leads already. */

@@ -39,7 +39,14 @@ static void each_led(struct shard *shard,
     replicas_each_led(shard->replicas, each, context);
 }
 
-static const struct peer_listener replica_listener = {node_lost, node_back, each_led};
+static void shard_lost(struct shard *shard, const struct silent_shard *lost)
+{
+    if (shard->replicas != NULL) {
+        replicas_shard_lost(shard->replicas, lost);
+    }
+}
+
+static const struct peer_listener replica_listener = {node_lost, node_back, each_led, shard_lost};
 
 /* The coordinators of the internal topics. */
 static const struct coordinator_type *const coordinator_types[] = {

@@ -55,6 +55,10 @@ class HeldClock:
         self.now_ns = time.monotonic_ns()
         self.move(0)
 
+    def release(self):
+        self.now_ns = 0
+        self.move(0)
+
     def set_wall(self, ahead_ms):
         with open(self.path, "r+b") as file:
             os.pwrite(file.fileno(), struct.pack("=q", ahead_ms), 0)

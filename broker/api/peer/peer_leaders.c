@@ -47,6 +47,12 @@ static bool is_named(const struct leaders_leg *leg, uint64_t group)
            bsearch(&key, leg->told, leg->count, sizeof leg->told[0], by_group) != NULL;
 }
 
+static void end_leadership(const struct shard *shard, uint64_t group, int32_t leader, int32_t epoch)
+{
+    directory_set_ended(shard->broker->directory, group, leader, epoch);
+    replicas_leader_ended(shard->replicas, group, leader, epoch);
+}
+
 /* The others of its shard, as far as they are of this shard, are not led by it any more. */
 static void end_others(const struct shard *shard, struct leaders_leg *leg)
 {
@@ -59,8 +65,7 @@ static void end_others(const struct shard *shard, struct leaders_leg *leg)
          group = directory_next_led(directory, group + leg->step, leg->step, leg->leader)) {
         assert(broker_shard_of(shard->broker, group) == shard);
         if (!is_named(leg, group)) {
-            directory_set_ended(directory, group, leg->leader,
-                                directory_get(directory, group).epoch);
+            end_leadership(shard, group, leg->leader, directory_get(directory, group).epoch);
         }
     }
 }
@@ -76,7 +81,7 @@ static void arrived(struct shard *shard, struct mail *mail)
             directory_set_told(directory, told->group, leg->leader, told->epoch, told->lag);
             replicas_leader_announced(shard->replicas, told->group);
         } else {
-            directory_set_ended(directory, told->group, leg->leader, told->epoch);
+            end_leadership(shard, told->group, leg->leader, told->epoch);
         }
     }
     if (leg->step > 0) {

@@ -15,6 +15,7 @@
 #include "broker/request/request.h"
 #include "broker/peer/frames.h"
 #include "broker/peer/liveness.h"
+#include "broker/peer/shard_beats.h"
 
 struct raft_item {
     uint64_t group;
@@ -44,7 +45,11 @@ static void arrived(struct shard *shard, struct mail *mail)
         if (detail_counters_of(shard) != NULL && item->group != METADATA_GROUP_ID) {
             detail_counters_of(shard)->replication_bytes_in += raft_payload_bytes(&item->message);
         }
-        replicas_raft_message(shard->replicas, leg->items[i].group, &leg->items[i].message);
+        if (item->message.kind == SHARD_BEAT_KIND) {
+            shard_beats_receive(shard, item->group, &item->message);
+        } else {
+            replicas_raft_message(shard->replicas, item->group, &item->message);
+        }
         block_unref(leg->items[i].own);
     }
     block_unref(leg->frame);

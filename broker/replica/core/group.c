@@ -156,6 +156,7 @@ static void keep_time(struct group *group, bool on)
         list_push_back(&replicas->ticking, &group->ticking);
     } else if (!on && list_contains(&group->ticking)) {
         list_remove(&group->ticking);
+        group->quiesced_ms = clock_monotonic_ms();
     }
     replicas_keep_time(replicas);
 }

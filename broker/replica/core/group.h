@@ -73,6 +73,7 @@ struct group {
     const struct group_machine *machine; /* may be null */
     void *machine_state;
     struct list_link ticking;         /* in the shard's groups that need ticks */
+    uint64_t quiesced_ms;             /* when it last quiesced; 0 if an append has come since */
     struct list_link lingering;       /* in the shard's groups with entries for spares (linger.h) */
     struct in_sync *in_sync;          /* of the replicas, while it is led here (in_sync.h) */
     uint32_t steps;                   /* nested ones under way */

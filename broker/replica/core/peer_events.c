@@ -21,6 +21,7 @@
 #include "broker/replica/memory/backlog.h"
 #include "broker/replica/core/proposals.h"
 #include "broker/peer/peers.h"
+#include "broker/peer/shard_beats.h"
 #include "broker/replica/space/full_disk.h"
 #include "io/clock.h"
 
@@ -99,6 +100,9 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         message = &answer;
     }
     backlog_receive(group, message);
+    if (message->kind == RAFT_APPEND && raft_needs_ticks(group->raft)) {
+        group->quiesced_ms = 0;
+    }
 }
 
 bool replicas_may_log(struct replicas *replicas, enum replicas_log what)
@@ -133,6 +137,34 @@ void replicas_peer_lost(struct replicas *replicas, int32_t node)
                                                    .node = node});
             in_sync_remove(group, node, "a follower is unreachable");
         }
+    }
+}
+
+/* Idle groups keep their leader: a shard that is only overloaded must not lose them all. A vote
+ * request may have woken a group since, because the other follower noticed the silence first. */
+void replicas_shard_lost(struct replicas *replicas, const struct silent_shard *lost)
+{
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group->quiesced_ms != 0 && group->quiesced_ms + SHARD_BEATS_MS >= lost->heard_ms &&
+            group->id % lost->shard_count == lost->shard &&
+            raft_leader(group->raft) == lost->node) {
+            group_step(group, &(struct raft_event){.kind = RAFT_EVENT_PEER_LOST,
+                                                   .hold = elections_hold(group),
+                                                   .node = lost->node});
+        }
+    }
+}
+
+/* Raft takes it as that leader's last heartbeat. */
+void replicas_leader_ended(struct replicas *replicas, uint64_t group_id, int32_t node,
+                           int32_t epoch)
+{
+    struct group *group = replicas_group(replicas, group_id);
+    if (group != NULL && !raft_needs_ticks(group->raft) && raft_leader(group->raft) == node &&
+        raft_term(group->raft) == (uint64_t)epoch) {
+        const struct raft_message last = {.kind = RAFT_HEARTBEAT, .from = node,
+                                          .to = raft_id(group->raft), .term = (uint64_t)epoch};
+        group_step(group, &(struct raft_event){.kind = RAFT_EVENT_MESSAGE, .message = &last});
     }
 }
 
@@ -198,7 +230,7 @@ void replicas_keep_time(struct replicas *replicas)
                     !list_is_empty(&replicas->ticking) || !list_is_empty(&replicas->moving));
 }
 
-static void tick_group(struct group *group, uint64_t now_ms)
+static void tick_group(struct group *group, bool is_watched, uint64_t now_ms)
 {
     if (group->role.is_starting && now_ms >= group->role.start_deadline_ms) {
         if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_START)) {
@@ -211,7 +243,9 @@ static void tick_group(struct group *group, uint64_t now_ms)
     proposals_expire(group, now_ms);
     slow_disk_check_stall(group, now_ms);
     group_loss_tick(group, now_ms);
-    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TICK, .hold = elections_hold(group)});
+    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TICK,
+                                           .hold = elections_hold(group),
+                                           .is_watched = is_watched});
     in_sync_tick(group, now_ms);
     grants_tick(group, now_ms);
     write_cache_tick(group, now_ms);
@@ -250,6 +284,8 @@ void replicas_raft_tick(struct replicas *replicas, uint64_t now_ms)
     uint32_t timeout_ticks = replicas->shard->broker->liveness->timeout_ms / SHARD_TICK_MS;
     replicas->raft_limits.election_ticks = timeout_ticks;
     replicas->metadata_limits.election_ticks = timeout_ticks;
+    bool is_watched =
+        !list_is_empty(&replicas->ticking) && shard_beats_are_watched(replicas->shard);
     tell_gone(replicas, now_ms);
     early_tick(&replicas->early, now_ms);
     list_init(&due);
@@ -260,7 +296,7 @@ void replicas_raft_tick(struct replicas *replicas, uint64_t now_ms)
     assert(list_is_empty(&replicas->ticking));
     while ((link = list_pop_front(&due)) != NULL) {
         list_push_back(&replicas->ticking, link);
-        tick_group(container_of(link, struct group, ticking), now_ms);
+        tick_group(container_of(link, struct group, ticking), is_watched, now_ms);
     }
     group_moves_tick(replicas);
     replicas_keep_time(replicas);

@@ -7,7 +7,7 @@
  *   limits NAME=N...      before nodes; the names of struct raft_limits
  *   nodes 1v 2v 3l [+N]   creates and starts these members (v voter, l learner) and N others
  *   campaign N            tick N [TIMES]        propose N TEXT        read N CONTEXT [ASKER]
- *   campaign-held N       tick-held N [TIMES]   lost-held N PEER
+ *   campaign-held N       tick-held N [TIMES]   lost-held N PEER      tick-watched N [TIMES]
  *   transfer N TO         change N 1v 2l...     lost, gone, back N PEER    withdraw N    rejoin N
  *   release N INDEX       restored N INDEX TERM snapshot-done N PEER INDEX
  *   disk N                completes the writes of a node (0 = of all)
@@ -175,10 +175,11 @@ static struct raft_event event_of(const struct command *command, struct raft_mem
     return event;
 }
 
-static void tick(struct nodes *nodes, struct node *node, int64_t times, bool hold)
+static void tick(struct nodes *nodes, struct node *node, int64_t times, struct raft_event event)
 {
+    event.kind = RAFT_EVENT_TICK;
     for (int64_t i = 0; i < times; i++) {
-        node_event(nodes, node, (struct raft_event){.kind = RAFT_EVENT_TICK, .hold = hold});
+        node_event(nodes, node, event);
     }
 }
 
@@ -191,9 +192,11 @@ static bool run_for_node(struct nodes *nodes, struct node *node, const struct co
     if (event.kind != 0) {
         node_event(nodes, node, event);
     } else if (strcmp(name, "tick") == 0) {
-        tick(nodes, node, number(command, 2, 1), false);
+        tick(nodes, node, number(command, 2, 1), (struct raft_event){0});
     } else if (strcmp(name, "tick-held") == 0) {
-        tick(nodes, node, number(command, 2, 1), true);
+        tick(nodes, node, number(command, 2, 1), (struct raft_event){.hold = true});
+    } else if (strcmp(name, "tick-watched") == 0) {
+        tick(nodes, node, number(command, 2, 1), (struct raft_event){.is_watched = true});
     } else if (strcmp(name, "propose") == 0 && command->count > 2) {
         node_propose(nodes, node, command->words[2]);
     } else if (strcmp(name, "release") == 0) {

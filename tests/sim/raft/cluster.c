@@ -10,6 +10,7 @@
 #include "tests/sim/raft/sim.h"
 
 enum { BEGUN_PER_TICK = 300000 }; /* parts of a million: elections that were held back */
+enum { WATCH_UNITS = 100 * TICK_UNITS }; /* leaders are watched in three of four such periods */
 enum { FAULT_TICKS = 1000, HEAL_TICKS = 300, HEAL_TICKS_MAX = 10000, IDLE_TICKS = 60 };
 
 /* ---- Randomness ---- */
@@ -128,8 +129,9 @@ static void tick(struct cluster *cluster, struct node *node)
     for (uint32_t i = 0; i < ticks; i++) {
         if (raft_needs_ticks(node->raft)) {
             bool hold = rng_chance(&cluster->rng, cluster->plan.hold);
-            node_event(cluster, node,
-                       (struct raft_event){.kind = RAFT_EVENT_TICK, .hold = hold});
+            bool is_watched = (cluster->seed + cluster->now / WATCH_UNITS) % 4 != 0;
+            node_event(cluster, node, (struct raft_event){.kind = RAFT_EVENT_TICK, .hold = hold,
+                                                          .is_watched = is_watched});
         }
     }
     if (raft_awaits_election(node->raft) && rng_chance(&cluster->rng, BEGUN_PER_TICK)) {
