@@ -1,5 +1,5 @@
 /* Write caching: a crash takes acknowledged data entries from the end of a disk. Each stays on at
- * least one other disk, so no committed entry may be lost, however many nodes crash. */
+ * least one other member's disk, so no committed entry may be lost, however many nodes crash. */
 #include "tests/sim/raft/sim.h"
 
 enum { MAX_LOST_ENTRIES = 40 };
@@ -19,8 +19,10 @@ bool caching_takes(const struct cluster *cluster, const struct node *node,
 static bool is_elsewhere(const struct cluster *cluster, const struct node *node,
                          const struct raft_entry *entry)
 {
-    for (uint32_t i = 0; i < cluster->node_count; i++) {
-        const struct node *other = &cluster->nodes[i];
+    size_t count;
+    const struct raft_member *members = raft_members(node->raft, &count);
+    for (size_t i = 0; i < count; i++) {
+        const struct node *other = &cluster->nodes[members[i].id - 1];
         if (other != node && disk_has(&other->disk, entry->index, entry->term)) {
             return true;
         }

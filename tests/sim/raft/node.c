@@ -305,15 +305,15 @@ void node_boot(struct cluster *cluster, struct node *node, const struct checkpoi
 void node_crash(struct cluster *cluster, struct node *node)
 {
     assert(node->up);
-    raft_free(node->raft);
-    raft_actions_free(&node->actions);
-    node->raft = NULL;
     node->up = false;
     cluster->crashes++;
     disk_crash(cluster, &node->disk);
     if (cluster->caches) {
         caching_crash(cluster, node);
     }
+    raft_free(node->raft);
+    raft_actions_free(&node->actions);
+    node->raft = NULL;
 }
 
 /* ---- Arrivals ---- */
