@@ -102,8 +102,12 @@ static bool can_use(const struct raft *raft)
         raft->leader != RAFT_NO_NODE) {
         return false;
     }
-    return is_unclean(raft) ? !raft->withdrawn && !raft->forgot
-                            : raft->voted_for == RAFT_NO_NODE && is_in_every_majority(raft);
+    if (is_unclean(raft)) {
+        return !raft->withdrawn && !raft->forgot;
+    }
+    /* An entry of this term shows a leader that was elected while this replica was no voter. */
+    return raft->voted_for == RAFT_NO_NODE && is_in_every_majority(raft) &&
+           raft_window_last_term(&raft->window) < raft->term;
 }
 
 void raft_handle_grant(struct raft *raft, struct raft_grant grant, bool may_use)

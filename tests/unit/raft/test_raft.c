@@ -213,6 +213,25 @@ START_TEST(uncommitted_bytes_are_bounded)
 }
 END_TEST
 
+/* Node 2 led the term as the only voter, and made this node a voter again. */
+START_TEST(a_late_grant_is_not_used_in_a_term_that_had_a_leader)
+{
+    const struct raft_member two[] = {{1, RAFT_VOTER}, {2, RAFT_VOTER}};
+    struct raft_config config = node_config(two, 2);
+    bool had_leader = _i == 1;
+    config.term = 5;
+    config.start_index = 9;
+    config.start_term = had_leader ? 5 : 4;
+    struct node node;
+    node_open(&node, &config);
+    node_start(&node);
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_GRANT, .grant = {{1, 5}, true}});
+    ck_assert_int_eq(raft_role(node.raft), had_leader ? RAFT_FOLLOWER : RAFT_CANDIDATE);
+    ck_assert_uint_eq(raft_grant_wanted_term(node.raft), had_leader ? 6 : 0);
+    node_close(&node);
+}
+END_TEST
+
 START_TEST(events_before_the_start_and_foreign_messages_are_refused)
 {
     struct raft_config config = node_config(one, 1);
@@ -245,6 +264,7 @@ int main(void)
     tcase_add_test(tests, recovery_takes_rewrites_and_truncations_but_no_gap);
     tcase_add_test(tests, withdrawn_single_voter_does_not_lead_until_it_rejoins);
     tcase_add_test(tests, uncommitted_bytes_are_bounded);
+    tcase_add_loop_test(tests, a_late_grant_is_not_used_in_a_term_that_had_a_leader, 0, 2);
     tcase_add_test(tests, events_before_the_start_and_foreign_messages_are_refused);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
