@@ -568,7 +568,11 @@ static void request_received(struct evhttp_request *request, void *argument)
     list_push_back(&connections->all, &connection->link);
     evhttp_request_set_on_complete_cb(request, response_sent, connection);
     prepare_response(connection, request, has_unread_body(request));
-    connections->handle(connections->context, request);
+    if (connection->head.body_length != 0 && connections->min_deferred_bytes > 0) {
+        http_respond_error(request, HTTP_ENTITYTOOLARGE, "A body may have at most 1 MiB.");
+    } else {
+        connections->handle(connections->context, request);
+    }
 }
 
 static void resume_accepting(evutil_socket_t fd, short what, void *listener)
@@ -715,7 +719,7 @@ static struct http_connection *find_parked(struct http_connections *connections,
     return connection;
 }
 
-bool http_request_lend_body(struct http_connections *connections, struct evhttp_request *request,
+void http_request_lend_body(struct http_connections *connections, struct evhttp_request *request,
                             struct body_reader *reader)
 {
     struct http_connection *connection = find(connections, request);
@@ -725,7 +729,7 @@ bool http_request_lend_body(struct http_connections *connections, struct evhttp_
     size_t bytes = evbuffer_get_length(input);
     *reader = (struct body_reader){length, -1, .left_bytes = length > 0 ? (uint64_t)length : 0};
     if (length == 0) {
-        return false;
+        return;
     }
     bufferevent_disable(stream_of(connection), EV_READ);
     evbuffer_remove(input, buffer_extend(&reader->received, bytes), bytes);
@@ -734,7 +738,6 @@ bool http_request_lend_body(struct http_connections *connections, struct evhttp_
         reader->owes_continue = expected != NULL && strcasecmp(expected, "100-continue") == 0;
     }
     connection->has_lent_body = true;
-    return true;
 }
 
 void http_request_return_body(struct http_connections *connections, const void *key,

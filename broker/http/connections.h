@@ -41,9 +41,9 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
                                               struct tls_context *tls, struct memory_pool *bodies,
                                               http_request_handler *handle, void *context);
 
-/* From now on, a request reaches its handler before its body is read. Otherwise only those do that
- * announce more than HTTP_MAX_BODY_BYTES. After a response to a request with an unread body, the
- * rest is discarded and the connection closes. */
+/* From now on, a request reaches its handler before its body is read, and HTTP_MAX_BODY_BYTES does
+ * not apply. After a response to a request with an unread body, the rest is discarded and the
+ * connection closes. */
 void http_connections_defer_bodies(struct http_connections *connections);
 
 /* Rejects the parked requests, and ends the event loop once the responses are sent, or after a
@@ -71,8 +71,8 @@ struct http_origin http_request_origin(struct http_connections *connections,
 void http_request_set_aside(struct http_connections *connections, struct evhttp_request *request,
                             bool is_aside);
 
-/* Lends the request's unread body to any thread. False if there is none. */
-bool http_request_lend_body(struct http_connections *connections, struct evhttp_request *request,
+/* Lends the request's unread body to any thread. Its length is 0 if there is none. */
+void http_request_lend_body(struct http_connections *connections, struct evhttp_request *request,
                             struct body_reader *reader);
 
 /* Ends that loan for the request that is parked with the key, if it still is, and frees the

@@ -696,13 +696,7 @@ void http_gateway_request(struct http_gateway *gateway, struct evhttp_request *r
     http_request_set_aside(gateway->connections, request, is_for_application);
     fill_call(job, request, principal);
     http_request_park(gateway->connections, request, job);
-    if (http_request_lend_body(gateway->connections, request, &job->body) &&
-        !gateway->api->reads_bodies) {
-        http_respond_error(http_request_unpark(gateway->connections, job), HTTP_ENTITYTOOLARGE,
-                           "A body may have at most 1 MiB.");
-        free_job(job);
-        return;
-    }
+    http_request_lend_body(gateway->connections, request, &job->body);
     job->call.body_length = job->body.length;
     job->body.has_ended = job->body.length == 0;
     job->shortcut = gateway->api->try_shortcut != NULL ? SHORTCUT_LATER : SHORTCUT_NONE;
