@@ -67,7 +67,7 @@ static void end_watch(struct watch *watch)
 /* The loss of a whole node reaches the shards anyway. */
 static void check(struct broker *broker, struct watch *watch)
 {
-    if (++watch->missed <= broker->liveness->silent_ms / LIVENESS_BEAT_MS + 1) {
+    if (++watch->missed <= broker->liveness->timeout_ms / LIVENESS_BEAT_MS + 1) {
         return;
     }
     bool is_alive = peers_is_alive(broker, watch->sender.node) && !atomic_load(&broker->stopping);
