@@ -152,11 +152,11 @@ static void keep_time(struct group *group, bool on)
 {
     struct replicas *replicas = replicas_of(group);
     assert(!on || !group->closed);
-    if (on && group_is_replicated(group) && !list_contains(&group->ticking)) {
-        list_push_back(&replicas->ticking, &group->ticking);
-    } else if (!on && list_contains(&group->ticking)) {
-        list_remove(&group->ticking);
-        group->quiesced_ms = clock_monotonic_ms();
+    if (on && group_is_replicated(group) && !list_contains(&group->ticks.link)) {
+        list_push_back(&replicas->ticking, &group->ticks.link);
+    } else if (!on && list_contains(&group->ticks.link)) {
+        list_remove(&group->ticks.link);
+        group->ticks.quiesced_ms = clock_monotonic_ms();
     }
     replicas_keep_time(replicas);
 }

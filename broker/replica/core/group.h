@@ -59,6 +59,11 @@ struct group_backlog {
     uint64_t waiting_since_ms;
 };
 
+struct group_ticks {
+    struct list_link link; /* in the shard's groups that need ticks */
+    uint64_t quiesced_ms;  /* when it last quiesced; 0 if an append has come since */
+};
+
 struct group {
     UT_hash_handle by_id;             /* in the shard's replicas */
     uint64_t id;
@@ -72,8 +77,7 @@ struct group {
     int32_t partition_count;
     const struct group_machine *machine; /* may be null */
     void *machine_state;
-    struct list_link ticking;         /* in the shard's groups that need ticks */
-    uint64_t quiesced_ms;             /* when it last quiesced; 0 if an append has come since */
+    struct group_ticks ticks;
     struct list_link lingering;       /* in the shard's groups with entries for spares (linger.h) */
     struct in_sync *in_sync;          /* of the replicas, while it is led here (in_sync.h) */
     uint32_t steps;                   /* nested ones under way */

@@ -101,7 +101,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
     }
     backlog_receive(group, message);
     if (message->kind == RAFT_APPEND && raft_needs_ticks(group->raft)) {
-        group->quiesced_ms = 0;
+        group->ticks.quiesced_ms = 0;
     }
 }
 
@@ -145,7 +145,8 @@ void replicas_peer_lost(struct replicas *replicas, int32_t node)
 void replicas_shard_lost(struct replicas *replicas, const struct silent_shard *lost)
 {
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        if (group->quiesced_ms != 0 && group->quiesced_ms + SHARD_BEATS_MS >= lost->heard_ms &&
+        if (group->ticks.quiesced_ms != 0 &&
+            group->ticks.quiesced_ms + SHARD_BEATS_MS >= lost->heard_ms &&
             group->id % lost->shard_count == lost->shard &&
             raft_leader(group->raft) == lost->node) {
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_PEER_LOST,
@@ -262,7 +263,7 @@ static void tell_gone(struct replicas *replicas, uint64_t now_ms)
     replicas->next_gone_ms = now_ms + GONE_EVERY_MS;
     for (struct list_link *at = list_first(&replicas->ticking); at != NULL;
          at = list_next(&replicas->ticking, at)) {
-        struct group *group = container_of(at, struct group, ticking);
+        struct group *group = container_of(at, struct group, ticks.link);
         size_t count;
         const struct raft_member *members = raft_members(group->raft, &count);
         for (size_t i = 0; i < count && group->leads; i++) {
@@ -296,7 +297,7 @@ void replicas_raft_tick(struct replicas *replicas, uint64_t now_ms)
     assert(list_is_empty(&replicas->ticking));
     while ((link = list_pop_front(&due)) != NULL) {
         list_push_back(&replicas->ticking, link);
-        tick_group(container_of(link, struct group, ticking), is_watched, now_ms);
+        tick_group(container_of(link, struct group, ticks.link), is_watched, now_ms);
     }
     group_moves_tick(replicas);
     replicas_keep_time(replicas);

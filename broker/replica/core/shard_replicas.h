@@ -68,12 +68,9 @@ struct replicas {
     struct repairs *repairs;  /* repair/repair.h; null until something is corrupt */
     struct list moving;       /* groups that move to other replicas (group_move.h) */
     uint64_t next_balance_ms; /* of leaders; 0: the time has not begun */
-    bool is_struck_off;       /* was registered, and is not any more (UnregisterBroker) */
-    uint64_t next_leave_ms;   /* when what it leads then is handed over again */
+    uint64_t next_leave_ms;   /* with is_struck_off: the next transfer of leaderships */
     struct early early;       /* messages for groups that are not here yet */
-    bool has_image;           /* the first changes, all that there was, have come */
     struct list paused;       /* installs here that wait, held to a rate (install.h) */
-    unsigned installs_sent;   /* replicas that groups led here bring up to date */
     struct admissions admissions;
     struct cleaner *cleaner; /* jobs/compaction/cleaner.h */
     struct delay_queue delay_queue;
@@ -96,8 +93,11 @@ struct replicas {
     unsigned checkpoints_pending;
     uint64_t released_report;        /* recovery/lost_tail.h */
     uint64_t current_metadata_index; /* see replicas_metadata_is_current; one more, 0: unknown */
+    unsigned installs_sent;          /* replicas that groups led here bring up to date */
+    int depth;                       /* of group_step, into `actions` */
+    bool is_struck_off;              /* was registered, and is not any more (UnregisterBroker) */
+    bool has_image;                  /* the first changes, all that there was, have come */
     bool is_in_round; /* from replicas_round_begin until groups_starting is 0 again */
-    int depth;        /* of group_step, into `actions` */
     bool is_closing;
 };
 

@@ -169,7 +169,7 @@ int32_t replicas_wanted_grants(const struct replicas *replicas, const struct clu
     int32_t count = 0;
     for (struct list_link *at = list_first(&replicas->ticking); at != NULL && count < max;
          at = list_next(&replicas->ticking, at)) {
-        const struct group *group = container_of(at, struct group, ticking);
+        const struct group *group = container_of(at, struct group, ticks.link);
         uint64_t term = grants_wanted_term(group, now_ms);
         if (term > 0) {
             const struct peer_grant_request_grant grant = {

@@ -136,7 +136,7 @@ void scenario_produce(int partition, const struct sim_node *leader)
 void scenario_set_clock(struct sim_node *node)
 {
     enum { MAX_MS = 3 * 3600 * 1000 };
-    node->wall_ahead_ms = (int64_t)world_random(2 * MAX_MS) - MAX_MS;
+    node->wall_ahead_ms = (int64_t)world_random((uint64_t)2 * MAX_MS) - MAX_MS;
     world_say("node %d: its clock is %d s ahead", node->id, (int)(node->wall_ahead_ms / 1000));
 }
 
