@@ -20,7 +20,6 @@
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
-struct group_start;
 struct coordinator_call;
 struct hosted; /* one partition's place for a machine */
 struct topic_image;

@@ -6,7 +6,6 @@
 #include "storage/partition_log.h"
 
 struct group;
-struct journal_boot;
 struct journal_record;
 struct raft;
 

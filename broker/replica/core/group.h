@@ -45,12 +45,8 @@
 #include "storage/checkpoint.h"
 #include "storage/partition_log.h"
 
-struct group;
 struct group_loss;
 struct in_sync;
-struct journal_boot;
-struct partition;
-struct topic_image;
 
 /* A follower's state in memory/backlog.h. */
 struct group_backlog {

@@ -17,7 +17,6 @@
 #include "broker/node.h"
 #include "broker/replica/caching/held_batches.h"
 #include "broker/replica/caching/write_cache.h"
-#include "broker/replica/core/group.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/group_kept.h"

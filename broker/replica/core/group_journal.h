@@ -12,7 +12,6 @@
 #include "storage/journal/journal.h"
 
 struct shard_task;
-struct shard_dir;
 struct group;
 
 /* A replica's writes to the journal. */

@@ -14,7 +14,6 @@
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
 
-struct group_start;
 struct group;
 
 /* The members as of the applied index. */

@@ -1,7 +1,6 @@
 /* The requests of other replicas that need more than one part of this one. */
 #include "broker/replica/core/awaited.h"
 #include "broker/replica/core/group.h"
-#include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/divergence/compare.h"
 #include "broker/replica/peer_service.h"

@@ -33,7 +33,6 @@
 enum { REPLICAS_STEP_DEPTH = 8 };
 
 struct awaited;
-struct broker;
 
 /* Lines that would come for each of many groups at once: of each kind one a second is enough. */
 enum replicas_log {

@@ -7,7 +7,6 @@
 #include "broker/peer/liveness.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/shard_dir.h"
-#include "broker/replica/core/group.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/leadership/leadership.h"
 #include "broker/replica/leadership/write_latency.h"

@@ -29,8 +29,6 @@
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
 
-struct journal_boot;
-struct group_start;
 struct group;
 
 /* The state of a recovering replica. */

@@ -19,7 +19,6 @@
 
 struct shard;
 struct replicas;
-struct group_start;
 struct group;
 
 /* The state of a replica whose files could not be read. */

@@ -11,7 +11,6 @@
 
 #include "broker/replica/jobs/jobs.h"
 
-struct group;
 struct replicas;
 struct shard_dir;
 

@@ -7,7 +7,6 @@
 
 #include "broker/replica/jobs/jobs.h"
 
-struct group;
 struct replicas;
 
 /* Creates and releases the shard's state. */
