@@ -65,6 +65,7 @@ cli_sources = files(
   'shortcuts/cluster.c',
   'shortcuts/cluster_recover.c',
   'shortcuts/cluster_rewind.c',
+  'shortcuts/cluster_upgrade.c',
   'shortcuts/consume.c',
   'shortcuts/doctor.c',
   'shortcuts/group.c',

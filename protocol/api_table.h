@@ -34,6 +34,9 @@ extern const struct api api_table[API_KEY_COUNT];
 /* Ottla's own APIs, indexed by key - API_PRIVATE_FIRST; never advertised. */
 extern const struct api api_private_table[API_PRIVATE_COUNT];
 
+/* The feature that is the cluster format level. Every node that has extensions lists it. */
+#define API_FORMAT_LEVEL_FEATURE "ottla.format.level"
+
 /* Whether the key is one of Ottla's own. */
 static inline bool api_is_private(int32_t key)
 {

@@ -23,7 +23,7 @@ COMMON = (
 SUBJECTS = {
     "Connections": "connections.max.idle max.connection socket. inter.broker. legacy.",
     "Cluster and replication": "broker. controller.listener controller.quorum metadata. node. "
-    "elections. replica. two.replicas slow.disk takeover. zookeeper.",
+    "elections. format. replica. two.replicas slow.disk takeover. zookeeper.",
     "Balancing": "balance. auto.leader leader. follower. cordoned.",
     "Topics and records": "delete.topic deletion. topic. internal.topic init. compression. "
     "partitions. "

@@ -6,9 +6,9 @@
 #include <assert.h>
 
 #include "broker/metadata/format_level.h"
+#include "protocol/api_table.h"
 
-#define FOLLOWS_FORMAT_LEVEL                                                                       \
-    "It rises by itself when every node has been upgraded, and cannot be lowered."
+#define FOLLOWS_FORMAT_LEVEL "It rises only with an upgrade of all nodes, and cannot be lowered."
 
 enum { METADATA_VERSION = 33 /* of FEATURES_RELEASE */, KRAFT_VERSION = 1 };
 enum { TRANSACTION_VERSION = 2, GROUP_VERSION = 1, STREAMS_VERSION = 1 };
@@ -39,7 +39,7 @@ void features_list(bool changes_voters, int16_t format_level,
                                    .highest = METADATA_VERSION,
                                    .level = METADATA_VERSION,
                                    .source = "It follows from the release."};
-    features[3] = (struct feature){.name = VIEW_LITERAL("ottla.format.level"),
+    features[3] = (struct feature){.name = VIEW_LITERAL(API_FORMAT_LEVEL_FEATURE),
                                    .lowest = FORMAT_LEVEL_FIRST,
                                    .highest = FORMAT_LEVEL_LATEST,
                                    .level = format_level,

@@ -1,6 +1,6 @@
 /* The features that Kafka's clients and tools know by level (KIP-584), as far as there are any
- * here. Their levels follow from the build, the configuration and the cluster format level; no
- * request changes them. */
+ * here. Their levels follow from the build, the configuration and the cluster format level, which
+ * is the only one that a request can change. */
 #ifndef OTTLA_BROKER_METADATA_FEATURE_LEVELS_H
 #define OTTLA_BROKER_METADATA_FEATURE_LEVELS_H
 

@@ -30,6 +30,7 @@ enum {
     FORMAT_LEVEL_CUTOVER = 7,        /* a mirror's source id, gaps, losses and delayed records */
     FORMAT_LEVEL_MQTT_FLEETS = 7,    /* dynamic MQTT rules, mqtt.username, Sparkplug's partition */
     FORMAT_LEVEL_GUARDS = 7,         /* deletion protection, read-only topics, retention groups */
+    FORMAT_LEVEL_SWITCH = 8,         /* mirrors that keep their source's identity */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

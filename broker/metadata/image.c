@@ -267,6 +267,11 @@ int16_t image_format_level(const struct image *image)
     return image->format_level;
 }
 
+int64_t image_level_held_since_ms(const struct image *image)
+{
+    return image->level_held_since_ms;
+}
+
 bool image_has_pair_failover(const struct image *image)
 {
     struct view value = config_text(image_broker_config(image), CONFIG_OTTLA_TWO_REPLICAS_FAILOVER);

@@ -144,6 +144,9 @@ const struct mirror_image *image_mirrors(const struct image *image);
 /* The cluster format level (format_level.h). */
 int16_t image_format_level(const struct image *image);
 
+/* The wall time from which a higher level has waited for the operator; 0: none does. */
+int64_t image_level_held_since_ms(const struct image *image);
+
 /* The cluster id as recorded; the null view before there is one. */
 struct view image_cluster_id(const struct image *image);
 

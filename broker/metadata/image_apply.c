@@ -494,6 +494,7 @@ static enum status apply_format_level(struct image *image, const void *message,
         return STATUS_INVALID;
     }
     image->format_level = record->level;
+    image->level_held_since_ms = record->held_since_ms;
     if (record->first_level > 0) {
         image->first_format_level = record->first_level;
     }

@@ -115,7 +115,8 @@ static void add_nodes(const struct image *image, struct record_list *records)
 static void add_format_level(const struct image *image, struct record_list *records)
 {
     if (image->format_level > FORMAT_LEVEL_FIRST) {
-        struct format_level_record record = {image->format_level, image->first_format_level};
+        struct format_level_record record = {image->format_level, image->first_format_level,
+                                             image->level_held_since_ms};
         record_list_add(records, &format_level_record_type, 0, &record);
     }
 }

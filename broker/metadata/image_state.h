@@ -67,6 +67,7 @@ struct image {
     int64_t partition_count;
     int16_t format_level;
     int16_t first_format_level; /* as in FormatLevelRecord */
+    int64_t level_held_since_ms;
     uint8_t deleted_names[DELETED_NAME_BITS / 8]; /* a Bloom filter with one hash */
     bool is_trial; /* a scratch image that validates proposed records; it repairs nothing */
 };

@@ -24,6 +24,7 @@ struct node_level {
     _Atomic int16_t level;
     _Atomic int16_t stored; /* in meta.properties; lower than `level` only after a failed write */
     uint64_t retry_ms;      /* monotonic; shard 0's */
+    _Atomic int64_t held_since_ms; /* image_level_held_since_ms, for any thread */
 };
 
 /* Reads the level of a formatted data directory. STATUS_UNSUPPORTED: this build cannot read that

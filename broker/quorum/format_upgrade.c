@@ -4,6 +4,7 @@
 #include "broker/quorum/format_upgrade.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 #include "base/log.h"
 #include "broker/metadata/format_level.h"
@@ -19,7 +20,7 @@
 #include "messages/errors.h"
 #include "messages/ottla_records.h"
 
-enum { RETRY_MS = 1000, FIRST_LOG_MS = 5000, LOG_EVERY_MS = 300000 };
+enum { RETRY_MS = 1000, FIRST_LOG_MS = 5000, LOG_EVERY_MS = 300000, LOG_HELD_EVERY_MS = 86400000 };
 
 /* The highest level that all nodes read, and a node that reads no higher one. */
 struct common_level {
@@ -69,25 +70,89 @@ static struct common_level find_common_level(const struct metadata_log *log)
     return common;
 }
 
+/* A node whose own level has risen cannot go back, so an interrupted rise is completed. */
+static bool is_held(const struct metadata_log *log)
+{
+    return !config_bool(log->broker->config, CONFIG_OTTLA_FORMAT_LEVEL_AUTO) &&
+           log->reader.offset > 0 && node_level(log->broker) <= image_format_level(log->image);
+}
+
+/* Returns whether the image differs from the record that it should have. */
+static bool find_change(const struct metadata_log *log, struct format_level_record *record)
+{
+    int16_t level = image_format_level(log->image);
+    int16_t common = find_common_level(log).level;
+    bool is_noted = image_level_held_since_ms(log->image) != 0;
+    *record = (struct format_level_record){.level = level};
+    if (common <= level) {
+        return common == level && is_noted; /* a node has gone back */
+    }
+    if (is_held(log)) {
+        record->held_since_ms = clock_wall_ms();
+        return !is_noted && level > FORMAT_LEVEL_FIRST; /* release 0.1.0 has no such record */
+    }
+    record->level = common;
+    if (log->reader.offset == 0 && common >= FORMAT_LEVEL_GRANTS) {
+        record->first_level = common;
+    }
+    return true;
+}
+
+static void add_records(struct metadata_log *log, const struct format_level_record *record,
+                        struct record_list *records)
+{
+    node_level_raise(log->broker, record->level); /* the record is of that level itself */
+    record_list_add(records, &format_level_record_type, 0, record);
+    if (record->level >= FORMAT_LEVEL_SECURITY &&
+        image_format_level(log->image) < FORMAT_LEVEL_SECURITY) {
+        credentials_bootstrap_records(node_security_credentials(log->broker->security), records);
+    }
+}
+
 static void run(struct metadata_command *command, struct image *image, struct record_list *records)
 {
     struct metadata_log *log = container_of(command, struct metadata_log, upgrade.command);
-    struct format_level_record record = {.level = find_common_level(log).level};
-    assert(log->upgrade.is_pending);
-    if (log->reader.offset == 0 && record.level >= FORMAT_LEVEL_GRANTS) {
-        record.first_level = record.level;
-    }
-    if (record.level > image_format_level(image)) {
-        node_level_raise(log->broker, record.level); /* the record is of that level itself */
-        record_list_add(records, &format_level_record_type, 0, &record);
-    }
-    if (record.level >= FORMAT_LEVEL_SECURITY &&
-        image_format_level(image) < FORMAT_LEVEL_SECURITY) {
-        credentials_bootstrap_records(node_security_credentials(log->broker->security), records);
+    struct format_level_record record;
+    assert(log->upgrade.is_pending && image == log->image);
+    if (find_change(log, &record)) {
+        add_records(log, &record, records);
     }
     if (log->reader.offset == 0) {
         default_min_isr_record(log->broker->config, records);
     }
+}
+
+/* Returns whether a node keeps the cluster from this level; `why` then names it. */
+static bool find_obstacle(const struct metadata_log *log, int level,
+                          char why[FORMAT_OBSTACLE_BYTES])
+{
+    struct common_level common = find_common_level(log);
+    if (common.level == 0) {
+        snprintf(why, FORMAT_OBSTACLE_BYTES,
+                 "node %d has not connected, so its release is unknown. Start that node, or "
+                 "unregister it and remove it from the voters.",
+                 common.node);
+    } else {
+        snprintf(why, FORMAT_OBSTACLE_BYTES, "node %d reads no higher level. Upgrade that node.",
+                 common.node);
+    }
+    return common.level < level;
+}
+
+bool format_upgrade_finalize(struct broker *broker, int16_t level, struct record_list *records,
+                             char why[FORMAT_OBSTACLE_BYTES])
+{
+    struct metadata_log *log = broker->metadata;
+    if (level <= image_format_level(log->image)) {
+        return true;
+    }
+    if (find_obstacle(log, level, why)) {
+        return false;
+    }
+    if (records != NULL) {
+        add_records(log, &(struct format_level_record){.level = level}, records);
+    }
+    return true;
 }
 
 static void done(struct metadata_command *command, int16_t error)
@@ -115,8 +180,9 @@ static bool has_level_to_raise(const struct metadata_log *log)
 bool format_upgrade_consider(struct metadata_log *log)
 {
     struct format_upgrade *upgrade = &log->upgrade;
+    struct format_level_record record;
     if (!has_level_to_raise(log) || clock_monotonic_ms() < upgrade->retry_ms ||
-        find_common_level(log).level <= image_format_level(log->image)) {
+        !find_change(log, &record)) {
         return false;
     }
     upgrade->is_pending = true;
@@ -141,6 +207,7 @@ void format_upgrade_applied(struct metadata_log *log)
 {
     int16_t level = image_format_level(log->image);
     node_level_raise(log->broker, level);
+    atomic_store(&log->broker->node_level->held_since_ms, image_level_held_since_ms(log->image));
     if (level > log->upgrade.logged_level && level > FORMAT_LEVEL_FIRST) {
         log->upgrade.logged_level = level;
         log_info("cluster", "The cluster format level is %d; this node reads levels up to %d.",
@@ -148,21 +215,19 @@ void format_upgrade_applied(struct metadata_log *log)
     }
 }
 
-static void log_obstacle(const struct metadata_log *log)
+static void log_obstacle(struct metadata_log *log)
 {
-    struct common_level common = find_common_level(log);
     int16_t level = image_format_level(log->image);
-    if (common.level == 0) {
+    char why[FORMAT_OBSTACLE_BYTES];
+    if (find_obstacle(log, level + 1, why)) {
+        log_info("cluster", "The cluster format level stays at %d, and newer features stay off: %s",
+                 level, why);
+    } else if (is_held(log)) {
+        log->upgrade.next_log_ms += LOG_HELD_EVERY_MS - LOG_EVERY_MS;
         log_info("cluster",
-                 "The cluster format level stays at %d, and newer features stay off: node %d has "
-                 "not connected, so its release is unknown. Start that node, or unregister it and "
-                 "remove it from the voters.",
-                 level, common.node);
-    } else if (common.level <= level) {
-        log_info("cluster",
-                 "The cluster format level stays at %d, and newer features stay off: node %d reads "
-                 "no higher level. Upgrade that node.",
-                 level, common.node);
+                 "The cluster format level stays at %d, and newer features stay off, until you run "
+                 "`ottla cluster upgrade --finalize`. Until then the nodes can go back.",
+                 level);
     }
 }
 

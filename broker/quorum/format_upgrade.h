@@ -1,5 +1,6 @@
 /* Raising the cluster format level (metadata/format_level.h). The active controller writes a
  * FormatLevelRecord as soon as every node has announced in PeerHello that it reads a higher level.
+ * With ottla.format.level.auto=false, an existing cluster waits for format_upgrade_finalize.
  * Everything here runs on shard 0. */
 #ifndef OTTLA_BROKER_QUORUM_FORMAT_UPGRADE_H
 #define OTTLA_BROKER_QUORUM_FORMAT_UPGRADE_H
@@ -8,6 +9,8 @@
 #include <stdint.h>
 
 #include "broker/quorum/metadata_log.h"
+
+enum { FORMAT_OBSTACLE_BYTES = 160 };
 
 struct format_upgrade {
     struct metadata_command command;
@@ -23,7 +26,12 @@ struct format_upgrade {
  * registration, and every broker has the level before it serves clients. */
 bool format_upgrade_consider(struct metadata_log *log);
 
-/* Single-node mode: calls `then` when the level is the latest, or raising it has failed. */
+/* Inside a metadata command: adds the records that raise the cluster to this level, unless it has
+ * it. With null `records` it only checks. False if a node is in the way, which `why` names. */
+MUST_USE bool format_upgrade_finalize(struct broker *broker, int16_t level,
+                                      struct record_list *records, char why[FORMAT_OBSTACLE_BYTES]);
+
+/* Single-node mode: calls `then` when the level is the latest or held, or raising it has failed. */
 void format_upgrade_before(struct broker *broker, void (*then)(struct broker *broker));
 
 /* The image has changed: makes the node's level follow it, and logs a new level. */

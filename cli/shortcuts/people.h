@@ -44,8 +44,9 @@ int people_user_main(int count, char **words);
 int people_profile_main(int count, char **words);
 int people_doctor_main(int count, char **words);
 
-/* `ottla cluster recover`. Returns the exit code. */
+/* `ottla cluster recover` and `upgrade`. They return the exit code. */
 int people_recover(struct command *command);
+int people_upgrade(struct command *command);
 
 /* Fills command->props. Prints any error. */
 MUST_USE bool people_load_config(struct command *command);

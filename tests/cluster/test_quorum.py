@@ -721,8 +721,8 @@ def test_features_are_told_and_stay_as_they_are():
                  "The controller does not support the given upgrade type."),
                 ("kraft.version", 1, 2, "Can't downgrade to a newer version."),
                 ("transaction.version", 3, 1, "Local controller 1 only supports versions 0-2"),
-                ("transaction.version", 0, 2, "It rises by itself when every node has been "
-                 "upgraded, and cannot be lowered."),
+                ("transaction.version", 0, 2, "It rises only with an upgrade of all nodes, and "
+                 "cannot be lowered."),
                 ("no.feature", 1, 1, "Local controller 1 does not support this feature.")]:
             found = update(client, feature, level, kind)
             assert found[:2] == (INVALID_UPDATE, start % (level, feature) + why), found

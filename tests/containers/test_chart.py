@@ -23,6 +23,7 @@ sys.path.append(os.path.join(engine.TOP, "tests", "upgrade"))
 
 import cases
 import releases
+from format_level import FORMAT_LEVEL
 from kcat import kcat
 
 RELEASE_0_4_0 = "8c2a3f33c608faa862dc5a305e371ecd9db659ca"
@@ -399,12 +400,16 @@ def records(*options):
     return engine.run(*words, check=False).stdout.split()
 
 
+def use_chart_of_0_4_0(release):
+    export = f"git archive {RELEASE_0_4_0}:packaging/helm | tar -x -C {release.home}"
+    engine.run("sh", "-c", export, cwd=engine.TOP)
+    release.chart = str(release.home / "ottla")
+
+
 def test_release_0_4_0_is_upgraded_and_gets_tls_and_sasl():
     values = {"image": image(OLD_IMAGE), "external": ON, "topics": [{"name": "orders"}]}
     with Release("upgrade", values) as release:
-        export = f"git archive {RELEASE_0_4_0}:packaging/helm | tar -x -C {release.home}"
-        engine.run("sh", "-c", export, cwd=engine.TOP)
-        release.chart = str(release.home / "ottla")
+        use_chart_of_0_4_0(release)
         release.apply()
         release.ottla("produce", "orders", "kept")
         release.chart, release.min_ready = CHART, 3
@@ -425,6 +430,25 @@ def test_release_0_4_0_is_upgraded_and_gets_tls_and_sasl():
         assert release.status_of("/api/v1/topics") == 401
         assert release.status_of("/api/v1/topics", "-u", "admin:secret") == 200
         assert release.min_ready == 2
+
+
+def test_helm_rolls_back_to_release_0_4_0():
+    def levels():
+        found = json.loads(release.ottla("cluster", "upgrade", "--json"))
+        return found["level"], [one["max_level"] for one in found["brokers"]]
+
+    with Release("rollback", {"image": image(OLD_IMAGE), **ORDERS}) as release:
+        use_chart_of_0_4_0(release)
+        release.apply()
+        release.chart = CHART
+        with Load(release) as load:
+            load.flows()
+            release.apply(image=image(engine.IMAGE))
+            assert levels() == (7, [FORMAT_LEVEL] * 3)
+            load.flows()
+            release.roll_back()
+            for number in range(3):
+                assert "ottla 0.4.0" in release.execute("ottla", "--version", pod=number)
 
 
 def test_a_new_cluster_is_restored_from_a_backup():

@@ -95,10 +95,10 @@ def check_features_on(cluster):
     wait_progress(cluster)
 
 
-def upgrade_node(cluster, node):
+def upgrade_node(cluster, node, binary=None):
     cluster.stop(node)
     wait_progress(cluster)
-    cluster[node].binary = None
+    cluster[node].binary = binary
     cluster.start(node)
     cluster.wait_brokers(3)
     wait_in_sync(cluster)

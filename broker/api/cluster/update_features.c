@@ -1,14 +1,17 @@
-/* UpdateFeatures (KIP-584): levels are fixed, so that who asks for those in force succeeds and
- * everything else is refused, with Kafka's sentences. Any node can say so. */
+/* UpdateFeatures (KIP-584). A higher format level is a command of the active controller. Any node
+ * answers the other requests: the effective levels succeed, and the rest gets Kafka's messages. */
 #include <assert.h>
 
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/feature_levels.h"
+#include "broker/api/controller_request.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
+#include "broker/quorum/format_upgrade.h"
 #include "broker/request/request.h"
 #include "messages/errors.h"
 #include "messages/update_features.h"
+#include "protocol/api_table.h"
 
 #define UPDATE update_features_request_feature_update_key
 
@@ -20,7 +23,7 @@ static int8_t type_of(const struct UPDATE *update, int16_t version)
     return version == 0 ? type : update->upgrade_type;
 }
 
-/* Why not; the null view when the level is in force. */
+/* Why not; the null view for the effective level, and for a higher format level. */
 static struct view judge(struct request *request, const struct UPDATE *update,
                          const struct feature *feature)
 {
@@ -55,6 +58,9 @@ static struct view judge(struct request *request, const struct UPDATE *update,
     if (level > feature->level && type != UPGRADE) {
         return VIEW_LITERAL("Can't downgrade to a newer version.");
     }
+    if (level > feature->level && view_is(feature->name, API_FORMAT_LEVEL_FEATURE)) {
+        return VIEW_NULL;
+    }
     return view_text(feature->source);
 }
 
@@ -87,14 +93,29 @@ static void tell_each(struct request *request, const struct update_features_requ
     }
 }
 
-void update_features_handle(struct request *request)
+/* The update with the highest format level; null if there is none. */
+static const struct UPDATE *find_format_level(const struct update_features_request *message)
+{
+    const struct UPDATE *found = NULL;
+    for (int32_t i = 0; i < message->feature_updates_count; i++) {
+        const struct UPDATE *update = &message->feature_updates[i];
+        if (view_is(update->feature, API_FORMAT_LEVEL_FEATURE) &&
+            (found == NULL || update->max_version_level > found->max_version_level)) {
+            found = update;
+        }
+    }
+    return found;
+}
+
+bool update_features_check(struct request *request)
 {
     const struct update_features_request *message = request->message;
+    const struct UPDATE *wanted = find_format_level(message);
+    int16_t level = request->home->metadata->cluster->format_level;
     struct update_features_response response = update_features_response_default;
     struct feature features[FEATURE_COUNT];
     response.error_message = VIEW_NULL;
-    features_list(request->home->broker->changes_voters,
-                  request->home->metadata->cluster->format_level, features);
+    features_list(request->home->broker->changes_voters, level, features);
     for (int32_t i = 0; i < message->feature_updates_count; i++) {
         const struct UPDATE *update = &message->feature_updates[i];
         struct view why = judge(request, update, features_find(features, update->feature));
@@ -103,8 +124,58 @@ void update_features_handle(struct request *request)
             break;
         }
     }
+    if (response.error_code == KAFKA_NONE && wanted != NULL && wanted->max_version_level > level) {
+        return true;
+    }
     if (request->api_version <= 1 && response.error_code == KAFKA_NONE) {
         tell_each(request, message, &response);
     }
     request_answer(request, request->home, &response);
+    return false;
+}
+
+static enum status raise_level(const struct controller *controller, struct request *request,
+                               struct record_list *records, void *out)
+{
+    (void)controller;
+    const struct update_features_request *message = request->message;
+    const struct UPDATE *wanted = find_format_level(message);
+    struct update_features_response *response = out;
+    char why[FORMAT_OBSTACLE_BYTES];
+    *response = (struct update_features_response){0};
+    if (wanted != NULL && !format_upgrade_finalize(request->home->broker, wanted->max_version_level,
+                                                   message->validate_only ? NULL : records, why)) {
+        response->error_code = KAFKA_INVALID_UPDATE_VERSION;
+        response->error_message =
+            arena_format(&request->arena, "The format level cannot rise: %s", why);
+    } else if (request->api_version <= 1) {
+        tell_each(request, message, response);
+    }
+    return STATUS_OK;
+}
+
+static void fail(void *response, int16_t error)
+{
+    *(struct update_features_response *)response =
+        (struct update_features_response){.error_code = error};
+}
+
+/* An active controller of release 0.4.0 or older does not take the forwarded request. */
+void update_features_refuse(struct request *request, int16_t error)
+{
+    struct update_features_response response = {.error_code = error};
+    if (error == KAFKA_INVALID_REQUEST) {
+        response.error_code = KAFKA_INVALID_UPDATE_VERSION;
+        response.error_message = VIEW_LITERAL(
+            "The format level cannot rise: the active controller reads no higher level. Upgrade "
+            "that node.");
+    }
+    request_answer(request, request->home, &response);
+}
+
+void update_features_handle(struct request *request)
+{
+    static const struct controller_request_kind kind = {sizeof(struct update_features_response),
+                                                        raise_level, fail};
+    controller_request_start(request, &kind);
 }

@@ -10,6 +10,7 @@
 #include "broker/net/connection.h"
 #include "broker/node.h"
 #include "broker/diagnostics/topic_traffic.h"
+#include "broker/peer/node_level.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "broker/security/credentials.h"
@@ -106,6 +107,7 @@ static void add_setup(struct request *request, struct arena *arena,
     assert(broker->diagnostics != NULL);
     response->node_users = credentials_own_names(node_security_credentials(broker->security), arena,
                                                  &response->node_users_count);
+    response->level_held_since_ms = atomic_load(&broker->node_level->held_since_ms);
     if (!request_may_quietly(request, request->home, ACL_DESCRIBE_CONFIGS, ACL_CLUSTER,
                              ACL_CLUSTER_NAME)) {
         return;

@@ -20,6 +20,7 @@ enum {
     LIMITING_SYNC_MS = 1,
     LIMITING_BUSY_PERCENT = 60,
     CERTIFICATE_WARNING_DAYS = 21,
+    HELD_LEVEL_WARNING_DAYS = 7,
 };
 
 struct exam {
@@ -502,6 +503,25 @@ static void check_retention(struct exam *exam)
     }
 }
 
+static void check_format_level(struct exam *exam)
+{
+    int64_t since_ms = 0;
+    EACH(broker, exam->facts->brokers) {
+        if (broker->load.level_held_since_ms > since_ms) {
+            since_ms = broker->load.level_held_since_ms;
+        }
+    }
+    double held_ms = between(since_ms, exam->facts->now_ms);
+    if (since_ms > 0 && held_ms >= HELD_LEVEL_WARNING_DAYS * DAY_MS) {
+        report(exam, SEVERITY_WARNING, "upgrade",
+               text_format(exam->arena,
+                           "All nodes were upgraded %s ago, but the format level is still held, so "
+                           "the new release's features are off.",
+                           span_of(exam, held_ms)),
+               "If you will not go back, run: ottla cluster upgrade --finalize");
+    }
+}
+
 struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts)
 {
     struct exam exam = {arena, facts};
@@ -520,6 +540,7 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
     check_replication(&exam);
     check_mirrors(&exam);
     check_retention(&exam);
+    check_format_level(&exam);
     if (facts->brokers.count > 1) {
         check_racks(&exam);
     }

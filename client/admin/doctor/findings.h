@@ -7,7 +7,7 @@
 
 #define DOCTOR_CHECKS                                                                      \
     "address, backup, broker, certificate, disk, diverged, listener, mirror, partitions, " \
-    "quorum, racks, replicas, retention, sync"
+    "quorum, racks, replicas, retention, sync, upgrade"
 
 enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_SKIPPED, SEVERITY_COUNT };
 

@@ -78,6 +78,7 @@ ottla.remote.s3.endpoint: {{ quote . }}
 {{- define "ottla.defaultSettings" -}}
 default.replication.factor: {{ min 3 (include "ottla.replicas" .) }}
 min.insync.replicas: {{ min 2 (include "ottla.replicas" .) }}
+ottla.format.level.auto: false # so that `helm rollback` can go back to the previous image
 ottla.internal.topic.min.brokers: {{ min 3 (include "ottla.replicas" .) }}
 {{- if not (dig "limits" "cpu" "" .Values.resources) }}
 ottla.shards: 2 # not one for each CPU of a large machine
