@@ -15,6 +15,12 @@ bool admin_call_broker(struct client *client, const struct call *call, uint64_t 
     return now < end && client_call_once(client, call, deadline < end ? deadline : end);
 }
 
+bool admin_lacks_extension(const struct client *client)
+{
+    int code = client_failure(client).code;
+    return code == KAFKA_UNSUPPORTED_VERSION || code == KAFKA_NETWORK_EXCEPTION;
+}
+
 bool admin_describe_load(struct client *client, struct arena *arena, struct broker_loads *loads)
 {
     return admin_describe_load_with(client, arena, &describe_load_request_default, loads);
@@ -114,7 +120,7 @@ bool admin_describe_rebalance(struct client *client, struct arena *arena, const 
                 (struct group_rebalance){response.time_ms, text_or_null(arena, response.reason)};
             return client_check(client, response.error_code, VIEW_NULL);
         }
-        if (client_failure(client).code == KAFKA_NETWORK_EXCEPTION) {
+        if (admin_lacks_extension(client)) {
             return true;
         }
     } while (client_backoff(client, &retry));

@@ -1,5 +1,6 @@
 /* Ottla's own requests (protocol/schemas/extensions.schema). A node of an older release closes the
- * connection at each of them, so they are not sent again after a lost connection. */
+ * connection at each of them, so they are not sent again after a lost connection. To other brokers
+ * they are not sent at all, and fail with UNSUPPORTED_VERSION. */
 #ifndef OTTLA_CLIENT_ADMIN_EXTENSIONS_H
 #define OTTLA_CLIENT_ADMIN_EXTENSIONS_H
 
@@ -38,6 +39,9 @@ enum { ADMIN_BROKER_WAIT_MS = 2000, ADMIN_BROKERS_WAIT_MS = 8000 };
 
 /* One attempt, which ends at `end` or after the broker's share of the time. */
 MUST_USE bool admin_call_broker(struct client *client, const struct call *call, uint64_t end);
+
+/* Whether the last failure may mean that the broker is Apache Kafka or an older Ottla. */
+bool admin_lacks_extension(const struct client *client);
 
 /* The load of each broker that responds. */
 MUST_USE bool admin_describe_load(struct client *client, struct arena *arena,

@@ -1,4 +1,4 @@
-/* Other brokers close the connection at Ottla's own requests, so a topic key identifies it. */
+/* Reads a source's waiting delayed records. A topic key shows whether it can have any. */
 #include "services/mirror/delayed_source.h"
 
 #include "client/admin/configs.h"

@@ -5,6 +5,7 @@
 
 #include "client/admin/backups/backups.h"
 #include "client/admin/cluster.h"
+#include "client/admin/extensions.h"
 #include "io/clock.h"
 
 static const char *last_failure(const struct client *client, struct arena *arena)
@@ -13,7 +14,7 @@ static const char *last_failure(const struct client *client, struct arena *arena
     return text_of(arena, view_text(client_failure(client).message));
 }
 
-/* Null, or why the load lacks something. Kafka closes the connection at DescribeLoad. */
+/* Null, or why the load lacks something. */
 static const char *read_load(struct client *client, struct arena *arena,
                              struct broker_facts *broker)
 {
@@ -23,8 +24,7 @@ static const char *read_load(struct client *client, struct arena *arena,
         TO_NODE(broker->node.id), {API_DESCRIBE_LOAD, &request}, &load, arena};
     const char *is_other = "This is Apache Kafka or an older Ottla.";
     if (!client_call_once(client, &call, client_retry_start(client).deadline)) {
-        return client_failure(client).code == KAFKA_NETWORK_EXCEPTION ? is_other
-                                                                      : last_failure(client, arena);
+        return admin_lacks_extension(client) ? is_other : last_failure(client, arena);
     }
     broker->load = load;
     if (load.error_code == KAFKA_NONE && !load.has_sections) {

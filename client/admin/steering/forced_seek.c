@@ -27,8 +27,9 @@ bool admin_force_reset(struct client *client, struct arena *arena, const char *g
         if (client_call_once(client, &call, retry.deadline)) {
             return client_check(client, response.error_code, response.error_message);
         }
-        if (client_failure(client).code == KAFKA_NETWORK_EXCEPTION &&
-            ++closed == MAX_CLOSED_CONNECTIONS) {
+        int code = client_failure(client).code;
+        if (code == KAFKA_UNSUPPORTED_VERSION ||
+            (code == KAFKA_NETWORK_EXCEPTION && ++closed == MAX_CLOSED_CONNECTIONS)) {
             return failure_set(client_last_failure(client), KAFKA_UNSUPPORTED_VERSION,
                                "Its coordinator cannot move a running group: it is Apache Kafka or "
                                "an older Ottla.");
