@@ -3,6 +3,7 @@
 #define OTTLA_PROTOCOL_MIRROR_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 enum mirror_state {
     MIRROR_RUNNING,
@@ -33,6 +34,13 @@ enum mirror_update {
 
 #define MIRROR_NEEDS_LEVEL_7 \
     "Accepting a loss and naming the source's id need cluster format level 7. Upgrade all nodes."
+
+#define MIRROR_NEEDS_LEVEL_8                                                                     \
+    "Keeping the source's identity needs cluster format level 8. `ottla cluster upgrade` shows " \
+    "the next step."
+
+/* A cluster's own producer ids are below this. Copied ones are raised by it. */
+#define MIRROR_PRODUCER_ID_BASE ((int64_t)1 << 48)
 
 enum { MIRRORS_MAX = 16, MIRROR_SOURCE_ID_MAX_BYTES = 255 };
 

@@ -17,6 +17,7 @@ enum { USUAL_REPLICATION_FACTOR = 3, MAX_SKIPPED_CONFIGS = 64, MAX_GAPS = 100 };
 
 struct update {
     struct command command;
+    const struct mirror_record *mirror;
     const struct update_mirror_request *request;
     struct update_mirror_response *response;
     struct refusal refusal;
@@ -87,6 +88,19 @@ static int16_t replication_factor(const struct command *command)
                : -1;
 }
 
+/* The files and objects of a deleted topic are known by its id, so that is never used again. A
+ * producer of the source may continue in a partition whose copy has none of its batches. */
+static void keep_identity(const struct update *update, struct topic_plan *plan)
+{
+    const struct image *image = update->command.controller->image;
+    struct uuid id = update->request->source_topic_id;
+    if (!uuid_is_zero(id) && image_topic_by_id(image, id) == NULL &&
+        !image_may_have_deleted(image, plan->name)) {
+        plan->id = id;
+    }
+    plan->inherited_producer_ids = image_next_producer_id(image);
+}
+
 static enum status create_topic(struct update *update)
 {
     const struct update_mirror_request *request = update->request;
@@ -106,6 +120,9 @@ static enum status create_topic(struct update *update)
     enum status status =
         topic_plan_make(&update->command, &(struct topic_wish){&topic}, &plan, &update->refusal);
     if (status == STATUS_OK && update->refusal.error == KAFKA_NONE) {
+        if (update->mirror->keeps_identity) {
+            keep_identity(update, &plan);
+        }
         const struct mirror_topic_record record = {plan.id, request->name,
                                                    request->source_topic_id};
         record_list_add(update->command.records, &mirror_topic_record_type, 0, &record);
@@ -237,7 +254,8 @@ static enum status update_topic(struct update *update)
 
 enum status controller_update_mirror(const struct controller *controller,
                                      const struct update_mirror_request *request,
-                                     struct arena *arena, struct record_list *records,
+                                     int64_t clock_epoch, struct arena *arena,
+                                     struct record_list *records,
                                      struct update_mirror_response *response)
 {
     static const int next_states[MIRROR_DELETED] = {[MIRROR_DRAINING] = MIRROR_PROMOTING,
@@ -246,7 +264,7 @@ enum status controller_update_mirror(const struct controller *controller,
     const struct controller unrestricted = {controller->image};
     const struct mirror_record *mirror =
         mirror_image_find(image_mirrors(controller->image), request->name);
-    struct update update = {.request = request, .response = response};
+    struct update update = {.mirror = mirror, .request = request, .response = response};
     bool has_level = image_format_level(controller->image) >= FORMAT_LEVEL_CUTOVER;
     *response = update_mirror_response_default;
     enum status status = command_start(&update.command, &unrestricted, arena, records);
@@ -263,7 +281,8 @@ enum status controller_update_mirror(const struct controller *controller,
             next.losses = request->losses;
             next.losses_count = request->losses_count;
         }
-        mirror_record_state(&next, next_states[mirror->state], records);
+        int64_t epoch = request->source_epoch > clock_epoch ? request->source_epoch : clock_epoch;
+        mirror_record_state(&next, next_states[mirror->state], epoch, records);
         if (mirror->state == MIRROR_PROMOTING) {
             producer_ids_skip(records, image_next_producer_id(controller->image));
         }

@@ -13,13 +13,15 @@
 
 enum { SETTINGS_MAX_BYTES = 512 * 1024 };
 enum { DEFAULT_SYNC_INTERVAL_MS = 5000, MIN_SYNC_INTERVAL_MS = 100 };
+enum { EPOCH_MARGIN = 2000 }; /* for the grants and the clocks of a source that is not reached */
 
 static struct refusal invalid(const char *reason)
 {
     return (struct refusal){KAFKA_INVALID_REQUEST, view_text(reason)};
 }
 
-void mirror_record_state(const struct mirror_record *mirror, int state, struct record_list *records)
+void mirror_record_state(const struct mirror_record *mirror, int state, int64_t last_epoch,
+                         struct record_list *records)
 {
     assert(state >= MIRROR_RUNNING && state <= MIRROR_DELETED);
     struct mirror_record record = *mirror;
@@ -27,6 +29,10 @@ void mirror_record_state(const struct mirror_record *mirror, int state, struct r
     record.state = (int8_t)state;
     if (state >= MIRROR_PROMOTING) {
         record.settings = VIEW_EMPTY;
+    }
+    if (state >= MIRROR_PROMOTING && record.keeps_identity && record.first_epoch == 0) {
+        int64_t epoch = last_epoch + EPOCH_MARGIN;
+        record.first_epoch = (int32_t)(epoch < RAFT_MIN_TERM_MAX ? epoch : RAFT_MIN_TERM_MAX);
     }
     record_list_add(records, &mirror_record_type, 0, &record);
 }
@@ -65,7 +71,7 @@ static struct refusal define(struct mirror_record mirror,
     if (mirror.sync_interval_ms < MIN_SYNC_INTERVAL_MS) {
         return invalid("The sync interval must be at least 100 ms.");
     }
-    mirror_record_state(&mirror, mirror.state, records);
+    mirror_record_state(&mirror, mirror.state, 0, records);
     return REFUSAL_NONE;
 }
 
@@ -86,7 +92,8 @@ static struct refusal create(const struct mirror_image *image,
     }
     const struct mirror_record defaults = {.name = request->name,
                                            .pattern = VIEW_LITERAL("(?!__).*"),
-                                           .sync_interval_ms = DEFAULT_SYNC_INTERVAL_MS};
+                                           .sync_interval_ms = DEFAULT_SYNC_INTERVAL_MS,
+                                           .keeps_identity = request->keeps_identity};
     return define(defaults, request, records);
 }
 
@@ -131,12 +138,16 @@ static int target_state(struct view operation)
 
 struct refusal controller_alter_mirror(const struct controller *controller,
                                        const struct alter_mirror_request *request,
-                                       struct arena *arena, struct record_list *records)
+                                       int64_t clock_epoch, struct arena *arena,
+                                       struct record_list *records)
 {
     const struct mirror_image *image = image_mirrors(controller->image);
     if ((request->accepts_loss || request->source_id.data != NULL) &&
         image_format_level(controller->image) < FORMAT_LEVEL_CUTOVER) {
         return (struct refusal){KAFKA_UNSUPPORTED_VERSION, VIEW_LITERAL(MIRROR_NEEDS_LEVEL_7)};
+    }
+    if (request->keeps_identity && image_format_level(controller->image) < FORMAT_LEVEL_SWITCH) {
+        return (struct refusal){KAFKA_UNSUPPORTED_VERSION, VIEW_LITERAL(MIRROR_NEEDS_LEVEL_8)};
     }
     if (view_is(request->operation, MIRROR_CREATE)) {
         struct refusal refusal = create(image, request, arena, records);
@@ -162,6 +173,9 @@ struct refusal controller_alter_mirror(const struct controller *controller,
                    ? REFUSAL_NONE
                    : invalid("The mirror was promoted or deleted, which cannot be undone.");
     }
+    if (mirror->keeps_identity && request->source_id.data != NULL) {
+        return invalid("The mirror keeps its source's identity, so the source's id cannot change.");
+    }
     if (state < 0) {
         return define(*mirror, request, records);
     }
@@ -171,6 +185,6 @@ struct refusal controller_alter_mirror(const struct controller *controller,
     struct mirror_record changed = *mirror;
     changed.accepts_loss = request->accepts_loss && state != MIRROR_RUNNING;
     mirror_record_state(&changed, mirror->state == MIRROR_PROMOTED ? MIRROR_DELETED : state,
-                        records);
+                        clock_epoch, records);
     return REFUSAL_NONE;
 }

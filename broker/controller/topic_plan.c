@@ -240,7 +240,8 @@ enum status topic_plan_make(struct command *command, const struct topic_wish *wi
 
 void topic_plan_record(struct command *command, const struct topic_plan *plan)
 {
-    struct topic_record topic = {.name = plan->name, .topic_id = plan->id};
+    struct topic_record topic = {.name = plan->name, .topic_id = plan->id,
+                                 .inherited_producer_ids = plan->inherited_producer_ids};
     record_list_add(command->records, &topic_record_type, 0, &topic);
     struct partition_groups_record groups = plan->groups;
     groups.topic_id = plan->id;

@@ -21,6 +21,7 @@ struct topic_plan {
     int32_t partition_count;
     int32_t replication;
     struct partition_groups_record groups;
+    int64_t inherited_producer_ids; /* as in TopicRecord */
 };
 
 /* Checks the wish against the image and, when nothing is wrong, fills the plan and gives out its

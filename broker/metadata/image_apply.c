@@ -40,7 +40,7 @@ static enum status apply_topic(struct image *image, const void *message,
         return STATUS_INVALID;
     }
     image_draft_new(image, record->name, record->topic_id);
-    if (record->inherited_producer_ids > 0) { /* from a snapshot */
+    if (record->inherited_producer_ids > 0) {
         image->draft.inherited_producer_ids = record->inherited_producer_ids;
     }
     return STATUS_OK;
@@ -509,6 +509,14 @@ static enum status apply_mirror(struct image *image, const void *message,
     return mirror_image_apply(&image->mirrors, message);
 }
 
+static enum status apply_switched_topic(struct image *image, const void *message,
+                                        struct image_changes *changes)
+{
+    changes->brokers_changed = true;
+    mirror_image_apply_switched(&image->mirrors, message);
+    return STATUS_OK;
+}
+
 static enum status apply_mirror_topic(struct image *image, const void *message,
                                       struct image_changes *changes)
 {
@@ -541,6 +549,7 @@ static const struct {
     {&format_level_record_type, apply_format_level},
     {&mirror_record_type, apply_mirror},
     {&mirror_topic_record_type, apply_mirror_topic},
+    {&switched_topic_record_type, apply_switched_topic},
 };
 
 enum { HANDLER_COUNT = sizeof handlers / sizeof *handlers };

@@ -8,10 +8,12 @@
 
 struct mirror_record;
 struct mirror_topic_record;
+struct switched_topic_record;
 
 struct mirror_image {
-    struct record_table *mirrors; /* mirror_record, by name */
-    struct record_table *topics;  /* mirror_topic_record, by topic id */
+    struct record_table *mirrors;  /* mirror_record, by name */
+    struct record_table *topics;   /* mirror_topic_record, by topic id */
+    struct record_table *switched; /* switched_topic_record, by topic id */
 };
 
 /* Takes another reference to each table. */
@@ -25,12 +27,18 @@ const struct mirror_record *mirror_image_find(const struct mirror_image *image, 
 const struct mirror_topic_record *mirror_image_topic(const struct mirror_image *image,
                                                      struct uuid topic_id);
 
+/* The first own leader epoch of a topic that was released by a mirror that kept its source's
+ * identity; 0 for any other topic. */
+int32_t mirror_image_switch_epoch(const struct mirror_image *image, struct uuid topic_id);
+
 /* Applies a record. STATUS_INVALID for an unknown state. */
 MUST_USE enum status mirror_image_apply(struct mirror_image *image,
                                         const struct mirror_record *record);
 void mirror_image_apply_topic(struct mirror_image *image, const struct mirror_topic_record *record);
+void mirror_image_apply_switched(struct mirror_image *image,
+                                 const struct switched_topic_record *record);
 
-/* Drops a deleted topic. Returns whether it was mirrored. */
+/* Drops a deleted topic. Returns whether it was in the image. */
 bool mirror_image_remove_topic(struct mirror_image *image, struct uuid topic_id);
 
 /* Appends the records that rebuild the image. */

@@ -31,6 +31,8 @@ struct import {
     bool aborts_transactions;
     /* Runs on the shard once the import is committed or has failed; a prefix may be in the log. */
     void (*done)(struct import *import);
+    /* A leader in a lower epoch starts an election above this one, and the import fails. */
+    int32_t min_epoch;
 
     /* The result. OFFSET_OUT_OF_RANGE: the log ends elsewhere. OFFSET_NOT_AVAILABLE: earlier
      * appends are pending. MESSAGE_TOO_LARGE: the journal cannot hold a batch. Else as Produce. */

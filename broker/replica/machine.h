@@ -116,6 +116,9 @@ void group_loss_none(struct group *group);
 /* The log is empty everywhere. This node campaigns if it is the first live member. */
 void group_campaign_first(struct group *group);
 
+/* Makes the replica a follower without a leader, in a term above its own. */
+void group_skip_to_term(struct group *group, uint64_t term);
+
 /* Starts the group's first checkpoint. False if it has one, or one is running. */
 bool group_checkpoint_first(struct group *group);
 

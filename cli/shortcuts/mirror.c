@@ -21,6 +21,9 @@ static const struct option_spec options[] = {
      DEFINING},
     {"acls", NULL, "Copy the ACLs of topics, groups and transactional ids.", 0, DEFINING},
     {"no-acls", NULL, "Stop copying ACLs.", 0, "alter"},
+    {"keep-identity", NULL,
+     "Let running clients follow their address here. It needs the source's cluster.id.", 0,
+     "create"},
     {"throttle", "bytes", "The max bytes a second that each broker copies; 0 is no limit.",
      OPTION_INT64, DEFINING},
     {"sync-interval-ms", "ms", "The time between syncs of topics, group offsets and ACLs (5000).",
@@ -315,6 +318,7 @@ static int change(struct command *command, const char *operation, const char *qu
             (int8_t)(options_count(given, "acls|no-acls") > 0 ? options_has(given, "acls") : -1),
         .source_id = view_text(options_value(given, "source-id")),
         .accepts_loss = question == NULL && options_has(given, "accept-loss"),
+        .keeps_identity = options_has(given, "keep-identity"),
         .throttle = options_number(given, "throttle", -1),
         .sync_interval_ms = (int32_t)options_number(given, "sync-interval-ms", -1)};
     if ((options_count(given, "from|command-config") == 2 &&
@@ -379,8 +383,11 @@ static int rehearse(struct command *command)
                             mirror->name, mirror_state_name(mirror->definition->state), verdict));
     print_problems(command, mirror);
     print_pending(command, mirror);
-    code = loss_report(command, "A promotion leaves this behind:", found->losses,
-                       found->losses_count, is_accepted);
+    code = loss_report(command,
+                       "These clients cannot follow a switch of their address:", found->restarts,
+                       found->restarts_count, true);
+    code |= loss_report(command, "A promotion leaves this behind:", found->losses,
+                        found->losses_count, is_accepted);
     return is_compared || is_forced ? code : 1;
 }
 

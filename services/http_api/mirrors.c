@@ -37,7 +37,8 @@ json_t *api_get_mirror(struct exchange *exchange)
         return NULL;
     }
     size_t items = (size_t)mirror->problems.count + (size_t)mirror->findings->losses_count +
-                   (size_t)mirror->findings->pending_count;
+                   (size_t)mirror->findings->pending_count +
+                   (size_t)mirror->findings->restarts_count;
     EACH(topic, mirror->topics) {
         items += 1 + (has_partitions ? (size_t)topic->definition->partition_count : 0);
     }
@@ -78,7 +79,9 @@ json_t *api_create_mirror(struct exchange *exchange)
 {
     exchange->name = api_text(exchange, exchange->body, "name", true);
     exchange->call->status = HTTP_CREATED;
-    return change(exchange, MIRROR_CREATE, read_definition(exchange, true));
+    struct alter_mirror_request request = read_definition(exchange, true);
+    request.keeps_identity = api_flag(exchange, exchange->body, "keep_identity");
+    return change(exchange, MIRROR_CREATE, request);
 }
 
 json_t *api_alter_mirror(struct exchange *exchange)

@@ -611,6 +611,8 @@ def mirror_paths() -> Json:
         throttle_bytes=KNOWN_INT,
         sync_interval_ms=INT,
         source_id=nullable(TEXT),
+        keep_identity=FLAG,
+        restarts_=about(array(members(restart=TEXT)), "Clients that cannot follow a switch."),
         losses_=about(array(members(loss=TEXT)), "What a promotion cannot carry."),
         pending_=about(array(members(pending=TEXT)), "What is not copied yet."),
         warnings_=array(members(warning=TEXT)),
@@ -627,7 +629,8 @@ def mirror_paths() -> Json:
         "sync_interval_ms_": between(100),
     }
     summary = members(**common, topic_count=INT, problem_count=INT)
-    new_mirror = body(name=TEXT, source=source, **options)
+    identity = about(FLAG, "Lets running clients follow their address to this cluster.")
+    new_mirror = body(name=TEXT, source=source, keep_identity_=identity, **options)
     accept = {"accept_loss_": about(FLAG, "Goes ahead without what cannot be copied.")}
     promotion = body(force_=about(FLAG, "Does not wait for the source's end."), **accept)
     details = {"partitions_": FLAG, "check_": about(FLAG, "First compares it with its source.")}

@@ -3,10 +3,8 @@
 #define OTTLA_SERVICES_MIRROR_BATCHES_H
 
 #include "messages/mirrors.h"
+#include "protocol/mirror.h"
 #include "protocol/records.h"
-
-/* A cluster's own producer ids are below this, and copied ones are not. */
-#define MIRROR_PRODUCER_ID_BASE ((int64_t)1 << 48)
 
 #define MIRROR_MAX_OFFSET ((int64_t)1 << 62)
 

@@ -41,13 +41,20 @@ void mirror_lasting_problem(struct mirror_round *round, const char *topic, const
     }
 }
 
-static void advance(struct mirror_coordinator *self)
+static void advance(struct mirror_coordinator *self, const struct mirror_round *round)
 {
     struct mirror_session *session = &self->session;
     struct update_mirror_request request = update_mirror_request_default;
     struct update_mirror_response response;
     assert(session->host->mirror->state >= MIRROR_DRAINING);
     request.update = MIRROR_ADVANCE;
+    EACH(topic, round->topics) {
+        EACH(partition, topic->partitions) {
+            if (partition->leader_epoch > request.source_epoch) {
+                request.source_epoch = partition->leader_epoch;
+            }
+        }
+    }
     EACH(loss, session->report.losses) {
         log_warn("mirror", "Mirror %s is promoted with a loss. %.*s", session->name,
                  VIEW_PRINT(*loss));
@@ -93,8 +100,8 @@ static bool is_drained(struct mirror_coordinator *self, struct mirror_round *rou
 {
     const struct mirror_report *report = &self->session.report;
     uint64_t hash;
-    return report->problems_count == round->lasting_problems && mirror_compare_ends(round, &hash) &&
-           is_quiet(self, hash) && report->pending.count == 0;
+    return report->problems_count == round->lasting_problems && mirror_await_commits(round) &&
+           mirror_compare_ends(round, &hash) && is_quiet(self, hash) && report->pending.count == 0;
 }
 
 static const struct mirror_status *read_status(struct mirror_coordinator *self)
@@ -191,7 +198,7 @@ static void sync_all(struct mirror_coordinator *self, struct mirror_round *round
     if (!round->is_thorough || !is_drained(self, round)) {
         *losses = (struct losses){losses->arena};
     } else if (losses->count == 0 || mirror->accepts_loss) {
-        advance(self);
+        advance(self, round);
         *losses = (struct losses){losses->arena};
     }
 }
@@ -225,6 +232,9 @@ static void check(struct mirror_coordinator *self, struct mirror_round *round)
         report->losses = (struct losses){&report->arena};
         return;
     }
+    if (is_compared) {
+        mirror_list_restarts(round);
+    }
     report->is_incomplete =
         !is_compared || !has_positions(round) || report->problems_count > round->lasting_problems;
     if (report->is_incomplete) {
@@ -232,6 +242,14 @@ static void check(struct mirror_coordinator *self, struct mirror_round *round)
     }
     report->check_id = self->check_id;
     self->check_deadline_ms = 0;
+}
+
+/* Clients wait for the promotion, so a round begins as soon as the source counts as quiet. */
+static uint64_t draining_wait_ms(const struct mirror_coordinator *self)
+{
+    uint64_t still_ms = clock_monotonic_ms() - self->ends_since_ms;
+    bool is_near = still_ms < QUIET_MS && QUIET_MS - still_ms < DRAINING_MS;
+    return is_near ? QUIET_MS - still_ms : DRAINING_MS;
 }
 
 /* Returns the time until the next round. */
@@ -253,18 +271,18 @@ static uint64_t run_round(struct mirror_coordinator *self)
     }
     if (mirror_is_sealing(mirror->state)) {
         if (is_sealed(round.status)) {
-            advance(self);
+            advance(self, &round);
         }
         return SEALING_MS;
     }
     assert(mirror->sync_interval_ms > 0);
-    uint64_t wait_ms =
-        mirror->state == MIRROR_DRAINING ? DRAINING_MS : (uint64_t)mirror->sync_interval_ms;
+    uint64_t wait_ms = (uint64_t)mirror->sync_interval_ms;
     if (self->check_deadline_ms != 0) {
         check(self, &round);
         wait_ms = self->check_deadline_ms != 0 ? STANDBY_MS : CHECK_KEPT_MS;
     } else {
         sync_all(self, &round);
+        wait_ms = mirror->state == MIRROR_DRAINING ? draining_wait_ms(self) : wait_ms;
     }
     session->report.synced_ms = clock_wall_ms();
     return wait_ms;

@@ -45,6 +45,13 @@ void mirror_sync_acls(struct mirror_round *round);
 /* acl_sync.c: whether the source restricts access and this node does not. */
 bool mirror_opens_access(struct mirror_round *round);
 
+/* switch_check.c: reports the clients that could not follow a switch of their address. */
+void mirror_list_restarts(struct mirror_round *round);
+
+/* switch_check.c: reports the commits whose markers are not all written as pending, if the mirror
+ * keeps the identity. False after a problem. */
+MUST_USE bool mirror_await_commits(struct mirror_round *round);
+
 /* drain.c: reports the records that are not copied yet as pending. The hash changes when the source
  * gets a record. False after a problem. */
 MUST_USE bool mirror_compare_ends(struct mirror_round *round, uint64_t *ends_hash);

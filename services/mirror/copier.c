@@ -6,7 +6,7 @@
 
 #include "io/clock.h"
 
-enum { REFRESH_MS = 200, PARTITIONS_PER_MS = 10 };
+enum { REFRESH_MS = 200, SEALING_REFRESH_MS = 25, PARTITIONS_PER_MS = 10 };
 enum { PATIENCE_MS = 3000 }; /* a shorter failure, such as a leader change, is not reported */
 
 static void report_failure(struct copier *copier, const struct copy *copy)
@@ -91,12 +91,13 @@ void copier_run(struct mirror_host *host)
 {
     struct copier copier = {0};
     uint64_t refresh_ms = 0;
+    uint64_t interval_ms = mirror_is_sealing(host->mirror->state) ? SEALING_REFRESH_MS : REFRESH_MS;
     mirror_session_open(&copier.session, host, MIRROR_COPIER);
     array_arena_init(&copier.scratch);
     while (!copier.is_abandoned && mirror_sleep(&copier.session, 0)) {
         if (clock_monotonic_ms() >= refresh_ms) {
             refresh(&copier);
-            refresh_ms = clock_monotonic_ms() + REFRESH_MS +
+            refresh_ms = clock_monotonic_ms() + interval_ms +
                          (uint64_t)copier.assignment.count / PARTITIONS_PER_MS;
             copier_send_fetches(&copier);
         }

@@ -19,6 +19,7 @@ mirror_lib = static_library('mirror',
   'share_sync.c',
   'source_identity.c',
   'source_positions.c',
+  'switch_check.c',
   'topic_sync.c',
   include_directories: root, dependencies: [client_dep, config_dep, xxhash])
 mirror_dep = declare_dependency(link_with: mirror_lib, dependencies: client_dep)

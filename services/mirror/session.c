@@ -24,7 +24,8 @@ static int connect_local(void *context)
 static void start_report(struct mirror_report *report)
 {
     const struct losses none = {&report->arena};
-    *report = (struct mirror_report){.losses = none, .pending = none, .warnings = none};
+    *report =
+        (struct mirror_report){.losses = none, .pending = none, .warnings = none, .restarts = none};
     array_arena_init(&report->arena);
 }
 

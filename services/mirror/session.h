@@ -54,6 +54,10 @@ enum identity mirror_topic_identity(const struct describe_mirrors_response_topic
 /* The cluster id in the source's last Metadata response; empty if it has none. */
 struct view mirror_source_id(struct mirror_session *session, struct arena *arena);
 
+/* switch_check.c: null, or why a mirror that keeps the identity must not copy from the cluster of
+ * the source's last Metadata response. */
+const char *mirror_identity_fault(struct mirror_session *session, struct arena *arena);
+
 /* Adds "action: cause" to the report. The topic and the cause may be null. Returns false. */
 bool mirror_problem(struct mirror_session *session, const char *topic, const char *action,
                     const char *cause);

@@ -62,6 +62,10 @@ bool mirror_identify_source(struct mirror_round *round)
                 "data, name its id with `alter --source-id`.",
                 VIEW_PRINT(round->source_id), VIEW_PRINT(pinned)));
     }
+    const char *fault = mirror_identity_fault(session, round->arena);
+    if (fault != NULL) {
+        return mirror_problem(session, NULL, "Cannot keep the source's identity", fault);
+    }
     EACH(local, round->status->topics) {
         round->witness = has_topic(round, local) ? local->name : round->witness;
     }

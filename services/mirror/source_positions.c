@@ -59,6 +59,9 @@ static bool fetch_metadata(struct copier *copier, struct strings names, struct t
             IDENTITY_SAME) {
         error = "It is another cluster.";
     }
+    if (error == NULL) {
+        error = mirror_identity_fault(&copier->session, &copier->scratch);
+    }
     return error == NULL ||
            failure_set(&copier->connection_failure, KAFKA_NETWORK_EXCEPTION, "%s", error);
 }

@@ -5,14 +5,15 @@
 #include "broker/api/extensions/handlers.h"
 #include "broker/controller/mirrors.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/replica/peer_service.h"
 #include "messages/api_keys.h"
 
 static enum status alter(const struct controller *controller, struct request *request,
                          struct record_list *records, void *response)
 {
     assert(request->api_key == API_ALTER_MIRROR);
-    struct refusal refusal =
-        controller_alter_mirror(controller, request->message, &request->arena, records);
+    struct refusal refusal = controller_alter_mirror(
+        controller, request->message, (int64_t)divergence_min_term(), &request->arena, records);
     *(struct alter_mirror_response *)response = (struct alter_mirror_response){
         .error_code = (int16_t)refusal.error, .error_message = refusal.why};
     return STATUS_OK;
@@ -46,8 +47,8 @@ static enum status update(const struct controller *controller, struct request *r
                           struct record_list *records, void *response)
 {
     assert(request->api_key == API_UPDATE_MIRROR);
-    return controller_update_mirror(controller, request->message, &request->arena, records,
-                                    response);
+    return controller_update_mirror(controller, request->message, (int64_t)divergence_min_term(),
+                                    &request->arena, records, response);
 }
 
 static void fail_update(void *response, int16_t error)

@@ -54,6 +54,7 @@ static struct view client_host(struct request *request)
 
 struct coordinator_context group_call_context(struct request *request)
 {
+    const struct mirror_image *mirrors = &request->home->metadata->cluster->mirrors;
     bool named = request->client_id.data != NULL;
     return (struct coordinator_context){
         .now_ms = clock_wall_ms(),
@@ -61,6 +62,7 @@ struct coordinator_context group_call_context(struct request *request)
         .client_id = named ? request->client_id : VIEW_EMPTY,
         .client_host = client_host(request),
         .is_service = request->connection != NULL && request->connection->is_service,
+        .follows_switch = record_table_count(mirrors->switched) > 0,
     };
 }
 

@@ -60,6 +60,7 @@ struct mirror_report {
     struct losses losses;
     struct losses pending;
     struct losses warnings;
+    struct losses restarts;
 };
 
 /* The coordinator's memory of what it has copied. It outlives a restart of the thread. */

@@ -93,6 +93,7 @@ static void begin_appends(struct mirror_host *host, const struct mirror_append *
                                       .mail.run = import_arrived,
                                       .runner = runner,
                                       .bytes = append->batches.length};
+        own->import.min_epoch = host->mirror->first_epoch;
         const struct mirror_staging *staging = &append->staging;
         own->staged =
             (struct staged_delays){staging->step, .position = staging->position,

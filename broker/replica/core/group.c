@@ -498,6 +498,16 @@ void group_campaign_first(struct group *group)
     }
 }
 
+/* Raft takes the term as it takes the response of a follower in a later term. */
+void group_skip_to_term(struct group *group, uint64_t term)
+{
+    int32_t self = raft_id(group->raft);
+    const struct raft_message reply = {
+        .kind = RAFT_APPEND_REPLY, .from = self == 0, .to = self, .term = term};
+    assert(term > raft_term(group->raft));
+    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_MESSAGE, .message = &reply});
+}
+
 /* Nobody has voted or written yet: then the first of the members leads, without waiting to see
  * whether another one does. Messages of others may have come before the group. */
 static void begin(struct group *group)

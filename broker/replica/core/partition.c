@@ -20,6 +20,7 @@
 #include "broker/replica/jobs/jobs.h"
 #include "broker/replica/producers/first_sequences.h"
 #include "broker/replica/producers/past_producers.h"
+#include "broker/replica/producers/switched.h"
 #include "broker/replica/core/proposals.h"
 #include "broker/replica/space/full_disk.h"
 #include "broker/replica/tiering/tier_log.h"
@@ -119,7 +120,7 @@ int16_t partition_read_error(const struct partition *partition, int32_t epoch, b
 /* The log knows epochs by their records; in Kafka a leader also notes where its own one begins. So
  * one that is newer than all records and past ended where this leader found the log's end, which is
  * there still, as the leader has written nothing. Clients take "unknown" for a truncated log. */
-struct log_epoch_end partition_epoch_end(const struct partition *partition, int32_t epoch)
+static struct log_epoch_end own_epoch_end(const struct partition *partition, int32_t epoch)
 {
     const struct partition_log *log = partition->log;
     struct log_epoch_end remote;
@@ -135,6 +136,16 @@ struct log_epoch_end partition_epoch_end(const struct partition *partition, int3
     }
     bool is_empty = partition_log_start(log) == end_offset; /* nothing is left of those before */
     return (struct log_epoch_end){epoch == current || is_empty ? epoch : latest, end_offset};
+}
+
+/* After a switch, consumers name epochs of the source. All of those end with the copy. */
+struct log_epoch_end partition_epoch_end(const struct partition *partition, int32_t epoch)
+{
+    int32_t first = switched_first_epoch(partition);
+    if (epoch < 0 || epoch >= first || partition_epoch(partition) < first) {
+        return own_epoch_end(partition, epoch);
+    }
+    return (struct log_epoch_end){epoch, own_epoch_end(partition, first - 1).end_offset};
 }
 
 int16_t partition_error(const struct partition *partition)
@@ -255,7 +266,7 @@ static void expect_again(struct append *append, enum append_cause cause)
         return;
     }
     struct producer_batch batch = producer_batch_of(&header, partition->next_offset);
-    struct producer_answer answer = delay_append_check(partition, &batch);
+    struct producer_answer answer = switched_check_producer(partition, &batch);
     bool is_here = answer.verdict == PRODUCER_DUPLICATE ||
                    answer.verdict == PRODUCER_DUPLICATE_PROPOSED;
     if (!is_here) {
@@ -356,7 +367,7 @@ static bool follows_final_error(const struct append *append)
 static bool check_producer(struct append *append, const struct producer_batch *batch)
 {
     struct partition *partition = append->partition;
-    struct producer_answer answer = delay_append_check(partition, batch);
+    struct producer_answer answer = switched_check_producer(partition, batch);
     if (answer.verdict == PRODUCER_DUPLICATE || answer.verdict == PRODUCER_DUPLICATE_PROPOSED) {
         answer_duplicate(append, &answer);
         return false;

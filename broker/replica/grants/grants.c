@@ -37,7 +37,6 @@ uint32_t grants_log_unclean_term(const struct checkpoint *checkpoint,
     return config->start_term >= config->grant.unclean_term ? config->grant.unclean_term : 0;
 }
 
-/* Raft takes the epoch as it takes the response of a follower in a later term. */
 void grants_pass_epoch(struct group *group)
 {
     if (group == NULL || !group->leads || group->topic == NULL ||
@@ -46,12 +45,7 @@ void grants_pass_epoch(struct group *group)
     }
     int64_t epoch = directory_get(group->shard->broker->directory, group->id).epoch;
     if (epoch > (int64_t)raft_term(group->raft) && epoch + GRANTS_TERM_MARGIN < RAFT_MIN_TERM_MAX) {
-        int32_t self = raft_id(group->raft);
-        const struct raft_message reply = {.kind = RAFT_APPEND_REPLY,
-                                           .from = self == 0,
-                                           .to = self,
-                                           .term = (uint64_t)epoch + GRANTS_TERM_MARGIN};
-        group_step(group, &(struct raft_event){.kind = RAFT_EVENT_MESSAGE, .message = &reply});
+        group_skip_to_term(group, (uint64_t)epoch + GRANTS_TERM_MARGIN);
     }
 }
 

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "client/admin/cluster.h"
 #include "client/admin/extensions.h"
 #include "client/util/pattern.h"
 #include "io/clock.h"
@@ -12,6 +13,7 @@
 #include "protocol/mirror_acceptance.h"
 
 enum { MAX_SETTINGS = 1000, MAX_PARTITIONS = 1 << 24, CHECK_POLL_MS = 100 };
+enum { IDENTITY_FORMAT_LEVEL = 8 };
 
 struct view mirror_settings_encode(struct arena *arena, struct props props)
 {
@@ -56,6 +58,17 @@ static const char *check_syntax(struct arena *arena, const struct alter_mirror_r
     return pattern_select(arena, text_of(arena, request->pattern), none, &none);
 }
 
+static bool can_keep_identity(struct client *client, struct arena *arena)
+{
+    struct node_versions versions;
+    if (!admin_node_versions(client, arena, TO_ANY, true, &versions)) {
+        return false;
+    }
+    const struct feature_range *range = ARRAY_FIND(versions.features, API_FORMAT_LEVEL_FEATURE);
+    return (range != NULL && range->finalized_level >= IDENTITY_FORMAT_LEVEL) ||
+           client_check(client, KAFKA_UNSUPPORTED_VERSION, VIEW_LITERAL(MIRROR_NEEDS_LEVEL_8));
+}
+
 bool admin_alter_mirror(struct client *client, struct arena *arena,
                         const struct alter_mirror_request *request)
 {
@@ -65,8 +78,11 @@ bool admin_alter_mirror(struct client *client, struct arena *arena,
     if (error != NULL) {
         return client_check(client, FAILURE_ARGUMENT, view_text(error));
     }
+    /* An older controller would ignore these fields. */
+    if (request->keeps_identity && !can_keep_identity(client, arena)) {
+        return false;
+    }
     if (request->accepts_loss || request->source_id.data != NULL) {
-        /* An older controller would ignore these fields. */
         const struct mirror_status *mirror =
             admin_describe_mirror(client, arena, text_of(arena, request->name));
         if (mirror == NULL || !mirror->definition->has_level7) {

@@ -100,6 +100,8 @@ json_t *mirror_status_json(const struct mirror_status *mirror, bool has_partitio
     assert(status != NULL);
     const struct describe_mirrors_response_mirror *found = mirror->findings;
     json_object_set_new(status, "source_id", json_of_text(definition->source_id));
+    json_object_set_new(status, "keep_identity", json_boolean(definition->keeps_identity));
+    add_list(status, "restarts", "restart", found->restarts, found->restarts_count);
     add_list(status, "losses", "loss", found->losses, found->losses_count);
     add_list(status, "warnings", "warning", found->warnings, found->warnings_count);
     if (found->check_id != 0 || definition->state == MIRROR_DRAINING) {

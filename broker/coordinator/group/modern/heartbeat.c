@@ -96,7 +96,14 @@ static bool find_group(struct heartbeat *heartbeat)
 {
     assert(heartbeat->group_id.length > 0);
     struct modern_call *call = heartbeat->call;
-    if (heartbeat->epoch != EPOCH_JOIN || modern_find(call->all, heartbeat->group_id) != NULL) {
+    bool exists = modern_find(call->all, heartbeat->group_id) != NULL;
+    if (!exists && heartbeat->epoch > EPOCH_JOIN && call->context.follows_switch) {
+        /* The member joins again, whereas GROUP_ID_NOT_FOUND would be fatal for it. */
+        modern_fail(call, KAFKA_UNKNOWN_MEMBER_ID, "Group %.*s has no members in this cluster.",
+                    VIEW_PRINT(heartbeat->group_id));
+        return false;
+    }
+    if (heartbeat->epoch != EPOCH_JOIN || exists) {
         heartbeat->group = modern_require(call, heartbeat->type, heartbeat->group_id);
         return heartbeat->group != NULL;
     }

@@ -247,6 +247,12 @@ void import_start(struct shard *shard, struct import *import)
 {
     assert(import->done != NULL && shard == broker_shard_of(shard->broker, import->group_id));
     struct partition *partition = find_partition(shard, import);
+    if (partition != NULL && partition_epoch(partition) < import->min_epoch) {
+        group_skip_to_term(partition->group, (uint64_t)import->min_epoch);
+        group_step(partition->group, &(struct raft_event){.kind = RAFT_EVENT_CAMPAIGN});
+        import->error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+        partition = NULL;
+    }
     int64_t end_offset = partition != NULL ? partition_log_end(partition->log) : -1;
     if (partition != NULL && partition->next_offset != end_offset) {
         import->error = KAFKA_OFFSET_NOT_AVAILABLE;

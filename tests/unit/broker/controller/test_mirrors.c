@@ -24,7 +24,7 @@ static void alter(const char *operation, const char *source, const char *setting
     request.source = view_text(source);
     request.settings = view_text(settings);
     ck_assert_int_eq(
-        controller_alter_mirror(&world.controller, &request, &world.arena, &world.records).error,
+        controller_alter_mirror(&world.controller, &request, 0, &world.arena, &world.records).error,
         KAFKA_NONE);
     world_commit(&world);
 }
@@ -34,7 +34,7 @@ static int update(enum mirror_update kind, struct uuid revision)
     const struct update_mirror_request request = {VIEW_LITERAL("m"), revision, (int8_t)kind,
                                                   VIEW_LITERAL("t"), .partition_count = 2};
     struct update_mirror_response response;
-    ck_assert_int_eq(controller_update_mirror(&world.controller, &request, &world.arena,
+    ck_assert_int_eq(controller_update_mirror(&world.controller, &request, 0, &world.arena,
                                               &world.records, &response),
                      STATUS_OK);
     world_commit(&world);
