@@ -5,6 +5,9 @@ idempotence if its client has that, and consumes it in the group NAME with autom
 settings differ from the client's defaults in shorter intervals and backoffs, and in more retries.
 It does not compress, so that the test can read its batches.
 
+Java, librdkafka, franz-go and sarama use TLS if STEADY_CA names an authority's certificate. The
+first three use the group protocol of KIP-848 with STEADY_PROTOCOL=consumer.
+
 Each line of input, `PARTITION VALUE`, is a record to send. The client's log goes to standard error,
 and standard output has these lines:
 
@@ -61,11 +64,11 @@ def kafkajs():
     return [program.strip(), toolchains.node_program("steady.js")]
 
 
-def java(release):
-    source, option = FOLDER / "steady" / "Steady.java", "-Dkafka.version=" + release
+def java(release, name="Steady"):
+    source, option = FOLDER / "steady" / f"{name}.java", "-Dkafka.version=" + release
     classes = toolchains.maven_program("java-steady-" + release, source, option)
     small = ["-Xmx96m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
-    return ["java", *small, "-cp", classes, "Steady"]
+    return ["java", *small, "-cp", classes, name]
 
 
 def short(release):

@@ -13,6 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 from client import Client, batch, wait_for
+from cluster import new_cluster_id
 from kafka_peer import KafkaBroker
 from kcat import kcat
 from mirroring import SMALL, Mirror, commit, committed, wait_equal
@@ -75,6 +76,17 @@ def test_moving_in_and_back():
 @cases.tag("slow")
 def test_moving_in_from_kafka_and_back():
     move_in_and_back(KafkaBroker)
+
+
+def test_switching_running_clients():
+    shared = SMALL | {"cluster.id": new_cluster_id()}
+    with Broker(shared) as kafka, Broker(shared) as ottla:
+        addresses = {"kafka": kafka.bootstrap, "ottla": ottla.bootstrap}
+        start, switch = steps("Switch running clients", ottla.own_dir, **addresses)
+        produce(kafka, "a")
+        assert "can be promoted without a loss" in start()
+        assert "Its topics are writable" in switch()
+        assert records(ottla) == records(kafka) and Mirror(ottla, "old").status()["keep_identity"]
 
 
 def test_a_managed_service():

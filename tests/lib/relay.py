@@ -15,6 +15,7 @@ class Relay:
         self.accepted = 0
         self.streams = None  # set it to a list to record the bytes of each direction
         self.is_cut = False
+        self.drops_responses = False
         self.sockets = []
         self.lock = threading.Lock()
         threading.Thread(target=self.accept, daemon=True).start()
@@ -35,12 +36,13 @@ class Relay:
             self.sockets += [near, far]
             for source, sink in ((near, far), (far, near)):
                 sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                threading.Thread(target=self.copy, args=(source, sink), daemon=True).start()
+                arguments = (source, sink, source is far)
+                threading.Thread(target=self.copy, args=arguments, daemon=True).start()
 
     def has_carried(self, text):
         return any(text in stream for stream in self.streams)
 
-    def copy(self, source, sink):
+    def copy(self, source, sink, is_response):
         stream = bytearray()
         if self.streams is not None:
             self.streams.append(stream)
@@ -48,7 +50,8 @@ class Relay:
             while data := source.recv(65536):
                 if self.streams is not None:
                     stream += data
-                sink.sendall(data)
+                if not (is_response and self.drops_responses):
+                    sink.sendall(data)
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_RDWR)
 

@@ -34,7 +34,9 @@ def confluent():
     import confluent_kafka
 
     def settings(role):
+        authority = os.environ.get("STEADY_CA")
         return {
+            **({"security.protocol": "ssl", "ssl.ca.location": authority} if authority else {}),
             "bootstrap.servers": SERVERS,
             "reconnect.backoff.max.ms": 1000,
             "error_cb": lambda error: report("error", role, error.name(), error.str()),
@@ -52,6 +54,9 @@ def confluent():
 
     def consume():
         own = {key.replace("_", "."): value for key, value in CONSUMER.items()}
+        if protocol := os.environ.get("STEADY_PROTOCOL"):
+            own["group.protocol"] = protocol
+            del own["heartbeat.interval.ms"]
         consumer = confluent_kafka.Consumer(settings("consumer") | own | {"on_commit": on_commit})
         consumer.subscribe([NAME])
         while True:

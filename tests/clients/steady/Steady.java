@@ -20,13 +20,27 @@ public class Steady {
         return error.getClass().getSimpleName() + ": " + error.getMessage();
     }
 
-    static void consume(String servers, String name) {
+    static Properties connection(String servers) {
         var settings = new Properties();
         settings.put("bootstrap.servers", servers);
+        if (System.getenv("STEADY_CA") != null) {
+            settings.put("security.protocol", "SSL");
+            settings.put("ssl.truststore.type", "PEM");
+            settings.put("ssl.truststore.location", System.getenv("STEADY_CA"));
+        }
+        return settings;
+    }
+
+    static void consume(String servers, String name) {
+        var settings = connection(servers);
         settings.put("group.id", name);
         settings.put("auto.offset.reset", "earliest");
         settings.put("auto.commit.interval.ms", "500");
-        settings.put("heartbeat.interval.ms", "200");
+        if (System.getenv("STEADY_PROTOCOL") != null) {
+            settings.put("group.protocol", System.getenv("STEADY_PROTOCOL"));
+        } else {
+            settings.put("heartbeat.interval.ms", "200");
+        }
         var text = new StringDeserializer();
         var consumer = new KafkaConsumer<>(settings, text, text);
         consumer.subscribe(List.of(name));
@@ -42,8 +56,7 @@ public class Steady {
     }
 
     static void produce(String servers, String name, String release) {
-        var settings = new Properties();
-        settings.put("bootstrap.servers", servers);
+        var settings = connection(servers);
         settings.put("enable.idempotence", "true");
         if (release.startsWith("2.")) {
             // With more, its sequence numbers can go wrong for good in a failover, on Kafka too.

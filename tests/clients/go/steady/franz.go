@@ -11,7 +11,12 @@ import (
 
 func runFranz() {
 	reportVersion("github.com/twmb/franz-go")
+	options := context.Background()
+	if os.Getenv("STEADY_PROTOCOL") == "consumer" {
+		options = context.WithValue(options, "opt_in_kafka_next_gen_balancer_beta", true)
+	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(servers...),
+		kgo.WithContext(options), kgo.DialTLSConfig(tlsConfig()),
 		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(backoff),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),

@@ -2,6 +2,8 @@
 package main
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"log"
 	"os"
@@ -47,6 +49,19 @@ func must(err error) {
 	if err != nil {
 		log.Fatal(err)
 	}
+}
+
+// tlsConfig returns nil unless STEADY_CA is set.
+func tlsConfig() *tls.Config {
+	path := os.Getenv("STEADY_CA")
+	if path == "" {
+		return nil
+	}
+	certificate, err := os.ReadFile(path)
+	must(err)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(certificate)
+	return &tls.Config{RootCAs: roots}
 }
 
 func forEachInput(send func(partition int32, value []byte)) {

@@ -26,6 +26,8 @@ func saramaConfig() *sarama.Config {
 	c := sarama.NewConfig()
 	c.Version = sarama.MaxVersion
 	c.Net.MaxOpenRequests = 1
+	c.Net.TLS.Config = tlsConfig()
+	c.Net.TLS.Enable = c.Net.TLS.Config != nil
 	c.Metadata.Retry.Max = retries
 	c.Producer.Idempotent = true
 	c.Producer.RequiredAcks = sarama.WaitForAll

@@ -1,0 +1,201 @@
+#!/usr/bin/env python3
+"""With ottla.format.level.auto=false, the last release reads all that today's build writes."""
+
+import json
+import os
+import subprocess
+import sys
+from functools import partial
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import features
+import level6
+import level7
+import mirroring
+import releases
+import state
+import tiering
+from client import NONE, until, wait_equal, wait_log
+from cluster import Cluster
+from commands import run_ottla
+from faulty import HeldClock
+from format_level import FORMAT_LEVEL, level_of, stored_level
+from histories import SNAPSHOTS
+from level6 import expect, ottla
+from test_data import SingleNode, restart_all
+from test_level6 import check, new_cluster, start_over
+from test_rolling import under_load, upgrade_node, wait_in_sync
+from tiering import Log, numbered
+
+TAGS = {"*_under_load_*": "slow", "*_level6_*": "slow"}
+
+HELD = {"ottla.format.level.auto": "false"}
+DAY_MS = 86400000
+INVALID_UPDATE_VERSION = 95
+
+
+def expect_level(cluster, level):
+    for node in cluster:
+        wait_equal("the format level", partial(level_of, cluster, node), level)
+        expect(stored_level(cluster[node]), level)
+
+
+def replace(cluster, node, binary):
+    cluster[node].binary = binary
+    cluster.restart(node)
+    cluster.wait_brokers(len(cluster))
+    wait_in_sync(cluster)
+
+
+def recreate_a_topic(cluster):
+    """Its name and its inherited producer ids are fields of snapshots that the release lacks."""
+    cluster.create_topic("again")
+    with cluster.connect() as client:
+        until("a producer id", lambda: client.init_producer_id()[0] == NONE)
+        expect(client.delete_topics(["again"]), {"again": NONE})
+    cluster.create_topic("again")
+
+
+def go_back_under_load(cluster, release, write):
+    """`write` uses features on today's build, and returns what to check."""
+    for node in cluster:
+        replace(cluster, node, None)
+    recreate_a_topic(cluster)
+    kinds = write()
+    expect_level(cluster, release.level)
+    with under_load(cluster):
+        for node in cluster:
+            upgrade_node(cluster, node, release)
+    check(kinds)
+
+
+def older_features(release):
+    cluster = Cluster(3, state.SETTINGS | HELD | SNAPSHOTS)
+    new_state = features.install(cluster, release)
+    with cluster:
+        go_back_under_load(cluster, release, lambda: [new_state(cluster, 0).write()])
+
+
+def newer_features(level, nodes, release):
+    """A single node is killed, so the release also replays today's journal."""
+    with (
+        tiering.directory() as store,
+        SingleNode(mirroring.SMALL | {"log.cleaner.backoff.ms": 100}) as source,
+        new_cluster(nodes, release, level.SETTINGS | store.settings | HELD | SNAPSHOTS) as cluster,
+    ):
+        write = partial(level.write_kinds, cluster, store, source)
+        if nodes == 3:
+            go_back_under_load(cluster, release, write)
+            return
+        restart_all(cluster, Cluster.stop, None)
+        recreate_a_topic(cluster)
+        kinds = write()
+        restart_all(cluster, Cluster.kill, release)
+        check(kinds)
+        expect_level(cluster, release.level)
+
+
+def backup(release):
+    """The release restores a cluster from nothing but a backup of today's build."""
+    with (
+        tiering.directory() as store,
+        new_cluster(1, release, level7.SETTINGS | store.settings | HELD) as cluster,
+    ):
+        restart_all(cluster, Cluster.stop, None)
+        recreate_a_topic(cluster)
+        kinds = [kind(cluster) for kind in (level6.Schemas, level7.TopicGuards, level7.Mqtt)]
+        Log(cluster, "again").fill(10)
+        ottla(cluster, "backup", "create")
+        start_over(cluster, Cluster.stop, store, release)
+        expect(Log(cluster, "again").read(), numbered(0, 10))
+        check(kinds)
+
+
+def upgrade_command(broker, *words, status=0):
+    done = run_ottla("cluster", "upgrade", *words, "-b", broker.bootstrap, status=status)
+    return done.stdout + done.stderr
+
+
+def reminders(cluster, days):
+    """The findings of a doctor who runs so many days from now."""
+    clock = HeldClock()
+    clock.set_wall(days * DAY_MS)
+    words = ("doctor", "--json", "-b", cluster.bootstrap)
+    done = run_ottla(*words, status=None, env=os.environ | clock.env)
+    return [one["remedy"] for one in json.loads(done.stdout) if one["check"] == "upgrade"]
+
+
+def update_level(cluster, node, level):
+    update = {"feature": "ottla.format.level", "maxVersionLevel": level, "upgradeType": 1}
+    with cluster.connect(node) as client:
+        return client.call("UpdateFeatures", 1, timeoutMs=30000, featureUpdates=[update])
+
+
+def finalize(release):
+    """Node 1 is the only voter, and node 2 forwards to it."""
+    cluster = Cluster(3, HELD | SNAPSHOTS, voters=1)
+    for node in cluster:
+        cluster[node].binary = release
+    with cluster:
+        assert "already 7" in upgrade_command(cluster[1], "--finalize")
+        for node, obstacle in ((2, "the active controller reads no higher"), (1, "node 3 reads")):
+            replace(cluster, node, None)
+            until("the obstacle", lambda text=obstacle: text in upgrade_command(cluster[2]))
+            assert obstacle in upgrade_command(cluster[2], "--finalize", status=1)
+        assert not reminders(cluster, 8)
+        replace(cluster, 3, None)
+        wait_log(cluster[1], "until you run `ottla cluster upgrade --finalize`")
+        shown = json.loads(upgrade_command(cluster[2], "--json"))
+        assert "--finalize" in shown["next_step"] and shown["max_level"] == FORMAT_LEVEL, shown
+        assert "--keep-identity" in shown["waiting"][0]["waiting_features"], shown
+        mirror = mirroring.Mirror(cluster)
+        assert "format level 8" in mirror.run("create", "--from", "x:1", "--keep-identity", code=1)
+        expect(update_level(cluster, 2, FORMAT_LEVEL + 1)["errorCode"], INVALID_UPDATE_VERSION)
+        restart_all(cluster, Cluster.stop, None)
+        assert "--finalize" in reminders(cluster, 8)[0] and not reminders(cluster, 6)
+        replace(cluster, 3, release)
+        until("the end of the reminder", lambda: not reminders(cluster, 8))
+        replace(cluster, 3, None)
+        cluster.kill(2)
+        cluster.restart(1)
+        assert "node 2 has not connected" in upgrade_command(cluster[1], "--finalize", status=1)
+        cluster.start(2)
+        until("all nodes", lambda: "--finalize" in upgrade_command(cluster[2]))
+        expect_level(cluster, release.level)
+        assert f"now {FORMAT_LEVEL}" in upgrade_command(cluster[2], "--finalize")
+        expect_level(cluster, FORMAT_LEVEL)
+        assert not reminders(cluster, 8)
+        expect(update_level(cluster, 2, release.level)["errorCode"], INVALID_UPDATE_VERSION)
+
+
+def single_node(release):
+    cluster = SingleNode(HELD)
+    cluster[1].binary = release
+    with cluster:
+        restart_all(cluster, Cluster.stop, None)
+        expect_level(cluster, release.level)
+        (result,) = update_level(cluster, 1, FORMAT_LEVEL)["results"]
+        expect(result["errorCode"], NONE)
+        expect_level(cluster, FORMAT_LEVEL)
+        cluster.stop(1)
+        cluster[1].binary = release
+        done = subprocess.run(cluster[1].command(), capture_output=True, text=True, timeout=30)
+        assert f"has format level {FORMAT_LEVEL}" in done.stdout + done.stderr, done
+
+
+def test_a_new_cluster_has_the_latest_level():
+    for cluster in (SingleNode(HELD), Cluster(3, HELD)):
+        with cluster:
+            expect_level(cluster, FORMAT_LEVEL)
+            assert "No broker reads a higher level" in upgrade_command(cluster[1])
+
+
+if __name__ == "__main__":
+    scenarios = {one.__name__: one for one in (backup, finalize, single_node)}
+    scenarios["level5_under_load"] = older_features
+    for one in (level6, level7):
+        scenarios[f"killed_{one.__name__}"] = partial(newer_features, one, 1)
+        scenarios[f"{one.__name__}_under_load"] = partial(newer_features, one, 3)
+    cases.main("upgrade", globals() | releases.cases_for(releases.commits()[-1:], scenarios))
