@@ -56,6 +56,7 @@ struct log_segment {
     int64_t touched_ms;        /* last append (file mtime); stands in for a missing timestamp */
     bool on_disk;              /* its files exist */
     bool is_in_move;           /* a move has seen it, and no repair has changed it since */
+    bool is_linked;            /* it had another hard link at the open, so it takes no more */
     bool finished;             /* it takes no more, and is written and synced */
 };
 

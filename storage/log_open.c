@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "storage/bypass/log_place.h"
+#include "storage/bypass/log_places.h"
 #include "storage/compaction/cleaned_segment.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_cleaner.h"
@@ -375,6 +376,23 @@ static enum status recover_segments(struct log_recover *recover)
     return STATUS_OK;
 }
 
+/* Another broker may have the file, after `ottla export-kafka`. Placed batches keep their
+ * positions, and an export links no file that has any. */
+static enum status note_hard_link(struct partition_log *log)
+{
+    struct log_segment *active = log_active(log->content);
+    const struct log_places *places = log->content->places;
+    struct file *file;
+    uint64_t count = 1;
+    if (active->size_bytes == 0 || (places != NULL && places->has_kept_tail)) {
+        return STATUS_OK;
+    }
+    enum status status = log_segment_file(log, active, &file);
+    status = status == STATUS_OK ? file_link_count(file, &count) : status;
+    active->is_linked = count > 1;
+    return status;
+}
+
 /* The log as a whole ------------------------------------------------------------------------ */
 
 /* Checkpoints and producer snapshots cover only committed batches. */
@@ -571,6 +589,7 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     if (status == STATUS_OK) {
         status = recover_segments(&recover);
     }
+    status = status == STATUS_OK ? note_hard_link(log) : status;
     log_epochs_free(&recover.listed_epochs);
     if (status != STATUS_OK) {
         return status;

@@ -417,7 +417,7 @@ bool log_must_roll(const struct partition_log *log, uint64_t position,
     uint64_t size = position + batch_size_bytes(header);
     return size > (uint64_t)settings->segment_bytes || size > INT32_MAX
         || batch_last_offset(header) - segment->base_offset > INT32_MAX
-        || has_full_index(settings, segment)
+        || has_full_index(settings, segment) || segment->is_linked
         || is_too_old(settings, segment, header->max_timestamp, now_ms);
 }
 
