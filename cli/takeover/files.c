@@ -13,6 +13,8 @@
 
 enum { MAX_FILE_BYTES = 256 * 1024 * 1024 };
 
+const char *files_log_part = "takeover";
+
 struct path files_join(const char *directory, const char *name)
 {
     struct path path;
@@ -108,9 +110,15 @@ bool files_link(const char *from, const char *to, uint64_t length_bytes, int64_t
             return files_check(STATUS_NO_SPACE, "create", to);
         }
     }
+    return files_copy(from, to, length_bytes, copied_bytes);
+}
+
+bool files_copy(const char *from, const char *to, uint64_t length_bytes, int64_t *copied_bytes)
+{
+    struct stat info;
     struct file *source = NULL;
     struct file *target = NULL;
-    if (!files_check_new(to)) {
+    if (!files_stat(from, true, &info) || !files_check_new(to)) {
         return false;
     }
     enum status status = file_open(from, FILE_READ, &source);

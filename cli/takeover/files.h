@@ -10,7 +10,9 @@
 #include "io/file.h"
 #include "io/file_whole.h"
 
-#define TAKEOVER_LOG "takeover"
+/* The name of the command in the log; the export to Kafka shares this code. */
+extern const char *files_log_part;
+#define TAKEOVER_LOG files_log_part
 
 /* Logs an error; its value is false. */
 #define TAKEOVER_FAIL(...) (log_error(TAKEOVER_LOG, __VA_ARGS__), false)
@@ -56,6 +58,9 @@ bool files_make_directory(const char *path);
 /* Gives `to` the first bytes of `from`: as a hard link if that is the whole file and the file
  * system allows it, else as a verified copy, whose size is added to *copied_bytes. */
 bool files_link(const char *from, const char *to, uint64_t length_bytes, int64_t *copied_bytes);
+
+/* The same, but always a copy. */
+bool files_copy(const char *from, const char *to, uint64_t length_bytes, int64_t *copied_bytes);
 
 /* Syncs everything below a directory: with one call if `file_system` is not null, which must have
  * been opened before the writes. */

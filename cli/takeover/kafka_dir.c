@@ -10,9 +10,6 @@
 #include "broker/config/topic_name.h"
 #include "client/util/props.h"
 
-#define RECOVERY_POINTS "recovery-point-offset-checkpoint"
-#define LOG_STARTS "log-start-offset-checkpoint"
-
 static enum status has_either(const char *path, const char *one, const char *other, bool *exists)
 {
     enum status status = file_exists_in(path, one, exists);
@@ -32,7 +29,7 @@ enum status kafka_dir_exists(const char *path, bool *exists)
     if (status != STATUS_OK || is_ottlas) {
         return status;
     }
-    return has_either(path, RECOVERY_POINTS, KAFKA_METADATA_FOLDER "/quorum-state", exists);
+    return has_either(path, KAFKA_RECOVERY_POINTS, KAFKA_METADATA_FOLDER "/quorum-state", exists);
 }
 
 bool kafka_dir_parse_name(struct arena *arena, const char *name, struct kafka_folder *folder,
@@ -127,7 +124,8 @@ static bool parse_checkpoint(struct arena *arena, struct view text, struct kafka
 static bool read_checkpoint(struct arena *arena, struct kafka_dir *dir, bool has_starts)
 {
     assert(has_starts || !dir->is_clean);
-    const struct path path = files_join(dir->path, has_starts ? LOG_STARTS : RECOVERY_POINTS);
+    const struct path path =
+        files_join(dir->path, has_starts ? KAFKA_LOG_STARTS : KAFKA_RECOVERY_POINTS);
     struct buffer text = {0};
     bool is_read = files_read(path.text, &text);
     if (is_read && !parse_checkpoint(arena, buffer_view(&text), dir, has_starts)) {
@@ -148,7 +146,7 @@ bool kafka_dir_read(struct arena *arena, struct kafka_dir *dir)
     if (!kafka_dir_identify(dir) || !files_list(dir->path, arena, &names)) {
         return false;
     }
-    dir->is_clean = strings_contain(names, ".kafka_cleanshutdown");
+    dir->is_clean = strings_contain(names, KAFKA_CLEAN_SHUTDOWN);
     EACH(name, names) {
         struct kafka_folder folder;
         struct stat info;

@@ -7,6 +7,9 @@
 #include "storage/log_dir.h"
 
 #define KAFKA_METADATA_FOLDER "__cluster_metadata-0"
+#define KAFKA_RECOVERY_POINTS "recovery-point-offset-checkpoint"
+#define KAFKA_LOG_STARTS "log-start-offset-checkpoint"
+#define KAFKA_CLEAN_SHUTDOWN ".kafka_cleanshutdown"
 
 struct kafka_folder {
     const char *name;

@@ -13,8 +13,7 @@
 #include "messages/control_records.h"
 #include "protocol/codec.h"
 
-enum { CONTROL_KEY_BYTES = 4, MAX_DECODED_BYTES = 64 << 20 };
-enum { LEADER_CHANGE = 2, SNAPSHOT_HEADER, SNAPSHOT_FOOTER, KRAFT_VERSION, KRAFT_VOTERS };
+enum { MAX_DECODED_BYTES = 64 << 20 };
 
 struct reader {
     struct kafka_metadata *metadata;

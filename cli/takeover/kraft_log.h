@@ -4,6 +4,10 @@
 
 #include "cli/takeover/kafka_metadata.h"
 
+/* The key of a control record is a version and one of these types. */
+enum { CONTROL_KEY_BYTES = 4 };
+enum { LEADER_CHANGE = 2, SNAPSHOT_HEADER, SNAPSHOT_FOOTER, KRAFT_VERSION, KRAFT_VOTERS };
+
 /* `path` is the folder __cluster_metadata-0. Fails unless the node was the only voter, because
  * only then is every record committed. */
 bool kraft_log_read(const char *path, int32_t node_id, struct kafka_metadata *metadata);

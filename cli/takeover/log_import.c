@@ -9,38 +9,35 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
-#include "cli/takeover/segments.h"
+#include "cli/takeover/import_steps.h"
 #include "storage/log_aborted.h"
-#include "storage/log_epochs.h"
 #include "storage/log_index.h"
 #include "storage/verify/batch_check.h"
-#include "storage/verify/log_replay.h"
 
 #define EPOCHS_NAME "leader-epoch-checkpoint"
 
-struct import {
-    struct kafka_log log;
-    const char *to;
-    struct imported_log *result;
-    struct log_replay *replay;
-    struct log_epochs epochs;
-    int64_t replay_from; /* Kafka's producer state and .txnindex entries are trusted below this */
-    struct buffer offsets;
-    struct buffer times;
-    struct buffer scratch;
+struct import import_begin(const char *to, struct imported_log *result)
+{
+    *result = (struct imported_log){0};
+    return (struct import){
+        .to = to, .result = result, .replay = log_replay_new(), .replay_from = INT64_MAX};
+}
 
-    /* Of the current segment. */
-    uint64_t batch_bytes; /* scanned so far, after any conversion */
-    int64_t max_timestamp;
-    bool is_converted;
-};
+void import_end(struct import *import)
+{
+    log_replay_free(import->replay);
+    log_epochs_free(&import->epochs);
+    buffer_free(&import->offsets);
+    buffer_free(&import->times);
+    buffer_free(&import->scratch);
+}
 
-static bool write_file(const char *to, int64_t offset, const char *suffix, struct view content)
+bool import_write_file(const char *to, int64_t offset, const char *suffix, struct view content)
 {
     return to == NULL || files_write(segment_path(to, offset, suffix).text, content);
 }
 
-static bool make_folder(const char *to, struct uuid topic_id)
+bool import_make_folder(const char *to, struct uuid topic_id)
 {
     char id[UUID_TEXT_LENGTH + 1];
     char text[64];
@@ -51,7 +48,7 @@ static bool make_folder(const char *to, struct uuid topic_id)
            files_write(PATH_IN(to, "partition.metadata"), view_text(text));
 }
 
-static bool write_active(const char *to, int64_t base_offset, struct view batches,
+bool import_write_active(const char *to, int64_t base_offset, struct view batches,
                          const struct log_epochs *epochs)
 {
     struct buffer text = {0};
@@ -59,9 +56,9 @@ static bool write_active(const char *to, int64_t base_offset, struct view batche
         return false;
     }
     log_epochs_save(epochs, &text);
-    bool is_written = write_file(to, base_offset, ".log", batches) &&
-                      write_file(to, base_offset, ".index", VIEW_EMPTY) &&
-                      write_file(to, base_offset, ".timeindex", VIEW_EMPTY) &&
+    bool is_written = import_write_file(to, base_offset, ".log", batches) &&
+                      import_write_file(to, base_offset, ".index", VIEW_EMPTY) &&
+                      import_write_file(to, base_offset, ".timeindex", VIEW_EMPTY) &&
                       files_write(PATH_IN(to, EPOCHS_NAME), buffer_view(&text));
     buffer_free(&text);
     return is_written;
@@ -71,7 +68,8 @@ bool log_import_batches(const char *to, struct uuid topic_id, int64_t base_offse
                         struct view batches)
 {
     const struct log_epochs epochs = {&(struct log_epoch){0, base_offset}, 1, 1};
-    return make_folder(to, topic_id) && write_active(to, base_offset, batches, &epochs);
+    return import_make_folder(to, topic_id) &&
+           import_write_active(to, base_offset, batches, &epochs);
 }
 
 /* Segments ------------------------------------------------------------------------------------ */
@@ -83,6 +81,7 @@ struct probe {
     int64_t max_timestamp;
     struct batch_header last;
     uint64_t position;
+    int64_t max_timestamp_offset;
 };
 
 static bool probe_batch(struct segment_walk *walk, const struct batch_header *header,
@@ -98,6 +97,7 @@ static bool probe_batch(struct segment_walk *walk, const struct batch_header *he
     probe->last = *header;
     if (header->record_count > 0 && header->max_timestamp > probe->max_timestamp) {
         probe->max_timestamp = header->max_timestamp;
+        probe->max_timestamp_offset = batch_last_offset(header);
     }
     return batch_last_offset(header) < probe->offset;
 }
@@ -135,6 +135,34 @@ static bool has_ordered_indexes(const struct import *import, const struct kafka_
     return is_ordered;
 }
 
+/* Drops the entries beyond the cut, which may also be torn. */
+static void cut_indexes(struct import *import, const struct kafka_segment *segment)
+{
+    int64_t end = segment->end_offset - segment->base_offset;
+    struct log_offset_entry last = {-1, -1};
+    for (size_t at = 0; at < import->offsets.length; at += LOG_OFFSET_ENTRY_BYTES) {
+        struct log_offset_entry entry = {-1, -1};
+        if (at + LOG_OFFSET_ENTRY_BYTES <= import->offsets.length) {
+            entry = log_index_load_offset(import->offsets.data + at);
+        }
+        if (entry.offset <= last.offset || entry.offset >= end) {
+            import->offsets.length = at;
+        }
+        last = entry;
+    }
+    int64_t last_ms = 0;
+    for (size_t at = 0; at < import->times.length; at += LOG_TIME_ENTRY_BYTES) {
+        struct log_time_entry entry = {-1, -1};
+        if (at + LOG_TIME_ENTRY_BYTES <= import->times.length) {
+            entry = log_index_load_time(import->times.data + at);
+        }
+        if (entry.timestamp_ms <= last_ms || entry.offset >= end) {
+            import->times.length = at;
+        }
+        last_ms = entry.timestamp_ms;
+    }
+}
+
 /* Reads Kafka's indexes, and compares their last entries with the batches. They do not fit where
  * its cleaner wrote one entry for several batches. */
 static bool check_indexes(struct import *import, struct kafka_segment *segment, bool *fit)
@@ -147,13 +175,25 @@ static bool check_indexes(struct import *import, struct kafka_segment *segment, 
         !segment_read_index(&import->log, segment, ".timeindex", &import->times)) {
         return false;
     }
+    if (segment->is_cut) {
+        cut_indexes(import, segment);
+    }
     if (!has_ordered_indexes(import, segment)) {
         return true;
     }
-    uint8_t *entry = import->times.data + import->times.length - LOG_TIME_ENTRY_BYTES;
+    if (!probe_to(import, *segment, -1, &first) || !probe_to(import, *segment, INT64_MAX, &end)) {
+        return false;
+    }
+    struct buffer *times = &import->times;
+    if (segment->is_cut &&
+        end.max_timestamp >
+            log_index_load_time(times->data + times->length - LOG_TIME_ENTRY_BYTES).timestamp_ms) {
+        buffer_append_be64(times, (uint64_t)end.max_timestamp);
+        buffer_append_be32(times, (uint32_t)(end.max_timestamp_offset - segment->base_offset));
+    }
+    uint8_t *entry = times->data + times->length - LOG_TIME_ENTRY_BYTES;
     const struct log_time_entry max = log_index_load_time(entry);
-    if (!probe_to(import, *segment, -1, &first) || !probe_to(import, *segment, INT64_MAX, &end) ||
-        !probe_to(import, *segment, segment->base_offset + max.offset, &newest)) {
+    if (!probe_to(import, *segment, segment->base_offset + max.offset, &newest)) {
         return false;
     }
     *fit = first.last.base_offset >= 0 && end.position == segment->size_bytes &&
@@ -220,8 +260,8 @@ static bool scan_segment(struct import *import, struct kafka_segment *segment, b
     }
     if (is_synced) {
         return TAKEOVER_FAIL("%s is corrupt at position %" PRIu64
-                             ", which Kafka had synced. Restore "
-                             "the file, or delete its records in Kafka.",
+                             ", which the broker had synced. Restore "
+                             "the file, or delete its records with that broker.",
                              segment->path, walk.position);
     }
     log_warn(TAKEOVER_LOG,
@@ -233,7 +273,7 @@ static bool scan_segment(struct import *import, struct kafka_segment *segment, b
     return true;
 }
 
-static bool import_segment(struct import *import, struct kafka_segment *segment, bool is_synced)
+bool import_segment(struct import *import, struct kafka_segment *segment, bool is_synced)
 {
     struct imported_log *result = import->result;
     int64_t base = segment->base_offset;
@@ -268,25 +308,28 @@ static bool import_segment(struct import *import, struct kafka_segment *segment,
         fit ? (struct replayed_indexes){buffer_view(&import->offsets), buffer_view(&import->times)}
             : log_replay_finish(import->replay);
     const struct path to = segment_path(import->to, base, ".log");
-    return (import->is_converted
-                ? segment_convert(*segment, to.text, &result->copied_bytes)
-                : files_link(segment->path, to.text, segment->size_bytes, &result->copied_bytes)) &&
-           write_file(import->to, base, ".index", indexes.offsets) &&
-           write_file(import->to, base, ".timeindex", indexes.times);
+    bool is_there;
+    if (import->is_converted) {
+        is_there = segment_convert(*segment, to.text, &result->copied_bytes);
+    } else if (import->copies) {
+        is_there = files_copy(segment->path, to.text, segment->size_bytes, &result->copied_bytes);
+    } else {
+        is_there = files_link(segment->path, to.text, segment->size_bytes, &result->copied_bytes);
+    }
+    return is_there && import_write_file(import->to, base, ".index", indexes.offsets) &&
+           import_write_file(import->to, base, ".timeindex", indexes.times);
 }
 
 /* Producers and transactions ------------------------------------------------------------------ */
 
-/* Lowers replay_from to the newest valid snapshot, or to 0 without one. */
-static bool load_snapshot(struct import *import)
+bool import_load_snapshot(struct import *import, int64_t first_offset)
 {
     const struct kafka_log *log = &import->log;
-    assert(log->segments.count > 0);
     for (int32_t i = log->names.count - 1; i >= 0; i--) {
         int64_t offset;
         if (!segment_parse_name(log->names.items[i], ".snapshot", &offset) ||
             offset > import->replay_from || offset > import->result->end_offset ||
-            offset < log->segments.items[0].base_offset) {
+            offset < first_offset) {
             continue;
         }
         if (!files_read(PATH_IN(log->path, log->names.items[i]), &import->scratch)) {
@@ -313,7 +356,7 @@ static bool replay_batch(struct segment_walk *walk, const struct batch_header *h
 }
 
 /* Old releases also index a transaction without records, which hides nothing. */
-static bool copy_aborted(struct import *import, const struct kafka_segment *segment,
+bool import_copy_aborted(struct import *import, const struct kafka_segment *segment,
                          struct buffer *entries)
 {
     const struct buffer *bytes = &import->scratch;
@@ -321,8 +364,9 @@ static bool copy_aborted(struct import *import, const struct kafka_segment *segm
     if (!segment_read_index(&import->log, segment, ".txnindex", &import->scratch)) {
         return false;
     }
-    bool is_valid = bytes->length % LOG_ABORTED_ENTRY_BYTES == 0;
-    for (size_t at = 0; at < bytes->length && is_valid; at += LOG_ABORTED_ENTRY_BYTES) {
+    size_t length = bytes->length - bytes->length % LOG_ABORTED_ENTRY_BYTES;
+    bool is_valid = length == bytes->length || segment->is_cut;
+    for (size_t at = 0; at < length && is_valid; at += LOG_ABORTED_ENTRY_BYTES) {
         struct aborted_txn txn;
         if (!aborted_txn_decode(bytes->data + at, &txn)) {
             is_valid = txn.first_offset == txn.last_offset;
@@ -339,8 +383,8 @@ static bool replay_segment(struct import *import, struct kafka_segment segment)
 {
     struct buffer entries = {0};
     struct segment_walk walk = {.each = replay_batch, .context = import};
-    bool is_done =
-        segment.base_offset >= import->replay_from || copy_aborted(import, &segment, &entries);
+    bool is_done = segment.base_offset >= import->replay_from ||
+                   import_copy_aborted(import, &segment, &entries);
     if (is_done && segment.end_offset > import->replay_from) {
         log_replay_roll(import->replay, segment.base_offset);
         is_done =
@@ -351,15 +395,16 @@ static bool replay_segment(struct import *import, struct kafka_segment segment)
         buffer_append(&entries, replayed.data, replayed.length);
     }
     assert(entries.length % LOG_ABORTED_ENTRY_BYTES == 0);
-    is_done = is_done && (entries.length == 0 || write_file(import->to, segment.base_offset,
-                                                            ".txnindex", buffer_view(&entries)));
+    is_done =
+        is_done && (entries.length == 0 || import_write_file(import->to, segment.base_offset,
+                                                             ".txnindex", buffer_view(&entries)));
     buffer_free(&entries);
     return is_done;
 }
 
 static bool import_producers(struct import *import)
 {
-    bool is_done = load_snapshot(import);
+    bool is_done = import_load_snapshot(import, import->log.segments.items[0].base_offset);
     EACH(segment, import->log.segments) {
         is_done = is_done && replay_segment(import, *segment);
     }
@@ -367,13 +412,13 @@ static bool import_producers(struct import *import)
     import->scratch.length = 0;
     producer_state_save(producers, INT64_MAX, &import->scratch);
     return is_done && (producer_state_count(producers) == 0 ||
-                       write_file(import->to, import->result->end_offset, ".snapshot",
-                                  buffer_view(&import->scratch)));
+                       import_write_file(import->to, import->result->end_offset, ".snapshot",
+                                         buffer_view(&import->scratch)));
 }
 
 /* The log ------------------------------------------------------------------------------------- */
 
-static bool load_epochs(struct import *import)
+bool import_load_epochs(struct import *import)
 {
     bool is_read = files_read(PATH_IN(import->log.path, EPOCHS_NAME), &import->scratch);
     if (is_read && log_epochs_load(&import->epochs, buffer_view(&import->scratch)) == STATUS_OK) {
@@ -420,33 +465,27 @@ static bool import_log(struct import *import, const struct kafka_folder *folder,
     if (!is_written) {
         return true;
     }
-    if ((import->to != NULL && !make_folder(import->to, topic_id)) ||
+    if ((import->to != NULL && !import_make_folder(import->to, topic_id)) ||
         !import_segments(import, folder)) {
         return false;
     }
     assert(import->result->start_offset <= import->result->end_offset);
     log_epochs_cut_back(&import->epochs, import->result->end_offset);
-    return import->to == NULL ||
-           (files_write(PATH_IN(import->to, "gaps"), VIEW_EMPTY) &&
-            write_active(import->to, import->result->end_offset, VIEW_EMPTY, &import->epochs));
+    return import->to == NULL || (files_write(PATH_IN(import->to, "gaps"), VIEW_EMPTY) &&
+                                  import_write_active(import->to, import->result->end_offset,
+                                                      VIEW_EMPTY, &import->epochs));
 }
 
 bool log_import(const char *from, const struct kafka_folder *folder, const char *to,
                 struct uuid topic_id, struct imported_log *result)
 {
     struct arena arena;
-    struct import import = {
-        .to = to, .result = result, .replay = log_replay_new(), .replay_from = INT64_MAX};
+    struct import import = import_begin(to, result);
     assert(folder->log_start >= 0 && folder->recovery_point >= 0);
-    *result = (struct imported_log){0};
     array_arena_init(&arena);
-    bool is_done = segments_list(&arena, from, &import.log) && load_epochs(&import) &&
+    bool is_done = segments_list(&arena, from, &import.log) && import_load_epochs(&import) &&
                    import_log(&import, folder, topic_id);
-    log_replay_free(import.replay);
-    log_epochs_free(&import.epochs);
-    buffer_free(&import.offsets);
-    buffer_free(&import.times);
-    buffer_free(&import.scratch);
+    import_end(&import);
     arena_free(&arena);
     return is_done;
 }

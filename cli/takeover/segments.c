@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "protocol/legacy/stored_messages.h"
+#include "storage/log_index.h"
 #include "storage/log_scan.h"
 
 enum { OFFSET_DIGITS = 20, READ_BYTES = 256 * 1024, MAX_UNPACKED_BYTES = 64 * 1024 * 1024 };
@@ -270,6 +271,52 @@ bool segment_read_index(const struct kafka_log *log, const struct kafka_segment 
     return files_read(path.text, content);
 }
 
+/* Ends after the batch that has the offset; `context` points to it. */
+static bool is_below(struct segment_walk *walk, const struct batch_header *header,
+                     struct view batch)
+{
+    (void)batch;
+    if (batch_last_offset(header) < *(const int64_t *)walk->context) {
+        return true;
+    }
+    walk->position += batch_size_bytes(header);
+    return false;
+}
+
+bool segment_seek(const struct kafka_log *log, struct kafka_segment segment, int64_t offset,
+                  uint64_t *position)
+{
+    struct buffer index = {0};
+    struct log_offset_entry found = {-1, 0};
+    bool is_read = segment_read_index(log, &segment, ".index", &index);
+    for (size_t at = 0; at + LOG_OFFSET_ENTRY_BYTES <= index.length; at += LOG_OFFSET_ENTRY_BYTES) {
+        const struct log_offset_entry entry = log_index_load_offset(index.data + at);
+        if (entry.offset <= found.offset || segment.base_offset + entry.offset > offset ||
+            (uint64_t)entry.position >= segment.size_bytes) {
+            break;
+        }
+        found = entry;
+    }
+    buffer_free(&index);
+    int64_t last_offset = segment.base_offset + found.offset;
+    struct segment_walk walk = {(uint64_t)found.position, false, is_below, &last_offset};
+    is_read = is_read && (found.position == 0 || segment_walk(&segment, &walk));
+    *position = segment.end_offset == last_offset + 1 ? (uint64_t)found.position : 0;
+    return is_read;
+}
+
+bool segment_cut(const struct kafka_log *log, struct kafka_segment *segment, int64_t offset)
+{
+    int64_t last_offset = offset - 1;
+    struct segment_walk walk = {.each = is_below, .context = &last_offset};
+    bool is_read =
+        offset <= segment->base_offset ||
+        (segment_seek(log, *segment, last_offset, &walk.position) && segment_walk(segment, &walk));
+    segment->size_bytes = walk.position;
+    segment->is_cut = true;
+    return is_read;
+}
+
 struct record_reader {
     record_visitor *visit;
     void *context;
@@ -294,6 +341,15 @@ static bool visit_records(struct segment_walk *walk, const struct batch_header *
     }
     reader->is_corrupt = status != STATUS_OK && status != STATUS_NOT_FOUND;
     return status == STATUS_NOT_FOUND;
+}
+
+bool segment_visit_batch(const struct batch_header *header, struct view batch,
+                         record_visitor *visit, void *context)
+{
+    struct record_reader reader = {visit, context};
+    bool is_read = visit_records(&(struct segment_walk){.context = &reader}, header, batch);
+    buffer_free(&reader.scratch);
+    return is_read;
 }
 
 /* Whether no valid batch follows the invalid one at the position. Its length cannot be trusted, so

@@ -12,6 +12,7 @@ struct kafka_segment {
     uint64_t size_bytes;
     const char *path;
     bool is_swap; /* the cleaner had yet to rename it */
+    bool is_cut;  /* by segment_cut: its files may go on, and its time index has no last entry */
 };
 
 struct kafka_log {
@@ -53,6 +54,17 @@ bool segment_read_index(const struct kafka_log *log, const struct kafka_segment 
 /* Walks up to the first invalid batch. Messages of magic 0 and 1 are visited as batches. Fails on
  * a read error, and on such a message that has a valid checksum but cannot be converted. */
 bool segment_walk(struct kafka_segment *segment, struct segment_walk *walk);
+
+/* The position of a batch at or before the offset, by the index; 0 if that does not tell. */
+bool segment_seek(const struct kafka_log *log, struct kafka_segment segment, int64_t offset,
+                  uint64_t *position);
+
+/* Ends an active segment after its last batch below the offset, in memory. */
+bool segment_cut(const struct kafka_log *log, struct kafka_segment *segment, int64_t offset);
+
+/* Visits the records of a batch. False if they are invalid, or the visitor ends the reading. */
+bool segment_visit_batch(const struct batch_header *header, struct view batch,
+                         record_visitor *visit, void *context);
 
 /* Writes the batches of that walk to a new file, and adds its size to *copied_bytes. */
 bool segment_convert(struct kafka_segment segment, const char *to, int64_t *copied_bytes);
