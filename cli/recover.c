@@ -238,8 +238,7 @@ void recovery_close(struct recovery *recovery)
     }
 }
 
-/* Opens the directory of log.dirs that has this id. */
-static bool open_secondary(struct recovery *recovery, struct uuid id)
+bool recovery_open_secondary(struct recovery *recovery, struct uuid id)
 {
     uint32_t count;
     const struct view *paths = config_data_directories(recovery->config, &count);
@@ -278,7 +277,7 @@ static void take_secondaries(struct recovery *all, bool is_real)
         struct recovery one = {.config = all->config, .self = all->self, .table = all->table,
                                .dir_index = i, .members = all->members};
         int group_count = (int)dir_table_count(all->table, i);
-        if (!uuid_is_zero(dirs[i].id) && open_secondary(&one, dirs[i].id)) {
+        if (!uuid_is_zero(dirs[i].id) && recovery_open_secondary(&one, dirs[i].id)) {
             take_groups(&one, is_real);
             if (is_real && one.status == STATUS_OK) {
                 one.status = change_cluster(all, one.dir);
@@ -298,7 +297,7 @@ static void take_secondaries(struct recovery *all, bool is_real)
 
 /* ---- The command --------------------------------------------------------------------------- */
 
-static bool open_directory(struct recovery *recovery, const char *path)
+bool recovery_open_directory(struct recovery *recovery, const char *path)
 {
     const struct log_dir_settings settings = {
         .path = path, .node_id = config_int(recovery->config, CONFIG_NODE_ID), .has_peers = true};
@@ -384,7 +383,7 @@ static bool recover(struct recovery *recovery, const char *path)
 {
     const struct raft_member self = {.id = recovery->self.voters[0].node_id, .flags = RAFT_VOTER};
     bool is_real = recovery->settings->accepts_loss;
-    if (!open_directory(recovery, path) || !recovery_open_journal(recovery, false)) {
+    if (!recovery_open_directory(recovery, path) || !recovery_open_journal(recovery, false)) {
         return false;
     }
     recovery->members = raft_members_encode(&self, 1);

@@ -34,6 +34,12 @@ struct recovery {
 /* Prints the reason, and returns false. */
 bool recovery_refuse(const char *why);
 
+/* Opens and locks the metadata directory, and reads its directory table. */
+bool recovery_open_directory(struct recovery *recovery, const char *path);
+
+/* Opens the directory of log.dirs that has this id, with its journal. False, maybe silently. */
+bool recovery_open_secondary(struct recovery *recovery, struct uuid id);
+
 /* Opens and replays the journal of the open directory. With `is_new` it may lack a metadata log. */
 bool recovery_open_journal(struct recovery *recovery, bool is_new);
 

@@ -79,9 +79,7 @@ enum raft_result multi_entry_propose(struct partition *partition, const struct m
     return result;
 }
 
-/* Takes the next change off the body of an entry. STATUS_NOT_FOUND at its end, and STATUS_CORRUPT
- * if it is malformed. */
-static enum status multi_entry_next(struct view *body, struct multi_change *change)
+enum status multi_entry_next(struct view *body, struct multi_change *change)
 {
     if (body->length < CHANGE_HEAD_BYTES) {
         return body->length == 0 ? STATUS_NOT_FOUND : STATUS_CORRUPT;

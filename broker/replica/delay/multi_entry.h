@@ -23,6 +23,10 @@ MUST_USE enum raft_result multi_entry_propose(struct partition *partition,
                                               const struct multi_entry *entry,
                                               struct proposal *proposal);
 
+/* Takes the next change off the body of an entry. STATUS_NOT_FOUND at its end, and STATUS_CORRUPT
+ * if it is malformed. */
+MUST_USE enum status multi_entry_next(struct view *body, struct multi_change *change);
+
 /* Applies a committed entry. */
 MUST_USE enum status multi_entry_apply(struct partition *partition, struct slice body,
                                        int64_t now_ms);
