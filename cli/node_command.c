@@ -19,6 +19,7 @@
 #include "cli/init/provisioner.h"
 #include "client/provision/manifest_files.h"
 #include "io/config_file.h"
+#include "cli/export/export.h"
 #include "cli/format.h"
 #include "cli/container/container.h"
 #include "cli/recover.h"
@@ -37,6 +38,7 @@ enum command {
     COMMAND_FORMAT,
     COMMAND_RECOVER,
     COMMAND_TAKEOVER,
+    COMMAND_EXPORT_KAFKA,
     COMMAND_RANDOM_UUID,
     COMMAND_COUNT
 };
@@ -46,9 +48,12 @@ static const struct {
     const char *name;
     const char *options;
 } commands[COMMAND_COUNT] = {
-    [COMMAND_SERVER] = {"server", "p"},          [COMMAND_FORMAT] = {"format", "tcgrfsINS"},
-    [COMMAND_RECOVER] = {"recover", "tcam"},     [COMMAND_TAKEOVER] = {"takeover", "cnUF"},
+    [COMMAND_SERVER] = {"server", "p"},
+    [COMMAND_FORMAT] = {"format", "tcgrfsINS"},
+    [COMMAND_RECOVER] = {"recover", "tcam"},
+    [COMMAND_TAKEOVER] = {"takeover", "cnUF"},
     [COMMAND_RANDOM_UUID] = {"random-uuid", ""},
+    [COMMAND_EXPORT_KAFKA] = {"export-kafka", "cnaTCWRX"},
 };
 
 struct arguments {
@@ -59,6 +64,7 @@ struct arguments {
     struct format_settings format;
     bool accepts_loss;
     const char *from;
+    struct export_settings export;
     bool has[128]; /* the given options, indexed by short name */
     void (*print_help)(void);
 };
@@ -116,6 +122,19 @@ static int take_option(int option, struct arguments *arguments)
     case 'n':
     case 'U':
     case 'F':
+    case 'C':
+        return -1;
+    case 'T':
+        arguments->export.to = optarg;
+        return -1;
+    case 'W':
+        arguments->export.save_state = optarg;
+        return -1;
+    case 'R':
+        arguments->export.states = optarg;
+        return -1;
+    case 'X':
+        arguments->export.without_nodes = optarg;
         return -1;
     case 'a':
         arguments->accepts_loss = true;
@@ -150,6 +169,10 @@ static int check_options(const struct arguments *arguments)
     }
     if (arguments->has['U'] && arguments->has['F']) {
         return usage_error("only one of --undo and --finish can be given", "");
+    }
+    if (arguments->command == COMMAND_EXPORT_KAFKA) {
+        const char *fault = export_check_settings(&arguments->export);
+        return fault != NULL ? usage_error(fault, "") : -1;
     }
     const char *id = arguments->format.cluster_id;
     if (strchr(taken, 't') != NULL && (id == NULL || id[0] == '\0')) {
@@ -214,6 +237,11 @@ static int parse(int count, char **words, struct arguments *arguments)
         {"dry-run", no_argument, NULL, 'n'},
         {"undo", no_argument, NULL, 'U'},
         {"finish", no_argument, NULL, 'F'},
+        {"to", required_argument, NULL, 'T'},
+        {"copy", no_argument, NULL, 'C'},
+        {"save-state", required_argument, NULL, 'W'},
+        {"states", required_argument, NULL, 'R'},
+        {"without-nodes", required_argument, NULL, 'X'},
         {"help", no_argument, NULL, 'h'},
         {"version", no_argument, NULL, 'V'},
         {NULL, 0, NULL, 0},
@@ -223,12 +251,16 @@ static int parse(int count, char **words, struct arguments *arguments)
         return usage_error("unknown command", words[1]);
     }
     int option;
-    while ((option = getopt_long(count, words, "o:t:c:gr:f:sI:NS:apnUFhV", options, NULL)) != -1) {
+    const char *letters = "o:t:c:gr:f:sI:NS:apnUFT:CW:R:X:hV";
+    while ((option = getopt_long(count, words, letters, options, NULL)) != -1) {
         int code = take_option(option, arguments);
         if (code >= 0) {
             return code;
         }
     }
+    arguments->export.is_dry_run = arguments->has['n'];
+    arguments->export.accepts_loss = arguments->accepts_loss;
+    arguments->export.copies = arguments->has['C'];
     return take_words(count - optind, words + optind, arguments);
 }
 
@@ -292,6 +324,9 @@ static int run_configured(const struct arguments *arguments, struct container *c
                                                   .accepts_loss = arguments->accepts_loss};
         return recover_run(config, &recovery);
     }
+    if (arguments->command == COMMAND_EXPORT_KAFKA) {
+        return export_run(config, &arguments->export);
+    }
     if (arguments->has['p']) {
         return settings_print(config);
     }
@@ -316,7 +351,7 @@ static int run_configured(const struct arguments *arguments, struct container *c
                : provisioner_run_broker(config, &(struct provisioning){manifest}, NULL);
 }
 
-/* Loads the configuration and runs server, format, recover or takeover. */
+/* Loads the configuration and runs the command. */
 static int run(const struct arguments *arguments)
 {
     struct config_sources sources = {
