@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Interrupted and rejected takeovers, and docs/migrating.md. One Kafka writes two directories, and
+"""Interrupted and rejected takeovers, and docs/takeover.md. One Kafka writes two directories, and
 each case works on a copy of them."""
 
 import atexit
@@ -311,7 +311,7 @@ def test_a_cluster_grows_and_repairs_beside_the_originals():
 @cases.tag("ci")
 def test_the_commands_of_the_manual():
     kafka = volume().reset()
-    page = Path(TOP, "docs", "migrating.md").read_text()
+    page = Path(TOP, "docs", "takeover.md").read_text()
     blocks = [
         block for block in re.findall(r"```sh\n(.*?)```", page, re.S) if "docker" not in block
     ]

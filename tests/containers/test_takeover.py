@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A compose stack on a real Kafka's volume, with the commands of docs/migrating.md."""
+"""A compose stack on a real Kafka's volume, with the commands of docs/takeover.md."""
 
 import os
 import re
@@ -41,7 +41,7 @@ def consume(*expected):
 
 
 def test_only_the_image_name_changes():
-    blocks = re.findall(r"```sh\n(docker.*?)```", Path(TOP, "docs/migrating.md").read_text(), re.S)
+    blocks = re.findall(r"```sh\n(docker.*?)```", Path(TOP, "docs/takeover.md").read_text(), re.S)
     take_over, finish, undo = blocks
     run(KAFKA_IMAGE, "docker compose up -d")
     produce("read")
