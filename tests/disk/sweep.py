@@ -25,6 +25,7 @@ SHIM = str(Path(__file__).with_name("sweep_shim.c"))
 RANDOM = re.compile(r"[\w-]+(?=-delete)|(?<=/v1/)[^/]+|\d{8}T[\d.]+(?=Z)|(?<=\.)[0-9a-f]{16}(?=\.)")
 SAMPLE_CALLS = 16
 WORKERS = 3
+KILL = -1  # in place of an errno
 
 
 class Fault(NamedTuple):
@@ -98,11 +99,11 @@ def sample(faults):
     return sorted(turns, key=turns.get)[:SAMPLE_CALLS]
 
 
-def sweep(template, scenario):
+def sweep(template, scenario, error=errno.EIO):
     """Runs `scenario(node)` on copies of the template's disks."""
     with Node(template) as node:
         scenario(node)
-    faults = faults_of(node.calls)
+    faults = [one._replace(error=error) for one in faults_of(node.calls)]
     chosen = faults if tiers.tier() == "full" else sample(faults)
 
     def run(part):
@@ -111,8 +112,8 @@ def sweep(template, scenario):
             with Node(template, fault, port) as node:
                 try:
                     scenario(node)
-                except Exception as error:
-                    raise AssertionError(f"{fault}: {error!r}\n{node.log_tail()}") from error
+                except Exception as cause:
+                    raise AssertionError(f"{fault}: {cause!r}\n{node.log_tail()}") from cause
                 hits, port = hits + node.hit.exists(), node.port
         return hits
 

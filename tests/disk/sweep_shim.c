@@ -4,6 +4,7 @@
  *   SWEEP_TRACE   a file; only while it exists, calls count and are appended to it as "CALL NAME"
  *   SWEEP_FAULT   "CALL NUMBER ERRNO PATTERN": of the calls whose name matches the shell pattern,
  *                 the one with this number fails; 0: all. That creates the file SWEEP_HIT.
+ *                 With an ERRNO of -1 the process is killed instead.
  *
  * Listings report no entry types, as on some file systems, so that they need fstatat too. */
 #ifndef _GNU_SOURCE
@@ -15,6 +16,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -53,6 +55,9 @@ static bool is_chosen(const char *call, const char *name, int *error)
     if (hit >= 0) {
         close(hit);
         *error = wanted;
+        if (wanted < 0) {
+            raise(SIGKILL);
+        }
     }
     return hit >= 0;
 }

@@ -8,6 +8,7 @@ import contextlib
 import errno
 import os
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -17,7 +18,7 @@ import cases
 import kafka_files
 import log_dirs
 from client import LOST, NONE, STORAGE_ERROR, Client, batch, read_batches, until
-from sweep import Fault, Node, sweep
+from sweep import KILL, Fault, Node, sweep
 
 PARTITIONS = (0, 1)
 COUNT = 5
@@ -161,7 +162,10 @@ def command(node, *words):
     with open(node.log_path, "ab") as log:
         words = [node.command()[0], *words]
         code = subprocess.call(words, env=os.environ | node.env, stdout=log, stderr=log)
-    assert code == 0 or (code == 1 and may_fail and node.hit.exists()), (words[1:3], code)
+    assert code == 0 or (code in (1, -signal.SIGKILL) and may_fail and node.hit.exists()), (
+        words[1:3],
+        code,
+    )
     return code == 0
 
 
@@ -206,6 +210,31 @@ def test_each_call_of_the_undo_of_a_takeover():
 
     with kafka_disks() as template:
         sweep(template, scenario)
+
+
+def export(node):
+    """An export is complete or can be repeated, and Ottla starts on its own data either way."""
+    copies = [node.disks / name for name in ("kafka-a", "kafka-b")]
+    words = ["export-kafka", "--to", f"{copies[0]},{copies[1]}", *node.command()[2:]]
+    with node.faults():
+        command(node, *words)
+    if not (copies[0] / "meta.properties").exists():
+        command(node, *words)
+    check_after_restart(node)
+    node.overrides["log.dirs"] = f"{copies[0]},{copies[1]}"
+    serve(node)
+    node.kill9()
+
+
+@cases.tag("ci")
+def test_each_call_of_an_export_to_kafka():
+    with disks() as template:
+        sweep(template, export)
+
+
+def test_an_export_to_kafka_is_repeated_after_a_crash_at_each_call():
+    with disks() as template:
+        sweep(template, export, KILL)
 
 
 def serve_with_store(node, count=COUNT):
