@@ -28,13 +28,20 @@ struct diverged_copies {
     bool is_counting;
 };
 
+/* Shard 0's state of replica/dirs/journal_stamps.h. */
+struct journal_stamps {
+    uint64_t sequence; /* in the last stamp */
+    uint64_t next_ms;
+    bool is_writing;
+};
+
 struct data_dir {
     struct broker *broker;
     int index; /* in the node's `dirs` */
     char *path;
     struct uuid id; /* zero: unknown */
     bool is_listed; /* in log.dirs; false: only the directory table knows it, and it is offline */
-    bool has_lost_journal; /* the journal of a secondary directory was empty, despite checkpoints */
+    bool has_lost_journal; /* declared so, or in a secondary directory empty despite checkpoints */
     bool may_recover;      /* after a failure, a successful write shows that it works again */
     _Atomic int failure;   /* enum status */
     _Atomic int64_t stalled_ms; /* for how long its I/O has made no progress */
@@ -44,6 +51,11 @@ struct data_dir {
      * all shards have detached. Shards use the pointer in their shard_dir instead. */
     struct journal *journal;
     pthread_mutex_t journal_lock;
+    const char *journal_path;
+    struct journal_link *link; /* null: the journal is in this directory */
+    struct journal_stamps stamps;
+    bool journal_shares_device; /* despite the link */
+    bool awaits_journal_move;   /* the format level was too low for ottla.journal.dirs */
     atomic_int detached_shards;
     struct log_writer *writer;
     struct write_pacer pacer;

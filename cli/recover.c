@@ -17,6 +17,7 @@
 #include "broker/quorum/recovery/recovery_file.h"
 #include "broker/server/broker.h"
 #include "broker/server/data_directory.h"
+#include "broker/server/journal_dirs.h"
 #include "cli/format_voters.h"
 #include "cli/recover_state.h"
 #include "io/clock.h"
@@ -91,9 +92,10 @@ bool recovery_open_journal(struct recovery *recovery, bool is_new)
                                             .damage = damaged,
                                             .pressure = pressed,
                                             .failed = failed};
-    const struct journal_settings settings = broker_journal_settings(
-        recovery->config, log_dir_journal_path(recovery->dir), false);
-    enum status status = journal_open(&settings, &handler, &recovery->journal);
+    struct journal_settings settings;
+    enum status status =
+        journal_dirs_locate(recovery->config, recovery->dir, &recovery->link, &settings);
+    status = status == STATUS_OK ? journal_open(&settings, &handler, &recovery->journal) : status;
     if (status != STATUS_OK) {
         fprintf(stderr, "ottla: cannot open the journal: %s\n", status_text(status));
         return false;
@@ -233,6 +235,7 @@ void recovery_close(struct recovery *recovery)
         journal_abandon(recovery->journal);
     }
     boot_free(&recovery->boot);
+    journal_link_free(recovery->link);
     if (recovery->dir != NULL) {
         log_dir_close(recovery->dir);
     }
@@ -254,7 +257,7 @@ bool recovery_open_secondary(struct recovery *recovery, struct uuid id)
         free(path);
     }
     bool has_journal;
-    if (!is_open || file_exists(log_dir_journal_path(recovery->dir), &has_journal) != STATUS_OK) {
+    if (!is_open || file_exists(log_dir_journal_home(recovery->dir), &has_journal) != STATUS_OK) {
         return false;
     }
     return has_journal && recovery_open_journal(recovery, false);

@@ -135,8 +135,8 @@ enum status recover_log_copy(const struct log_dir *from, const struct log_dir *t
     char folder[FILE_PATH_MAX];
     /* A log in a directory without a journal would count as Kafka's. */
     enum status status = file_remove_tree(join(folder, walk.to, LOG_FOLDER));
-    status = status == STATUS_OK ? file_remove_tree(log_dir_journal_path(to)) : status;
-    status = status == STATUS_OK ? file_make_path(log_dir_journal_path(to)) : status;
+    status = status == STATUS_OK ? file_remove_tree(log_dir_journal_home(to)) : status;
+    status = status == STATUS_OK ? file_make_path(log_dir_journal_home(to)) : status;
     if (status == STATUS_OK) {
         status = copy_folder(walk.from, walk.to, LOG_FOLDER);
     }

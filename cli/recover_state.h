@@ -19,6 +19,7 @@ struct recovery {
     struct dir_table *table;
     int dir_index; /* of `dir`, in the table */
     int16_t format_level;
+    struct journal_link *link;
     struct journal *journal;
     struct boot boot;
     struct slice members;    /* the new entry's payload: this node alone */

@@ -496,6 +496,16 @@ enum status file_link_count(struct file *file, uint64_t *count)
     return STATUS_OK;
 }
 
+enum status file_device(struct file *file, uint64_t *device)
+{
+    struct stat info;
+    if (fstat(file->descriptor, &info) != 0) {
+        return read_failure("stat", file->path);
+    }
+    *device = info.st_dev;
+    return STATUS_OK;
+}
+
 enum status file_truncate(struct file *file, uint64_t size_bytes)
 {
     assert(size_bytes <= INT64_MAX);

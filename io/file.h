@@ -114,6 +114,9 @@ MUST_USE enum status file_modified_ms(struct file *file, int64_t *time_ms);
 /* The number of hard links to the file. */
 MUST_USE enum status file_link_count(struct file *file, uint64_t *count);
 
+/* The id of the file's file system. */
+MUST_USE enum status file_device(struct file *file, uint64_t *device);
+
 /* Cuts or extends (with zeroes) to this length. */
 MUST_USE enum status file_truncate(struct file *file, uint64_t size_bytes);
 

@@ -23,8 +23,6 @@ enum { META_PROPERTIES_VERSION = 1 };
 enum { DATA_PATH_MAX = 3500 };
 
 #define INCOMPLETE_NAME ".incomplete"
-#define JOURNAL_NAME "journal"
-#define SECONDARY_JOURNAL_NAME "replica-journal"
 #define OWNER_NAME "metadata.directory"
 
 struct log_dir {
@@ -282,7 +280,7 @@ static void count_partition(void *context, const struct log_dir_partition *parti
 static enum status count_foreign(const char *path, int *count)
 {
     bool is_own;
-    enum status status = file_exists_in(path, JOURNAL_NAME, &is_own);
+    enum status status = file_exists_in(path, LOG_DIR_JOURNAL_NAME, &is_own);
     if (status == STATUS_OK && !is_own) {
         status = file_exists_in(path, OWNER_NAME, &is_own);
     }
@@ -334,8 +332,8 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
     }
     struct log_dir *dir = memory_new_zero(1, sizeof *dir);
     dir->path = memory_copy_text(settings->path);
-    dir->journal_path =
-        inside_copy(dir->path, settings->is_secondary ? SECONDARY_JOURNAL_NAME : JOURNAL_NAME);
+    dir->journal_path = inside_copy(
+        dir->path, settings->is_secondary ? LOG_DIR_SECONDARY_JOURNAL_NAME : LOG_DIR_JOURNAL_NAME);
     dir->groups_path = inside_copy(dir->path, "groups");
     enum status status = file_make_path(dir->path);
     if (status != STATUS_OK) {
@@ -370,7 +368,8 @@ enum status log_dir_inspect(const char *path, struct log_dir_state *state)
         return STATUS_OK;
     }
     enum status status = file_exists_in(path, "meta.properties", &state->is_formatted);
-    return status == STATUS_OK ? file_exists_in(path, JOURNAL_NAME, &state->has_data) : status;
+    return status == STATUS_OK ? file_exists_in(path, LOG_DIR_JOURNAL_NAME, &state->has_data)
+                               : status;
 }
 
 enum status log_dir_read_owner(const char *path, struct uuid *owner)
@@ -417,7 +416,7 @@ const char *log_dir_path(const struct log_dir *dir)
     return dir->path;
 }
 
-const char *log_dir_journal_path(const struct log_dir *dir)
+const char *log_dir_journal_home(const struct log_dir *dir)
 {
     return dir->journal_path;
 }
@@ -449,6 +448,22 @@ static enum status remove_mark(const struct log_dir *dir, const char *name)
     inside(dir->path, name, mark);
     enum status status = file_remove(mark);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status log_dir_mark_incomplete(struct log_dir *dir)
+{
+    char mark[FILE_PATH_MAX];
+    inside(dir->path, INCOMPLETE_NAME, mark);
+    dir->is_incomplete = true;
+    return file_replace(mark, VIEW_LITERAL(""), true);
+}
+
+bool log_dir_shares_device(const struct log_dir *dir, struct file *file)
+{
+    uint64_t own;
+    uint64_t other;
+    return file_device(dir->lock, &own) == STATUS_OK && file_device(file, &other) == STATUS_OK &&
+           own == other;
 }
 
 enum status log_dir_complete(struct log_dir *dir)
@@ -652,13 +667,18 @@ enum status log_dir_space(struct log_dir *dir, uint64_t *free_bytes, uint64_t *t
 
 enum status log_dir_probe(struct log_dir *dir, uint64_t free_bytes)
 {
+    return log_dir_probe_path(dir->path, free_bytes);
+}
+
+enum status log_dir_probe_path(const char *directory, uint64_t free_bytes)
+{
     char path[FILE_PATH_MAX];
     char bytes[PROBE_BYTES];
     uint64_t available;
     uint64_t total;
     memset(bytes, 'p', sizeof bytes);
-    inside(dir->path, ".probe", path);
-    enum status status = file_space(dir->path, &available, &total);
+    inside(directory, ".probe", path);
+    enum status status = file_space(directory, &available, &total);
     if (status == STATUS_OK && available < free_bytes) {
         return STATUS_NO_SPACE;
     }

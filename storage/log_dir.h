@@ -23,8 +23,12 @@
 #include "base/status.h"
 #include "base/uuid.h"
 
+#define LOG_DIR_JOURNAL_NAME "journal"
+#define LOG_DIR_SECONDARY_JOURNAL_NAME "replica-journal"
+
 enum { LOG_DIR_CLUSTER_ID_MAX = 64 };
 
+struct file;
 struct log_dir;
 
 struct log_dir_identity {
@@ -81,9 +85,10 @@ MUST_USE enum status log_dir_read(const char *path, struct log_dir_identity *ide
 /* Lets go of the lock. */
 void log_dir_close(struct log_dir *dir);
 
-/* Paths and identity live as long as the directory is open. */
+/* Paths and identity live as long as the directory is open. The journal's home has the journal, or
+ * else its location (storage/dirs/journal_link.h). */
 const char *log_dir_path(const struct log_dir *dir);
-const char *log_dir_journal_path(const struct log_dir *dir);
+const char *log_dir_journal_home(const struct log_dir *dir);
 const char *log_dir_groups_path(const struct log_dir *dir);
 const struct log_dir_identity *log_dir_identity(const struct log_dir *dir);
 
@@ -93,6 +98,12 @@ bool log_dir_is_new(const struct log_dir *dir);
 /* Whether others may have more of what this node promised than it has itself: the directory was
  * made anew, now or at an earlier start, and log_dir_complete was not called yet. */
 bool log_dir_is_incomplete(const struct log_dir *dir);
+
+/* Makes it incomplete again, because a journal is lost. Durable. */
+MUST_USE enum status log_dir_mark_incomplete(struct log_dir *dir);
+
+/* Whether the file is on the directory's file system; false if that is unknown. */
+bool log_dir_shares_device(const struct log_dir *dir, struct file *file);
 
 /* The directory has what it should have. Durable; writes only the first time. A failure leaves it
  * incomplete. */
@@ -140,6 +151,9 @@ MUST_USE enum status log_dir_rename_discarded(struct log_dir *dir, const char *t
  * abandon the journal, close the logs, and do what a start does. Running out of file descriptors
  * does not count as a failure. Blocks. */
 MUST_USE enum status log_dir_probe(struct log_dir *dir, uint64_t free_bytes);
+
+/* The same for any folder. */
+MUST_USE enum status log_dir_probe_path(const char *directory, uint64_t free_bytes);
 
 /* Bytes that can be written, and in total, on the directory's file system. */
 MUST_USE enum status log_dir_space(struct log_dir *dir, uint64_t *free_bytes,

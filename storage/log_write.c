@@ -401,6 +401,17 @@ static void add_aborted(struct log_segment *segment, struct log_write *write)
     segment->has_aborted_file = segment->has_aborted_file || is_unsynced;
 }
 
+/* A flush that takes several jobs needs only the last one's sync. On the journal's disk each job
+ * syncs anyway, so that no sync holds up the journal for long. */
+static bool ends_flush(const struct partition_log *log, const struct log_write *write)
+{
+    struct list_link *link = list_first(&log->content->waiters);
+    bool is_cut = write->bytes >= JOB_BYTES_MAX || write->batch_count == JOB_BATCHES_MAX;
+    bool may_skip = is_cut && write_pacer_has_own_disk(log_writer_pacer(log->shard->writer));
+    return link != NULL && (!may_skip
+        || container_of(link, struct log_waiter, link)->target_offset <= write->end_offset);
+}
+
 /* Whether the job must sync: a flush waits, the segment ends, or enough is not synced. */
 static bool needs_sync(const struct partition_log *log, const struct log_segment *segment,
     const struct log_write *write)
@@ -409,7 +420,7 @@ static bool needs_sync(const struct partition_log *log, const struct log_segment
     uint64_t end = write->position + write->bytes;
     bool late = content->unsynced_since_ms >= 0 && log->settings->flush_ms != INT64_MAX
         && log->shard->now_ms - content->unsynced_since_ms >= log->settings->flush_ms;
-    return !list_is_empty(&content->waiters) || write->finishes || late || content->sync_wanted
+    return ends_flush(log, write) || write->finishes || late || content->sync_wanted
         || end - segment->synced_bytes - segment->placed_unsynced
             >= write_pacer_sync_after_bytes(log_writer_pacer(log->shard->writer),
                    log->shard->settings.sync_after_bytes * patience(log))
@@ -484,7 +495,8 @@ void log_write_submit(struct partition_log *log)
         || write->note_placed;
     write->sync = needs_sync(log, segment, write);
     write->job.wants_pages = patience(log) > 1 && write->skips == NULL
-        && write->bytes >= log->shard->settings.direct_from_bytes;
+        && write->bytes >= log->shard->settings.direct_from_bytes
+        && !write_pacer_has_own_disk(log_writer_pacer(log->shard->writer));
     content->sync_wanted = content->sync_wanted && !is_active;
     write->make_directory = !content->directory_made
         || (write->sync && !content->metadata_durable);

@@ -122,7 +122,8 @@ static void set_defaults(struct config *config)
 static bool is_verbatim(struct view name)
 {
     static const enum config_key keys[] = {CONFIG_LOG_DIR, CONFIG_LOG_DIRS,
-                                           CONFIG_CORDONED_LOG_DIRS, CONFIG_CLUSTER_ID};
+                                           CONFIG_CORDONED_LOG_DIRS, CONFIG_CLUSTER_ID,
+                                           CONFIG_OTTLA_JOURNAL_DIRS};
     bool found = false;
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         found |= view_is(name, config_keys[keys[i]].name);
@@ -410,6 +411,7 @@ static enum status parse_all(struct config *config, char *why)
     }
     drop_empty_items(&config->values[CONFIG_LOG_DIRS]);
     drop_empty_items(&config->values[CONFIG_LOG_DIR]);
+    drop_empty_items(&config->values[CONFIG_OTTLA_JOURNAL_DIRS]);
     return STATUS_OK;
 }
 
@@ -422,6 +424,26 @@ static enum status check_cordon(struct config *config, char *why)
         snprintf(why, CONFIG_WHY_BYTES, "%.*s", VIEW_PRINT(reason));
     }
     return status;
+}
+
+static enum status check_journal_dirs(const struct config *config, uint32_t data_count, char *why)
+{
+    enum { MAX_PATH_BYTES = 3500 };
+    uint32_t count;
+    const struct view *paths = config_list(config, CONFIG_OTTLA_JOURNAL_DIRS, &count);
+    if (count > 1 && count != data_count) {
+        snprintf(why, CONFIG_WHY_BYTES, "ottla.journal.dirs names %u directories and log.dirs %u; "
+                 "name one for all, or one for each", count, data_count);
+        return STATUS_INVALID;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (paths[i].length > MAX_PATH_BYTES || memchr(paths[i].data, '\n', paths[i].length)) {
+            snprintf(why, CONFIG_WHY_BYTES, "a path in ottla.journal.dirs has a line break, or "
+                     "more than %d bytes", MAX_PATH_BYTES);
+            return STATUS_INVALID;
+        }
+    }
+    return STATUS_OK;
 }
 
 static enum status load_all(struct config *config, const struct config_sources *sources, char *why)
@@ -455,6 +477,7 @@ static enum status load_all(struct config *config, const struct config_sources *
         status = directories > 0 ? STATUS_OK : STATUS_INVALID;
         snprintf(why, CONFIG_WHY_BYTES, "log.dirs and log.dir name no directory");
     }
+    status = status == STATUS_OK ? check_journal_dirs(config, directories, why) : status;
     return status == STATUS_OK ? check_cordon(config, why) : status;
 }
 

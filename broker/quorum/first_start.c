@@ -87,8 +87,9 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
     struct answers answers = count_answers(broker);
     bool is_late = now_ms - log->first_start_ms >= WAIT_FOR_ALL_MS;
     if (answers.kept > 0 || any_keeps(broker)) {
-        log_warn("cluster", "The data directory is empty, but the cluster already exists. This "
-                 "node recovers from the other nodes and does not vote until it has caught up.");
+        log_warn("cluster", "The %s is empty, but the cluster already exists. This "
+                 "node recovers from the other nodes and does not vote until it has caught up.",
+                 broker->dirs[METADATA_DIR].has_lost_journal ? "journal" : "data directory");
         log->first_start = FIRST_START_OVER;
     } else if (may_begin(broker) &&
                (answers.empty == answers.voters ||
@@ -105,7 +106,8 @@ void first_start_open(struct broker *broker)
     const struct journal_boot *part = boot_find(broker->dirs[METADATA_DIR].boot, METADATA_GROUP_ID);
     assert(!atomic_load(&broker->keeps_metadata));
     /* A vote alone is nothing: nobody leads a group without entries. */
-    if (part != NULL && (part->count > 0 || part->mark > 0)) {
+    if ((part != NULL && (part->count > 0 || part->mark > 0)) ||
+        broker->dirs[METADATA_DIR].has_lost_journal) {
         atomic_store(&broker->keeps_metadata, true);
     }
 }

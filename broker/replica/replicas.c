@@ -20,6 +20,7 @@
 #include "broker/replica/jobs/compaction/cleaner.h"
 #include "broker/replica/jobs/compaction/purge_poll.h"
 #include "broker/replica/dirs/dir_assign.h"
+#include "broker/replica/dirs/journal_stamps.h"
 #include "broker/replica/jobs/dirs/dir_failure.h"
 #include "broker/replica/jobs/dirs/dir_move.h"
 #include "broker/replica/divergence/aside.h"
@@ -170,7 +171,7 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
         dir->logs = log_shard_new(dir->writer, &settings);
         dir->backlog = memory_usage_of(&broker->admission->backlog, part_count);
         dir->replay = memory_usage_of(&broker->admission->replay, part_count);
-        run_queue_init(&dir->runs, replicas->shard);
+        run_queue_init(&dir->runs, replicas->shard, dir->data->link != NULL);
         cache_queue_init(&dir->cache, replicas->shard, max_cached_bytes(&settings));
         list_init(&dir->writes);
         list_init(&dir->dirty);
@@ -562,6 +563,15 @@ static void checkpoint_ahead(struct replicas *replicas, struct shard_dir *dir)
         return;
     }
     journal_read_stats(dir->journal, &stats);
+    if (dir->data->link != NULL) {
+        /* No response waits behind their syncs, and each costs seeks: so they are rare. */
+        uint64_t half = stats.limit_bytes / 2;
+        if (stats.used_bytes >= half && stats.written_bytes - dir->round_bytes >= half) {
+            dir->round_bytes = stats.written_bytes;
+            checkpoint_dir(dir);
+        }
+        return;
+    }
     if (stats.used_bytes < stats.limit_bytes / 4) {
         return;
     }
@@ -644,6 +654,7 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     repair_end_finished(replicas);
     repair_tick(replicas, now_ms);
     aside_tick(replicas->shard, now_ms);
+    journal_stamps_tick(replicas, now_ms);
     dir_failure_tick(replicas, now_ms);
     dir_move_tick(replicas, now_ms);
 }

@@ -59,6 +59,7 @@
 #include "broker/quorum/first_start.h"
 #include "broker/quorum/format_upgrade.h"
 #include "broker/quorum/history.h"
+#include "broker/server/journal_dirs.h"
 #include "broker/server/machine.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/features/consumption/writer.h"
@@ -374,18 +375,6 @@ static enum status open_directory(struct broker *broker)
     return status == STATUS_OK ? only_voter_open(broker) : status;
 }
 
-struct journal_settings broker_journal_settings(const struct config *config, const char *directory,
-                                                bool threaded)
-{
-    assert(directory != NULL);
-    return (struct journal_settings){
-        .directory = directory,
-        .file_bytes = (uint64_t)config_long(config, CONFIG_JOURNAL_FILE_BYTES),
-        .size_bytes = (uint64_t)config_long(config, CONFIG_JOURNAL_SIZE_BYTES),
-        .threaded = threaded,
-    };
-}
-
 static enum status open_journals(struct broker *broker)
 {
     if (!view_is(config_text(broker->config, CONFIG_FLUSH_POLICY), "durable")) {
@@ -481,7 +470,7 @@ static void serve_parked(struct shard *shard, struct mail *mail)
 static void broker_ready(struct broker *broker)
 {
     assert(!atomic_load(&broker->serving));
-    if (backups_defer_ready(broker)) {
+    if (journal_dirs_defer_ready(broker) || backups_defer_ready(broker)) {
         return;
     }
     atomic_store(&broker->serving, true);

@@ -70,6 +70,7 @@ struct server {
     struct service_memory *service_memory;      /* null before broker_configure */
     struct memory_trimmer trimmers[SHARDS_MAX]; /* each belongs to its shard */
     _Atomic uint64_t stop_deadline_ms;          /* monotonic */
+    _Atomic uint64_t ready_deferred_ms;         /* journal_dirs.h; 0: it was not deferred */
     uint64_t started_ns;
     const struct ready_listener *ready_listener; /* null: none */
     struct disk_watchdog *watchdog;              /* null in a simulator */
@@ -91,10 +92,6 @@ extern const struct replicas_listener server_replicas_listener;
  * when it could not start; then one line in the log says why. `listener` may be null. */
 int broker_run(const struct config *config, const struct ready_listener *listener,
                const struct http_services *api, const struct mirror_service *mirror);
-
-/* How the journal in that directory is to be opened. */
-struct journal_settings broker_journal_settings(const struct config *config, const char *directory,
-                                                bool threaded);
 
 /* A broker that is not open yet. With `threaded` false it starts no thread: who owns it runs its
  * shards, journal and log writer (simulation). The configuration must outlive it. */

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "broker/replica/startup.h"
 #include "broker/server/broker.h"
+#include "broker/server/journal_dirs.h"
 #include "broker/server/storage_watch.h"
 #include "io/file_whole.h"
 #include "storage/dirs/dir_table.h"
@@ -233,15 +234,21 @@ static enum status save_table(const struct broker *broker)
     return status;
 }
 
-static enum status open_journal(struct data_dir *dir)
+static enum status open_journal(struct data_dir *dir, bool *is_fatal)
 {
     assert(dir->journal == NULL);
-    struct journal_settings settings = broker_journal_settings(
-        dir->broker->config, log_dir_journal_path(dir->log_dir), dir->broker->threaded);
+    struct journal_settings settings;
+    enum status status = journal_dirs_prepare(dir, &settings, is_fatal);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    dir->journal_path = settings.directory;
+    dir->pacer.has_own_disk = settings.is_separate;
+    settings.threaded = dir->broker->threaded;
     settings.space = dir->disk_space;
-    settings.pacer = &dir->pacer;
+    settings.pacer = settings.is_separate ? NULL : &dir->pacer;
     const struct journal_handler handler = storage_watch_handler(dir);
-    enum status status = journal_open(&settings, &handler, &dir->journal);
+    status = journal_dirs_opened(dir, journal_open(&settings, &handler, &dir->journal));
     boot_replayed(dir->boot);
     status = status == STATUS_OK ? cached_boot_load(dir->boot, settings.directory) : status;
     dir->may_recover = status == STATUS_OK || status == STATUS_NO_SPACE;
@@ -255,21 +262,23 @@ static bool note_checkpoint(void *context, const char *name, bool is_directory)
     return !is_directory;
 }
 
-static void open_secondary_journal(struct data_dir *dir)
+/* Fails only if the start must. */
+static enum status open_secondary_journal(struct data_dir *dir)
 {
     const struct broker *broker = dir->broker;
     const char *groups_path = log_dir_groups_path(dir->log_dir);
     bool has_journal;
-    enum status status = file_exists(log_dir_journal_path(dir->log_dir), &has_journal);
+    bool is_fatal = false;
+    enum status status = file_exists(log_dir_journal_home(dir->log_dir), &has_journal);
     if (status == STATUS_OK && !has_journal && dir_table_count(broker->dir_table, dir->index) > 0) {
         set_offline(dir, STATUS_CORRUPT, "it has lost its journal");
-        return;
+        return STATUS_OK;
     }
     if (status == STATUS_OK) {
         status = log_dir_set_owner(dir->log_dir, broker->dirs[METADATA_DIR].id);
     }
     status = status == STATUS_OK ? replica_copy_remove_all(dir->path) : status;
-    status = status == STATUS_OK ? open_journal(dir) : status;
+    status = status == STATUS_OK ? open_journal(dir, &is_fatal) : status;
     if (status == STATUS_OK && dir->boot->groups == NULL) {
         status = file_list_if_present(groups_path, note_checkpoint, dir);
     }
@@ -281,12 +290,14 @@ static void open_secondary_journal(struct data_dir *dir)
         boot_free(dir->boot);
         set_offline(dir, status, status_text(status));
     }
+    return is_fatal ? status : STATUS_OK;
 }
 
 enum status data_dirs_open(struct broker *broker)
 {
     assert(broker->dir_count == 1);
-    enum status status = open_journal(&broker->dirs[METADATA_DIR]);
+    bool is_fatal;
+    enum status status = open_journal(&broker->dirs[METADATA_DIR], &is_fatal);
     if (status != STATUS_OK || !server_of(broker)->has_several_dirs) {
         return status;
     }
@@ -298,7 +309,7 @@ enum status data_dirs_open(struct broker *broker)
     status = status == STATUS_OK ? save_table(broker) : status;
     for (int i = METADATA_DIR + 1; i < broker->dir_count && status == STATUS_OK; i++) {
         if (!data_dir_is_offline(&broker->dirs[i])) {
-            open_secondary_journal(&broker->dirs[i]);
+            status = open_secondary_journal(&broker->dirs[i]);
         }
     }
     return status;
@@ -315,11 +326,18 @@ void data_dirs_start_writers(struct broker *broker)
     }
 }
 
+/* The last stamp shows every copy of either side that was taken before it. */
 void data_dirs_stop(struct broker *broker)
 {
+    uint64_t sequences[DIR_TABLE_MAX_DIRS] = {0};
     for (int i = 0; i < broker->dir_count; i++) {
         struct data_dir *dir = &broker->dirs[i];
         bool is_failed_secondary = i != METADATA_DIR && data_dir_is_offline(dir);
+        struct journal_stats stats = {0};
+        if (dir->journal != NULL) {
+            journal_read_stats(dir->journal, &stats);
+        }
+        sequences[i] = stats.synced_sequence;
         if (dir->journal != NULL && journal_status(dir->journal) == STATUS_OK &&
             !is_failed_secondary) {
             journal_close(dir->journal);
@@ -333,8 +351,13 @@ void data_dirs_stop(struct broker *broker)
         }
     }
     for (int i = 0; i < broker->dir_count; i++) {
-        if (broker->dirs[i].writer != NULL) {
-            log_writer_stop(broker->dirs[i].writer);
+        const struct data_dir *dir = &broker->dirs[i];
+        if (dir->writer != NULL) {
+            log_writer_stop(dir->writer);
+        }
+        if (dir->writer != NULL && dir->link != NULL && !data_dir_is_offline(dir)) {
+            enum status status = journal_link_advance(dir->link, sequences[i]);
+            (void)status; /* logged; the two still match */
         }
     }
 }
@@ -349,6 +372,7 @@ void data_dirs_free(struct broker *broker)
         if (dir->log_dir != NULL) {
             log_dir_close(dir->log_dir);
         }
+        journal_link_free(dir->link);
         disk_space_free(dir->disk_space);
         boot_free(dir->boot);
         pthread_mutex_destroy(&dir->journal_lock);

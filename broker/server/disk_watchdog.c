@@ -33,15 +33,18 @@ void disk_watchdog_check(struct broker *broker)
     int64_t timeout_ms = config_long(broker->config, CONFIG_OTTLA_LOG_DIR_IO_TIMEOUT_MS);
     for (int i = 0; i < broker->dir_count; i++) {
         struct data_dir *dir = &broker->dirs[i];
-        int64_t stalled_ms = file_watch_is_stalled(dir->path)
+        bool journal_hangs = dir->link != NULL && dir->journal_path != NULL &&
+                             file_watch_is_stalled(dir->journal_path);
+        int64_t stalled_ms = file_watch_is_stalled(dir->path) || journal_hangs
                                  ? atomic_load(&dir->stalled_ms) + DISK_WATCHDOG_INTERVAL_MS
                                  : 0;
         atomic_store(&dir->stalled_ms, stalled_ms);
         if (timeout_ms > 0 && stalled_ms >= timeout_ms && !data_dir_is_offline(dir)) {
             log_error("storage",
-                      "The data directory %s hangs: its I/O has made no progress for %" PRId64
+                      "The %s directory %s hangs: its I/O has made no progress for %" PRId64
                       " ms (ottla.log.dir.io.timeout.ms).",
-                      dir->path, stalled_ms);
+                      journal_hangs ? "journal" : "data",
+                      journal_hangs ? dir->journal_path : dir->path, stalled_ms);
             log_writer_fail(dir->writer, STATUS_IO);
         }
     }

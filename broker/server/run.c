@@ -21,6 +21,7 @@
 #include "broker/server/disk_watchdog.h"
 #include "broker/server/hardening/capabilities.h"
 #include "broker/server/hardening/seccomp.h"
+#include "broker/server/journal_dirs.h"
 #include "broker/server/storage_watch.h"
 #include "broker/version.h"
 #include "io/clock.h"
@@ -78,6 +79,10 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals, uint64_
         }
         if (storage_watch_secondaries(broker, clock_monotonic_ms() >= *dir_retry_ms)) {
             *dir_retry_ms = clock_monotonic_ms() + DIR_RETRY_MS;
+            return BROKER_RUN_AGAIN;
+        }
+        if (journal_dirs_need_restart(broker)) {
+            log_info("server", "The format level now allows ottla.journal.dirs; restarting.");
             return BROKER_RUN_AGAIN;
         }
         if (storage_watch_recovered(broker) || cluster_is_joined(broker)) {

@@ -160,6 +160,12 @@ static bool takes_writes(const struct data_dir *dir)
         disk_space_release(dir->disk_space, 4 * RECOVERED_FREE_BYTES)) {
         status = log_dir_probe(dir->log_dir, RECOVERED_FREE_BYTES);
     }
+    if (status == STATUS_OK && dir->link != NULL) {
+        /* An allocated ring works on a full device. */
+        bool needs_space = atomic_load(&dir->failure) == STATUS_NO_SPACE;
+        status = log_dir_probe_path(dir->journal_path, needs_space ? RECOVERED_FREE_BYTES : 0);
+        status = status == STATUS_NO_SPACE && !needs_space ? STATUS_OK : status;
+    }
     return status == STATUS_OK;
 }
 

@@ -117,8 +117,11 @@ enum status owner_become(struct plan *plan, const struct config *config, int ope
     const struct view *paths = config_data_directories(config, &count);
     struct strings secrets = geteuid() == 0 ? secrets_find(plan, config) : (struct strings){0};
     assert(path != NULL && count > 0);
-    for (uint32_t i = 0; i < count; i++) {
-        const char *one = plan_text(plan, "%.*s", (int)paths[i].length, paths[i].data);
+    uint32_t root_count = 0;
+    const struct view *roots = config_list(config, CONFIG_OTTLA_JOURNAL_DIRS, &root_count);
+    for (uint32_t i = 0; i < count + root_count; i++) {
+        const struct view name = i < count ? paths[i] : roots[i - count];
+        const char *one = plan_text(plan, "%.*s", (int)name.length, name.data);
         create_directory(one);
         if (geteuid() == 0) {
             hand_over(one, secrets_owner(secrets));

@@ -420,5 +420,16 @@ enum status volume_choose(struct plan *plan, const struct config *config)
             log_choice(&survey, plan_text(plan, "%.*s", VIEW_PRINT(paths[i])), true);
         }
     }
+    paths = config_list(config, CONFIG_OTTLA_JOURNAL_DIRS, &count);
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+        const char *path = plan_text(plan, "%.*s", VIEW_PRINT(paths[i]));
+        const struct mount *mount = mount_of(&survey.mounts, path);
+        if (mount == NULL || mount->is_anonymous || mount->is_memory) {
+            log_warn(PLAN_LOG,
+                     "No volume is mounted for journal directory %s. The broker cannot start "
+                     "without its journal, so mount one there.",
+                     path);
+        }
+    }
     return status;
 }

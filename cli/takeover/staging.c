@@ -52,7 +52,7 @@ static bool format_dir(const struct build *build, int32_t index, struct dir_name
         status = settings.is_secondary ? log_dir_set_owner(dir, names[METADATA_DIR].id) : STATUS_OK;
         status =
             status == STATUS_OK ? node_level_write(settings.path, FORMAT_LEVEL_LATEST) : status;
-        status = status == STATUS_OK ? file_make_directory(log_dir_journal_path(dir)) : status;
+        status = status == STATUS_OK ? file_make_directory(log_dir_journal_home(dir)) : status;
         status = status == STATUS_OK ? file_make_directory(log_dir_groups_path(dir)) : status;
         log_dir_close(dir);
     }

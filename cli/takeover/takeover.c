@@ -14,6 +14,7 @@
 #include "cli/takeover/zookeeper_mode.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "storage/dirs/journal_link.h"
 #include "storage/space/pinned_bytes.h"
 
 struct takeover {
@@ -250,6 +251,37 @@ static void report_originals(struct takeover *takeover)
            files_size_text(&takeover->arena, size.unshared_bytes));
 }
 
+/* A later takeover has the same directory ids, and must be able to overwrite the folders of their
+ * journals. One that cannot be found does not prevent an undo. */
+static bool release_journals(struct takeover *takeover, struct strings *folders)
+{
+    uint32_t count;
+    const struct view *roots = config_list(takeover->config, CONFIG_OTTLA_JOURNAL_DIRS, &count);
+    bool is_done = true;
+    EACH(dir, takeover->workspace.dirs) {
+        struct journal_link *link;
+        if (journal_link_open(*dir, roots, count, &link) == STATUS_OK && link != NULL &&
+            link->lock != NULL && !link->is_orphan) {
+            is_done = is_done && files_check(journal_link_release(link), "write to", link->path);
+            strings_add(&takeover->arena, folders, text_mutable(&takeover->arena, link->path));
+        }
+        journal_link_free(link);
+    }
+    return is_done;
+}
+
+static bool discard(struct takeover *takeover)
+{
+    struct strings folders = {0};
+    bool is_done = release_journals(takeover, &folders) &&
+                   workspace_enter(&takeover->workspace, PHASE_DISCARDING) &&
+                   workspace_complete(&takeover->workspace);
+    EACH(folder, folders) {
+        is_done = is_done && files_check(file_remove_tree(*folder), "remove", *folder);
+    }
+    return is_done;
+}
+
 static bool undo(struct takeover *takeover)
 {
     struct workspace *workspace = &takeover->workspace;
@@ -274,8 +306,7 @@ static bool undo(struct takeover *takeover)
                    *dir);
         }
     }
-    if (!is_dry_run &&
-        !(workspace_enter(workspace, PHASE_DISCARDING) && workspace_complete(workspace))) {
+    if (!is_dry_run && !discard(takeover)) {
         return false;
     }
     report(takeover,

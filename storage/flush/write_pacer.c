@@ -22,12 +22,17 @@ void write_pacer_hurry(struct write_pacer *pacer)
     }
 }
 
+bool write_pacer_has_own_disk(const struct write_pacer *pacer)
+{
+    return pacer != NULL && pacer->has_own_disk;
+}
+
 uint64_t write_pacer_sync_after_bytes(struct write_pacer *pacer, uint64_t min_bytes)
 {
     /* A log's sync takes up to five flushes. */
     enum { SYNC_TIMES = 64, MAX_BYTES = 64 * 1024 * 1024 };
     uint64_t bytes = pacer != NULL ? atomic_load(&pacer->sync_bytes) * SYNC_TIMES : 0;
-    bytes = bytes < MAX_BYTES ? bytes : MAX_BYTES;
+    bytes = bytes < MAX_BYTES && !write_pacer_has_own_disk(pacer) ? bytes : MAX_BYTES;
     return bytes > min_bytes ? bytes : min_bytes;
 }
 
@@ -74,6 +79,11 @@ enum status write_pacer_write(struct write_pacer *pacer, struct file *file, uint
 enum status write_pacer_write_back(struct write_pacer *pacer, struct file *file, uint64_t from,
                                    uint64_t to)
 {
+    if (write_pacer_has_own_disk(pacer)) {
+        from -= from % WRITE_PACER_PIECE_BYTES;
+        to -= to % WRITE_PACER_PIECE_BYTES;
+        return from < to ? file_write_back(file, from, (size_t)(to - from), false) : STATUS_OK;
+    }
     return write_pacer_is_pacing(pacer)
                ? write_back(pacer, file, from - from % WRITE_PACER_UNIT_BYTES,
                             to - to % WRITE_PACER_UNIT_BYTES)

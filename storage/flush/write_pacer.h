@@ -4,6 +4,8 @@
  * it. While the journal is in use, background writers therefore start the writeback of their data
  * themselves, and wait for the device after each step. The later sync has little left to do.
  * Durability still rests on that sync alone. All functions may be called from any thread.
+ *
+ * With the journal on another device nothing yields, and the disk gets large pieces instead.
  */
 #ifndef OTTLA_STORAGE_FLUSH_WRITE_PACER_H
 #define OTTLA_STORAGE_FLUSH_WRITE_PACER_H
@@ -21,6 +23,7 @@ struct file;
 /* Start it zeroed, with a step. */
 struct write_pacer {
     size_t step_bytes; /* 0: nothing is paced */
+    bool has_own_disk; /* the journal is elsewhere */
     _Atomic uint64_t journal_until_ms;
     _Atomic uint64_t hurry_until_ms;
     atomic_size_t started_bytes; /* since the last wait */
@@ -29,6 +32,7 @@ struct write_pacer {
 
 enum {
     WRITE_PACER_UNIT_BYTES = 64 * 1024, /* a log's last, incomplete unit is left to its sync */
+    WRITE_PACER_PIECE_BYTES = 8 * 1024 * 1024, /* takes a hard disk seven times as long as a seek */
     WRITE_PACER_JOURNAL_MS = 1000,
     WRITE_PACER_HURRY_MS = 200,
 };
@@ -43,6 +47,9 @@ void write_pacer_hurry(struct write_pacer *pacer);
 /* After how many bytes a log is synced although nothing waits for that: `min_bytes`, or up to
  * 64 MiB where slow syncs would hold up the journal. A null pacer is allowed. */
 uint64_t write_pacer_sync_after_bytes(struct write_pacer *pacer, uint64_t min_bytes);
+
+/* False for a null pacer. */
+bool write_pacer_has_own_disk(const struct write_pacer *pacer);
 
 /* Whether background work should yield now. False for a null pacer. */
 bool write_pacer_is_pacing(struct write_pacer *pacer);

@@ -9,6 +9,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -216,13 +217,23 @@ enum status journal_open(const struct journal_settings *settings,
     if (status == STATUS_OK) {
         status = journal_scan(&journal->ring, journal->groups, handler, &journal->sequence);
     }
+    if (status == STATUS_OK && journal->sequence < settings->min_sequence) {
+        log_error("journal", "The journal in %s is older than its data directory: it ends at frame "
+                  "%" PRIu64 ", and has had %" PRIu64 ".", settings->directory, journal->sequence,
+                  settings->min_sequence);
+        status = STATUS_CORRUPT;
+    }
+    if (status == STATUS_OK && settings->is_separate) {
+        status = journal_ring_allocate(&journal->ring);
+    }
     if (status != STATUS_OK) {
         log_error("journal", "Cannot open the journal in %s: %s.", settings->directory,
                   status_text(status));
         free_journal(journal);
         return status;
     }
-    journal->synced = journal->sequence;
+    journal->synced = journal->stats.synced_sequence = journal->sequence;
+    journal->has_shrunk = settings->is_separate; /* that would free nothing for the logs */
     journal->sealed = journal->sequence == 0;
     journal->now_ms = clock_monotonic_ms();
     journal->last_write_ms = journal->now_ms;

@@ -28,6 +28,9 @@
 #include "base/list.h"
 #include "base/status.h"
 
+/* A directory with this file has its journal elsewhere (storage/dirs/journal_link.h). */
+#define JOURNAL_LOCATION_NAME "location"
+
 struct disk_space;
 struct journal;
 struct write_pacer;
@@ -104,6 +107,9 @@ struct journal_settings {
     bool threaded;             /* false: no thread is started, the owner calls journal_run_once
                                   (simulation); everything else is the same */
     bool overlaps;             /* without a thread: writes overlap and end in reverse order */
+    bool is_separate;          /* it is not on the device of `space`; the whole ring is allocated at
+                                  the open, so a device that fills later does not stop it */
+    uint64_t min_sequence;     /* it is known to have synced this frame; else STATUS_CORRUPT */
     struct write_pacer *pacer; /* learns of writes and of a filling ring; not owned; may be null */
     struct disk_space *space;  /* not owned; may be null */
 };
@@ -142,6 +148,7 @@ struct journal_stats {
     uint64_t busy_ns;        /* time during which a response waited for a write in flight */
     uint64_t sync_bytes;     /* journal_timing_sync_bytes */
     uint64_t stalls;
+    uint64_t synced_sequence; /* of the last durable frame */
     bool direct;             /* whether the file system took direct writes */
 };
 

@@ -33,6 +33,7 @@ enum {
 
 #define JOURNAL_FRAME_MAGIC 0x314a544fu  /* "OTJ1" */
 #define JOURNAL_FILLED_MAGIC 0x3146544fu /* "OTF1": last page of a file that was written whole */
+#define JOURNAL_UNUSED_MAGIC 0x3155544fu /* "OTU1": first page of a file that has had no frame */
 
 enum journal_frame_flag {
     JOURNAL_FRAME_OPENED = 1 /* first frame after an open: a record begun before has no end */

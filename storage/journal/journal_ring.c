@@ -99,16 +99,20 @@ static enum status read_filled(struct journal_file *file, bool *filled)
     return status;
 }
 
-static enum status write_filled(const struct journal_file *file)
+static enum status write_magic(const struct journal_file *file, uint64_t position, uint32_t magic)
 {
     uint8_t *page = aligned_alloc(JOURNAL_PAGE, JOURNAL_PAGE);
     assert(page != NULL);
     memset(page, 0, JOURNAL_PAGE);
-    uint32_t magic = JOURNAL_FILLED_MAGIC;
     memcpy(page, &magic, sizeof magic);
-    enum status status = write_bytes(file->file, file->size_bytes, page, JOURNAL_PAGE);
+    enum status status = write_bytes(file->file, position, page, JOURNAL_PAGE);
     free(page);
     return status;
+}
+
+static enum status write_filled(const struct journal_file *file)
+{
+    return write_magic(file, file->size_bytes, JOURNAL_FILLED_MAGIC);
 }
 
 /* Adds the slot for a number; numbers in between that are not there stay without a file. */
@@ -131,6 +135,7 @@ static bool note_name(void *context, const char *name, bool is_directory)
     unsigned number = 0;
     char tail[16] = "";
     char exact[JOURNAL_NAME_MAX];
+    ring->is_elsewhere = ring->is_elsewhere || strcmp(name, JOURNAL_LOCATION_NAME) == 0;
     if (is_directory || sscanf(name, "%8u.%15s", &number, tail) != 2
         || number >= JOURNAL_RING_FILES_MAX) {
         return true;
@@ -235,6 +240,7 @@ static enum status open_existing(struct journal_ring *ring, struct journal_file 
 static enum status open_files(struct journal_ring *ring)
 {
     enum status status = file_list(ring->directory, note_name, ring);
+    status = ring->is_elsewhere ? STATUS_UNSUPPORTED : status;
     for (uint32_t i = 0; i < ring->file_count && status == STATUS_OK; i++) {
         if (ring->files[i].generation == UINT64_MAX) {
             status = open_existing(ring, &ring->files[i]);
@@ -404,6 +410,24 @@ enum status journal_ring_grow(struct journal_ring *ring)
     enum status status = make_file(ring, missing_number(ring), ring->file_bytes);
     ring->growth_failed = status != STATUS_OK;
     return status;
+}
+
+/* The magic spares each open the search for frames in these files. */
+enum status journal_ring_allocate(struct journal_ring *ring)
+{
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && journal_ring_may_grow(ring)) {
+        uint32_t number = missing_number(ring);
+        status = journal_ring_grow(ring);
+        if (status == STATUS_OK) {
+            status = write_magic(&ring->files[number], 0, JOURNAL_UNUSED_MAGIC);
+        }
+    }
+    if (status == STATUS_NO_SPACE) {
+        log_warn("journal", "The device of %s has no room for all of journal.size.bytes, so writes "
+            "wait for checkpoints more often. Free some space.", ring->directory);
+    }
+    return status == STATUS_NO_SPACE ? STATUS_OK : status;
 }
 
 enum status journal_ring_grow_small(struct journal_ring *ring)

@@ -36,6 +36,7 @@ struct journal_ring {
                                 end of one, and one is the spare; constant after open */
     atomic_bool direct;
     bool is_new;             /* the directory held no file */
+    bool is_elsewhere;       /* it held a location */
     struct journal_file *files; /* by number */
     uint32_t file_count;
     uint32_t current;        /* number of the file being written */
@@ -74,6 +75,9 @@ bool journal_ring_may_grow(struct journal_ring *ring);
 
 /* Makes one more file, reserved but not filled. STATUS_LIMIT at the configured size. */
 MUST_USE enum status journal_ring_grow(struct journal_ring *ring);
+
+/* Grows to the configured size, or as far as the disk has room. */
+MUST_USE enum status journal_ring_allocate(struct journal_ring *ring);
 
 /* For a disk without room for a whole file: adds the largest smaller one that fits. */
 MUST_USE enum status journal_ring_grow_small(struct journal_ring *ring);

@@ -57,7 +57,10 @@ static enum status classify(const struct scan *scan, struct journal_file *file)
     struct journal_found found = {0};
     file->generation = 0;
     uint64_t position = 0;
-    while (journal_reader_find(&reader, position, 0, 0, &found)) {
+    const uint32_t unused = JOURNAL_UNUSED_MAGIC;
+    bool is_unused = view_equal(journal_reader_view(&reader, 0, sizeof unused),
+        (struct view){(const uint8_t *)&unused, sizeof unused});
+    while (!is_unused && journal_reader_find(&reader, position, 0, 0, &found)) {
         if (found.header.generation > file->generation) {
             file->generation = found.header.generation;
         }

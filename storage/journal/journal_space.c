@@ -171,7 +171,7 @@ static void stall(struct journal *journal)
 static enum status grow_on_full_disk(struct journal *journal)
 {
     enum status status = STATUS_NO_SPACE;
-    while (status == STATUS_NO_SPACE
+    while (status == STATUS_NO_SPACE && !journal->settings.is_separate
         && disk_space_release(journal->settings.space, journal->ring.file_bytes)) {
         status = journal_ring_grow(&journal->ring);
     }

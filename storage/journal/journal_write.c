@@ -152,8 +152,8 @@ void journal_fail(struct journal *journal, enum status status)
     }
     pthread_mutex_unlock(&journal->lock);
     if (first) {
-        log_error("journal", "Cannot write to the journal: %s. All writes fail until the broker "
-                  "restarts.", status_text(status));
+        log_error("journal", "Cannot write to the journal: %s. All writes to %s fail until the "
+                  "broker restarts.", status_text(status), journal->ring.directory);
         if (journal->handler.failed != NULL) {
             journal->handler.failed(journal->handler.context, status);
         }
@@ -180,6 +180,7 @@ static void count_write(struct journal *journal, const struct journal_write *wri
     uint64_t took_ns = sample->ended_ns - sample->started_ns;
     pthread_mutex_lock(&journal->lock);
     stats->frames++;
+    stats->synced_sequence = journal->synced + write->frame_count;
     for (unsigned i = 0; i < write->frame_count; i++) {
         stats->records += write->frames[i]->piece_count;
         stats->payload_bytes += write->frames[i]->length;

@@ -332,6 +332,12 @@ enum status file_link_count(struct file *file, uint64_t *count)
     return call_fails() || is_dead(file) ? STATUS_IO : STATUS_OK;
 }
 
+enum status file_device(struct file *file, uint64_t *device)
+{
+    *device = 1;
+    return is_dead(file) ? STATUS_IO : STATUS_OK;
+}
+
 enum status file_exists(const char *path, bool *exists)
 {
     bool fails = call_fails() || sim_disk->crashed || sim_disk->reads_fail;

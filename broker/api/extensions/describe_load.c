@@ -100,6 +100,21 @@ static void add_topics(struct request *request, struct arena *arena,
     }
 }
 
+static void add_journals(const struct broker *broker, struct arena *arena,
+                         struct describe_load_response *response)
+{
+    response->journals = arena_take(arena, (size_t)broker->dir_count, sizeof *response->journals);
+    for (int i = 0; i < broker->dir_count; i++) {
+        const struct data_dir *dir = &broker->dirs[i];
+        if (!data_dir_is_offline(dir) && (dir->link != NULL || dir->awaits_journal_move)) {
+            response->journals[response->journals_count++] =
+                (struct describe_load_response_journal){
+                    view_text(dir->path), view_text(dir->link != NULL ? dir->journal_path : ""),
+                    dir->journal_shares_device};
+        }
+    }
+}
+
 static void add_setup(struct request *request, struct arena *arena,
                       struct describe_load_response *response)
 {
@@ -108,6 +123,7 @@ static void add_setup(struct request *request, struct arena *arena,
     response->node_users = credentials_own_names(node_security_credentials(broker->security), arena,
                                                  &response->node_users_count);
     response->level_held_since_ms = atomic_load(&broker->node_level->held_since_ms);
+    add_journals(broker, arena, response);
     if (!request_may_quietly(request, request->home, ACL_DESCRIBE_CONFIGS, ACL_CLUSTER,
                              ACL_CLUSTER_NAME)) {
         return;

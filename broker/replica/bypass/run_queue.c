@@ -30,11 +30,17 @@ static void timer_expired(struct shard_timer *timer)
     wake(container_of(timer, struct run_queue, timer));
 }
 
-void run_queue_init(struct run_queue *queue, struct shard *shard)
+static bool is_configured(const struct config *config)
+{
+    return config_origin(config, CONFIG_OTTLA_JOURNAL_BYPASS_BYTES) != CONFIG_ORIGIN_DEFAULT;
+}
+
+/* A run would make a response wait for the data disk, which a journal device is there to avoid. */
+void run_queue_init(struct run_queue *queue, struct shard *shard, bool has_journal_device)
 {
     const struct config *config = shard->broker->config;
     size_t bytes = (size_t)config_int(config, CONFIG_OTTLA_JOURNAL_BYPASS_BYTES);
-    bool is_on = bytes > 0;
+    bool is_on = bytes > 0 && (!has_journal_device || is_configured(config));
     *queue = (struct run_queue){.shard = shard,
                                 .timer.run = timer_expired,
                                 .large_bytes = is_on ? bytes : SIZE_MAX,
@@ -89,8 +95,8 @@ static void follow_disk(struct shard_dir *dir)
     struct run_queue *queue = &dir->runs;
     const struct config *config = queue->shard->broker->config;
     struct journal_stats stats;
-    if (dir->journal == NULL || !queue->shard->broker->threaded ||
-        config_origin(config, CONFIG_OTTLA_JOURNAL_BYPASS_BYTES) != CONFIG_ORIGIN_DEFAULT) {
+    if (dir->journal == NULL || !queue->shard->broker->threaded || is_configured(config) ||
+        dir->data->link != NULL) {
         return;
     }
     journal_read_stats(dir->journal, &stats);

@@ -40,7 +40,7 @@ struct run_queue {
 };
 
 /* For a shard's part of a directory. */
-void run_queue_init(struct run_queue *queue, struct shard *shard);
+void run_queue_init(struct run_queue *queue, struct shard *shard, bool has_journal_device);
 
 /* Counts batches of at least `min_batch_bytes` that were appended (+) or are durable (-). */
 void run_queue_count(struct run_queue *queue, int64_t bytes);

@@ -128,7 +128,7 @@ static enum status write_files(struct log_job *job)
         return status;
     }
     if (*file == NULL) {
-        status = cache_file_create(log_dir_journal_path(dir_of(queue)->data->log_dir), file);
+        status = cache_file_create(dir_of(queue)->data->journal_path, file);
     }
     queue->file_status =
         status == STATUS_OK ? file_write(*file, queue->position, &part, 1) : status;

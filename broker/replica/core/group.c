@@ -593,6 +593,17 @@ static void start_raft(struct group *group, const struct group_start *start,
     }
 }
 
+/* The stamps of a journal device miss a copy of the data directory from just before a crash. */
+static void check_mark(const struct group *group, struct journal_boot *boot, uint64_t index)
+{
+    if (group->dir->data->link != NULL && boot != NULL && boot->mark > index &&
+        boot->mark != BOOT_ALL_KEPT) {
+        log_error("replica", "The checkpoint of %s is older than the journal, so %s must be an "
+                  "older copy.", GROUP_LABEL(group), group->dir->data->path);
+        boot->damaged = true;
+    }
+}
+
 static void open_stored(struct group *group, const struct group_start *start)
 {
     struct checkpoint checkpoint;
@@ -602,6 +613,9 @@ static void open_stored(struct group *group, const struct group_start *start)
     if (kept != STATUS_OK) {
         group->storage = kept;
         status = kept;
+    }
+    if (status == STATUS_OK) {
+        check_mark(group, boot, checkpoint.index);
     }
     group_members_begin(group, start, &checkpoint);
     bool checkpoint_is_lost = group_loss_of_checkpoint(group, start, status);

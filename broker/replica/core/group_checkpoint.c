@@ -202,13 +202,15 @@ void group_make_room(struct group *group)
     }
 }
 
-/* A running checkpoint usually frees the files, and the journal asks again if not. */
+/* A running checkpoint usually frees the files, and the journal asks again if not. A journal on
+ * another device stalls whenever the data disk is the limit, which more syncs would only lower. */
 void replicas_make_room(struct replicas *replicas, const uint64_t *group_ids, size_t count,
                         bool is_stalled)
 {
     for (size_t i = 0; i < count; i++) {
         struct group *group = replicas_group(replicas, group_ids[i]);
-        if (group != NULL && (is_stalled || !group->checkpoint.is_running)) {
+        bool repeats = is_stalled && group != NULL && group->dir->data->link == NULL;
+        if (group != NULL && (repeats || !group->checkpoint.is_running)) {
             group_make_room(group);
         }
     }

@@ -17,11 +17,12 @@ struct shard_dir {
     struct run_queue runs;
     struct cache_queue cache;
     struct write_latency latency;
-    struct list writes;  /* of this turn, not yet submitted to the journal */
-    struct list dirty;   /* partition groups that need a checkpoint, oldest first */
-    uint64_t written_ms; /* when a journal write of a replicated partition group last completed */
-    uint64_t offline_ms; /* when the shard learned of its failure */
-    bool is_detached;    /* an offline secondary directory: its replicas are placeholders */
+    struct list writes;   /* of this turn, not yet submitted to the journal */
+    struct list dirty;    /* partition groups that need a checkpoint, oldest first */
+    uint64_t written_ms;  /* when a journal write of a replicated partition group last completed */
+    uint64_t offline_ms;  /* when the shard learned of its failure */
+    uint64_t round_bytes; /* that the journal had written when all groups were last checkpointed */
+    bool is_detached;     /* an offline secondary directory: its replicas are placeholders */
 
     struct memory_usage backlog; /* memory/backlog.h */
     int64_t excess_bytes;        /* of that: unwritten batches */

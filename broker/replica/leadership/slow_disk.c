@@ -10,11 +10,13 @@
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/leadership/leadership.h"
 #include "broker/replica/leadership/write_latency.h"
+#include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "messages/errors.h"
 
 enum {
     STALLED_MS = 1500,
+    DATA_STALLED_MS = 10 * 1000, /* a hard disk's sync of many logs takes seconds */
     SLOW_FACTOR = 4,
     VERDICT_MS = 10 * 1000, /* outlasts the samples, so that one fast second does not end it */
 };
@@ -105,6 +107,32 @@ static void relieve(struct replicas *replicas, const struct shard_dir *dir, uint
     }
 }
 
+/* A journal on another device goes on while the data disk hangs, until memory is full. */
+static void check_data_stall(struct replicas *replicas, const struct shard_dir *dir,
+                             uint64_t now_ms)
+{
+    if (dir->data->link == NULL || atomic_load(&dir->data->stalled_ms) < DATA_STALLED_MS ||
+        !(log_shard_is_behind(dir->logs) || replay_limit_is_reached(dir))) {
+        return;
+    }
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        if (group->dir != dir || !group_is_replicated(group)) {
+            continue;
+        }
+        advertise_slow(group, now_ms);
+        if (group->leads && replicas_may_log(replicas, REPLICAS_LOG_STALL)) {
+            log_warn("replica",
+                     "Producers wait for %s, which makes no progress; transferring its "
+                     "leaderships. Check the disk.",
+                     dir->data->path);
+        }
+        if (group->leads) {
+            group_step(group,
+                       &(struct raft_event){.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE});
+        }
+    }
+}
+
 void slow_disk_compare(struct replicas *replicas, uint64_t now_ms)
 {
     const struct broker *broker = replicas->shard->broker;
@@ -116,6 +144,7 @@ void slow_disk_compare(struct replicas *replicas, uint64_t now_ms)
         if (dir->journal == NULL) {
             continue;
         }
+        check_data_stall(replicas, dir, now_ms);
         journal_read_stats(dir->journal, &stats);
         write_latency_sample(&dir->latency, stats.frames, stats.write_ns, now_ms);
         int32_t median_us = write_latency_median_us(&dir->latency);

@@ -101,6 +101,12 @@ static bool find_denied_path(const struct config *config, char path[PATH_MAX])
                        (const char *)directories[i].data);
         found = is_data_denied(path);
     }
+    directories = config_list(config, CONFIG_OTTLA_JOURNAL_DIRS, &count);
+    for (uint32_t i = 0; i < count && !found; i++) {
+        (void)snprintf(path, PATH_MAX, "%.*s", (int)directories[i].length,
+                       (const char *)directories[i].data);
+        found = is_data_denied(path);
+    }
     for (int i = 0; i < BROKER_CONFIG_COUNT && !found; i++) {
         found = is_store_denied(view_text(config_keys[i].name),
                                 config_text(config, (enum config_key)i), path);

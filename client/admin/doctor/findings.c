@@ -148,6 +148,26 @@ static void check_directory(struct exam *exam, const struct log_dir_info *dir)
     }
 }
 
+static void check_journal(struct exam *exam, const struct describe_load_response_journal *journal)
+{
+    const char *data_dir = text_of(exam->arena, journal->data_dir);
+    if (journal->path.length == 0) {
+        report(exam, SEVERITY_WARNING, "journal",
+               text_format(exam->arena,
+                           "ottla.journal.dirs is set, but the journal is still in %s.", data_dir),
+               "It moves at the first start at format level 8. Check the level with ottla cluster "
+               "upgrade, then restart the broker. See docs/journal-device.md.");
+    } else if (journal->shares_device) {
+        report(exam, SEVERITY_WARNING, "journal",
+               text_format(exam->arena,
+                           "The journal %s is on the file system of %s, so its syncs wait behind "
+                           "the logs' writes.",
+                           text_of(exam->arena, journal->path), data_dir),
+               "Name a directory on another device in ottla.journal.dirs, or remove that key. See "
+               "docs/journal-device.md.");
+    }
+}
+
 static double between(int64_t earlier, int64_t later)
 {
     return (double)later - (double)earlier;
@@ -163,7 +183,7 @@ static void check_syncs(struct exam *exam)
                            "acks=all wait for it.",
                            time.mean_ms),
                "Use a local SSD or a volume with more IOPS and throughput, and keep other programs "
-               "off that disk.");
+               "off that disk. Or give the journal a device of its own: docs/journal-device.md.");
     } else if (time.mean_ms >= LIMITING_SYNC_MS && time.busy_percent >= LIMITING_BUSY_PERCENT) {
         report(exam, SEVERITY_WARNING, "sync",
                text_format(exam->arena,
@@ -232,6 +252,9 @@ static void check_broker(struct exam *exam)
     check_divergence(exam, &broker->load);
     EACH(dir, broker->dirs) {
         check_directory(exam, dir);
+    }
+    EACH_FIELD(journal, broker->load.journals) {
+        check_journal(exam, journal);
     }
     EACH_FIELD(listener, broker->load.listeners) {
         check_listener(exam, listener);

@@ -186,7 +186,7 @@ static bool open_journal(struct world *world)
     world->damages = 0;
     memset(world->replayed_vote, 0, sizeof world->replayed_vote);
     memset(world->replayed_entry, 0, sizeof world->replayed_entry);
-    world->journal_settings.directory = log_dir_journal_path(world->dir);
+    world->journal_settings.directory = log_dir_journal_home(world->dir);
     enum status status = journal_open(&world->journal_settings, &handler, &world->journal);
     world_require(world, status == STATUS_OK || sim_disk_crashed(), "journal_open: %s",
         status_text(status));
