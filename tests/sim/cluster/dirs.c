@@ -50,10 +50,10 @@ bool file_watch_is_stalled(const char *directory)
 {
     const struct sim_node *node = node_current();
     int dir = 0;
-    while (strcmp(node->broker->dirs[dir].path, directory) != 0) {
+    while (dir < node->broker->dir_count && strcmp(node->broker->dirs[dir].path, directory) != 0) {
         dir++;
     }
-    return dirs_is_hung(node, dir);
+    return dir < node->broker->dir_count && dirs_is_hung(node, dir);
 }
 
 static void end_hangs(struct sim_node *node)

@@ -13,6 +13,7 @@
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/network.h"
+#include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
@@ -299,8 +300,11 @@ static void lose_disk(struct sim_node *node)
     if (node->broker == NULL || !may_lose_disk()) {
         return;
     }
-    node_kill(node, false);
-    node_lose_disk(node);
+    bool loses_all = node->broker->dirs[METADATA_DIR].link != NULL && world_chance(4);
+    if (loses_all || !journals_lose(node)) {
+        node_kill(node, false);
+        node_lose_disk(node);
+    }
     world_after(a_while_ns(3000), start_again, node, 0);
 }
 

@@ -32,6 +32,8 @@ struct sim_node {
     int elections_most;
     uint64_t admitted_bytes;     /* of what clients write at once; 0: as usual */
     unsigned controller_port;
+    unsigned journal_choice;     /* journals.h */
+    char lost_journals[80];      /* their ids */
     struct broker *broker;       /* null: it is down */
     unsigned life;               /* counts starts and ends */
     uint64_t start_ns;           /* of the process */

@@ -16,6 +16,7 @@
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/dirs.h"
+#include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/world.h"
@@ -97,7 +98,7 @@ void settings_move(struct sim_node *node)
 void settings_make(struct sim_node *node)
 {
     char own[OWN][LINE];
-    const char *overrides[FIXED + OWN + SIM_STORE_SETTINGS + OPERATOR_SETTINGS];
+    const char *overrides[FIXED + OWN + SIM_STORE_SETTINGS + OPERATOR_SETTINGS + JOURNALS_SETTINGS];
     config_free(node->config);
     write_quorum(own[0]);
     write_listeners(own[1], node);
@@ -132,6 +133,7 @@ void settings_make(struct sim_node *node)
     struct config_sources sources = {.overrides = overrides, .override_count = FIXED + OWN};
     sources.override_count += sim_store_settings(overrides + FIXED + OWN);
     sources.override_count += operator_settings(node->id, overrides + sources.override_count);
+    sources.override_count += journals_settings(node, overrides + sources.override_count);
     char why[CONFIG_WHY_BYTES];
     node->config = NULL;
     enum status status = config_load(&sources, &node->config, why);

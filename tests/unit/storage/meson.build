@@ -9,8 +9,8 @@ foreach name : ['checkpoint', 'file', 'kept_records', 'log_dir', 'log_recovery',
     timeout: 120)
 endforeach
 # These run on the simulated disk.
-foreach name : ['delay_schedule', 'journal', 'journal_scripts', 'journal_sizes', 'log_cleaner', 'log_crash',
-    'log_flips', 'log_gathering',
+foreach name : ['delay_schedule', 'journal', 'journal_move', 'journal_scripts', 'journal_sizes',
+    'log_cleaner', 'log_crash', 'log_flips', 'log_gathering',
     'log_transactions', 'log_unread', 'sim_disk', 'sim_image']
   test(name, executable('test_' + name, 'test_' + name + '.c', '../../sim/sim_disk.c',
     '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',

@@ -46,7 +46,7 @@ static void set_up(struct sim_log *f, uint64_t seed)
     struct log_dir *dir;
     sim_log_start(f, seed);
     OK(log_dir_open(&node, &dir));
-    OK(file_make_path(log_dir_journal_path(dir)));
+    OK(file_make_path(log_dir_journal_home(dir)));
     log_dir_close(dir);
     OK(file_make_path("/other"));
     f->settings.segment_bytes = 2000;

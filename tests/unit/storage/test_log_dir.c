@@ -166,7 +166,7 @@ START_TEST(partitions_are_found_and_leftovers_removed)
     struct log_dir_settings settings = {directory, 3, NULL};
     struct found found = {0};
     ck_assert_int_eq(log_dir_open(&settings, &dir), STATUS_OK);
-    ck_assert_int_eq(file_make_path(log_dir_journal_path(dir)), STATUS_OK);
+    ck_assert_int_eq(file_make_path(log_dir_journal_home(dir)), STATUS_OK);
     ck_assert_int_eq(file_make_directory(support_path(directory, "t-0")), STATUS_OK);
     ck_assert_int_eq(file_make_directory(support_path(directory, "my-topic-1-12")), STATUS_OK);
     ck_assert_int_eq(file_replace(support_path(directory, "my-topic-1-12/partition.metadata"),
@@ -197,7 +197,7 @@ START_TEST(the_owner_is_told_without_opening)
     ck_assert(!path_exists(settings.path));
     ck_assert_int_eq(log_dir_open(&settings, &dir), STATUS_OK);
     ck_assert(!state_of(settings.path).has_data);
-    ck_assert_int_eq(file_make_path(log_dir_journal_path(dir)), STATUS_OK);
+    ck_assert_int_eq(file_make_path(log_dir_journal_home(dir)), STATUS_OK);
     ck_assert(state_of(settings.path).has_data);
     ck_assert_int_eq(log_dir_check(&settings, &identity), STATUS_OK);
     ck_assert_int_eq(identity.node_id, 3);

@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "broker/quorum/history_guard.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/quorum/recovery/recovery_file.h"
 #include "cli/recover.h"
 #include "io/file_whole.h"
 #include "tests/sim/cluster/rollback/scenario.h"
@@ -52,20 +53,25 @@ static void restart_joining_nodes(void)
     }
 }
 
-/* Copies the broker's metadata directory to COPY_PATH on the controller's disk. */
-static void copy_directory(const struct sim_node *from, const struct sim_node *to)
+/* Copies the broker's metadata directory to COPY_PATH on the controller's disk, and its journal's
+ * folder into that. */
+static void copy_directory(const struct sim_node *from, const char *journal,
+                           const struct sim_node *to)
 {
     const struct sim_tree *tree = &from->disk->seen;
     node_enter_place(to->id);
     for (size_t i = 0; i < tree->count; i++) {
         const struct sim_name *name = &tree->names[i];
-        if (strncmp(name->path, "/data", strlen("/data")) != 0) {
+        const char *rest = strstr(name->path, "/journal-");
+        if (strncmp(name->path, "/data", strlen("/data")) == 0) {
+            rest = name->path + strlen("/data");
+        } else if (strncmp(name->path, journal, strlen(journal)) != 0) {
             continue;
         }
         char path[FILE_PATH_MAX];
         size_t size = name->inode->is_directory ? 0 : name->inode->seen.size;
         uint8_t *bytes = memory_new(size + 1);
-        snprintf(path, sizeof path, COPY_PATH "%s", name->path + strlen("/data"));
+        snprintf(path, sizeof path, COPY_PATH "%s", rest);
         if (size > 0) {
             sim_image_get(&name->inode->seen, 0, bytes, size);
         }
@@ -76,6 +82,15 @@ static void copy_directory(const struct sim_node *from, const struct sim_node *t
         free(bytes);
     }
     node_leave_place(to->id);
+}
+
+/* A crash in the last sync of a copy may leave it complete. */
+static bool is_recovered(void)
+{
+    struct history_recovery recovery;
+    enum recovery_state state;
+    return recovery_file_read("/data", &recovery, &state) == STATUS_OK && recovery.time_ms > 0 &&
+           state == RECOVERY_COMPLETE;
 }
 
 /* The operator repeats the command until it exits with 0. */
@@ -102,6 +117,7 @@ static void run_command(const struct sim_node *node, const char *from)
         free(said);
         sim_disk_crash();
         sim_disk_restart();
+        status = from != NULL && is_recovered() ? 0 : status;
         node_leave_place(node->id);
     }
 }
@@ -112,6 +128,8 @@ static void lose_controllers(void)
     struct sim_node *source = &cluster.nodes[CONTROLLERS + world_random(NODES - CONTROLLERS)];
     bool copies = world_chance(2);
     bool brokers_run = world_chance(2);
+    char journal[FILE_PATH_MAX];
+    snprintf(journal, sizeof journal, "%s", source->broker->dirs[METADATA_DIR].journal_path);
     for (int i = 0; i < NODES; i++) {
         struct sim_node *node = &cluster.nodes[i];
         if (i < CONTROLLERS || !brokers_run || (copies && node == source)) {
@@ -123,7 +141,7 @@ static void lose_controllers(void)
     }
     scenario_work(40, false);
     if (copies) {
-        copy_directory(source, first);
+        copy_directory(source, journal, first);
     }
     world_say("node %d is recovered%s", first->id, copies ? " from a broker" : "");
     run_command(first, copies ? COPY_PATH : NULL);
