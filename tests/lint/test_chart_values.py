@@ -48,6 +48,7 @@ MISTAKES = [
     ({"commonLabels": {"app.kubernetes.io/component": "broker"}}, "sets the label"),
     ({**SASL, "listeners": {"external": {"protocol": "SASL_SSL"}}}, "needs tls.enabled"),
     ({**TLS, **SASL, "listeners": {"internal": {"protocol": "SSL"}}}, "sasl.superUsers"),
+    ({"storage": {"journal": ON}}, "need storage.journal.size"),
     ({"restore": ON}, "needs restore.url"),
     ({"restore": {"url": "s3://b"}}, "need restore.enabled"),
 ]
@@ -111,6 +112,20 @@ def test_the_usual_values_reach_their_objects():
     assert pod["containers"][0]["envFrom"] == values["extraEnvFrom"]
     service = objects["Service/kafka"]["spec"]
     assert (service["type"], service["ports"][0]["port"]) == ("NodePort", 29092)
+
+
+def test_the_journal_volume_stays_mounted_while_the_journal_moves_back():
+    for is_enabled in (True, False):
+        journal = {"enabled": is_enabled, "size": "1Gi", "className": "fast"}
+        objects = render({"storage": {"journal": journal}})
+        spec = objects["StatefulSet/my-ottla"]["spec"]
+        _, claim = spec["volumeClaimTemplates"]
+        mount = {"name": claim["metadata"]["name"], "mountPath": "/journal"}
+        assert mount in spec["template"]["spec"]["containers"][0]["volumeMounts"]
+        assert claim["spec"]["storageClassName"] == "fast"
+        assert claim["spec"]["resources"] == {"requests": {"storage": "1Gi"}}
+        expected = "/journal/ottla" if is_enabled else None
+        assert settings(objects).get("ottla.journal.dirs") == expected
 
 
 def test_only_the_internal_protocol_is_fixed():

@@ -24,6 +24,10 @@ clusterDomain: cluster.local
 storage:
   size: 20Gi
   className: "" # the default StorageClass
+  journal: # a second volume, for the journal; see docs/journal-device.md
+    size: "" # such as 1Gi; no volume without it
+    className: ""
+    enabled: false # false moves the journal back to the first volume
 
 resources:
   requests: {cpu: 500m, memory: 1Gi}

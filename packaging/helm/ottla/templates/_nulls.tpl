@@ -15,7 +15,7 @@ cannot do without is its default. Each template begins with this. */}}
 {{- define "ottla.fallbacks" -}}
 image: {repository: ottla, pullPolicy: IfNotPresent}
 clusterDomain: cluster.local
-storage: {size: 20Gi}
+storage: {size: 20Gi, journal: {}}
 resources: {}
 rack: {enabled: false, label: topology.kubernetes.io/zone}
 spread: {zones: preferred, nodes: preferred}

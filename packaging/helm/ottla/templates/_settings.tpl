@@ -11,6 +11,9 @@ on `replicas` above 3, or scaling would restart every pod. */}}
 {{- $hosts := list $name $service (printf "%s.svc" $service) (include "ottla.host" .) }}
 cluster.id: {{ include "ottla.clusterId" . | quote }}
 log.dirs: /data/ottla
+{{- if .Values.storage.journal.enabled }}
+ottla.journal.dirs: /journal/ottla
+{{- end }}
 controller.quorum.voters: {{ join "," $voters }}
 controller.listener.names: CONTROLLER
 inter.broker.listener.name: INTERNAL

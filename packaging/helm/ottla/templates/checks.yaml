@@ -50,6 +50,11 @@
     {{- end }}
   {{- end }}
 {{- end }}
+{{- with $v.storage.journal }}
+  {{- if and (or .enabled .className) (not .size) }}
+    {{- fail "storage.journal.enabled and storage.journal.className need storage.journal.size." }}
+  {{- end }}
+{{- end }}
 {{- with $v.restore }}
   {{- if and .enabled (not (or .url $v.store.url $v.store.claim)) }}
     {{- fail "restore.enabled needs restore.url, store.url or store.claim." }}

@@ -131,6 +131,9 @@ spec:
           volumeMounts:
             {{- include "ottla.mounts" . | nindent 12 }}
             - {name: data, mountPath: /data}
+            {{- if .Values.storage.journal.size }}
+            - {name: journal, mountPath: /journal}
+            {{- end }}
             {{- if .Values.store.claim }}
             - {name: store, mountPath: /store}
             {{- end }}
@@ -163,3 +166,16 @@ spec:
         {{- with .Values.storage.className }}
         storageClassName: {{ quote . }}
         {{- end }}
+    {{- with .Values.storage.journal }}
+    {{- if .size }}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: journal}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ .size }}}}
+        {{- with .className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+    {{- end }}
+    {{- end }}
