@@ -103,6 +103,13 @@ def usage(pid):
     return (user + system) / TICKS, user / TICKS
 
 
+def remove_journals(overrides):
+    """Removes the folder that Setting.overrides() made, and no other."""
+    for key, _, path in (one.partition("=") for one in overrides):
+        if key == "ottla.journal.dirs" and "/ottla-journals-" in path:
+            shutil.rmtree(path, ignore_errors=True)
+
+
 class Broker:
     """What both brokers share."""
     name = ""
@@ -200,6 +207,10 @@ class Ottla(Broker):
 
     def exited(self):
         return self.process.poll() is not None
+
+    def wipe(self):
+        super().wipe()
+        remove_journals(self.overrides)
 
 
 class Kafka(Broker):

@@ -9,7 +9,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 
 import profiles
-from brokers import Ottla
+from brokers import Ottla, remove_journals
 from cluster import Cluster
 from failover_kafka import KafkaCluster
 from setting import Setting
@@ -62,7 +62,8 @@ def one_broker(setting: Setting, name: str, partitions: int) -> Iterator[Started
 def three_brokers(setting: Setting, name: str, partitions: int) -> Iterator[Started]:
     home = tempfile.tempdir = tempfile.mkdtemp(dir=setting.home)
     os.environ.update(OTTLA_BIN=binary(setting, name), OTTLA_LOG_DIR=home)
-    overrides = dict(one.split("=", 1) for one in setting.overrides())
+    own = setting.overrides()
+    overrides = dict(one.split("=", 1) for one in own)
     cluster = KafkaCluster(home) if name == "kafka" else Cluster(3, overrides)
     ports = [cluster[node].port for node in cluster]
     with ExitStack() as stack:
@@ -75,3 +76,4 @@ def three_brokers(setting: Setting, name: str, partitions: int) -> Iterator[Star
         leaders = [cluster.wait_leader(TOPIC, number) for number in range(partitions)]
         yield Started([cluster[n].pid for n in cluster], [cluster[n].port for n in leaders])
     shutil.rmtree(home)
+    remove_journals(own)

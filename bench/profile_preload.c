@@ -1,6 +1,7 @@
 /* Preloaded into a broker: gives it a simulated disk of its own, and a network with a delay.
  *
- *   PROFILE_DISK="SYNC_US IOPS MB_PER_S SERIAL"   0 is no limit; SERIAL=1: one flush at a time
+ *   PROFILE_DISK="SYNC_US IOPS MB_PER_S KIND"     0 is no limit; KIND is an enum kind
+ *   PROFILE_JOURNAL, PROFILE_JOURNAL_DIR          the same for a second disk, and its real path
  *   PROFILE_PORTS=" PORT PORT "                   connections to these go to delay_relay.c
  *
  * A call takes at least as long as the model says; the real disk still does the work. Direct writes
@@ -10,6 +11,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <pthread.h>
 #include <stdbool.h>
@@ -28,21 +30,35 @@
 enum { INODES = 65521, IO_BYTES = 256 * 1024, DIRTY_LIMIT_BYTES = 1 << 30 };
 enum { BURST_NS = 10 * 1000 * 1000, SECOND_NS = 1000 * 1000 * 1000 };
 
+enum kind { PARALLEL, SERIAL_FLUSHES, ROTATING };
+
+struct disk {
+    long sync_ns, io_ns, mb_per_s, kind;
+    long iops_free_ns, bandwidth_free_ns, flush_end_ns;
+    const long *last_file; /* under the head */
+    long dirty[INODES], dirty_bytes;
+};
+
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static long sync_ns, io_ns, mb_per_s, is_serial;
-static long iops_free_ns, bandwidth_free_ns, flush_end_ns;
-static long dirty[INODES], dirty_bytes;
+static struct disk data_disk, journal_disk;
+static const char *journal_dir;
+
+static void configure_disk(struct disk *disk, char *text)
+{
+    if (text != NULL) {
+        disk->sync_ns = strtol(text, &text, 10) * 1000;
+        long iops = strtol(text, &text, 10);
+        disk->io_ns = iops > 0 ? SECOND_NS / iops : 0;
+        disk->mb_per_s = strtol(text, &text, 10);
+        disk->kind = strtol(text, &text, 10);
+    }
+}
 
 __attribute__((constructor)) static void configure(void)
 {
-    char *text = getenv("PROFILE_DISK");
-    if (text != NULL) {
-        sync_ns = strtol(text, &text, 10) * 1000;
-        long iops = strtol(text, &text, 10);
-        io_ns = iops > 0 ? SECOND_NS / iops : 0;
-        mb_per_s = strtol(text, &text, 10);
-        is_serial = strtol(text, &text, 10);
-    }
+    configure_disk(&data_disk, getenv("PROFILE_DISK"));
+    configure_disk(&journal_disk, getenv("PROFILE_JOURNAL"));
+    journal_dir = getenv("PROFILE_JOURNAL_DIR");
 }
 
 static long max_of(long a, long b)
@@ -64,62 +80,99 @@ static void sleep_until(long time_ns)
     }
 }
 
-/* When the device has the bytes. Both limits are token buckets. Waiting flushes share the next. */
-static long submit(long bytes, long files, bool flushes)
+/* One thing at a time. Each file costs a seek, but a write that follows one to the same file
+ * does not, unless it is synced. */
+static long rotate(struct disk *disk, const long *file, long transfer_ns, long files, bool flushes)
+{
+    long seeks = file != NULL && file == disk->last_file ? 0 : files;
+    disk->last_file = file;
+    disk->bandwidth_free_ns = max_of(disk->bandwidth_free_ns, now_ns()) + transfer_ns +
+                              max_of(seeks, flushes ? 1 : 0) * disk->sync_ns;
+    return disk->bandwidth_free_ns;
+}
+
+/* Both limits are token buckets. Waiting flushes share the next. */
+static long queue(struct disk *disk, long transfer_ns, long ios, bool flushes)
 {
     long time_ns = now_ns();
-    pthread_mutex_lock(&lock);
-    iops_free_ns = max_of(iops_free_ns, time_ns - BURST_NS) + (files + bytes / IO_BYTES) * io_ns;
-    bandwidth_free_ns = max_of(bandwidth_free_ns, time_ns - BURST_NS) +
-                        (mb_per_s > 0 ? bytes * 1000 / mb_per_s : 0);
-    time_ns = max_of(time_ns, max_of(iops_free_ns, bandwidth_free_ns));
-    if (is_serial == 0) {
-        time_ns += sync_ns;
-    } else if (flushes) {
-        if (flush_end_ns - sync_ns < time_ns) {
-            flush_end_ns = max_of(flush_end_ns, time_ns) + sync_ns;
-        }
-        time_ns = flush_end_ns;
+    disk->iops_free_ns = max_of(disk->iops_free_ns, time_ns - BURST_NS) + ios * disk->io_ns;
+    disk->bandwidth_free_ns = max_of(disk->bandwidth_free_ns, time_ns - BURST_NS) + transfer_ns;
+    time_ns = max_of(time_ns, max_of(disk->iops_free_ns, disk->bandwidth_free_ns));
+    if (disk->kind == PARALLEL) {
+        return time_ns + disk->sync_ns;
     }
+    if (flushes && disk->flush_end_ns - disk->sync_ns < time_ns) {
+        disk->flush_end_ns = max_of(disk->flush_end_ns, time_ns) + disk->sync_ns;
+    }
+    return flushes ? disk->flush_end_ns : time_ns;
+}
+
+/* When the device has the bytes. `file` is null if they are of several. */
+static long submit(struct disk *disk, const long *file, long bytes, long files, bool flushes)
+{
+    long transfer_ns = disk->mb_per_s > 0 ? bytes * 1000 / disk->mb_per_s : 0;
+    pthread_mutex_lock(&lock);
+    long time_ns = disk->kind == ROTATING
+                       ? rotate(disk, file, transfer_ns, files, flushes)
+                       : queue(disk, transfer_ns, files + bytes / IO_BYTES, flushes);
     pthread_mutex_unlock(&lock);
     return time_ns;
 }
 
-/* Null for sockets and pipes. */
-static long *dirty_of(int fd)
+static struct disk *disk_of(int fd)
+{
+    char link[sizeof "/proc/self/fd/2147483647"];
+    char path[PATH_MAX];
+    if (journal_dir == NULL) {
+        return &data_disk;
+    }
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    size_t length = strlen(journal_dir);
+    bool is_journal = readlink(link, path, sizeof path) >= (ssize_t)length &&
+                      memcmp(path, journal_dir, length) == 0;
+    return is_journal ? &journal_disk : &data_disk;
+}
+
+/* Null for sockets and pipes, and on a disk that is not simulated. */
+static long *dirty_of(int fd, struct disk **disk)
 {
     struct stat info;
-    bool is_stored =
-        sync_ns > 0 && fstat(fd, &info) == 0 && (S_ISREG(info.st_mode) || S_ISDIR(info.st_mode));
-    return is_stored ? &dirty[info.st_ino % INODES] : NULL;
+    if (data_disk.sync_ns + journal_disk.sync_ns == 0 || fstat(fd, &info) != 0 ||
+        !(S_ISREG(info.st_mode) || S_ISDIR(info.st_mode))) {
+        return NULL;
+    }
+    *disk = disk_of(fd);
+    return (*disk)->sync_ns > 0 ? &(*disk)->dirty[info.st_ino % INODES] : NULL;
 }
 
 /* Returns the change that was possible. */
-static long add_dirty(long *bytes, long change)
+static long add_dirty(struct disk *disk, long *bytes, long change)
 {
     pthread_mutex_lock(&lock);
-    change = dirty_bytes + change > DIRTY_LIMIT_BYTES ? 0 : max_of(change, -*bytes);
+    change = disk->dirty_bytes + change > DIRTY_LIMIT_BYTES ? 0 : max_of(change, -*bytes);
     *bytes += change;
-    dirty_bytes += change;
+    disk->dirty_bytes += change;
     pthread_mutex_unlock(&lock);
     return change;
 }
 
 static long begin_write(int fd, size_t length)
 {
-    long *bytes = dirty_of(fd);
+    struct disk *disk = NULL;
+    long *bytes = dirty_of(fd, &disk);
     int flags = bytes != NULL ? fcntl(fd, F_GETFL) : 0;
-    if ((flags & (O_DSYNC | O_DIRECT)) != 0) {
-        return submit((long)length, 1, (flags & O_DSYNC) != 0);
+    if (bytes != NULL && (flags & (O_DSYNC | O_DIRECT)) != 0) {
+        return submit(disk, bytes, (long)length, 1, (flags & O_DSYNC) != 0);
     }
-    bool is_throttled = bytes != NULL && add_dirty(bytes, (long)length) == 0;
-    return is_throttled ? submit((long)length, 0, false) - sync_ns : 0;
+    bool is_throttled = bytes != NULL && add_dirty(disk, bytes, (long)length) == 0;
+    return is_throttled ? submit(disk, bytes, (long)length, 0, false) - disk->sync_ns : 0;
 }
 
 static long begin_sync(int fd, long max_bytes, bool flushes)
 {
-    long *bytes = dirty_of(fd);
-    return bytes != NULL ? submit(-add_dirty(bytes, -max_bytes), 1, flushes) : 0;
+    struct disk *disk = NULL;
+    long *bytes = dirty_of(fd, &disk);
+    return bytes != NULL ? submit(disk, bytes, -add_dirty(disk, bytes, -max_bytes), 1, flushes) : 0;
 }
 
 /* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): the C library's functions */
@@ -167,16 +220,17 @@ int fdatasync(int fd)
 int syncfs(int fd)
 {
     NEXT(syncfs);
+    struct disk *disk = disk_of(fd);
     long files = 0;
     pthread_mutex_lock(&lock);
-    long bytes = dirty_bytes;
+    long bytes = disk->dirty_bytes;
     for (int i = 0; i < INODES; i++) {
-        files += dirty[i] > 0 ? 1 : 0;
-        dirty[i] = 0;
+        files += disk->dirty[i] > 0 ? 1 : 0;
+        disk->dirty[i] = 0;
     }
-    dirty_bytes = 0;
+    disk->dirty_bytes = 0;
     pthread_mutex_unlock(&lock);
-    return sync_with(next, fd, submit(bytes, files, true));
+    return sync_with(next, fd, submit(disk, NULL, bytes, files, true));
 }
 
 int sync_file_range(int fd, off64_t position, off64_t length, unsigned flags)

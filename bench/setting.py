@@ -47,6 +47,9 @@ def parser(description, scenarios, has_sync=False):
         p.add_argument("--sync", choices=("both", "neither"),
                        help="which brokers sync before they acknowledge (default: only Ottla)")
         p.add_argument("--disk", choices=profiles.DISKS, help="a simulated disk for each broker")
+        p.add_argument("--journal", choices=["real", *profiles.DISKS],
+                       help="a device of its own for Ottla's journal: the real one, or simulated")
+        p.add_argument("--journal-dir", help="where that device is mounted (default: --dir)")
     p.add_argument("--dir", default="/var/tmp", help="where the data goes (a real disk)")
     p.add_argument("--commit", help="the commit the program was built from (default: the tree's)")
     p.add_argument("--no-history", action="store_true", help="do not add to history.csv")
@@ -97,6 +100,8 @@ class Setting:
     def __init__(self, options):
         self.options, self.brokers = options, []
         self.pairs = options.pairs or (1 if options.quick else 3)
+        if getattr(options, "journal_dir", None) and not options.journal:
+            options.journal = "real"
         if not os.access(options.ottla, os.X_OK):
             sys.exit("no broker at %s: meson setup --buildtype=release build && "
                      "ninja -C build ottla" % options.ottla)
@@ -106,9 +111,13 @@ class Setting:
         if getattr(self.options, "sync", None) == "both":
             os.environ["KAFKA_EXTRA"] = (
                 os.environ.get("KAFKA_EXTRA", "") + ";log.flush.interval.messages=1")
-        if profiles.label(self.options):
+        if profiles.is_simulated(self.options):
             print("# These figures are%s." % profiles.label(self.options).replace("-", " "))
         self.home = tempfile.mkdtemp(prefix="ottla-bench-", dir=self.options.dir)
+        self.journals = None
+        if getattr(self.options, "journal", None):
+            self.journals = tempfile.mkdtemp(prefix="ottla-journals-",
+                                             dir=self.options.journal_dir or self.home)
         return self
 
     def __exit__(self, *_):
@@ -117,7 +126,8 @@ class Setting:
         if self.options.keep:
             print("kept: " + self.home)
         else:
-            shutil.rmtree(self.home, ignore_errors=True)
+            for path in filter(None, (self.journals, self.home)):
+                shutil.rmtree(path, ignore_errors=True)
 
     def binary(self):
         """A copy of the program: a build meanwhile must not change what is measured."""
@@ -125,9 +135,12 @@ class Setting:
         return path if os.path.exists(path) else shutil.copy(self.options.ottla, path)
 
     def overrides(self):
-        """The settings of Ottla that the options ask for."""
+        """The settings of Ottla that the options ask for, with a new folder for journals."""
+        journal = ["ottla.journal.dirs=" + tempfile.mkdtemp(dir=self.journals)
+                   ] if self.journals else []
         is_unsynced = getattr(self.options, "sync", None) == "neither"
-        return (["ottla.write.caching=true"] if is_unsynced else []) + self.options.override
+        return (["ottla.write.caching=true"] if is_unsynced else []) + journal + \
+            self.options.override
 
     def ottla(self, directory="ottla", overrides=()):
         return self.own(Ottla(os.path.join(self.home, directory), self.binary(),
@@ -137,8 +150,7 @@ class Setting:
         return self.own(Kafka(os.path.join(self.home, "kafka"), kafka_cache()))
 
     def broker_env(self):
-        return profiles.broker_env(self.home, getattr(self.options, "disk", None),
-                                   getattr(self.options, "network_ms", 0))
+        return profiles.broker_env(self.home, self.options, self.journals)
 
     def own(self, broker):
         if isinstance(broker, Broker):
