@@ -48,6 +48,13 @@ static bool list_transactions(struct mirror_round *round, struct transaction_inf
     return admin_list_transactions(round->session->source, round->arena, &all, found);
 }
 
+/* The lookup creates __transaction_state. Without it, a producer of transaction version 2 would get
+ * retriable errors until its delivery timeout. A failed attempt is repeated in the next round. */
+static void start_coordinators(struct client *local, const char *transactional_id)
+{
+    client_connect(local, TO_TRANSACTION(transactional_id), 0, client_retry_start(local).deadline);
+}
+
 /* Kafka lists transactions from 3.0 on. */
 bool mirror_await_commits(struct mirror_round *round)
 {
@@ -61,6 +68,9 @@ bool mirror_await_commits(struct mirror_round *round)
         return failure.code == KAFKA_UNSUPPORTED_VERSION ||
                mirror_problem(session, NULL, "Cannot list the source's transactions",
                               failure.message);
+    }
+    if (found.count > 0) {
+        start_coordinators(session->local, found.items->id);
     }
     EACH(transaction, found) {
         if (strcmp(transaction->state, "PrepareCommit") == 0) {

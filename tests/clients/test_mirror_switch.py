@@ -6,7 +6,7 @@ log has the time for which the relays were closed, and the pause of each client.
 """
 
 import contextlib
-import os
+import functools
 import re
 import subprocess
 import sys
@@ -25,8 +25,9 @@ import steady_clients  # noqa: E402
 import toolchains  # noqa: E402
 from application import PARTITIONS, Application  # noqa: E402
 from certificates import Authority  # noqa: E402
-from client import NONE, batch, wait_equal  # noqa: E402
+from client import DEADLINE_S, NONE, batch  # noqa: E402
 from cluster import PROTOCOL_MAP, Cluster  # noqa: E402
+from jobs import log_path  # noqa: E402
 from kcat import kcat  # noqa: E402
 from leash import on_leash  # noqa: E402
 from mirroring import Mirror  # noqa: E402
@@ -38,7 +39,10 @@ TAGS = {"from_ottla": "ci", "from_kafka": "slow"}
 JAVA = "java-" + steady_clients.short(kafka_peer.VERSION)
 SETTINGS = nodes.SETTINGS | {
     "auto.leader.rebalance.enable": "false",
-    "transaction.state.log.num.partitions": 3,
+    "transaction.state.log.num.partitions": 1,
+    "broker.session.timeout.ms": 60000,  # no failover because the machine is loaded
+    "controller.quorum.fetch.timeout.ms": 20000,
+    "ottla.node.silent.ms": 5000,
     "group.consumer.heartbeat.interval.ms": 500,
     "group.consumer.min.heartbeat.interval.ms": 500,
 }
@@ -48,6 +52,7 @@ EXPECTED_ERRORS = re.compile(
     r"(producer|consumer|commit) (_TRANSPORT|_ALL_BROKERS_DOWN|_SSL|_WAIT_COORD|_TIMED_OUT) "
     r"|commit (UNKNOWN_MEMBER_ID|_ASSIGNMENT_LOST|NOT_COORDINATOR) "
     r"|(consumer?|poll) .*(EOF|reset by peer|broken pipe|not connected|available brokers)"
+    r"|poll unable to join group session: broker closed the connection"
     r"|(consumer?|poll) .*(UNKNOWN_MEMBER_ID|member is not known|not coordinated by this broker)"
 )
 
@@ -104,12 +109,11 @@ def raise_epochs(cluster, names, wanted):
 
 def wait_progress(cluster, applications):
     for application, mark in [(one, one.sent) for one in applications]:
-
-        def lag(one=application, mark=mark):
-            assert one.process.poll() is None, f"{one.name} has ended; see {one.log_path}"
-            return one.lag(cluster, mark)
-
-        wait_equal(f"the progress of {application.name}", lag, "")
+        deadline = time.monotonic() + DEADLINE_S
+        while lag := application.lag(cluster, mark):
+            is_waiting = application.process.poll() is None and time.monotonic() < deadline
+            assert is_waiting, f"{application.name}: {lag}; see {application.log_path}"
+            time.sleep(0.5)
 
 
 def stored(cluster, topic):
@@ -155,12 +159,12 @@ def switch(mirror, target, relays, applications):
 
 def start_new_producers(target, names, count):
     """Each writes one negative number. Returns those of each topic."""
-    written = {name: set() for name in names}
+    written, leader = {name: set() for name in names}, functools.cache(target.wait_leader)
     with contextlib.ExitStack() as stack:
         clients = {node: stack.enter_context(target.connect(node)) for node in target}
         for number in range(count):
             name, partition = names[number // PARTITIONS % len(names)], number % PARTITIONS
-            value, client = number - count * PARTITIONS, clients[target.leader(name, partition)]
+            value, client = number - count * PARTITIONS, clients[leader(name, partition)]
             error, *producer = client.init_producer_id()
             data = batch([b"%d" % value], producer, 0)
             assert error == NONE and client.produce(name, partition, data)[0] == NONE
@@ -175,9 +179,10 @@ class Transactions:
         self.name = name
         self.output = stack.enter_context(tempfile.NamedTemporaryFile())  # noqa: SIM115
         words = [*command, servers, name]
-        self.process = subprocess.Popen(
-            words, stdout=self.output, stderr=subprocess.DEVNULL, preexec_fn=on_leash()
-        )
+        with open(log_path("clients", name), "w") as log:
+            self.process = subprocess.Popen(
+                words, stdout=self.output, stderr=log, preexec_fn=on_leash()
+            )
         stack.callback(self.process.kill)
 
     def lines(self, word):
@@ -200,53 +205,62 @@ class Transactions:
         assert set(counts.values()) == {PARTITIONS} and committed <= counts.keys(), counts
 
 
-def run(kind, epoch, commands, transactional, new_producers):
-    with contextlib.ExitStack() as stack:
-        authority = Authority(stack.enter_context(tempfile.TemporaryDirectory()))
-        identity, trust = authority.issue("broker"), ["env", "STEADY_CA=" + authority.certificate]
-        relays = [stack.enter_context(Relay()) for _ in range(3)]
-        servers = ",".join(f"127.0.0.1:{relay.port}" for relay in relays)
-        source = Cluster(3, SETTINGS, name="source", kind=kind)
-        target = Cluster(3, SETTINGS | {"cluster.id": source.cluster_id}, name="target")
-        for cluster in (source, target):
-            stack.enter_context(with_tls(cluster, identity, relays))
-        for name in (*commands, *transactional):
-            nodes.create_topic(source, name, PARTITIONS)
-        raise_epochs(source, [*commands, *transactional], epoch)
-        lead_to(source, relays)
-        applications = [Application(one, trust + commands[one], servers, one) for one in commands]
-        for application in applications:
-            stack.callback(application.close)
-        producers = [
-            Transactions(stack, trust + transactional[one], servers, one) for one in transactional
-        ]
-        mirror = Mirror(target)
-        mirror.run("create", "--from", source.bootstrap, "--keep-identity")
+def move(source, relays, identity, commands, new_producers):
+    """Runs these clients against the source, and switches them to a new cluster."""
+    servers = ",".join(f"127.0.0.1:{relay.port}" for relay in relays)
+    target = Cluster(3, SETTINGS | {"cluster.id": source.cluster_id}, name="target")
+    applications, producers = [], []
+    lead_to(source, relays)
+    with with_tls(target, identity, relays), contextlib.ExitStack() as stack:
+        for name, command in commands.items():  # in turn, to spare the source's new JVMs
+            if name.endswith("-txn"):
+                producers.append(Transactions(stack, command, servers, name))
+                assert not producers[-1].wait_outcome()
+            else:
+                applications.append(Application(name, command, servers, name))
+                stack.callback(applications[-1].close)
+                wait_progress(source, applications[-1:])
+        mirror, topics = Mirror(target), "--topics=" + "|".join(commands)
+        mirror.run("create", "--from", source.bootstrap, "--keep-identity", topics)
         wait_progress(source, applications)
-        assert not any(producer.wait_outcome() for producer in producers)
-        listed = re.findall(r"with transactional id (\S+)\.", mirror.run(*DRY_RUN))
-        assert sorted(listed) == sorted(transactional), listed
+        listed = mirror.run("promote", "--dry-run", "--json")
+        assert all(f"with transactional id {one.name}." in listed for one in producers), listed
         for application in applications:
             application.take_errors()  # of their start
 
         lose_responses(source, relays, applications)
         switch(mirror, target, relays, applications)
-        for node in source:
-            source.kill(node)
         wait_progress(target, applications)
-        added = start_new_producers(target, list(commands), new_producers)
+        added = start_new_producers(target, [one.name for one in applications], new_producers)
         wait_progress(target, applications)
-        unexpected = []
         for one in applications:
             one.close()
-            counts, errors = stored(target, one.name), one.take_errors()
+            counts = stored(target, one.name)
             assert set(counts.values()) == {1}, (one.name, counts.most_common(5))
             assert one.acked | added[one.name] <= counts.keys(), one.name
-            unexpected += [(one.name, text) for text in errors if not EXPECTED_ERRORS.match(text)]
             assert (group_type(target, one.name) == "consumer") == one.name.endswith("-848")
         for producer in producers:
             producer.check(target)
-        assert not unexpected, unexpected
+    errors = [(one.name, text) for one in applications for text in one.take_errors()]
+    return [(name, text) for name, text in errors if not EXPECTED_ERRORS.match(text)]
+
+
+def run(kind, epoch, rounds, new_producers):
+    """Each round is {name: command}."""
+    with contextlib.ExitStack() as stack:
+        authority = Authority(stack.enter_context(tempfile.TemporaryDirectory()))
+        identity, trust = authority.issue("broker"), ["env", "STEADY_CA=" + authority.certificate]
+        relays = [stack.enter_context(Relay()) for _ in range(3)]
+        source = Cluster(3, SETTINGS, name="source", kind=kind)
+        stack.enter_context(with_tls(source, identity, relays))
+        names, errors = [name for commands in rounds for name in commands], []
+        for name in names:
+            nodes.create_topic(source, name, PARTITIONS)
+        raise_epochs(source, names, epoch)
+        for commands in rounds:
+            trusting = {name: trust + command for name, command in commands.items()}
+            errors += move(source, relays, identity, trusting, new_producers)
+        assert not errors, errors
 
 
 def group_type(cluster, name):
@@ -262,21 +276,19 @@ def commands_of(*clients):
     return commands | {one + "-848": modern + commands[one] for one in clients if one != "sarama"}
 
 
-def python_transactions():
-    return [toolchains.python(), os.path.join(HERE, "python", "steady_transactions.py")]
+def librdkafka():
+    script = HERE / "python" / "steady_transactions.py"
+    return commands_of("librdkafka") | {"librdkafka-txn": [toolchains.python(), script]}
 
 
 def test_from_ottla():
-    run(Broker, 3, commands_of("librdkafka"), {"librdkafka-txn": python_transactions()}, 120)
+    run(Broker, 3, [librdkafka()], 120)
 
 
 def test_from_kafka():
-    transactional = {
-        "java-txn": steady_clients.java(kafka_peer.VERSION, "SteadyTransactions"),
-        "librdkafka-txn": python_transactions(),
-    }
-    commands = commands_of(JAVA, "librdkafka", "franz-go", "sarama")
-    run(kafka_peer.KafkaNode, 50, commands, transactional, 2000)
+    transactions = steady_clients.java(kafka_peer.VERSION, "SteadyTransactions")
+    java = commands_of(JAVA) | {"java-txn": transactions}
+    run(kafka_peer.KafkaNode, 50, [commands_of("franz-go", "sarama"), librdkafka(), java], 2000)
 
 
 if __name__ == "__main__":

@@ -128,7 +128,6 @@ def test_a_transaction_does_not_continue():
             "The producer with transactional id billing.",
         ]
         mirror.run("promote")
-        TransactionalProducer(new, "loads the coordinators")
         retry = batch([b"half"], (producer.id, producer.epoch), 0, flags=TRANSACTIONAL)
         fields = {"transactionalId": "billing"}
         ids = {"producerId": producer.id, "producerEpoch": producer.epoch}
