@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import metrics
 import sasl
+import tiering
 from client import NONE, Client, batch, produce_one, read_batches, until
 from cluster import Cluster, new_cluster_id
 from histories import SNAPSHOTS
@@ -204,6 +205,41 @@ def test_three_nodes_after_a_forced_promotion():
             target.give_lead("t", 0, node)
             assert identity(target[node])[1] > epoch
             assert epoch_end(target[node], epoch) == (epoch, 1)
+
+
+def test_three_nodes_with_tiers_caching_and_compaction():
+    """Retries and the source's epochs still work after uploads and a rolling restart, with two
+    replicas and shared partition groups."""
+    topics = {
+        "t": {"segment.bytes": 1 << 20, "segment.ms": 100},
+        "cached": {"write.caching": "true"},
+        "compacted": {"cleanup.policy": "compact"},
+    }
+    shared = SMALL | {"cluster.id": new_cluster_id()}
+    own = {"default.replication.factor": 2, "ottla.topic.partition.groups": 2}
+    with (
+        tiering.directory() as store,
+        Broker(shared) as source,
+        Client(source.port) as old,
+        tiering.new_cluster(3, shared | own | store.settings) as target,
+    ):
+        producer = old.init_producer_id()[1:]
+        batches = [batch([b"%d" % number], producer, number, key=b"k") for number in range(4)]
+        for topic, configs in topics.items():
+            old.create_topic(topic, 5, **configs)
+            assert all(old.produce(topic, 0, data)[0] == NONE for data in batches[:3])
+        Mirror(target).create(source, "--keep-identity").run("promote")
+        log = tiering.Log(target, "t")
+        log.alter(**tiering.TIERED)
+        assert [target.produce(topic, 0, batches[3]) for topic in topics] == [3] * 3
+        log.fill(54).wait_remote(5)
+        for node in target:
+            target.restart(node)
+            target.wait_brokers(3)
+        for topic in topics:
+            assert [target.produce(topic, 0, data) for data in batches[1:]] == [1, 2, 3], topic
+        log.offset()
+        assert epoch_end(target[log.leader()], 1) == (1, 3)
 
 
 def test_a_commit_without_its_markers_holds_the_promotion():
