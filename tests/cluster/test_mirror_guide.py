@@ -78,6 +78,7 @@ def test_moving_in_from_kafka_and_back():
     move_in_and_back(KafkaBroker)
 
 
+@cases.tag("ci")
 def test_switching_running_clients():
     shared = SMALL | {"cluster.id": new_cluster_id()}
     with Broker(shared) as kafka, Broker(shared) as ottla:

@@ -22,7 +22,7 @@ from ottla import Broker
 from relay import Relay
 from transactional import TRANSACTIONAL, TransactionalProducer
 
-TAGS = {"three_nodes_*": "ci", "a_commit_*": "ci"}
+TAGS = {"three_nodes_*": "ci", "a_*": "ci", "another_*": "ci"}
 
 UNKNOWN_MEMBER_ID, OUT_OF_ORDER_SEQUENCE = 25, 45
 INVALID_PRODUCER_ID_MAPPING, GROUP_ID_NOT_FOUND = 49, 69
