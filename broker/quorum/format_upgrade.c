@@ -162,6 +162,7 @@ static void done(struct metadata_command *command, int16_t error)
     void (*then)(struct broker *) = upgrade->then;
     assert(upgrade->is_pending);
     upgrade->is_pending = false;
+    upgrade->next_log_ms = 0; /* the reason why the level stays may have changed */
     upgrade->then = NULL;
     if (error != KAFKA_NONE && error != KAFKA_NOT_CONTROLLER) {
         upgrade->retry_ms = clock_monotonic_ms() + RETRY_MS;

@@ -29,7 +29,7 @@ from test_level6 import check, new_cluster, start_over
 from test_rolling import under_load, upgrade_node, wait_in_sync
 from tiering import Log, numbered
 
-TAGS = {"*_under_load_*": "slow", "*_level6_*": "slow"}
+TAGS = {"*_under_load_*": "slow", "killed_level6_*": "slow"}
 
 HELD = {"ottla.format.level.auto": "false"}
 DAY_MS = 86400000
@@ -145,6 +145,7 @@ def finalize(release):
             until("the obstacle", lambda text=obstacle: text in upgrade_command(cluster[2]))
             assert obstacle in upgrade_command(cluster[2], "--finalize", status=1)
         assert not reminders(cluster, 8)
+        wait_log(cluster[1], "newer features stay off: node")
         replace(cluster, 3, None)
         wait_log(cluster[1], "until you run `ottla cluster upgrade --finalize`")
         shown = json.loads(upgrade_command(cluster[2], "--json"))
