@@ -119,15 +119,21 @@ def test_ottla_does_not_append_to_a_linked_segment():
             assert len(list(Path(broker.data_dir).glob("t-0/*.log"))) == 2
 
 
-def test_cached_writes_are_exported_and_a_copy_shares_no_file():
-    with Broker(SETTINGS | {"ottla.write.caching": "true"}) as broker:
+def test_cached_writes_on_a_journal_device_are_exported_and_a_copy_shares_no_file():
+    broker = Broker(SETTINGS | {"ottla.write.caching": "true"})
+    device = Path(broker.own_dir, "device")
+    device.mkdir()
+    broker.overrides["ottla.journal.dirs"] = device
+    with broker:
         brokers = Brokers([broker])
         brokers.create("t", flush_ms=10000, internal_segment_bytes=1000)
         for _ in range(9):
             brokers.produce("t", 0, batch([bytes(300)]))
         records = brokers.read("t")
         broker.kill9()
+        assert list(device.rglob("*.cache1"))
         export_node(broker, "--copy")
+        del broker.overrides["ottla.journal.dirs"]
         assert {one.stat().st_nlink for one in targets(broker)[0].glob("*/*")} == {1}
         with successor(broker) as node:
             assert Brokers([node]).read("t") == records
