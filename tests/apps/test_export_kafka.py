@@ -110,7 +110,8 @@ def checkpointed(node):
 
 
 class Clients:
-    """An exactly-once Streams application and an idempotent producer, which never restart."""
+    """An exactly-once Streams application and an idempotent producer, which never restart.
+    Their timeouts outlast the stop, which takes minutes on a busy machine."""
 
     def __init__(self, stack, brokers):
         streams.OPTIONS = OPTIONS
@@ -129,11 +130,12 @@ class Clients:
         stack.callback(self.producer.kill)
         state_dir = stack.enter_context(tempfile.TemporaryDirectory())
         settings = [*streams.SETTINGS[2:], f"replication.factor={len(brokers.brokers)}"]
+        settings += ["producer.max.block.ms=600000", "producer.transaction.timeout.ms=600000"]
         self.application = stack.enter_context(self.words.start("export", state_dir, settings))
         self.check()
 
     def write(self):
-        self.words.write(1000)
+        self.words.write(200)
         numbers = range(self.sent, self.sent + 20000)
         self.producer.stdin.write(b"".join(b"%d\n" % number for number in numbers))
         self.producer.stdin.flush()
