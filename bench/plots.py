@@ -7,6 +7,7 @@ The plots have an opaque white background, so that they are legible on dark page
 
 import csv
 import os
+import statistics
 import sys
 from typing import Any
 
@@ -17,10 +18,14 @@ from matplotlib.ticker import NullLocator
 from headlines import COSTS, RATES, RETENTION, Headline, History
 
 # mypy takes the module of the same name in tests/lib for this one.
-from results import SERIES  # type: ignore[attr-defined]
+from results import CURVES, SERIES, STARVED_BUSY  # type: ignore[attr-defined]
 
 BLUE, ORANGE, GREY, GRID = "#1f6fb4", "#c8570f", "#555555", "#e4e4e4"
 BROKERS = {"ottla": ("Ottla", BLUE), "kafka": ("Kafka", ORANGE)}
+CURVE_BROKERS = BROKERS | {
+    "kafka_synced": ("Kafka with syncs", "#7a3e9d"),
+    "baseline": ("baseline", GREY),
+}
 MARKERS = {"disk": "s", "null server": "D"}
 TICKS = (0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100)
 PANELS = {
@@ -42,9 +47,11 @@ STYLE = {
 }
 
 
-def add_legend(figure: Figure, axes: Any) -> None:
-    handles, labels = axes.get_legend_handles_labels()
-    unique = dict(zip(labels, handles, strict=True))
+def add_legend(figure: Figure, *panels: Any) -> None:
+    unique: dict[str, Any] = {}
+    for axes in panels:
+        handles, labels = axes.get_legend_handles_labels()
+        unique.update(zip(labels, handles, strict=True))
     figure.legend(unique.values(), unique.keys(), loc="outside lower center", ncols=len(unique))
 
 
@@ -107,6 +114,47 @@ def draw_series(path: str) -> Figure | None:
     return figure
 
 
+def draw_curve(axes: Any, points: list[dict[str, str]], column: str) -> None:
+    """The median of the runs at each rate. A hollow point had no idle CPU time left."""
+    for broker, (name, color) in CURVE_BROKERS.items():
+        by_rate: dict[int, list[dict[str, str]]] = {}
+        for point in points:
+            if point["broker"] == broker:
+                by_rate.setdefault(int(point["rate"]), []).append(point)
+        rates = sorted(by_rate)
+        latencies, busy = (
+            [statistics.median(float(one[key]) for one in by_rate[rate]) for rate in rates]
+            for key in (column, "machine_busy")
+        )
+        if rates:
+            axes.plot(rates, latencies, color=color, label=name)
+            faces = ["white" if share >= STARVED_BUSY else color for share in busy]
+            axes.scatter(rates, latencies, 16, faces, edgecolors=color, zorder=3)
+    axes.axhline(100, color=GREY, linewidth=0.8, linestyle=":")
+    axes.set(xscale="log", yscale="log")
+    axes.grid()
+
+
+def draw_curves(path: str) -> Figure | None:
+    if not os.path.exists(path):
+        return None
+    with open(path, newline="") as file:
+        points = list(csv.DictReader(file))
+    scenarios = sorted({point["scenario"] for point in points})
+    figure = Figure(figsize=(7.5, 1 + 2 * len(scenarios)), layout="constrained")
+    panels = figure.subplots(len(scenarios), 2, sharex=True, sharey=True, squeeze=False)
+    for row, scenario in zip(panels, scenarios, strict=True):
+        own = [point for point in points if point["scenario"] == scenario]
+        for axes, kind in zip(row, ("publish", "end_to_end"), strict=True):
+            draw_curve(axes, own, kind + "_p99_ms")
+            axes.set_title(f"{scenario}\n{kind.replace('_', '-')} p99, ms", loc="left", fontsize=9)
+    for axes in panels[-1]:
+        axes.set_xlabel("records/s")
+    figure.suptitle("Latency at a fixed rate; at a hollow point the CPUs were full", fontsize=10)
+    add_legend(figure, *panels[:, 0])
+    return figure
+
+
 def main(history_file: str, directory: str, suffix: str, commit: str = "") -> None:
     matplotlib.rcParams.update(STYLE)
     history = History(history_file, commit)
@@ -115,6 +163,7 @@ def main(history_file: str, directory: str, suffix: str, commit: str = "") -> No
         "rate": draw_ratios(history, RATES, "Rate relative to Kafka (higher is better)"),
         "cpu": draw_ratios(history, COSTS, "Broker CPU time relative to Kafka (lower is better)"),
         "retention": draw_series(series) if history.measured(RETENTION) else None,
+        "production": draw_curves(os.path.join(os.path.dirname(history_file), CURVES)),
     }
     os.makedirs(directory, exist_ok=True)
     for name, figure in figures.items():

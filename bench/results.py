@@ -21,6 +21,8 @@ import profiles
 HERE = os.path.dirname(os.path.abspath(__file__))
 HISTORY = os.path.join(HERE, "history.csv")
 SERIES = "retention.csv"   # the time series of bench/retention, next to the history
+CURVES = "production.csv"  # the points of bench/production, likewise
+STARVED_BUSY = 0.9         # from this share of busy CPU time on, a broker lacks some
 COLUMNS = ["date", "commit", "machine", "settings", "scenario", "metric", "pairs", "ottla", "kafka",
            "ratio_median", "ratio_min", "ratio_max"]
 
@@ -102,7 +104,7 @@ def git(*words):
 def commit():
     """The commit measured; a plus sign where the tree had changes outside the history file."""
     dirty = git("status", "--porcelain", "--untracked-files=no", ":/", ":!" + HISTORY,
-                ":!" + os.path.join(HERE, SERIES))
+                ":!" + os.path.join(HERE, SERIES), ":!" + os.path.join(HERE, CURVES))
     return git("rev-parse", "--short=10", "HEAD") + ("+" if dirty else "")
 
 
@@ -207,6 +209,12 @@ def history_path(options):
     return getattr(options, "history", None) or HISTORY
 
 
+def suffix_of(options):
+    """Tells a scenario with these options from the plain one."""
+    sync = getattr(options, "sync", None)
+    return ("-sync-" + sync if sync else "") + profiles.label(options)
+
+
 def append_history(rows, options):
     """Adds rows to the history, with Ottla's further settings; a new file gets its heading."""
     stamp = {"date": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
@@ -220,7 +228,5 @@ def append_history(rows, options):
             writer.writeheader()
         for row in rows:
             shown = {k: figure(v) if isinstance(v, float) else v for k, v in row.items()}
-            if getattr(options, "sync", None):
-                shown["scenario"] += "-sync-" + options.sync
-            shown["scenario"] += profiles.label(options)
+            shown["scenario"] += suffix_of(options)
             writer.writerow({**stamp, **shown})
