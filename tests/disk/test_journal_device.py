@@ -13,6 +13,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import exporting
 import kafka_files
 import log_dirs
 import metrics
@@ -302,6 +303,20 @@ def test_an_undo_of_a_takeover_removes_the_journal():
         assert kafka_files.contents(broker.data_dir) == before and not os.listdir(broker.root)
         broker.start()
         assert values(broker) == [b"old"] and rings(broker) == ["fast"]
+
+
+def test_an_export_has_the_records_of_the_journal():
+    with new_broker() as broker:
+        create(broker)
+        broker.fault("STALL")
+        produce(broker, b"only in the journal")
+        broker.kill9()
+        os.rename(broker.root, broker.root + ".away")
+        assert "is missing" in exporting.export_node(broker, status=1)
+        os.rename(broker.root + ".away", broker.root)
+        exporting.export_node(broker)
+        segments = exporting.targets(broker)[0].glob("t-0/*.log")
+        assert b"only in the journal" in b"".join(map(Path.read_bytes, segments))
 
 
 @contextlib.contextmanager
