@@ -232,8 +232,11 @@ def test_a_copied_data_directory_does_not_take_the_journal_of_its_original():
 def test_no_acknowledgement_waits_for_the_data_disk():
     with new_broker() as broker, Client(broker.port) as client:
         client.create_topic("t")
-        broker.fault("STALL")
+        segment = Path(broker.data_dir, "t-0", "0" * 20 + ".log")
         for offset in range(10):
+            if offset == 5:  # only a segment that is on the disk could take placed batches
+                until("the segment", lambda: segment.exists() and segment.stat().st_size > 2 << 20)
+                broker.fault("STALL")
             assert client.produce("t", 0, batch([b"x"], tail=LARGE)) == (NONE, offset)
         assert client.list_offset("t", 0)[2] == 10
         broker.kill9()
