@@ -21,6 +21,7 @@
 #include "base/status.h"
 #include "broker/net/mailbox.h"
 #include "broker/net/shard_counters.h"
+#include "broker/net/shard_map.h"
 #include "broker/node.h"
 
 struct shard {
@@ -166,7 +167,7 @@ void shard_close(struct shard *shard);
 /* Where the partition group lives. */
 static inline struct shard *broker_shard_of(const struct broker *broker, uint64_t group)
 {
-    return &broker->shards[group % (unsigned)broker->shard_count];
+    return &broker->shards[shard_map_of(group, (unsigned)broker->shard_count)];
 }
 
 enum { SHARD_TICK_MS = 50, SHARD_IDLE_MS = 250, SHARD_SLICE_MS = 10 };

@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/net/shard_map.h"
 
 #define TABLE_GROUPS ((uint64_t)DIRECTORY_PAGE_GROUPS * DIRECTORY_TABLE_PAGES)
 
@@ -127,12 +128,12 @@ struct group_leader directory_get(const struct directory *directory, uint64_t gr
     return (struct group_leader){(int32_t)(packed >> 32), (int32_t)packed};
 }
 
-uint64_t directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
-                            int32_t leader)
+uint64_t directory_next_led(const struct directory *directory, uint64_t from, unsigned shard,
+                            unsigned shard_count, int32_t leader)
 {
-    uint64_t group = from;
     uint64_t end = atomic_load(&directory->group_end);
-    assert(leader >= 0 && step > 0);
+    assert(leader >= 0 && shard < shard_count);
+    uint64_t group = shard_map_next(from, shard, shard_count);
     while (group < end) {
         uint64_t skipped = 1;
         if (table_of(directory, group) == NULL) {
@@ -142,7 +143,7 @@ uint64_t directory_next_led(const struct directory *directory, uint64_t from, ui
         } else if (directory_get(directory, group).leader == leader) {
             return group;
         }
-        group += skipped <= step ? step : (skipped + step - 1) / step * step;
+        group = shard_map_next(group + skipped, shard, shard_count);
     }
     return DIRECTORY_NO_GROUP;
 }

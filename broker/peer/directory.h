@@ -64,10 +64,10 @@ void directory_set_told(struct directory *directory, uint64_t group_id, int32_t 
 void directory_set_ended(struct directory *directory, uint64_t group_id, int32_t leader,
                          int32_t epoch);
 
-/* The first of the groups from, from + step, ... that the node is known to lead, or
- * DIRECTORY_NO_GROUP. It reads no other entries. */
-uint64_t directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
-                            int32_t leader);
+/* The first group at or above `from` that the node is known to lead, or DIRECTORY_NO_GROUP. It
+ * reads only the entries of one of `shard_count` shards; 0 of 1 has them all. */
+uint64_t directory_next_led(const struct directory *directory, uint64_t from, unsigned shard,
+                            unsigned shard_count, int32_t leader);
 
 /* Who leads, as last told; {-1, -1} for a group that is not known. */
 struct group_leader directory_get(const struct directory *directory, uint64_t group_id);

@@ -88,7 +88,7 @@ struct peer_link {
     struct peer_leaders_request_leader *leaders;
     size_t leader_count;
     size_t leader_capacity;
-    bool leaders_are_all;        /* these are all that this shard leads: the first on a link */
+    bool leaders_are_all;        /* these are all that this node leads: the first on a link */
     struct answer_reader answer;
     int32_t correlation_id;      /* of the latest request */
     struct list calls;           /* struct peer_call, under way */

@@ -26,10 +26,6 @@ struct silent_shard;
 struct peer_listener {
     void (*node_lost)(struct shard *shard, int32_t node);
     void (*node_back)(struct shard *shard, int32_t node);
-    /* Calls `each` for every partition group that the shard leads, to announce it on a new link. */
-    void (*each_led)(struct shard *shard,
-                     void (*each)(void *context, uint64_t group_id, int32_t epoch, uint64_t lag),
-                     void *context);
     void (*shard_lost)(struct shard *shard, const struct silent_shard *lost); /* shard_beats.h */
 };
 

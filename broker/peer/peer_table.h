@@ -40,7 +40,7 @@ void peers_leave(struct peer_link *link);
 /* The link has something to send, or has to be looked at, at the end of this turn. */
 void peers_due(struct peer_link *link);
 
-/* The link is up: the other node is told what this shard leads, and that this is all. */
+/* The link is up: on shard 0, it announces all leaderships of this node. */
 void peers_link_up(struct peer_link *link);
 
 /* Collects what the link has to say of leaders. */

@@ -262,33 +262,52 @@ void peers_send(struct shard *shard, uint64_t group, const struct raft_message *
     }
 }
 
+/* All announcements take the links of shard 0. They then stay in order with the complete list on a
+ * new link, whichever map from groups to shards the receiver has. */
+struct announcement {
+    struct mail mail;
+    struct peer_leaders_request_leader leader;
+};
+
+static void send_announcement(struct shard *shard, struct mail *mail)
+{
+    struct announcement *announcement = container_of(mail, struct announcement, mail);
+    struct peers *peers = shard->peers; /* they end before the groups do */
+    struct peer_link *link = peers != NULL ? main_from(peers, list_first(&peers->links)) : NULL;
+    for (; link != NULL; link = main_from(peers, list_next(&peers->links, &link->link))) {
+        link_send_leader(link, &announcement->leader);
+    }
+    memory_free(announcement);
+}
+
+static void announce(struct shard *shard, struct peer_leaders_request_leader leader)
+{
+    if (shard->peers == NULL || !peers_any(shard->broker)) {
+        return;
+    }
+    struct announcement *announcement = memory_new(sizeof *announcement);
+    *announcement = (struct announcement){.mail.run = send_announcement, .leader = leader};
+    if (shard->number == 0) {
+        send_announcement(shard, &announcement->mail);
+    } else {
+        shard_post_batched(&shard->broker->shards[0], &announcement->mail);
+    }
+}
+
 static struct peer_leaders_request_leader leads(uint64_t group, int32_t epoch, uint64_t lag)
 {
     return (struct peer_leaders_request_leader){
         .group = (int64_t)group, .epoch = epoch, .lag = (int64_t)lag, .leads = true};
 }
 
-static void tell_all(struct shard *shard, const struct peer_leaders_request_leader *leader)
-{
-    struct peers *peers = shard->peers;
-    for (struct peer_link *link = main_from(peers, list_first(&peers->links)); link != NULL;
-         link = main_from(peers, list_next(&peers->links, &link->link))) {
-        link_send_leader(link, leader);
-    }
-}
-
 void peers_tell_leader(struct shard *shard, uint64_t group, int32_t epoch, uint64_t lag)
 {
-    struct peer_leaders_request_leader leader = leads(group, epoch, lag);
-    tell_all(shard, &leader);
+    announce(shard, leads(group, epoch, lag));
 }
 
 void peers_tell_end(struct shard *shard, uint64_t group, int32_t epoch)
 {
-    struct peer_leaders_request_leader leader = {.group = (int64_t)group, .epoch = epoch};
-    if (shard->peers != NULL) { /* they end before the groups do */
-        tell_all(shard, &leader);
-    }
+    announce(shard, (struct peer_leaders_request_leader){.group = (int64_t)group, .epoch = epoch});
 }
 
 const struct meeting_places *peers_meeting(const struct peer_link *link)
@@ -367,10 +386,21 @@ void peers_met(const struct peer_link *link, int32_t node, struct view cluster_i
     }
 }
 
-static void tell_led(void *context, uint64_t group, int32_t epoch, uint64_t lag)
+/* A change in the leader cache during this pass is announced after it. */
+static void send_all_leaderships(struct peer_link *link)
 {
-    struct peer_leaders_request_leader leader = leads(group, epoch, lag);
-    link_send_leader(context, &leader);
+    const struct directory *directory = link->shard->broker->directory;
+    int32_t self = link->shard->broker->node_id;
+    for (uint64_t group = directory_next_led(directory, 0, 0, 1, self); group != DIRECTORY_NO_GROUP;
+         group = directory_next_led(directory, group + 1, 0, 1, self)) {
+        const struct group_leader known = directory_get(directory, group);
+        const struct peer_leaders_request_leader leader =
+            leads(group, known.epoch, directory_lag(directory, group));
+        if (known.leader == self) {
+            link_send_leader(link, &leader);
+        }
+    }
+    link->leaders_are_all = true;
 }
 
 void peers_link_up(struct peer_link *link)
@@ -380,17 +410,16 @@ void peers_link_up(struct peer_link *link)
         link->shard->broker->peer_listener->node_back(link->shard, link->node);
         return;
     }
-    link->shard->broker->peer_listener->each_led(link->shard, tell_led, link);
-    link->leaders_are_all = true;
+    if (link->shard->number == 0) {
+        send_all_leaderships(link);
+    }
     peers_due(link);
 }
 
 void peers_write_leaders(struct peer_link *link)
 {
-    const struct shard *shard = link->shard;
     struct peer_leaders_request request = {
-        .shard = shard->number,
-        .shard_count = link->leaders_are_all ? shard->broker->shard_count : 0,
+        .shard_count = link->leaders_are_all ? 1 : 0,
         .leaders = link->leaders,
         .leaders_count = (int32_t)link->leader_count,
     };

@@ -85,7 +85,7 @@ void peers_call(struct shard *shard, struct peer_call *call, struct view body);
 void peers_cancel(struct shard *shard, struct peer_call *call);
 
 /* This shard's group is led by this node, in this epoch, and these replicas lag (peer/lag.h):
- * every other node is told, and told again when a link to it is made (replicas_each_led). */
+ * every other node is told. The leader cache must have it already, because new links read that. */
 void peers_tell_leader(struct shard *shard, uint64_t group, int32_t epoch, uint64_t lag);
 
 /* This node led the group in this epoch and does so no more, and knows of nobody else who does. */

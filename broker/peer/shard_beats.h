@@ -22,8 +22,7 @@ enum {
     SHARD_BEAT_KIND = 64, /* of its message in PeerRaft (peer.schema) */
 };
 
-/* A shard of another node whose heartbeats have stopped. It has the groups whose id leaves `shard`
- * when divided by `shard_count`. */
+/* A shard of another node whose heartbeats have stopped. net/shard_map.h gives its groups. */
 struct silent_shard {
     int32_t node;
     uint32_t shard;

@@ -38,11 +38,6 @@ bool replicas_knows_node(const struct replicas *replicas, int32_t node);
 
 /* ---- Leaders -------------------------------------------------------------------------------- */
 
-/* Calls `each` for every group that the shard leads, with its lagging replicas (peer/lag.h). */
-void replicas_each_led(struct replicas *replicas,
-                       void (*each)(void *context, uint64_t group_id, int32_t epoch, uint64_t lag),
-                       void *context);
-
 /* Another node has announced that it leads the group, and the leader cache has that. */
 void replicas_leader_announced(struct replicas *replicas, uint64_t group_id);
 

@@ -351,8 +351,7 @@ void replicas_group_started(struct replicas *replicas)
 
 static bool is_mine(const struct replicas *replicas, uint64_t group_id)
 {
-    unsigned shard_count = (unsigned)replicas->shard->broker->shard_count;
-    return group_id % shard_count == (unsigned)replicas->shard->number;
+    return broker_shard_of(replicas->shard->broker, group_id) == replicas->shard;
 }
 
 static void remove_group(struct group *group)

@@ -3,8 +3,8 @@
  * A *partition group* is a Raft group that replicates one or more partitions of a topic, or the
  * metadata log. A `struct group` is this node's replica of one: its Raft state, its entries in the
  * data directory's journal, and a `struct partition` with a log for each of its partitions. Raft's
- * term is the leader epoch, and a log has only committed batches. A group lives on shard
- * `id % shards`, in that shard's `struct replicas`.
+ * term is the leader epoch, and a log has only committed batches. A group lives on the shard
+ * that net/shard_map.h gives, in that shard's `struct replicas`.
  *
  * The headers in this folder are the whole interface:
  *

@@ -63,7 +63,7 @@ void fan_out_add(struct fan_out *fan, struct part *part, const struct topic_imag
 void fan_out_add_group(struct fan_out *fan, struct part *part, uint64_t group_id)
 {
     assert(fan->legs_away == 0);
-    struct fan_leg *leg = &fan->legs[group_id % (unsigned)fan->shard_count];
+    struct fan_leg *leg = &fan->legs[shard_map_of(group_id, (unsigned)fan->shard_count)];
     part->leg = leg;
     part->next = NULL;
     part->group_id = group_id;
@@ -124,7 +124,7 @@ static void run_leg(struct shard_task *task)
      * next part is read first, and only while there is one. */
     struct part *part = leg->first;
     assert(part != NULL);
-    assert(part->group_id % (unsigned)leg->fan->shard_count == (unsigned)shard->number);
+    assert(broker_shard_of(shard->broker, part->group_id) == shard);
     struct quota_span span;
     quota_span_begin(&span, leg->fan->request, shard);
     while (part != NULL) {

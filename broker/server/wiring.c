@@ -31,14 +31,6 @@ static void node_back(struct shard *shard, int32_t node)
     }
 }
 
-static void each_led(struct shard *shard,
-                     void (*each)(void *context, uint64_t group_id, int32_t epoch, uint64_t lag),
-                     void *context)
-{
-    assert(shard->replicas != NULL);
-    replicas_each_led(shard->replicas, each, context);
-}
-
 static void shard_lost(struct shard *shard, const struct silent_shard *lost)
 {
     if (shard->replicas != NULL) {
@@ -46,7 +38,7 @@ static void shard_lost(struct shard *shard, const struct silent_shard *lost)
     }
 }
 
-static const struct peer_listener replica_listener = {node_lost, node_back, each_led, shard_lost};
+static const struct peer_listener replica_listener = {node_lost, node_back, shard_lost};
 
 /* The coordinators of the internal topics. */
 static const struct coordinator_type *const coordinator_types[] = {

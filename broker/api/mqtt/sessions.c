@@ -143,6 +143,7 @@ void mqtt_close_handle(struct request *request)
 {
     const struct mqtt_close_request *message = request->message;
     assert(request->connection == NULL);
-    request_send(request, broker_shard_of(request->home->broker, (uint32_t)message->shard),
+    const struct broker *broker = request->home->broker;
+    request_send(request, &broker->shards[(uint32_t)message->shard % (uint32_t)broker->shard_count],
                  close_here);
 }

@@ -27,8 +27,8 @@ struct told_leader {
 struct leaders_leg {
     struct mail mail;
     int32_t leader;
-    uint64_t first;              /* of the group ids that the sender's shard and this one share */
-    uint64_t step;               /* between those ids; 0: the list is not complete */
+    uint64_t modulus;            /* not 0: the list is complete for the ids with this remainder */
+    uint64_t remainder;
     size_t count;
     struct told_leader told[];
 };
@@ -60,11 +60,12 @@ static void end_others(const struct shard *shard, struct leaders_leg *leg)
     if (leg->count > 0) {
         qsort(leg->told, leg->count, sizeof leg->told[0], by_group);
     }
-    uint64_t group = directory_next_led(directory, leg->first, leg->step, leg->leader);
-    for (; group != DIRECTORY_NO_GROUP;
-         group = directory_next_led(directory, group + leg->step, leg->step, leg->leader)) {
-        assert(broker_shard_of(shard->broker, group) == shard);
-        if (!is_named(leg, group)) {
+    unsigned number = (unsigned)shard->number;
+    unsigned count = (unsigned)shard->broker->shard_count;
+    for (uint64_t group = directory_next_led(directory, 0, number, count, leg->leader);
+         group != DIRECTORY_NO_GROUP;
+         group = directory_next_led(directory, group + 1, number, count, leg->leader)) {
+        if (group % leg->modulus == leg->remainder && !is_named(leg, group)) {
             end_leadership(shard, group, leg->leader, directory_get(directory, group).epoch);
         }
     }
@@ -84,7 +85,7 @@ static void arrived(struct shard *shard, struct mail *mail)
             end_leadership(shard, told->group, leg->leader, told->epoch);
         }
     }
-    if (leg->step > 0) {
+    if (leg->modulus > 0) {
         end_others(shard, leg);
     }
     free(leg);
@@ -95,41 +96,22 @@ static bool is_possible(const struct peer_leaders_request_leader *wire)
     return wire->group >= 0 && wire->epoch >= 0 && (uint64_t)wire->group < PARTITION_GROUP_ID_END;
 }
 
-/* The sender's shard has the ids shard, shard + shard_count, ... They cycle through some of the
- * shards here. Sets the first id of each of those, and returns the length of a cycle in ids. */
-static uint64_t find_shared(const struct broker *broker, const struct peer_leaders_request *wire,
-                            uint64_t firsts[SHARDS_MAX])
-{
-    for (int i = 0; i < broker->shard_count; i++) {
-        firsts[i] = DIRECTORY_NO_GROUP;
-    }
-    if (wire->shard < 0 || wire->shard >= wire->shard_count) {
-        return 0;
-    }
-    uint64_t group = (uint64_t)wire->shard;
-    while (firsts[broker_shard_of(broker, group)->number] == DIRECTORY_NO_GROUP) {
-        firsts[broker_shard_of(broker, group)->number] = group;
-        group += (uint64_t)wire->shard_count;
-    }
-    return group - (uint64_t)wire->shard;
-}
-
 static void post_legs(struct broker *broker, const struct peer_leaders_request *wire,
                       int32_t leader)
 {
     size_t counts[SHARDS_MAX] = {0};
     struct leaders_leg *legs[SHARDS_MAX] = {0};
-    uint64_t firsts[SHARDS_MAX];
-    uint64_t step = find_shared(broker, wire, firsts);
+    bool is_complete = wire->shard >= 0 && wire->shard < wire->shard_count;
+    uint64_t modulus = is_complete ? (uint64_t)wire->shard_count : 0;
     for (int32_t i = 0; i < wire->leaders_count; i++) {
         counts[broker_shard_of(broker, (uint64_t)wire->leaders[i].group)->number]++;
     }
     for (int i = 0; i < broker->shard_count; i++) {
-        bool is_shared = firsts[i] != DIRECTORY_NO_GROUP;
-        if (counts[i] > 0 || is_shared) {
+        if (counts[i] > 0 || is_complete) {
             legs[i] = memory_new(sizeof *legs[i] + counts[i] * sizeof legs[i]->told[0]);
             *legs[i] = (struct leaders_leg){.mail.run = arrived, .leader = leader,
-                                            .first = firsts[i], .step = is_shared ? step : 0};
+                                            .modulus = modulus,
+                                            .remainder = (uint64_t)wire->shard};
         }
     }
     for (int32_t i = 0; i < wire->leaders_count; i++) {

@@ -58,7 +58,7 @@ static void arrived(struct shard *shard, struct mail *mail)
 
 static unsigned shard_of(const struct broker *broker, const struct peer_raft_request_message *wire)
 {
-    return (unsigned)((uint64_t)wire->group % (unsigned)broker->shard_count);
+    return shard_map_of((uint64_t)wire->group, (unsigned)broker->shard_count);
 }
 
 static struct raft_leg *new_leg(struct block *frame, size_t items, size_t entries)

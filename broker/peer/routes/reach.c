@@ -32,7 +32,7 @@ static void send_leaderships(struct peer_link *link, int32_t leader)
     const struct directory *directory = link->shard->broker->directory;
     struct peer_leaders_request_leader leaders[LEADERS_PER_REQUEST];
     struct peer_leaders_request request = {.leaders = leaders, .leader_id = leader};
-    uint64_t group = directory_next_led(directory, METADATA_GROUP_ID + 1, 1, leader);
+    uint64_t group = directory_next_led(directory, METADATA_GROUP_ID + 1, 0, 1, leader);
     while (group != DIRECTORY_NO_GROUP) {
         const struct group_leader known = directory_get(directory, group);
         leaders[request.leaders_count++] =
@@ -40,7 +40,7 @@ static void send_leaderships(struct peer_link *link, int32_t leader)
                                                  .epoch = known.epoch,
                                                  .lag = (int64_t)directory_lag(directory, group),
                                                  .leads = known.leader == leader};
-        group = directory_next_led(directory, group + 1, 1, leader);
+        group = directory_next_led(directory, group + 1, 0, 1, leader);
         if (group == DIRECTORY_NO_GROUP || request.leaders_count == LEADERS_PER_REQUEST) {
             link_send(link, API_PEER_LEADERS, 1, &request);
             request.leaders_count = 0;

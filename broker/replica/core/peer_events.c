@@ -147,7 +147,7 @@ void replicas_shard_lost(struct replicas *replicas, const struct silent_shard *l
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         if (group->ticks.quiesced_ms != 0 &&
             group->ticks.quiesced_ms + SHARD_BEATS_MS >= lost->heard_ms &&
-            group->id % lost->shard_count == lost->shard &&
+            shard_map_of(group->id, lost->shard_count) == lost->shard &&
             raft_leader(group->raft) == lost->node) {
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_PEER_LOST,
                                                    .hold = elections_hold(group),
@@ -175,18 +175,6 @@ void replicas_peer_back(struct replicas *replicas, int32_t node)
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         if (group_has_member(group, node)) {
             group_step(group, &event);
-        }
-    }
-}
-
-void replicas_each_led(struct replicas *replicas,
-                       void (*each)(void *context, uint64_t group_id, int32_t epoch,
-                                    uint64_t lag),
-                       void *context)
-{
-    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        if (group->leads) {
-            each(context, group->id, (int32_t)raft_term(group->raft), in_sync_lag(group));
         }
     }
 }

@@ -371,8 +371,7 @@ static struct sim_node *leader_of(uint64_t group)
         struct broker *broker = cluster.nodes[i].broker;
         const struct group *here =
             broker == NULL ? NULL
-                           : replicas_group(broker->shards[group % (unsigned)broker->shard_count]
-                                                .replicas, group);
+                           : replicas_group(broker_shard_of(broker, group)->replicas, group);
         if (here != NULL && here->leads && raft_term(here->raft) >= term) {
             term = raft_term(here->raft);
             found = &cluster.nodes[i];

@@ -6,7 +6,6 @@ endforeach
 
 # Functions that a test replaces with its own.
 wrapped = {
-  'peer/test_link': ['directory_next_led'],
   'replica/test_in_sync': ['clock_monotonic_ms'],
   'replica/test_confirm': ['group_step'],
   'replica/test_group_journal': ['group_step', 'journal_submit_all'],
@@ -16,7 +15,7 @@ foreach path : [
   'replica/test_claims', 'replica/test_leadership',
   'api/records/test_batch_rules', 'api/records/test_fetch_session', 'api/test_dispatch',
   'coordinator/test_offsets_group', 'coordinator/test_pattern',
-  'net/test_client_activity', 'net/test_frame_budget', 'net/test_mailbox',
+  'net/test_client_activity', 'net/test_frame_budget', 'net/test_mailbox', 'net/test_shard_map',
   'peer/test_directory', 'peer/test_frames', 'peer/test_link', 'peer/test_liveness',
   'peer/test_places', 'replica/reassignment/test_throttle', 'replica/recovery/test_boot',
   'replica/recovery/test_unread', 'replica/test_confirm', 'replica/test_early',

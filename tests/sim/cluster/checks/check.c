@@ -134,9 +134,7 @@ void check_end(void)
 static const struct group *group_on(const struct sim_node *node, uint64_t id)
 {
     const struct broker *broker = node->broker;
-    return broker == NULL ? NULL
-                          : replicas_group(broker->shards[id % (unsigned)broker->shard_count]
-                                               .replicas, id);
+    return broker == NULL ? NULL : replicas_group(broker_shard_of(broker, id)->replicas, id);
 }
 
 bool check_may_have(int32_t id, uint64_t group, uint64_t index)

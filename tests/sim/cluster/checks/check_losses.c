@@ -192,7 +192,7 @@ static bool is_of_before(const struct sim_node *node, const struct group *group)
 {
     const struct broker *broker = node->broker;
     const struct replicas *replicas =
-        broker == NULL ? NULL : broker->shards[group->id % (unsigned)broker->shard_count].replicas;
+        broker == NULL ? NULL : broker_shard_of(broker, group->id)->replicas;
     return group->move.id != 0 && replicas != NULL && replicas_group(replicas, group->id) != NULL &&
            !partition_group_was_on(group_place(group), node->id) &&
            known_move_of(node, group->id)->order < first_move_of(group);

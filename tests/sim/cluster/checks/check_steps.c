@@ -34,9 +34,7 @@
 static const struct group *group_of(const struct sim_node *node, uint64_t id)
 {
     const struct broker *broker = node == NULL ? NULL : node->broker;
-    return broker == NULL ? NULL
-                          : replicas_group(broker->shards[id % (unsigned)broker->shard_count]
-                                               .replicas, id);
+    return broker == NULL ? NULL : replicas_group(broker_shard_of(broker, id)->replicas, id);
 }
 
 /* ---- What is told -------------------------------------------------------------------------- */

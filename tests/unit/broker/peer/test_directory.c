@@ -1,4 +1,5 @@
 /* Everybody sees who leads a group; a group nobody told of has no leader. */
+#include "broker/net/shard_map.h"
 #include "broker/peer/directory.h"
 
 #include <stdlib.h>
@@ -69,20 +70,21 @@ START_TEST(what_a_node_leads_is_found)
 {
     struct directory *directory = calloc(1, sizeof *directory);
     uint64_t last = (uint64_t)DIRECTORY_PAGE_GROUPS * DIRECTORY_TABLE_PAGES * DIRECTORY_TABLES - 1;
-    ck_assert_uint_eq(directory_next_led(directory, 0, 1, 3), DIRECTORY_NO_GROUP);
+    ck_assert_uint_eq(directory_next_led(directory, 0, 0, 1, 3), DIRECTORY_NO_GROUP);
     directory_set_told(directory, 5, 3, 1, 0);
     directory_set_told(directory, 6, 2, 1, 0);
     directory_set_told(directory, 2000, 3, 1, 0);
     directory_set_told(directory, last, 3, 1, 0);
-    ck_assert_uint_eq(directory_next_led(directory, 0, 1, 3), 5);
-    ck_assert_uint_eq(directory_next_led(directory, 5, 1, 3), 5);
-    ck_assert_uint_eq(directory_next_led(directory, 6, 1, 3), 2000);
-    ck_assert_uint_eq(directory_next_led(directory, 2001, 1, 3), last);
-    ck_assert_uint_eq(directory_next_led(directory, last + 1, 1, 3), DIRECTORY_NO_GROUP);
-    ck_assert_uint_eq(directory_next_led(directory, 0, 1, 4), DIRECTORY_NO_GROUP);
-    for (uint64_t step = 2; step < 70; step++) { /* also across missing pages and tables */
-        ck_assert_uint_eq(directory_next_led(directory, 2100 * step + last % step, step, 3), last);
-        ck_assert_uint_eq(directory_next_led(directory, 2100 * step + (last + 1) % step, step, 3),
+    ck_assert_uint_eq(directory_next_led(directory, 0, 0, 1, 3), 5);
+    ck_assert_uint_eq(directory_next_led(directory, 5, 0, 1, 3), 5);
+    ck_assert_uint_eq(directory_next_led(directory, 6, 0, 1, 3), 2000);
+    ck_assert_uint_eq(directory_next_led(directory, 2001, 0, 1, 3), last);
+    ck_assert_uint_eq(directory_next_led(directory, last + 1, 0, 1, 3), DIRECTORY_NO_GROUP);
+    ck_assert_uint_eq(directory_next_led(directory, 0, 0, 1, 4), DIRECTORY_NO_GROUP);
+    for (unsigned count = 2; count <= 64; count++) { /* also across missing pages and tables */
+        unsigned shard = shard_map_of(last, count);
+        ck_assert_uint_eq(directory_next_led(directory, 2001, shard, count, 3), last);
+        ck_assert_uint_eq(directory_next_led(directory, 2001, (shard + 1) % count, count, 3),
                           DIRECTORY_NO_GROUP);
     }
     directory_free(directory);

@@ -318,23 +318,6 @@ START_TEST(leaders_are_told)
 }
 END_TEST
 
-static uint64_t scanned; /* entries of the leader cache with an id below 60 */
-
-uint64_t __real_directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
-                                   int32_t node);
-uint64_t __wrap_directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
-                                   int32_t node);
-
-uint64_t __wrap_directory_next_led(const struct directory *directory, uint64_t from, uint64_t step,
-                                   int32_t node)
-{
-    uint64_t found = __real_directory_next_led(directory, from, step, node);
-    for (uint64_t group = from; group < 60 && group <= found; group += step) {
-        scanned++;
-    }
-    return found;
-}
-
 static int count_led(const struct node *node)
 {
     int count = 0;
@@ -344,24 +327,22 @@ static int count_led(const struct node *node)
     return count;
 }
 
-/* Node 1 claims to have `_i` shards, and each in turn lists its leaderships: none. */
-START_TEST(the_lists_of_all_shards_cost_one_pass)
+/* Like release 0.4.0 with `_i` shards, node 1 lists the leaderships of each in turn: none. */
+START_TEST(a_list_for_one_remainder_ends_no_other_leadership)
 {
     struct world world = open_linked_world();
     struct broker *sender = &world.nodes[0]->broker;
     struct broker *receiver = &world.nodes[1]->broker;
     for (uint64_t group = 0; group < 60; group++) {
-        peers_tell_leader(&sender->shards[group % SHARDS], group, 1, 0);
+        peers_tell_leader(broker_shard_of(sender, group), group, 1, 0);
     }
     RUN_UNTIL(&world, count_led(world.nodes[1]) == 60);
-    scanned = 0;
     for (int32_t shard = 0; shard < _i; shard++) {
         const struct peer_leaders_request all = {.shard = shard, .shard_count = _i};
         link_send(peers_link(&sender->shards[0], 2), API_PEER_LEADERS, 0, &all);
         RUN_UNTIL(&world, count_led(world.nodes[1]) == 60 - (shard + 1) * 60 / _i);
         ck_assert_int_eq(directory_get(receiver->directory, (uint64_t)shard).leader, -1);
     }
-    ck_assert_uint_eq(scanned, 60);
     close_world(&world);
 }
 END_TEST
@@ -539,6 +520,24 @@ START_TEST(what_is_not_said_on_a_new_link_is_over)
                           leader(world.nodes[1], 5).leader == -1);
     ck_assert_int_eq(leader(world.nodes[1], 5).epoch, 3);
     ck_assert_int_eq(leader(world.nodes[1], 7).leader, 3);
+    close_world(&world);
+}
+END_TEST
+
+START_TEST(a_new_link_announces_the_leaderships_of_all_shards)
+{
+    struct world world = open_linked_world();
+    struct directory *directory = world.nodes[0]->broker.directory;
+    directory_add(directory, 0);
+    for (uint64_t group = 1; group < 60; group++) {
+        directory_set(directory, group, group < 50 ? 1 : 3, 7);
+        directory_set_lag(directory, group, group);
+    }
+    goes_and_comes_back(&world);
+    RUN_UNTIL(&world, count_led(world.nodes[1]) == 49);
+    ck_assert_int_eq(leader(world.nodes[1], 49).epoch, 7);
+    ck_assert_uint_eq(directory_lag(world.nodes[1]->broker.directory, 49), 49);
+    ck_assert_int_eq(leader(world.nodes[1], 50).leader, -1);
     close_world(&world);
 }
 END_TEST
@@ -747,13 +746,14 @@ int main(void)
     tcase_add_test(tests, an_address_that_is_none_is_waited_with);
     tcase_add_test(tests, the_wrong_node_is_noticed);
     tcase_add_test(tests, leaders_are_told);
-    tcase_add_loop_test(tests, the_lists_of_all_shards_cost_one_pass, 1, 7);
+    tcase_add_loop_test(tests, a_list_for_one_remainder_ends_no_other_leadership, 1, 7);
     tcase_add_test(tests, raft_messages_arrive);
     tcase_add_test(tests, what_nobody_takes_is_dropped);
     tcase_add_test(tests, calls_are_answered);
     tcase_add_test(tests, calls_end_when_there_is_no_answer);
     tcase_add_test(tests, a_broken_link_comes_back);
     tcase_add_test(tests, what_is_not_said_on_a_new_link_is_over);
+    tcase_add_test(tests, a_new_link_announces_the_leaderships_of_all_shards);
     tcase_add_test(tests, a_node_may_move);
     tcase_add_test(tests, a_node_says_where_it_is);
     tcase_add_test(tests, a_node_that_nobody_recorded);
