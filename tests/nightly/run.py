@@ -47,7 +47,7 @@ def simulate(build, seconds):
     for turn, (program, *mode, _, count) in enumerate(itertools.cycle(commands)):
         if turn >= len(commands) and time.monotonic() >= end:
             return
-        words = [*mode, str(new_seed()), str(int(count) // 10)]
+        words = [*mode, str(new_seed()), str(max(1, int(count) // 10))]
         run_job(LAYER, Job(" ".join(["sim_cluster", *words]), [program, *words], SLACK_S))
 
 

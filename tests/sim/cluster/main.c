@@ -4,6 +4,7 @@
  *   sim_cluster [--jobs N] [--tiers] [--balance] [--pairs] [--caching] [--plant BUG]
  *               [SEED [COUNT [tell]]]
  *   sim_cluster --links [SEED [COUNT [tell]]]     only the scenario of links/broken_link.h
+ *   sim_cluster --nodes N [SEED [COUNT [tell]]]   only that of size/large_cluster.h
  *   sim_cluster --list
  *
  * Each seed is a cluster of three to seven nodes. For some virtual time faults happen; then they
@@ -46,6 +47,7 @@
 #include "tests/sim/cluster/rollback/lost_controllers.h"
 #include "tests/sim/cluster/rollback/lost_majority.h"
 #include "tests/sim/cluster/rollback/rollback.h"
+#include "tests/sim/cluster/size/large_cluster.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/workers.h"
 #include "tests/sim/cluster/world.h"
@@ -255,6 +257,7 @@ struct features {
 
 static struct features forced;
 static bool has_only_links;
+static int large_node_count; /* 0 without --nodes */
 
 /* The draws are independent, so all combinations occur. They use a random sequence of their own, so
  * a new feature changes only the seeds that get it. */
@@ -413,6 +416,11 @@ static int take_options(int count, char **arguments)
         if (value != NULL && strcmp(option, "--plant") == 0) {
             plant(value);
             workers = workers == 0 ? 1 : workers; /* whoever hunts bugs hunts several at a time */
+        } else if (value != NULL && strcmp(option, "--nodes") == 0) {
+            large_node_count = atoi(value);
+            world_require(large_node_count >= LARGE_CLUSTER_MIN_NODES &&
+                              large_node_count <= NODES_MAX,
+                          "--nodes takes %d to %d", LARGE_CLUSTER_MIN_NODES, NODES_MAX);
         } else if (value != NULL && strcmp(option, "--jobs") == 0) {
             workers = atoi(value);
         } else {
@@ -446,6 +454,11 @@ static bool compares; /* two runs of the first */
 static void run_one(uint64_t number, struct tally *tally)
 {
     uint64_t seed = first_seed + number;
+    if (large_node_count > 0) {
+        tally->acked += large_cluster_run(seed, large_node_count, tells);
+        tally->virtual_ns += world.now_ns;
+        return;
+    }
     broken_link_run(seed, tells);
     if (has_only_links) {
         return;

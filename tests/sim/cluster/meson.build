@@ -17,7 +17,7 @@ sim_cluster = executable('sim_cluster',
   'rollback/lost_controllers.c', '../../../cli/recover.c', '../../../cli/recover_log.c',
   '../../../cli/recover_quorum.c', '../../../cli/format_voters.c',
   'rollback/lost_majority.c', 'rollback/rollback.c', 'rollback/scenario.c',
-  'journals.c', 'retention/waiting_topic.c',
+  'journals.c', 'retention/waiting_topic.c', 'size/large_cluster.c',
   'snapshots.c', 'transactions/auditor.c', 'transactions/ledger.c', 'transactions/processor.c',
   'transactions/late_markers.c',
   link_args: ['-Wl,--wrap=partition_log_append', '-Wl,--wrap=journal_submit_all',
@@ -47,3 +47,5 @@ test('sim_cluster_balance', sim_cluster, args: ['--balance', '1', '150'], suite:
   timeout: 900)
 test('sim_cluster_caching', sim_cluster, args: ['--caching', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
+test('sim_cluster_large', sim_cluster, args: ['--nodes', '200', '1', '2'],
+  suite: ['sim', 'cluster'], timeout: 1800)

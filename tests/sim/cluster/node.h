@@ -79,6 +79,7 @@ struct cluster {
     struct sim_node nodes[NODES_MAX]; /* by number, from 0; ids count from 1 */
     int count;
     int controller_count;        /* the first nodes are only controllers; 0: all are brokers */
+    int rack_count;              /* 0: none; else node N is in rack N % rack_count */
     bool changes_voters;         /* on metadata: at the beginning the first node votes alone */
     bool has_one_voter;          /* and never another one: the others are brokers around it */
     bool joins_itself;           /* who does not vote asks for it (controller.quorum.auto.join) */

@@ -98,7 +98,8 @@ void settings_move(struct sim_node *node)
 void settings_make(struct sim_node *node)
 {
     char own[OWN][LINE];
-    const char *overrides[FIXED + OWN + SIM_STORE_SETTINGS + OPERATOR_SETTINGS + JOURNALS_SETTINGS];
+    const char *overrides[FIXED + OWN + SIM_STORE_SETTINGS + OPERATOR_SETTINGS + JOURNALS_SETTINGS +
+                          1];
     config_free(node->config);
     write_quorum(own[0]);
     write_listeners(own[1], node);
@@ -111,8 +112,9 @@ void settings_make(struct sim_node *node)
     snprintf(own[6], LINE, "ottla.elections.max=%d", node->elections_most);
     snprintf(own[7], LINE, "metadata.log.max.record.bytes.between.snapshots=%d",
              cluster.changes_voters || world.seed % 8 == 5 ? 3000 : 20971520);
-    /* Now and then more replicas are to have a record than the majority. */
-    snprintf(own[8], LINE, "min.insync.replicas=%d", world.seed % 4 == 0 ? 3 : 1);
+    /* Now and then more replicas are to have a record than the majority, unless racks fail. */
+    snprintf(own[8], LINE, "min.insync.replicas=%d",
+             world.seed % 4 == 0 && cluster.rack_count == 0 ? 3 : 1);
     snprintf(own[9], LINE, "controller.quorum.auto.join.enable=%s",
              cluster.joins_itself ? "true" : "false");
     /* A few commits, and the log of consumer offsets is cut. */
@@ -134,6 +136,11 @@ void settings_make(struct sim_node *node)
     sources.override_count += sim_store_settings(overrides + FIXED + OWN);
     sources.override_count += operator_settings(node->id, overrides + sources.override_count);
     sources.override_count += journals_settings(node, overrides + sources.override_count);
+    char rack[LINE];
+    if (cluster.rack_count > 0) {
+        snprintf(rack, LINE, "broker.rack=%d", (int)node->id % cluster.rack_count);
+        overrides[sources.override_count++] = rack;
+    }
     char why[CONFIG_WHY_BYTES];
     node->config = NULL;
     enum status status = config_load(&sources, &node->config, why);

@@ -170,7 +170,7 @@ static struct world_turn take_first(void)
 static void find_first_alarm(void)
 {
     world.first_alarm = 0;
-    for (size_t i = 1; i < ALARMS; i++) {
+    for (size_t i = 1; i < world.alarm_count; i++) {
         if (is_before(&world.alarm_turns[i], &world.alarm_turns[world.first_alarm])) {
             world.first_alarm = i;
         }
@@ -183,7 +183,12 @@ void world_alarm(size_t alarm, uint64_t wait_ns, void (*run)(void *context, uint
     assert(alarm < ALARMS);
     world.alarms[alarm] = (struct world_event){run, context, 0};
     world.alarm_turns[alarm] = new_turn(wait_ns, 0);
-    find_first_alarm();
+    world.alarm_count = alarm < world.alarm_count ? world.alarm_count : alarm + 1;
+    if (alarm == world.first_alarm) {
+        find_first_alarm();
+    } else if (is_before(&world.alarm_turns[alarm], &world.alarm_turns[world.first_alarm])) {
+        world.first_alarm = alarm;
+    }
 }
 
 void world_alarm_off(size_t alarm)

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { MS_NS = 1000000, ALARMS = 8 };
+enum { MS_NS = 1000000, ALARMS = 200 };
 
 /* What happens at a time. */
 struct world_event {
@@ -41,6 +41,7 @@ struct world {
     struct world_turn alarm_turns[ALARMS]; /* one that never comes: it is not set */
     struct world_event alarms[ALARMS];
     size_t first_alarm;
+    size_t alarm_count;          /* above all that were ever set */
 };
 
 extern struct world world;

@@ -92,7 +92,7 @@ static void create_topic(void)
     struct create_topics_request_creatable_topic topic =
         create_topics_request_creatable_topic_default;
     topic.name = VIEW_LITERAL(TOPIC);
-    topic.num_partitions = PARTITIONS;
+    topic.num_partitions = scenario.partition_count;
     topic.replication_factor = scenario.replication_factor;
     const struct create_topics_request request = {
         .topics = &topic, .topics_count = 1, .timeout_ms = 1000};
@@ -153,7 +153,7 @@ void scenario_step(void)
 void scenario_work(uint64_t max_steps, bool crashes)
 {
     for (uint64_t left = world_random(max_steps); left > 0; left--) {
-        int partition = (int)world_random(1 + world_random(PARTITIONS));
+        int partition = (int)world_random(1 + world_random((uint64_t)scenario.partition_count));
         struct sim_node *node = &cluster.nodes[world_random((uint64_t)cluster.count)];
         struct sim_node *leader = scenario_leader_of(partition);
         if (crashes && node->broker != NULL && !node->is_paused && world_chance(40)) {
@@ -178,13 +178,14 @@ void scenario_settle(void)
         bool is_whole = check_is_whole(steps == LIVENESS_STEPS) && !caller_waits(&scenario.caller);
         world_require(steps < LIVENESS_STEPS, "the scripted cluster does not become whole");
         int replicas = 0;
-        for (int i = 0; i < cluster.count * PARTITIONS; i++) {
-            replicas += scenario_replica_on(&cluster.nodes[i / PARTITIONS], i % PARTITIONS) != NULL;
+        int count = scenario.partition_count;
+        for (int i = 0; i < cluster.count * count; i++) {
+            replicas += scenario_replica_on(&cluster.nodes[i / count], i % count) != NULL;
         }
         if (is_whole && replicas == 0 && !scenario.logs_may_differ) {
             create_topic();
         }
-        is_whole = is_whole && replicas == PARTITIONS * scenario.replication_factor;
+        is_whole = is_whole && replicas == count * scenario.replication_factor;
         for (int i = 0; i < cluster.count; i++) {
             is_whole = is_whole && cluster.nodes[i].broker->serving;
         }
@@ -213,6 +214,7 @@ void scenario_run(uint64_t seed, bool verbose, void (*script)(void))
     sim_store.is_enabled = operator_is_enabled = false;
     replication_factor = REPLICAS_MOST;
     scenario.serial = FIRST_SERIAL;
+    scenario.partition_count = PARTITIONS;
     world_start(seed, verbose);
     check_start();
     network_start(node_accept);

@@ -23,6 +23,7 @@ struct scenario {
     int partition;         /* likewise */
     uint64_t term;         /* likewise: of its leader */
     uint64_t unclean_term; /* likewise: of the grant that its leader knows */
+    int partition_count;   /* PARTITIONS, unless the script changes it */
     int16_t replication_factor;
     bool logs_may_differ;
     void (*acknowledged)(int64_t offset);
