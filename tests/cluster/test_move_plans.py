@@ -7,9 +7,12 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import metrics
 from client import NONE, batch, wait_for
 from cluster import Cluster
+from faulty import Faulty
 from format_level import level_of
+from separate_roles import SeparateRoles
 from test_moves import INVALID_ASSIGNMENT, reassign, values, wait_moved
 
 
@@ -65,6 +68,19 @@ def test_a_step_does_not_undo_another_in_a_shared_group():
             response = client.call("AlterPartitionReassignments", 0, topics=twice)
         errors = [one["partitions"][0]["errorCode"] for one in response["responses"]]
         assert errors == [NONE, INVALID_ASSIGNMENT]
+
+
+@cases.tag("ci")
+def test_the_reports_of_all_shards_share_metadata_commits():
+    """Without that, each of the 32 shards needs a commit of its own."""
+    shards = {node: {"ottla.shards": 32} for node in (2, 3)}
+    with SeparateRoles(1, 2, each=shards, kind=Faulty) as cluster:
+        cluster.create_on("t", *[[2]] * 40)
+        cluster[1].fault("DELAY 400")
+        before = metrics.Scrape(cluster[1]).total("ottla_journal_writes_total")
+        assert run_step(cluster, {p: [3] for p in range(40)}) == {NONE}
+        assert metrics.Scrape(cluster[1]).total("ottla_journal_writes_total") - before < 24
+        cluster[1].heal()
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
+#include "broker/quorum/metadata_state.h"
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/controller/controller.h"
@@ -78,10 +79,10 @@ struct moved {
     struct request *request;
 };
 
-static void run(struct metadata_command *command, struct image *image,
-                struct record_list *records)
+static void end_moves(struct metadata_command *command, struct image *image,
+                      struct record_list *records)
 {
-    struct moved *moved = container_of(command, struct moved, command);
+    const struct moved *moved = container_of(command, struct moved, command);
     const struct peer_moved_request *message = moved->request->message;
     const struct controller controller = {image};
     controller_end_move(&controller, message->topic_id, (uint64_t)message->group, message->move_id,
@@ -90,6 +91,22 @@ static void run(struct metadata_command *command, struct image *image,
         const struct peer_moved_request_move *move = &message->others[i];
         controller_end_move(&controller, move->topic_id, (uint64_t)move->group, move->move_id,
                             records);
+    }
+}
+
+/* Every shard of every broker reports by itself. With a commit for each, a drain would keep all
+ * other commands waiting, so the queued reports share this one, and then find nothing to write. */
+static void run(struct metadata_command *command, struct image *image,
+                struct record_list *records)
+{
+    const struct list *queue = &command->wait.from->broker->metadata->commands;
+    end_moves(command, image, records);
+    struct list_link *at = records->count > 0 ? list_first(queue) : NULL;
+    for (; at != NULL && records->count < MAX_BATCH; at = list_next(queue, at)) {
+        struct metadata_command *next = container_of(at, struct metadata_command, wait.link);
+        if (next->run == run) {
+            end_moves(next, image, records);
+        }
     }
 }
 
