@@ -15,7 +15,6 @@ import jobs
 import nodes
 from leash import on_leash
 
-PARTITIONS = 6
 SEND_INTERVAL_S = 0.1
 
 
@@ -26,17 +25,17 @@ def some(values):
 class Application:
     """The records are the numbers from 0, and go to the partitions in turn."""
 
-    def __init__(self, client, command, servers, name):
-        self.client, self.name = client, name
+    def __init__(self, layer, client, command, servers, name):
+        self.client, self.name, self.partitions = client, name, layer.partitions
         self.version = None
         self.sent = 0
         self.acked, self.failed = set(), set()
         self.received = {}  # value: offset
-        self.committed = [0] * PARTITIONS  # offsets that the group is known to have reached
+        self.committed = [0] * self.partitions  # offsets that the group is known to have reached
         self.errors = Counter()  # since take_errors()
         self.fault = ""  # why it has failed
         self.lock = threading.Lock()
-        self.log_path = jobs.log_path("restarts", name)
+        self.log_path = jobs.log_path(layer.name, name)
         self.log = open(self.log_path, "ab", buffering=0)
         self.process = subprocess.Popen(
             [*command, servers, name],
@@ -63,7 +62,7 @@ class Application:
     def feed(self):
         with contextlib.suppress(BrokenPipeError):
             while True:
-                line = f"{self.sent % PARTITIONS} {self.sent}\n"
+                line = f"{self.sent % self.partitions} {self.sent}\n"
                 self.sent += 1
                 os.write(self.process.stdin.fileno(), line.encode())
                 time.sleep(SEND_INTERVAL_S)
@@ -88,7 +87,7 @@ class Application:
                 self.on_error(line.removeprefix("error "))
 
     def on_record(self, value, offset):
-        if offset < self.committed[value % PARTITIONS]:
+        if offset < self.committed[value % self.partitions]:
             self.on_error("check the consumer went back below its committed offset")
         if self.received.setdefault(value, offset) != offset:
             self.on_error("check a record is stored twice")
@@ -109,8 +108,10 @@ class Application:
         with self.lock:
             acked, failed, received = set(self.acked), set(self.failed), dict(self.received)
         targets = []
-        for partition in range(PARTITIONS):
-            new = [value for value in acked if value >= mark and value % PARTITIONS == partition]
+        for partition in range(self.partitions):
+            new = [
+                value for value in acked if value >= mark and value % self.partitions == partition
+            ]
             offsets = [received[value] for value in new if value in received]
             if not offsets:
                 return f"the {'consumer' if new else 'producer'} stalls on partition {partition}"
@@ -119,7 +120,7 @@ class Application:
             return "the producer has no result for " + some(pending)
         if skipped := {value for value in acked if value < mark} - received.keys():
             return "the consumer has not received " + some(skipped)
-        committed = nodes.committed_offsets(cluster, self.name, PARTITIONS)
+        committed = nodes.committed_offsets(cluster, self.name, self.partitions)
         if any(offset < target for offset, target in zip(committed, targets, strict=True)):
             return f"the commits stall at {committed}, before {targets}"
         self.committed = targets
@@ -129,6 +130,6 @@ class Application:
         """Reads the partitions again, because a record may vanish after it was received."""
         with self.lock:
             expected = self.acked | self.received.keys()
-        for partition in range(PARTITIONS):
+        for partition in range(self.partitions):
             expected -= set(map(int, nodes.stored_values(cluster, self.name, partition)))
         return "the log has lost " + some(expected) if expected else ""

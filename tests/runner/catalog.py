@@ -19,6 +19,7 @@ RUNNERS = {
     **{name: TESTS / name / "run.py" for name in ("lint", "field", "clients", "suites", "oracle")},
     "kafka": TESTS / "kafka" / "run.py",
     "restarts": TESTS / "restarts" / "run.py",
+    "scale": TESTS / "scale" / "run.py",
     "systems": TESTS / "systems" / "run.py",
     "field-san": TESTS / "field" / "run.py",
     "planted": TESTS / "sim" / "mutants" / "run.py",

@@ -43,6 +43,7 @@ LAYERS = {
     "field-san": Layer("full", CLIENTS, variant="sanitize"),
     "clients": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "restarts": Layer("full"),
+    "scale": Layer("full"),
     "apps": Layer("full", f"{CLIENTS} strace"),
     "tools": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "testkit": Layer("full"),
