@@ -5,7 +5,7 @@ import pathlib
 import re
 import sys
 
-from openapi_clients import FORCE, LAG_SECONDS, MARKS, client_paths
+from openapi_clients import FORCE, LAG_SECONDS, MARKS, RETENTION, client_paths
 from openapi_mqtt import mqtt_paths
 from openapi_terms import (
     FLAG,
@@ -274,6 +274,7 @@ def topic_paths() -> Json:
         "bytes_in_": about(KNOWN_INT, "Per second, over the last 30 to 60 seconds."),
         "bytes_out_": KNOWN_INT,
         "marks_": MARKS,
+        "retention_": RETENTION,
     }
     partition = members(
         partition=INT,
@@ -364,7 +365,8 @@ def read_records() -> Json:
         "header_value_": about(TEXT, "That header has this value."),
         "field_": about(TEXT, "The value is JSON and has this field, such as `items.0.sku`."),
         "equals_": about(TEXT, "That field is this string, or has this JSON text."),
-        "ignore_case_": about(FLAG, "In all conditions but the names of `field`."),
+        "where_": about(TEXT, "Such as `total > 100 and (state = open or items.*.sku = lamp)`."),
+        "ignore_case_": about(FLAG, "In all conditions, but not in the names of fields."),
         "format_": {**one_of("json jsonl csv"), "default": "json"},
     }
     described = operation("Reads or searches records, for up to a second.", result, query=query)

@@ -22,6 +22,10 @@ MARKS = about(
     array(one_of("protected read_only waits_for_groups mirrored")),
     "Missing if the topic has none, and in a list without `details`.",
 )
+RETENTION = about(
+    members(cleanup_policy=TEXT, ms=nullable(INT), bytes=nullable(INT)),
+    "Missing without DescribeConfigs on the topic, and in a list without `details`.",
+)
 FORCE = about(FLAG, "Removes a consumer group's members, which rejoin. Needs Delete on the group.")
 COMPLETE = "False if a broker did not respond."
 
@@ -64,6 +68,15 @@ def client_paths() -> Json:
         "offset_": about(between(0, INT64_MAX), "Only those that may have written this record."),
         "sort_": one_of("name bytes_in bytes_out"),
     }
+    application = members(
+        name=about(TEXT, "The client id without the UUID or the number of an instance."),
+        user=TEXT,
+        **dict.fromkeys(("software", "software_version"), about(TEXT, "Empty if unknown.")),
+        **dict.fromkeys(("connections", "hosts", "with_errors", "bytes_in", "bytes_out"), INT),
+        **dict.fromkeys(("groups", "writes", "reads"), about(array(TEXT), "The first 20 by name.")),
+    )
+    applications = partial_page(application, clients["properties"]["complete"]["description"])
+    applications["properties"]["hints"] = clients["properties"]["hints"]
     errors = members(
         items=array(members(request=TEXT, error=TEXT, count=INT)), complete=about(FLAG, COMPLETE)
     )
@@ -76,6 +89,9 @@ def client_paths() -> Json:
     )
     return {
         "/clients": {"get": operation("The connections of all brokers.", clients, query=query)},
+        "/clients/applications": {
+            "get": operation("The open connections by application.", applications, query=PAGING)
+        },
         "/clients/errors": {"get": operation("The errors since each broker's start.", errors)},
         "/topics/{topic}/use": {"get": operation("A topic's last write and read.", use)},
     }

@@ -43,6 +43,7 @@ static const struct route routes[] = {
     {"/topics/*/replay", "POST", {{api_replay, BODY_READ_TOPIC}}},
     {"/topics/*/trace", "GET", {{api_trace}}},
     {"/clients", "GET", {{api_list_clients}}},
+    {"/clients/applications", "GET", {{api_list_applications}}},
     {"/clients/errors", "GET", {{api_list_client_errors}}},
     {"/delayed", "GET", {{api_list_delayed}}},
     {"/groups", "GET", {{api_list_groups}}},

@@ -59,6 +59,42 @@ static void add_marks(json_t *item, struct topic_uses uses, const char *name)
     }
 }
 
+/* Leaves out the topics whose configs the caller may not see, so that no denial is audited. */
+static struct resource_configs read_configs(struct exchange *exchange, struct strings names)
+{
+    struct strings allowed = {0};
+    struct resource_configs configs;
+    EACH(name, names) {
+        if (exchange->call->authorize(exchange->call, NULL, ACL_DESCRIBE_CONFIGS, ACL_TOPIC,
+                                      view_text(*name))) {
+            strings_add(exchange->arena, &allowed, *name);
+        }
+    }
+    bool is_read = admin_describe_configs(exchange->client, exchange->arena, ADMIN_TOPIC, allowed,
+                                          false, &configs);
+    return is_read ? configs : (struct resource_configs){0};
+}
+
+static json_t *limit_of(const struct resource_config *config, const char *key)
+{
+    const char *text = admin_config_value(config, key);
+    int64_t limit;
+    return text != NULL && text_to_int64(text, 0, INT64_MAX, &limit) ? json_integer(limit)
+                                                                     : json_null();
+}
+
+static void add_retention(json_t *item, struct resource_configs configs, const char *name)
+{
+    const struct resource_config *config = ARRAY_FIND(configs, name);
+    const char *policy = config != NULL ? admin_config_value(config, "cleanup.policy") : NULL;
+    if (policy != NULL) {
+        json_object_set_new(item, "retention",
+                            json_pack("{sososo}", "cleanup_policy", json_of_string(policy), "ms",
+                                      limit_of(config, "retention.ms"), "bytes",
+                                      limit_of(config, "retention.bytes")));
+    }
+}
+
 enum topic_order { BY_NAME, BY_SIZE, BY_BYTES_IN, BY_BYTES_OUT };
 
 /* `sizes` and `rates` are null if the order does not need them, or the caller may not see them. */
@@ -95,11 +131,13 @@ static void add_details(const struct page *page, struct topic_infos topics, stru
     struct topic_uses uses =
         admin_topic_marks(page->exchange->client, page->exchange->arena, names);
     struct log_figures figures = log_figures_read(page->exchange, by_name);
+    struct resource_configs configs = read_configs(page->exchange, names);
     EACH(index, listed) {
         json_t *item = json_array_get(page->items, (size_t)(index - listed.items));
         struct topic_rate rate = rates != NULL ? rates[*index] : (struct topic_rate){-1, -1};
         add_totals(item, &topics.items[*index], &figures);
         add_marks(item, uses, topics.items[*index].name);
+        add_retention(item, configs, topics.items[*index].name);
         json_object_set_new(item, "bytes_in", json_of_number(rate.bytes_in));
         json_object_set_new(item, "bytes_out", json_of_number(rate.bytes_out));
     }
@@ -255,6 +293,7 @@ json_t *api_get_topic(struct exchange *exchange)
     json_t *out = summary_of(exchange, &topic);
     add_totals(out, &topic, &figures);
     add_marks(out, uses, topic.name);
+    add_retention(out, read_configs(exchange, (struct strings){&topic.name, 1}), topic.name);
     json_object_set_new(out, "id", json_string(text_uuid(exchange->arena, topic.id)));
     json_object_set_new(out, "partitions", partitions);
     return out;

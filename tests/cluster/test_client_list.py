@@ -222,5 +222,24 @@ def test_a_list_beyond_the_memory_limit_says_so_and_returns_its_memory():
         assert len(ottla(cluster, "client", "list", "--search", "reader-9")) == 11
 
 
+def test_connections_are_summed_by_application():
+    uuid = "0e9f2c1a-77aa-4bde-8c3d-5a1b2c3d4e5f"
+    streams = [f"shop-{uuid}-StreamThread-1-producer", f"shop-{uuid}-admin"]
+    with started() as (cluster, _), contextlib.ExitStack() as stack:
+        cluster.create_topic("t")
+        for name in [*streams, "consumer-billing-1", "consumer-billing-12", "s3", "-7"]:
+            client = stack.enter_context(named(cluster, name))
+            client.produce("t", 0, batch([b"x"])) if name in streams else client.fetch("t", 0, 9)
+        api = Api(cluster[1])
+        first = api.get("/clients/applications", limit=2)
+        rest = api.items("/clients/applications", after=first["next"])
+        found = {one["name"]: one for one in first["items"] + rest}
+        counts = {name: found[name]["connections"] for name in ("shop", "consumer-billing", "s3")}
+        assert counts == {"shop": 2, "consumer-billing": 2, "s3": 1} and "-7" in found
+        shop, billing = found["shop"], found["consumer-billing"]
+        assert (shop["writes"], shop["reads"], shop["hosts"]) == (["t"], [], 1)
+        assert (shop["with_errors"], billing["with_errors"]) == (0, 2)
+
+
 if __name__ == "__main__":
     cases.main("cluster", globals())

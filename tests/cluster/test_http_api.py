@@ -256,6 +256,67 @@ def test_a_field_search_agrees_with_a_json_parser():
         ], (outer, inner, wanted)
 
 
+def test_a_search_finds_text_that_json_has_escaped():
+    api = spread_topic("escaped")
+    names = ["Ann Müller", "a/b", 'say "hi"', "🦦 otter", "C:\\new", "x" * 1021 + "Müßig"]
+    api.post("/topics/escaped/records", records=[{"value": "C:\\table"}])
+    texts = [json.dumps({"name": one}).replace("/", "\\/") for one in names]
+    api.post("/topics/escaped/records", records=[{"value": one} for one in texts])
+    for name, text in zip(names, texts, strict=True):
+        assert values(api.read_all("escaped", contains=name[-7:])) == [text], name
+    assert values(api.read_all("escaped", contains="MÜLLER", ignore_case="true")) == texts[:1]
+    assert values(api.read_all("escaped", contains="u00fcller")) == texts[:1]
+    assert not api.read_all("escaped", contains="C:\t") + api.read_all("escaped", contains=":\n")
+
+
+def test_where_compares_fields():
+    api = spread_topic("where")
+    orders = [
+        {"n": 0, "total": 9.5, "state": "open", "items": [{"sku": "lamp"}, {"sku": "Stühl"}]},
+        {"n": 1, "total": 100, "state": "paid", "items": [{"sku": "desk"}], "day": "2026-03-01"},
+        {"n": 2, "total": "250.00", "state": None, "items": [], "a.b c": True},
+        {"n": 3, "total": 2**63 - 1, "state": "10", "day": "2025-12-31"},
+    ]
+    texts = [*map(json.dumps, orders), '{"n": 9, "total": 1000', "text", None]
+    api.post("/topics/where/records", records=[{"value": one} for one in texts])
+
+    def found(where, **query):
+        return sorted(
+            json.loads(one)["n"] for one in values(api.read_all("where", where=where, **query))
+        )
+
+    for where, expected in {
+        "total > 100": [2, 3],
+        "total>=1e2 and total<=250": [1, 2],
+        f"total > {2**63 - 2}": [3],
+        "total != 100": [0, 2, 3],
+        'total = "100"': [],
+        "state = open or state = paid and total < 50": [0],
+        "(state = open OR state = paid) and total > 50": [1],
+        "state = null": [2],
+        "state < 11": [3],
+        "day >= 2026-01-01": [1],
+        "day exists": [1, 3],
+        "items.*.sku = Stühl": [0],
+        'items.0.sku = "St\\u00fchl"': [],
+        "items.*.sku contains s": [1],
+        "* = paid": [1],
+        '"a.b c" = true': [2],
+    }.items():
+        assert found(where) == expected, where
+    assert found("items.*.sku = STÜHL or state contains AI", ignore_case="true") == [0, 1]
+    for where, part in {
+        "": "a field at its end",
+        "total 5": "contains exists before: 5",
+        'state = "open': 'double quotes before: "open',
+        "(n = 1": '")" at its end',
+        "n = 1 n = 2": '"and" or "or" before: n = 2',
+        "(" * 5000: "more than 32 terms",
+    }.items():
+        assert api.error("GET", "/topics/where/records", where=where)[0] == 400
+        assert part in api.message, api.message
+
+
 def test_csv_has_no_formula():
     api = spread_topic("csv")
     texts = ["=1+1", "+1", "-1", "@a", "\t=1", "\r=1", " =1", 'a,"b"\n=c', "plain"]

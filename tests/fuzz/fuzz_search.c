@@ -1,6 +1,7 @@
 /* The API's search by JSON field: its search of the bytes never hides a value that matches, and its
  * scanner finds every member that Jansson finds. */
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "services/http_api/search/filter.h"
@@ -35,6 +36,23 @@ static void compare_with_jansson(const struct filter *filter, struct view value)
     json_decref(root);
 }
 
+/* Any text may be a condition, and every part of a JSON string is found in it. */
+static void check_texts(struct exchange *exchange, const char *condition, struct view value)
+{
+    const struct where *where = where_parse(exchange, condition, value.length % 2 == 0);
+    assert(where != NULL || exchange->complaint != NULL);
+    (void)(where != NULL && where_matches(where, value));
+    json_t *string = json_stringn((const char *)value.data, value.length);
+    char *escaped = json_dumps(string, JSON_ENCODE_ANY | JSON_ENSURE_ASCII | JSON_ESCAPE_SLASH);
+    if (escaped != NULL) {
+        struct view part = view_slice(value, value.length / 2, value.length / 3);
+        const struct needle needle = needle_prepare(exchange->arena, part, false);
+        assert(needle_is_in(&needle, view_text(escaped)));
+    }
+    free(escaped);
+    json_decref(string);
+}
+
 /* The input is `field`, `equals` and the value, with zero bytes between them. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -55,6 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct filter only_parsing = filter;
     only_parsing.plain_name = VIEW_EMPTY;
     assert(filter_matches(&filter, &record) == filter_matches(&only_parsing, &record));
+    check_texts(&exchange, filter.equals, record.value);
     const struct folded_text whole = fold_prepare(&arena, record.value);
     assert(fold_contains(record.value, &whole) && fold_equal(record.value, whole.text));
     json_decref(exchange.taken);

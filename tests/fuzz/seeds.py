@@ -135,6 +135,7 @@ def search_seeds():
     value = b'{"a": {"b" : [0, 5, -0.5e1, "x\\n"], "c": "s\\/t", "\\u0064": true, "e": 5}}'
     for field, equals in ((b'a.b.1', b'5'), (b'a.c', b's/t'), (b'a.d', b'true'), (b'a.e', b'5')):
         yield b'\0'.join((field, equals, value))
+    yield b'a\0(a.b.* > 1 or a."c" contains s) and a.d exists\0' + value
     yield from (b'n\0-5\0{"n":-5}', b'n\0 5\0{"n":5}', b'n\x000\0{"n":-0}')
 
 

@@ -24,6 +24,18 @@ static struct describe_clients_request read_filter(struct exchange *exchange)
     return filter;
 }
 
+json_t *api_finish_clients(struct page *page, const struct client_list *clients)
+{
+    json_t *result =
+        page_finish_partial(page, clients->silent_nodes.count == 0 && clients->omitted == 0);
+    json_t *hints = json_array();
+    EACH(hint, clients->hints) {
+        json_array_append_new(hints, json_of_string(*hint));
+    }
+    json_object_set_new(result, "hints", hints);
+    return result;
+}
+
 json_t *api_list_clients(struct exchange *exchange)
 {
     struct page page = api_page(exchange);
@@ -43,14 +55,7 @@ json_t *api_list_clients(struct exchange *exchange)
                 !api_hold(exchange, (size_t)(listed->facts->topics_count + 1) * API_ITEM_BYTES / 2);
         }
     }
-    json_t *result =
-        page_finish_partial(&page, clients.silent_nodes.count == 0 && clients.omitted == 0);
-    json_t *hints = json_array();
-    EACH(hint, clients.hints) {
-        json_array_append_new(hints, json_of_string(*hint));
-    }
-    json_object_set_new(result, "hints", hints);
-    return result;
+    return api_finish_clients(&page, &clients);
 }
 
 json_t *api_list_client_errors(struct exchange *exchange)

@@ -53,8 +53,12 @@ struct filter filter_read(struct exchange *exchange)
     filter.header_value = view_text(api_query(exchange, "header_value"));
     filter.equals = api_query(exchange, "equals");
     filter.ignores_case = api_query_flag(exchange, "ignore_case");
-    if (filter.ignores_case) {
-        filter.folded = fold_prepare(exchange->arena, filter.contains);
+    if (filter.contains.data != NULL) {
+        filter.needle = needle_prepare(exchange->arena, filter.contains, filter.ignores_case);
+    }
+    const char *where = api_query(exchange, "where");
+    if (where != NULL) {
+        filter.where = where_parse(exchange, where, filter.ignores_case);
     }
     if (field != NULL) {
         read_field(exchange, field, &filter);
@@ -92,19 +96,13 @@ bool filter_prepare(struct filter *filter, struct exchange *exchange)
 bool filter_is_set(const struct filter *filter)
 {
     return filter->key.data != NULL || filter->contains.data != NULL ||
-           filter->header.data != NULL || filter->field != NULL;
+           filter->header.data != NULL || filter->field != NULL || filter->where != NULL;
 }
 
 static bool has_text(struct view bytes, struct view text)
 {
     assert(text.data != NULL);
     return bytes.data != NULL && memmem(bytes.data, bytes.length, text.data, text.length) != NULL;
-}
-
-static bool contains(const struct filter *filter, struct view bytes)
-{
-    return filter->ignores_case ? fold_contains(bytes, &filter->folded)
-                                : has_text(bytes, filter->contains);
 }
 
 static bool same_text(const struct filter *filter, struct view a, struct view b)
@@ -180,19 +178,21 @@ bool filter_matches(const struct filter *filter, const struct record *record)
     if (filter->key.data != NULL && !same_text(filter, filter->key, record->key)) {
         return false;
     }
-    bool has_contained = filter->contains.data == NULL || contains(filter, record->value) ||
-                         contains(filter, record->key);
+    bool has_contained = filter->contains.data == NULL ||
+                         needle_is_in(&filter->needle, record->value) ||
+                         needle_is_in(&filter->needle, record->key);
     bool has_header = filter->header.data == NULL;
     struct view rest = record->headers;
     struct record_header header;
     for (int32_t i = 0; i < record->header_count && !(has_contained && has_header) &&
                         record_next_header(&rest, &header) == STATUS_OK;
          i++) {
-        has_contained = has_contained || contains(filter, header.value);
+        has_contained = has_contained || needle_is_in(&filter->needle, header.value);
         has_header = has_header || (same_text(filter, header.key, filter->header) &&
                                     (filter->header_value.data == NULL ||
                                      same_text(filter, header.value, filter->header_value)));
     }
     return has_contained && has_header &&
-           (filter->field == NULL || has_field(filter, record->value));
+           (filter->field == NULL || has_field(filter, record->value)) &&
+           (filter->where == NULL || where_matches(filter->where, record->value));
 }

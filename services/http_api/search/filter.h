@@ -4,8 +4,9 @@
 
 #include "services/http_api/exchange.h"
 #include "client/records/fetcher.h"
-#include "services/http_api/search/fold.h"
 #include "services/http_api/search/json_scan.h"
+#include "services/http_api/search/needle.h"
+#include "services/http_api/search/where.h"
 
 /* A record must meet all conditions that are not null. */
 struct filter {
@@ -15,9 +16,10 @@ struct filter {
     struct view header_value;
     struct json_step *field; /* the path to a member of a JSON value; null: no condition */
     int32_t step_count;
-    const char *equals;        /* that member's text, or its JSON text if it is no string */
-    bool ignores_case;         /* in all but the names of `field` */
-    struct folded_text folded; /* `contains`, in that case */
+    const char *equals;   /* that member's text, or its JSON text if it is no string */
+    bool ignores_case;    /* in all but the names of `field` */
+    struct needle needle; /* of `contains` */
+    const struct where *where;
 
     /* Set by filter_prepare. */
     bool is_prepared;

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/utf8.h"
@@ -20,6 +21,9 @@ struct scanner {
     int32_t step_count;
     int depth;
     struct view found;
+    bool (*test)(const void *context, struct view value); /* may be null */
+    const void *context;
+    bool has_passed;
 };
 
 static int peek(const struct scanner *scanner)
@@ -152,6 +156,7 @@ static bool scan_container(struct scanner *scanner, bool is_object, int32_t step
             struct view name = {start, (size_t)(scanner->at - start)};
             is_on_path = step != NULL && spells(name, step->name);
         }
+        is_on_path = is_on_path || (step != NULL && step->index == JSON_STEP_ANY);
         scanner->found = is_on_path ? VIEW_NULL : scanner->found;
         if ((is_object && !take_token(scanner, ':')) ||
             !scan_value(scanner, is_on_path ? steps_taken + 1 : OFF_PATH)) {
@@ -181,17 +186,95 @@ static bool scan_value(struct scanner *scanner, int32_t steps_taken)
     }
     if (steps_taken == scanner->step_count) {
         scanner->found = (struct view){start, (size_t)(scanner->at - start)};
+        if (is_valid && scanner->test != NULL && !scanner->has_passed) {
+            scanner->has_passed = scanner->test(scanner->context, scanner->found);
+        }
     }
     return is_valid;
 }
 
+static bool scan_all(struct scanner *scanner)
+{
+    assert(scanner->at != NULL && scanner->step_count > 0);
+    bool is_valid = scan_value(scanner, 0);
+    skip_space(scanner);
+    return is_valid && scanner->at == scanner->end;
+}
+
 struct view json_scan_find(struct view text, const struct json_step *path, int32_t step_count)
 {
-    assert(text.data != NULL && step_count > 0);
     struct scanner scanner = {text.data, text.data + text.length, path, step_count};
-    bool is_valid = scan_value(&scanner, 0);
-    skip_space(&scanner);
-    return is_valid && scanner.at == scanner.end ? scanner.found : VIEW_NULL;
+    return scan_all(&scanner) ? scanner.found : VIEW_NULL;
+}
+
+bool json_scan_any(struct view text, const struct json_step *path, int32_t step_count,
+                   bool (*test)(const void *context, struct view value), const void *context)
+{
+    struct scanner scanner = {text.data,    text.data + text.length, path, step_count,
+                              .test = test, .context = context};
+    return scan_all(&scanner) && scanner.has_passed;
+}
+
+/* The UTF-16 unit of the \u escape at the start of the text, or -1. */
+static int32_t escaped_unit(struct view text)
+{
+    char digits[5] = "";
+    if (text.length < ESCAPE_MAX_BYTES || text.data[0] != '\\' || text.data[1] != 'u') {
+        return -1;
+    }
+    memcpy(digits, text.data + 2, 4);
+    return strspn(digits, "0123456789abcdefABCDEF") == 4 ? (int32_t)strtol(digits, NULL, 16) : -1;
+}
+
+static size_t put_utf8(uint32_t code, uint8_t *out)
+{
+    static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
+    size_t more = (size_t)(code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
+    for (size_t i = more; i > 0; i--, code >>= 6) {
+        out[i] = (uint8_t)(0x80 | (code & 0x3f));
+    }
+    out[0] = (uint8_t)(leads[more] | code);
+    return more + 1;
+}
+
+static struct view after(struct view text, size_t count)
+{
+    return view_slice(text, count, text.length - count);
+}
+
+/* The text starts with a backslash. */
+static size_t take_escape(struct view *text, uint8_t *out)
+{
+    static const char letters[] = "\"\\/bfnrt";
+    int32_t unit = escaped_unit(*text);
+    if (unit < 0) {
+        const char *letter =
+            text->length > 1 ? memchr(letters, text->data[1], sizeof letters - 1) : NULL;
+        *out = letter != NULL ? (uint8_t) "\"\\/\b\f\n\r\t"[letter - letters] : '\\';
+        *text = after(*text, letter != NULL ? 2 : 1);
+        return 1;
+    }
+    *text = after(*text, ESCAPE_MAX_BYTES);
+    int32_t low = unit >> 10 == 0x36 ? escaped_unit(*text) : -1;
+    if (low >= 0xdc00 && low <= 0xdfff) {
+        *text = after(*text, ESCAPE_MAX_BYTES);
+        unit = 0x10000 + ((unit & 0x3ff) << 10 | (low & 0x3ff));
+    }
+    return put_utf8((uint32_t)unit, out);
+}
+
+size_t json_scan_unescape(struct view *text, uint8_t *out, size_t room)
+{
+    size_t length = 0;
+    while (text->length > 0 && length + 4 <= room) {
+        if (text->data[0] == '\\') {
+            length += take_escape(text, out + length);
+        } else {
+            out[length++] = text->data[0];
+            *text = after(*text, 1);
+        }
+    }
+    return length;
 }
 
 size_t json_scan_tree_bytes(struct view text)
