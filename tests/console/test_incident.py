@@ -81,6 +81,7 @@ def test_the_late_group_and_the_writer_are_found_and_the_record_is_skipped(tab):
         with producer(tab.cluster, MARKUP, "other", "1"):
             tab.goto("/clients")
             expect(tab.row(MARKUP)).to_be_visible()
+            tab.row("Reads orders").get_by_role("link", name="billing", exact=True).click()
             expect(tab.row("billing-1", "Reads orders").first).to_be_visible()
             tab.screenshot("clients")
         tab.show_tab("Errors")

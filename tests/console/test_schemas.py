@@ -22,12 +22,13 @@ def test_schemas_are_registered_compared_and_used(tab):
         expect(tab.dialog).to_contain_text(verdict)
     tab.submit("Register")
     expect(tab.stat("Schema id")).to_have_text("2")
+    expect(page.locator(".schema-text .json-key").first).to_have_text('"type"')
     page.get_by_label("Compare with").select_option("1")
     expect(page.locator("del")).to_have_text(['- "type": "int"'])
     expect(page.locator("ins").last).to_contain_text(compact(MARKUP))
     tab.screenshot("schema")
     tab.goto("/schemas")
-    expect(tab.row()).to_have_text(["typed-value"])
+    expect(tab.row().locator("td")).to_have_text(["typed-value", "Avro", "2", "backward"])
 
     tab.goto("/topics/typed")
     values = [compact({"n": n, "note": "x"}) for n in (1, 2**63 - 1)]

@@ -62,6 +62,8 @@ export interface TopicSummary {
   /** Per second. */
   bytes_in?: number | null;
   bytes_out?: number | null;
+  /** Missing without DescribeConfigs. A limit of null is none. */
+  retention?: { cleanup_policy: string; ms: number | null; bytes: number | null };
   marks?: ("protected" | "read_only" | "waits_for_groups" | "mirrored")[];
 }
 

@@ -8,6 +8,8 @@ export interface ButtonProps {
   kind?: "primary" | "danger" | "ghost";
   icon?: IconName;
   small?: boolean;
+  /** It leads to a loss, and is red. The icon `trash` implies it. */
+  destroys?: boolean;
   /** The accessible name and tooltip. A button without text needs one. */
   label?: string;
   /** The button leads to a change in the cluster, so read-only mode disables it. */
@@ -32,7 +34,13 @@ export function Button(props: ButtonProps) {
   return (
     <button
       type={props.submit ? "submit" : "button"}
-      class={classes("button", kind, props.small && "small", children == null && "square")}
+      class={classes(
+        "button",
+        kind,
+        props.small && "small",
+        children == null && "square",
+        (props.destroys ?? icon === "trash") && "destroys",
+      )}
       disabled={Boolean(disabled)}
       title={typeof disabled === "string" ? disabled : label}
       aria-label={label}

@@ -121,7 +121,7 @@ export function Facts({ items }: { items: [label: string, value: ComponentChildr
   );
 }
 
-/** A name that a user chose: cut to one line, with the whole in its tooltip. */
+/** A name that a user chose. It wraps in a table, is cut elsewhere, and is whole in its tooltip. */
 export function Name({ text, href }: { text: string; href?: string }) {
   return href === undefined ? (
     <span class="name" title={text}>

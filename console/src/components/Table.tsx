@@ -3,18 +3,20 @@ import { classes } from "../lib/format";
 import { Icon } from "./Icon";
 
 /** The share of the width that is left for each column that is not wide. */
-const OTHER_PERCENT = 9;
+const OTHER_PERCENT = 8;
 
 export interface Column<T> {
   title: string;
   cell: (row: T) => ComponentChildren;
   /**
-   * "wide" takes the spare width and cuts long text; use it for names that users choose.
+   * "wide" takes the spare width; use it for names that users choose, which wrap there.
    * "number" and "actions" align to the right, and "actions" has no visible title.
    */
   kind?: "wide" | "number" | "actions";
   /** The API's name for the order by this column, highest first; "" is the order by name. */
   sort?: string;
+  /** A phone leaves the column out. */
+  minor?: boolean;
 }
 
 export interface TableProps<T> {
@@ -38,11 +40,11 @@ export function Table<T>({ label, columns, rows, rowKey, empty, order }: TablePr
       <table class="table" aria-label={label}>
         <thead>
           <tr>
-            {columns.map(({ title, kind, sort }) => (
+            {columns.map(({ title, kind, sort, minor }) => (
               <th
                 key={title}
                 scope="col"
-                class={kind}
+                class={classes(kind, minor && "minor")}
                 aria-sort={
                   order && order.sort === sort ? (sort ? "descending" : "ascending") : undefined
                 }
@@ -68,8 +70,8 @@ export function Table<T>({ label, columns, rows, rowKey, empty, order }: TablePr
         <tbody>
           {rows.map((row) => (
             <tr key={rowKey(row)}>
-              {columns.map(({ title, kind, cell }) => (
-                <td key={title} class={kind}>
+              {columns.map(({ title, kind, cell, minor }) => (
+                <td key={title} class={classes(kind, minor && "minor")}>
                   {cell(row)}
                 </td>
               ))}

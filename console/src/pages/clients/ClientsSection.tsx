@@ -1,65 +1,60 @@
-// #/clients, #/clients/closed and #/clients/errors.
-import type { Page } from "../../api/types";
+// #/clients, #/clients/open, #/clients/closed and #/clients/errors.
 import { Checkbox } from "../../components/Fields";
-import { Card, Name, PageHeader, Tabs } from "../../components/Layout";
+import { Card, PageHeader, Tabs } from "../../components/Layout";
 import { NotFound } from "../../components/NotFound";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { LongTable } from "../../components/Pager";
 import { Empty, Loaded, Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatBytes, formatNumber, UNKNOWN } from "../../lib/format";
+import { formatBytes, formatNumber } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { href, setQuery, useRoute } from "../../lib/router";
-import { CONDITION, IDENTITY } from "./columns";
+import { Applications } from "./Applications";
+import { Activity, CONDITION, Hints, IDENTITY } from "./columns";
 import { type Client, clientKey, NEEDS, PARTIAL } from "./types";
 
 const POLL_MS = 5000;
 const TABS = [
-  { id: "open", label: "Connected" },
+  { id: "applications", label: "Applications" },
+  { id: "open", label: "Connections" },
   { id: "closed", label: "Recently closed" },
   { id: "errors", label: "Errors" },
 ];
 
-function Activity({ client: { topics, group } }: { client: Client }) {
+function activityOf({ topics, group }: Client) {
   const names = (role: "produces" | "consumes") =>
-    topics
-      .filter((topic) => topic[role])
-      .map(({ name }) => name)
-      .join(", ");
-  const parts = { Writes: names("produces"), Reads: names("consumes"), "In group": group ?? "" };
-  const lines = Object.entries(parts).filter(([, text]) => text !== "");
+    topics.filter((topic) => topic[role]).map(({ name }) => name);
   return (
-    <>
-      {lines.length > 0
-        ? lines.map((line) => (
-            <div key={line[0]}>
-              <Name text={line.join(" ")} />
-            </div>
-          ))
-        : UNKNOWN}
-    </>
+    <Activity writes={names("produces")} reads={names("consumes")} groups={group ? [group] : []} />
   );
 }
 
 const COLUMNS: Column<Client>[] = [
   ...IDENTITY,
-  { title: "Activity", kind: "wide", cell: (client) => <Activity client={client} /> },
-  { title: "In", sort: "bytes_in", kind: "number", cell: (one) => formatBytes(one.bytes_in) },
-  { title: "Out", sort: "bytes_out", kind: "number", cell: (one) => formatBytes(one.bytes_out) },
+  { title: "Activity", kind: "wide", minor: true, cell: activityOf },
+  {
+    title: "In",
+    sort: "bytes_in",
+    kind: "number",
+    minor: true,
+    cell: (one) => formatBytes(one.bytes_in),
+  },
+  {
+    title: "Out",
+    sort: "bytes_out",
+    kind: "number",
+    minor: true,
+    cell: (one) => formatBytes(one.bytes_out),
+  },
   ...CONDITION,
 ];
 
 function Connections({ state }: { state: string }) {
   const errors = useRoute().query.errors === "true";
   const list = usePagedList<Client>("/clients", { query: { state, errors }, pollMs: POLL_MS });
-  const page: (Page<Client> & { hints?: string[] }) | undefined = list.data;
   return (
     <>
-      {page?.hints?.map((hint) => (
-        <Notice key={hint} tone="warn">
-          {hint}
-        </Notice>
-      ))}
+      <Hints page={list.data} />
       <PagedList
         list={list}
         noun="connection"
@@ -120,7 +115,7 @@ function Errors() {
   );
 }
 
-export function ClientsSection({ segments: [tab = "open"] }: { segments: string[] }) {
+export function ClientsSection({ segments: [tab = "applications"] }: { segments: string[] }) {
   if (!TABS.some(({ id }) => id === tab)) {
     return <NotFound />;
   }
@@ -132,7 +127,9 @@ export function ClientsSection({ segments: [tab = "open"] }: { segments: string[
         current={tab}
         tabs={TABS.map((one) => ({ ...one, href: href(`/clients/${one.id}`) }))}
       />
-      {tab === "errors" ? <Errors /> : <Connections key={tab} state={tab} />}
+      {tab === "applications" && <Applications />}
+      {(tab === "open" || tab === "closed") && <Connections key={tab} state={tab} />}
+      {tab === "errors" && <Errors />}
     </>
   );
 }

@@ -36,6 +36,9 @@ export function clientKey({ node, address, opened_ms }: Client): string {
   return `${node} ${address} ${opened_ms}`;
 }
 
-export function softwareOf({ software, software_version }: Client): string {
-  return software === null ? "Unknown software" : `${software} ${software_version ?? ""}`;
+export function softwareOf({
+  software,
+  software_version,
+}: Pick<Client, "software" | "software_version">): string {
+  return software ? `${software} ${software_version ?? ""}` : "Unknown software";
 }

@@ -20,6 +20,7 @@ const COLUMNS: Column<GroupSummary>[] = [
   },
   {
     title: "Type",
+    minor: true,
     cell: ({ type, protocol }) => (
       <>
         <TypeBadge type={type} />{" "}
@@ -27,32 +28,37 @@ const COLUMNS: Column<GroupSummary>[] = [
       </>
     ),
   },
-  { title: "State", cell: ({ state }) => <StateBadge state={state} /> },
-  { title: "Members", kind: "number", cell: ({ members }) => formatNumber(members) },
+  { title: "State", minor: true, cell: ({ state }) => <StateBadge state={state} /> },
+  { title: "Members", kind: "number", minor: true, cell: ({ members }) => formatNumber(members) },
 ];
+
+/** The columns for these rows; the meters are relative to the highest lag. */
+export function columnsOf(groups: GroupSummary[]): Column<GroupSummary>[] {
+  const maxLag = Math.max(0, ...groups.map(({ lag }) => lag ?? 0));
+  return [
+    ...COLUMNS,
+    {
+      title: "Lag",
+      sort: "lag",
+      kind: "number",
+      cell: ({ lag }) => <Meter value={lag} max={maxLag} />,
+    },
+    {
+      title: "Behind by",
+      sort: "lag_seconds",
+      kind: "number",
+      cell: (row) => formatSeconds(row.lag_seconds),
+    },
+  ];
+}
 
 export function GroupList() {
   const list = usePagedList<GroupSummary>("/groups", { query: { details: true }, pollMs: POLL_MS });
-  const maxLag = Math.max(0, ...(list.data?.items.map(({ lag }) => lag ?? 0) ?? []));
   return (
     <PagedList
       list={list}
       noun="group"
-      columns={[
-        ...COLUMNS,
-        {
-          title: "Lag",
-          sort: "lag",
-          kind: "number",
-          cell: ({ lag }) => <Meter value={lag} max={maxLag} />,
-        },
-        {
-          title: "Behind by",
-          sort: "lag_seconds",
-          kind: "number",
-          cell: (row) => formatSeconds(row.lag_seconds),
-        },
-      ]}
+      columns={columnsOf(list.data?.items ?? [])}
       rowKey={({ id }) => id}
       empty={
         <Empty icon="groups" title="No groups">

@@ -45,6 +45,7 @@ function Actions({ group, onChange }: { group: Group; onChange: () => void }) {
       </DialogButton>
       <DialogButton
         needs={["DELETE", "GROUP", group.id]}
+        destroys
         disabled={group.offsets.length === 0 && "The group has no offsets."}
         dialog={(onClose) => (
           <DeleteOffsetsDialog group={group} onDone={onChange} onClose={onClose} />

@@ -63,18 +63,26 @@ function columnsOf(group: Group): Column<GroupOffset>[] {
     { title: "Partition", kind: "number", cell: ({ partition }) => partition },
     {
       title: "Client",
+      minor: true,
       kind: "wide",
       cell: (row) => <Owners members={owners.get(partitionKey(row)) ?? []} />,
     },
     {
       title: type === "share" ? "Start offset" : "Committed offset",
+      minor: true,
       kind: "number",
       cell: (row) => <Position {...row} />,
     },
     { title: "Lag", kind: "number", cell: ({ lag }) => <Meter value={lag} max={maxLag} /> },
-    { title: "Behind by", kind: "number", cell: (row) => formatSeconds(row.lag_seconds) },
+    {
+      title: "Behind by",
+      kind: "number",
+      minor: true,
+      cell: (row) => formatSeconds(row.lag_seconds),
+    },
     {
       title: "Actions",
+      minor: true,
       kind: "actions",
       cell: (row) => (
         <DialogButton
@@ -130,15 +138,17 @@ export function Lag({ group, samples }: { group: Group; samples: Sample[] }) {
   }
   return (
     <>
-      <Card title="Lag over time" description="Sampled while this page is open." padded>
-        <Chart
-          label="Lag over time"
-          times={samples.map(({ timeMs }) => timeMs)}
-          series={seriesOf(samples)}
-          format={formatCompact}
-        />
-      </Card>
       <Partitions group={group} />
+      {samples.length > 1 && (
+        <Card title="Lag over time" description="Sampled while this page is open." padded>
+          <Chart
+            label="Lag over time"
+            times={samples.map(({ timeMs }) => timeMs)}
+            series={seriesOf(samples)}
+            format={formatCompact}
+          />
+        </Card>
+      )}
     </>
   );
 }

@@ -159,6 +159,14 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
             {...field("field")}
           />
           <TextField label="Field value" placeholder="Any" {...field("equals")} />
+          <div class="condition">
+            <TextField
+              label="Condition"
+              placeholder="total > 100 and (state = open or items.*.sku contains lamp)"
+              hint="JSON fields with = != < <= > >= contains or exists. * is any element."
+              {...field("where")}
+            />
+          </div>
           <Checkbox
             label="Include records of open and aborted transactions"
             value={uncommitted}

@@ -3,6 +3,7 @@ import { useMemo } from "preact/hooks";
 import { Button } from "../../components/Button";
 import { CopyButton } from "../../components/CopyButton";
 import { Segmented } from "../../components/Fields";
+import { Tokens } from "../../components/Tokens";
 import { toBase64 } from "../../lib/bytes";
 import { download } from "../../lib/download";
 import { formatBytes } from "../../lib/format";
@@ -39,9 +40,7 @@ function rendered({ bytes, text, isJson }: Content, format: string) {
   if (format !== "json" || !isJson) {
     return withVisibleControls(text);
   }
-  return Array.from(indentJson(text), (token) =>
-    token.kind ? <span class={`json-${token.kind}`}>{token.text}</span> : token.text,
-  );
+  return <Tokens tokens={[...indentJson(text)]} />;
 }
 
 interface PayloadViewProps {

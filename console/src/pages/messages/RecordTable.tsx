@@ -1,10 +1,13 @@
 // The list of records. A click or the keys j and k open one in the panel beside it.
 import { useMemo } from "preact/hooks";
 import { Badge } from "../../components/Badge";
-import { formatTime } from "../../lib/format";
+import { Button } from "../../components/Button";
+import { Select } from "../../components/Fields";
+import { classes, formatTime } from "../../lib/format";
 import { useKeys } from "../../lib/keys";
-import { href, setQuery, useRoute } from "../../lib/router";
+import { href, setQuery, useQueryState, useRoute } from "../../lib/router";
 import { formatName } from "../schemas/registry";
+import { type Fields, fieldsOf, pathsOf } from "./fields";
 import { idOf, payloadOf, type StoredRecord } from "./record";
 import { previewOf } from "./render";
 
@@ -28,9 +31,26 @@ function Preview({ pair, part }: { pair: StoredRecord; part: "key" | "value" }) 
   }, [pair, part]);
 }
 
+// A live tail shows the same records again and again.
+const knownFields = new WeakMap<StoredRecord, Fields>();
+
+function cachedFields(record: StoredRecord): Fields {
+  const fields = knownFields.get(record) ?? fieldsOf(record);
+  knownFields.set(record, fields);
+  return fields;
+}
+
+/** The JSON fields that are columns. The URL has one on each line. */
+function useColumns(): [string[], (columns: string[]) => void] {
+  const [text, setText] = useQueryState("columns");
+  return [text.split("\n").filter(Boolean), (columns) => setText(columns.join("\n"))];
+}
+
 export function RecordTable({ records }: { records: StoredRecord[] }) {
   const { path, query } = useRoute();
   const open = (record: StoredRecord) => setQuery({ record: idOf(record) }, { replace: true });
+  const [columns, setColumns] = useColumns();
+  const offered = pathsOf(records.map(cachedFields)).filter((one) => !columns.includes(one));
 
   useKeys((key) => {
     if (key !== "j" && key !== "k") {
@@ -47,7 +67,10 @@ export function RecordTable({ records }: { records: StoredRecord[] }) {
 
   return (
     <div class="table-scroll">
-      <table class="table records" aria-label="Records">
+      <table
+        class={classes("table records", columns.length > 0 && "with-fields")}
+        aria-label="Records"
+      >
         <thead>
           <tr>
             <th scope="col">Timestamp</th>
@@ -60,8 +83,33 @@ export function RecordTable({ records }: { records: StoredRecord[] }) {
             <th scope="col" class="record-key">
               Key
             </th>
+            {columns.map((column) => (
+              <th key={column} scope="col" class="record-field">
+                {column}
+                <Button
+                  kind="ghost"
+                  icon="close"
+                  label={`Remove the column ${column}`}
+                  onClick={() => setColumns(columns.filter((one) => one !== column))}
+                />
+              </th>
+            ))}
             <th scope="col" class="record-value">
               Value
+              {offered.length > 0 && (
+                <div class="add-column">
+                  <Select
+                    label="Add a column"
+                    hideLabel
+                    options={["", ...offered].map((value) => ({
+                      value,
+                      label: value || "Add column…",
+                    }))}
+                    value=""
+                    onChange={(column) => setColumns([...columns, column])}
+                  />
+                </div>
+              )}
             </th>
           </tr>
         </thead>
@@ -85,6 +133,14 @@ export function RecordTable({ records }: { records: StoredRecord[] }) {
                 <td class="wide">
                   <Preview pair={record} part="key" />
                 </td>
+                {columns.map((column) => {
+                  const text = previewOf(cachedFields(record).get(column)?.join(", ") ?? "");
+                  return (
+                    <td key={column} class="record-field" title={text}>
+                      {text}
+                    </td>
+                  );
+                })}
                 <td class="wide">
                   <Preview pair={record} part="value" />
                 </td>

@@ -1,4 +1,5 @@
 // Keys and values as text: previews, indented JSON and hex dumps.
+import type { Token } from "../../components/Tokens";
 import type { Payload } from "./record";
 
 const PREVIEW_CHARACTERS = 240;
@@ -31,11 +32,6 @@ export function isJson(text: string): boolean {
   } catch {
     return false;
   }
-}
-
-export interface Token {
-  kind?: "key" | "string" | "literal";
-  text: string;
 }
 
 const JSON_TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*"?)(\s*:)?|\{\s*\}|\[\s*\]|[{}[\],]|([^\s{}[\],"]+)/g;

@@ -2,7 +2,15 @@
 import type { Route } from "../../lib/router";
 
 /** The search conditions, named as in the API. */
-export const CONDITIONS = ["contains", "key", "header", "header_value", "field", "equals"] as const;
+export const CONDITIONS = [
+  "contains",
+  "key",
+  "header",
+  "header_value",
+  "field",
+  "equals",
+  "where",
+] as const;
 export type Conditions = Record<(typeof CONDITIONS)[number], string>;
 
 const STARTS = ["newest", "oldest", "offset", "time", "live"] as const;

@@ -7,6 +7,7 @@ import { formatBytes, sumOf } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { CopyNotices, DoctorSummary, useFindings } from "../doctor/DoctorPage";
 import { Health } from "./Health";
+import { LaggingGroups } from "./LaggingGroups";
 import { Brokers, MetadataQuorum } from "./Nodes";
 import { useTraffic } from "./traffic";
 import { TrafficCharts } from "./TrafficCharts";
@@ -46,6 +47,7 @@ export function OverviewPage() {
       {traffic.data?.at(-1)?.complete === false && (
         <Notice tone="warn">A broker did not respond, so its traffic is not counted.</Notice>
       )}
+      <LaggingGroups />
       <Loaded load={traffic} what="the traffic" needs="Describe on the cluster" framed>
         {(samples) => <TrafficCharts samples={samples} />}
       </Loaded>

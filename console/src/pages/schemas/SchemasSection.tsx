@@ -1,33 +1,25 @@
 // #/schemas and #/schemas/SUBJECT.
 import "./schemas.css";
 import { DialogButton } from "../../components/DialogButton";
-import { Card, Name, PageHeader } from "../../components/Layout";
+import { Card, PageHeader } from "../../components/Layout";
 import { LongTable } from "../../components/Pager";
 import { SearchBox } from "../../components/SearchBox";
 import { Empty, Loaded } from "../../components/States";
-import type { Column } from "../../components/Table";
 import { useLoad } from "../../lib/load";
-import { path } from "../../lib/query";
-import { href, useQueryState } from "../../lib/router";
+import { useQueryState } from "../../lib/router";
+import { useColumns } from "./columns";
 import { RegisterDialog } from "./RegisterDialog";
 import { get, useSource } from "./registry";
 import { SubjectPage } from "./SubjectPage";
 
 const POLL_MS = 5000;
 
-const COLUMNS: Column<string>[] = [
-  {
-    title: "Subject",
-    kind: "wide",
-    cell: (name) => <Name text={name} href={href(path`/schemas/${name}`)} />,
-  },
-];
-
 function SubjectList() {
   const { prefix, locked } = useSource();
   const load = useLoad((signal) => get<string[]>(`${prefix}/subjects`, signal), [prefix], {
     pollMs: POLL_MS,
   });
+  const columns = useColumns(prefix);
   const [search, setSearch] = useQueryState("search");
   return (
     <>
@@ -65,7 +57,7 @@ function SubjectList() {
           {(names) => (
             <LongTable
               label="Subjects"
-              columns={COLUMNS}
+              columns={columns}
               rows={names.filter((name) => name.toLowerCase().includes(search.toLowerCase()))}
               rowKey={(name) => name}
               empty={

@@ -5,12 +5,13 @@ import { DialogButton } from "../../components/DialogButton";
 import { Select } from "../../components/Fields";
 import { Card, Facts, Name, PageHeader, Stat, Stats } from "../../components/Layout";
 import { Loaded } from "../../components/States";
+import { Tokens } from "../../components/Tokens";
 import { useLoad } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href, navigate, useQueryState } from "../../lib/router";
-import { diff, textOf } from "./lines";
+import { diff, textOf, tokensOf } from "./lines";
 import { RegisterDialog } from "./RegisterDialog";
-import { formatName, get, topicOf, useSource, type Version } from "./registry";
+import { formatLevel, formatName, get, topicOf, useSource, type Version } from "./registry";
 import { DeleteSubjectDialog, LevelDialog } from "./SubjectDialogs";
 
 async function fetchSubject(
@@ -67,7 +68,7 @@ function Details({ numbers, shown, compared, level }: Awaited<ReturnType<typeof 
       <Stats>
         <Stat label="Schema id" value={shown.id} />
         <Stat label="Versions" value={numbers.length} />
-        <Stat label="Compatibility" value={level.replace("_", " ").toLowerCase()} />
+        <Stat label="Compatibility" value={formatLevel(level)} />
       </Stats>
       <Card
         title="Schema"
@@ -96,11 +97,13 @@ function Details({ numbers, shown, compared, level }: Awaited<ReturnType<typeof 
         }
       >
         <pre class="schema-text" tabIndex={0}>
-          {compared
-            ? diff(textOf(compared), text).map(({ change: Tag, text }) =>
-                Tag ? <Tag>{`${Tag === "ins" ? "+" : "-"} ${text}`}</Tag> : `  ${text}\n`,
-              )
-            : text}
+          {compared ? (
+            diff(textOf(compared), text).map(({ change: Tag, text }) =>
+              Tag ? <Tag>{`${Tag === "ins" ? "+" : "-"} ${text}`}</Tag> : `  ${text}\n`,
+            )
+          ) : (
+            <Tokens tokens={tokensOf(shown)} />
+          )}
         </pre>
       </Card>
       <References of={shown} />

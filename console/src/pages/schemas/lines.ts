@@ -1,4 +1,5 @@
 // A schema's text, and the differences between two texts.
+import type { Token } from "../../components/Tokens";
 import { indentJson } from "../messages/render";
 import type { Version } from "./registry";
 
@@ -9,10 +10,28 @@ export interface Line {
   text: string;
 }
 
-export function textOf({ schemaType, schema }: Version): string {
-  return schemaType === "PROTOBUF"
-    ? schema.trim()
-    : Array.from(indentJson(schema), ({ text }) => text).join("");
+const PROTO_TOKEN =
+  /(\/\/.*)|("(?:[^"\\\n]|\\.)*")|\b(\d+|true|false)\b|\b(syntax|edition|package|import|option|message|enum|service|rpc|returns|oneof|map|repeated|optional|required|reserved|extend)\b|\w+|[^\w"/]+|[^]/g;
+
+/** The pieces of textOf. */
+export function tokensOf({ schemaType, schema }: Version): Token[] {
+  if (schemaType !== "PROTOBUF") {
+    return [...indentJson(schema)];
+  }
+  return Array.from(schema.trim().matchAll(PROTO_TOKEN), ([text, , string, literal, keyword]) => {
+    const groups = [
+      [string, "string"],
+      [literal, "literal"],
+      [keyword, "key"],
+    ] as const;
+    return { text, kind: groups.find(([found]) => found !== undefined)?.[1] };
+  });
+}
+
+export function textOf(version: Version): string {
+  return tokensOf(version)
+    .map(({ text }) => text)
+    .join("");
 }
 
 /** By the longest common subsequence. If that is too costly, all lines count as replaced. */

@@ -24,6 +24,10 @@ export function formatName(type: string | undefined): string {
   return FORMATS.find(({ value }) => value === type)?.label ?? "";
 }
 
+export function formatLevel(level: string): string {
+  return level.replace("_", " ").toLowerCase();
+}
+
 /** The topic whose ACLs apply to a subject. */
 export function topicOf(subject: string): string {
   return subject.replace(/^:\.[^:]*:/, "").replace(/-(key|value)$/, "");
@@ -36,7 +40,7 @@ export function useSource(): { prefix: string; locked: string | false } {
     : { prefix: "", locked: false };
 }
 
-export async function get<T>(path: string, signal: AbortSignal): Promise<T> {
+export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
   return (await (await request("GET", path, { base: "registry", signal })).json()) as T;
 }
 

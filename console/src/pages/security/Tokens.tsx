@@ -45,6 +45,7 @@ function ExpireButton({ token, onDone }: { token: Token; onDone: () => void }) {
   return (
     <DialogButton
       small
+      destroys
       dialog={(onClose) => (
         <ConfirmDialog
           title="Expire token"

@@ -5,11 +5,12 @@ import { Name, PageHeader } from "../../components/Layout";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatByteRate, formatSizes, formatNumber } from "../../lib/format";
+import { formatByteRate, formatSizes, formatNumber, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href, setQuery, useRoute } from "../../lib/router";
 import { CreateTopicDialog } from "./CreateTopicDialog";
 import { TopicMarks } from "./marks";
+import { retentionOf } from "./retention";
 import { TopicHealth } from "./TopicHealth";
 
 const POLL_MS = 10_000;
@@ -26,9 +27,14 @@ const COLUMNS: Column<TopicSummary>[] = [
       </div>
     ),
   },
-  { title: "Partitions", kind: "number", cell: (topic) => formatNumber(topic.partition_count) },
-  { title: "Replicas", kind: "number", cell: (topic) => topic.replication_factor },
-  { title: "Records", kind: "number", cell: (topic) => formatNumber(topic.records) },
+  {
+    title: "Partitions",
+    kind: "number",
+    minor: true,
+    cell: (topic) => formatNumber(topic.partition_count),
+  },
+  { title: "Replicas", kind: "number", minor: true, cell: (topic) => topic.replication_factor },
+  { title: "Records", kind: "number", minor: true, cell: (topic) => formatNumber(topic.records) },
   {
     title: "Size",
     sort: "size",
@@ -38,15 +44,18 @@ const COLUMNS: Column<TopicSummary>[] = [
   {
     title: "In",
     sort: "bytes_in",
+    minor: true,
     kind: "number",
     cell: (topic) => formatByteRate(topic.bytes_in),
   },
   {
     title: "Out",
     sort: "bytes_out",
+    minor: true,
     kind: "number",
     cell: (topic) => formatByteRate(topic.bytes_out),
   },
+  { title: "Retention", minor: true, cell: (topic) => retentionOf(topic) ?? UNKNOWN },
   { title: "State", cell: (topic) => <TopicHealth topic={topic} /> },
 ];
 

@@ -16,6 +16,7 @@ import { GuardsDialog } from "./GuardsDialog";
 import { TopicMarks, whyForbidden } from "./marks";
 import { Partitions, recordsOf } from "./Partitions";
 import { Producers } from "./Producers";
+import { retentionOf } from "./retention";
 import {
   AddPartitionsDialog,
   DeleteTopicDialog,
@@ -39,12 +40,14 @@ const ACTIONS = [
   { label: "Add partitions", Dialog: AddPartitionsDialog, operation: "ALTER" },
   { label: "Replication", Dialog: ReplicationDialog, operation: "ALTER" },
   { label: "Guards", Dialog: GuardsDialog, operation: "ALTER_CONFIGS" },
-  { label: "Truncate", Dialog: TruncateDialog, operation: "DELETE" },
-  { label: "Delete", Dialog: DeleteTopicDialog, operation: "DELETE" },
+  { label: "Truncate", Dialog: TruncateDialog, operation: "DELETE", destroys: true },
+  { label: "Delete", Dialog: DeleteTopicDialog, operation: "DELETE", icon: "trash" },
   { label: "Produce", Dialog: ProduceDialog, operation: "WRITE", kind: "primary", icon: "send" },
 ] as const;
 
-function summaryOf({ partitions, replication_factor }: Topic): string {
+function summaryOf(topic: Topic): string {
+  const { partitions, replication_factor } = topic;
+  const retention = retentionOf(topic);
   const records = sumOf(partitions.map(recordsOf));
   const bytes = sumOf(partitions.map((partition) => partition.size_bytes));
   const remoteBytes = sumOf(partitions.map((partition) => partition.remote_size_bytes ?? 0));
@@ -53,6 +56,7 @@ function summaryOf({ partitions, replication_factor }: Topic): string {
     `replication factor ${replication_factor}`,
     records !== null && formatCount(records, "record"),
     bytes !== null && formatSizes(bytes, remoteBytes),
+    retention && `retention: ${retention}`,
   ]
     .filter(Boolean)
     .join(" · ");

@@ -50,6 +50,7 @@ export function AbortButton({ transaction, small, onDone }: AbortButtonProps) {
     <DialogButton
       needs={["WRITE", "TRANSACTIONAL_ID", id]}
       small={small}
+      destroys
       disabled={!isOpen(transaction) && "No transaction is open."}
       dialog={(onClose) => (
         <ConfirmDialog
