@@ -1,14 +1,38 @@
-/* The help text; its list of tools comes from their table. */
+/* The help texts. The reference has a paragraph for each node command, which is also its own help. */
 #include "cli/help.h"
 
 #include <stdio.h>
+#include <string.h>
 
+#include "base/nearest.h"
 #include "broker/metadata/feature_levels.h"
 #include "cli/tools/tools.h"
 
-static const char node_commands[] =
+static const char overview[] =
     "Ottla, a Kafka-compatible broker.\n"
     "\n"
+    "Usage: ottla COMMAND [options]\n"
+    "\n"
+    "  server                          run a broker\n"
+    "  dev                             run a temporary cluster for tests\n"
+    "  produce, consume                write and read records\n"
+    "  topic, group, schema            manage topics, groups and schemas\n"
+    "  apply, export                   create what a file declares, or print one\n"
+    "  cluster, client, doctor         see brokers, clients and problems\n"
+    "  user, acl, profile              manage logins, rights and saved connections\n"
+    "  trace, replay                   follow a record, or resend dead letters\n"
+    "  backup, restore, scrub          protect the data\n"
+    "  mirror, takeover, export-kafka  move from Kafka, and back\n"
+    "  format, recover, random-uuid    prepare or repair a node's directories\n"
+    "  schema-registry, rest-proxy     run one service alone\n"
+    "\n"
+    "  ottla help COMMAND              its options\n"
+    "  ottla help all                  every command, and Kafka's tools\n"
+    "  ottla version\n"
+    "\n"
+    "Try it:  ottla dev    and then    ottla produce greetings hello\n";
+
+static const char reference[] =
     "  ottla server [server.properties] [--override key=value]...\n"
     "      Runs a broker until SIGTERM or SIGINT. With no configuration it runs in single-node\n"
     "      mode, listens on port 9092 and stores its data in ./data.\n"
@@ -100,20 +124,62 @@ static const char node_commands[] =
     "  ottla container-health          exits with 0 if the container's broker serves clients\n"
     "  ottla container-zookeeper H P   runs the image's stand-in for ZooKeeper at that address\n"
     "  ottla redpanda, ottla rpk       take the command lines of stacks written for Redpanda\n"
-    "  ottla --help, -h                prints this text\n"
-    "  ottla --version, -V             prints the version\n"
+    "  ottla help [COMMAND | all]      or --help, -h\n"
+    "  ottla version                   or --version, -V\n"
     "  ottla --list-tools              prints the names of Kafka's tools\n"
     "\n"
     "Exit codes: 0 on success, 1 on failure, 2 for a usage error.\n";
 
-void help_print(void)
+#define ENTRY "  ottla "
+
+/* The entry after the one at `at`, or null. */
+static const char *next_entry(const char *at)
 {
-    fputs(node_commands, stdout);
+    const char *found = strstr(at, "\n" ENTRY);
+    return found != NULL ? found + 1 : NULL;
+}
+
+static struct view name_of(const char *entry)
+{
+    const char *name = entry + strlen(ENTRY);
+    return (struct view){(const uint8_t *)name, strcspn(name, " ,")};
+}
+
+void help_print(const char *command)
+{
+    for (const char *at = reference; command != NULL && at != NULL; at = next_entry(at)) {
+        if (view_is(name_of(at), command) && next_entry(at) != NULL) {
+            int length = (int)(next_entry(at) - at);
+            printf("Usage:\n%.*s", length - (at[length - 2] == '\n'), at);
+            return;
+        }
+    }
+    fputs(overview, stdout);
+}
+
+void help_print_all(void)
+{
+    fputs(reference, stdout);
     puts("\nKafka's tools, with Kafka's options and exit codes. Run `ottla TOOL --help`, or call\n"
          "this program through a link named TOOL or TOOL.sh:\n");
     for (const struct tool *tool = tools; tool->name != NULL; tool++) {
         printf("  %-34s  %s\n", tool->name, tool->summary);
     }
-    puts("\nConfiguration keys and defaults: docs/configuration.md.\n"
-         "Try it:  ottla server &  ottla produce greetings hello; ottla consume greetings -e");
+}
+
+int help_unknown_command(const char *word)
+{
+    struct nearest nearest = {view_text(word)};
+    for (const char *at = reference; at != NULL; at = next_entry(at)) {
+        nearest_offer(&nearest, name_of(at));
+    }
+    for (const struct tool *tool = tools; tool->name != NULL; tool++) {
+        nearest_offer(&nearest, view_text(tool->name));
+    }
+    fprintf(stderr, "ottla: unknown command: %s\n", word);
+    if (nearest.best.data != NULL) {
+        fprintf(stderr, "Did you mean ottla %.*s ?\n", VIEW_PRINT(nearest.best));
+    }
+    fputs("See ottla --help.\n", stderr);
+    return 2;
 }

@@ -91,16 +91,9 @@ static void export_kerberos_file(bool is_broker)
     arena_free(&arena);
 }
 
-int main(int count, char **words)
+static int run_command(int count, char **words)
 {
-    restore_process_name(words[0]);
-    tune_allocator();
-    export_kerberos_file(false);
-    const struct tool *tool = count > 0 ? tools_find(words[0]) : NULL;
-    if (tool != NULL) {
-        return tool->main(count, words);
-    }
-    tool = count > 1 ? tools_find(words[1]) : NULL;
+    const struct tool *tool = count > 1 ? tools_find(words[1]) : NULL;
     if (tool != NULL) {
         return tool->main(count - 1, words + 1);
     }
@@ -109,6 +102,44 @@ int main(int count, char **words)
             return commands[i].main(count - 1, words + 1);
         }
     }
+    if (count > 1 && words[1][0] != '-' && !node_command_exists(words[1])) {
+        return help_unknown_command(words[1]);
+    }
     export_kerberos_file(true);
     return node_command_main(count, words, help_print);
+}
+
+/* `ottla help COMMAND` is `ottla COMMAND --help`, for the commands that have that option. */
+static int run_help(char *program, char *topic)
+{
+    static char option[] = "--help";
+    if (topic == NULL || topic[0] == '-' || strcmp(topic, "help") == 0 ||
+        strcmp(topic, "version") == 0 || strncmp(topic, "container-", strlen("container-")) == 0) {
+        help_print(topic);
+        return 0;
+    }
+    if (strcmp(topic, "all") == 0) {
+        help_print_all();
+        return 0;
+    }
+    return run_command(3, (char *[]){program, topic, option, NULL});
+}
+
+int main(int count, char **words)
+{
+    static char version[] = "--version";
+    restore_process_name(words[0]);
+    tune_allocator();
+    export_kerberos_file(false);
+    const struct tool *tool = count > 0 ? tools_find(words[0]) : NULL;
+    if (tool != NULL) {
+        return tool->main(count, words);
+    }
+    if (count > 1 && strcmp(words[1], "help") == 0) {
+        return run_help(words[0], words[2]);
+    }
+    if (count > 1 && strcmp(words[1], "version") == 0) {
+        words[1] = version;
+    }
+    return run_command(count, words);
 }

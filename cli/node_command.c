@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/nearest.h"
 #include "broker/config/config.h"
 #include "broker/server/broker.h"
 #include "broker/version.h"
@@ -66,7 +67,8 @@ struct arguments {
     const char *from;
     struct export_settings export;
     bool has[128]; /* the given options, indexed by short name */
-    void (*print_help)(void);
+    void (*print_help)(const char *command);
+    const char *first_word;
 };
 
 /* The options that set the initial voters are mutually exclusive. */
@@ -143,7 +145,7 @@ static int take_option(int option, struct arguments *arguments)
         arguments->from = optarg;
         return optarg[0] != '\0' ? -1 : usage_error("--from needs a directory", "");
     case 'h':
-        arguments->print_help();
+        arguments->print_help(arguments->first_word);
         return 0;
     case 'V':
         if (build_commit[0] != '\0') {
@@ -191,6 +193,11 @@ static int find_command(const char *name)
     return command;
 }
 
+bool node_command_exists(const char *name)
+{
+    return find_command(name) != COMMAND_COUNT;
+}
+
 /* The positional arguments: the command and an optional properties file. */
 static int take_words(int count, char **words, struct arguments *arguments)
 {
@@ -216,6 +223,18 @@ static int take_words(int count, char **words, struct arguments *arguments)
     }
     arguments->file = count > 1 ? words[1] : arguments->file;
     return check_options(arguments);
+}
+
+static void suggest_option(const char *word, const struct option *options)
+{
+    const char *name = word + strspn(word, "-");
+    struct nearest nearest = {{(const uint8_t *)name, strcspn(name, "=")}};
+    for (; options->name != NULL; options++) {
+        nearest_offer(&nearest, view_text(options->name));
+    }
+    if (nearest.cost > 0) {
+        fprintf(stderr, "Did you mean --%.*s ?\n", VIEW_PRINT(nearest.best));
+    }
 }
 
 static int parse(int count, char **words, struct arguments *arguments)
@@ -246,13 +265,12 @@ static int parse(int count, char **words, struct arguments *arguments)
         {"version", no_argument, NULL, 'V'},
         {NULL, 0, NULL, 0},
     };
-    /* Before the options, which are those of the command that was meant. */
-    if (count > 1 && words[1][0] != '-' && find_command(words[1]) == COMMAND_COUNT) {
-        return usage_error("unknown command", words[1]);
-    }
     int option;
     const char *letters = "o:t:c:gr:f:sI:NS:apnUFT:CW:R:X:hV";
     while ((option = getopt_long(count, words, letters, options, NULL)) != -1) {
+        if (option == '?') {
+            suggest_option(words[optind - 1], options);
+        }
         int code = take_option(option, arguments);
         if (code >= 0) {
             return code;
@@ -407,13 +425,14 @@ bool node_command_settings(struct arena *arena, const char *file, struct strings
     return is_loaded;
 }
 
-int node_command_main(int count, char **words, void (*print_help)(void))
+int node_command_main(int count, char **words, void (*print_help)(const char *command))
 {
     struct arguments arguments = {
         .overrides = memory_new_zero((size_t)count, sizeof(const char *)),
         .format.features = memory_new_zero((size_t)count, sizeof(const char *)),
         .format.users = memory_new_zero((size_t)count, sizeof(const char *)),
         .print_help = print_help,
+        .first_word = count > 1 ? words[1] : NULL,
     };
     int code = parse(count, words, &arguments);
     if (code < 0) {

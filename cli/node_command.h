@@ -9,7 +9,10 @@
 
 /* Runs the whole command line of `ottla`; options may precede the command. Returns the exit code:
  * 0 on success, 1 on failure, 2 for a usage error. */
-int node_command_main(int count, char **words, void (*print_help)(void));
+int node_command_main(int count, char **words, void (*print_help)(const char *command));
+
+/* Whether it is the name of such a command. */
+bool node_command_exists(const char *name);
 
 struct config;
 

@@ -187,6 +187,18 @@ static void log_broker_keys(const struct config *config)
     key_list_log(&list);
 }
 
+/* Other unknown keys are common in files that were written for Kafka and its plug-ins. */
+static bool warn_if_mistyped(struct view name)
+{
+    struct view near = config_key_nearest(CONFIG_SCOPE_BROKER, name);
+    if (near.data == NULL || name.length > near.length + strlen(".ms")) {
+        return false;
+    }
+    log_warn("config", "The key %.*s is unknown, and has no effect. Did you mean %.*s?",
+             VIEW_PRINT(name), VIEW_PRINT(near));
+    return true;
+}
+
 void config_log_notes(const struct config *config)
 {
     assert(config != NULL);
@@ -209,7 +221,10 @@ void config_log_notes(const struct config *config)
         if (excuse != NULL && excuse[0] != '\0') {
             log_info("config", "%.*s is ignored: %s.", VIEW_PRINT(name), excuse);
         } else if (!is_used(config, name)) {
-            key_list_add(excuse != NULL || is_listener_key(name, &key) ? &ignored : &unknown, name);
+            bool is_known = excuse != NULL || is_listener_key(name, &key);
+            if (is_known || !warn_if_mistyped(name)) {
+                key_list_add(is_known ? &ignored : &unknown, name);
+            }
         }
     }
     key_list_log(&ignored);

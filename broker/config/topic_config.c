@@ -31,7 +31,11 @@ enum status topic_override_check(struct view name, struct view value, struct are
     assert(arena != NULL && override != NULL && why != NULL);
     enum config_key key = CONFIG_KEY_COUNT;
     if (!config_key_find(CONFIG_SCOPE_TOPIC, name, &key)) {
-        *why = arena_format(arena, "Topics have no configuration %.*s", VIEW_PRINT(name));
+        struct view near = config_key_nearest(CONFIG_SCOPE_TOPIC, name);
+        *why = near.data == NULL
+                   ? arena_format(arena, "Topics have no configuration %.*s", VIEW_PRINT(name))
+                   : arena_format(arena, "Topics have no configuration %.*s. Did you mean %.*s?",
+                                  VIEW_PRINT(name), VIEW_PRINT(near));
         return why->data == NULL ? STATUS_LIMIT : STATUS_NOT_FOUND;
     }
     if (value.data == NULL) {

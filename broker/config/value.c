@@ -12,6 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/nearest.h"
 #include "broker/config/syntax/address_limit.h"
 
 enum { LONGEST_NUMBER = 64, LONGEST_SHOWN = 200 };
@@ -378,6 +379,17 @@ enum status config_value_parse(enum config_key key, struct view text, struct are
     }
     assert(value->text.data != NULL);
     return STATUS_OK;
+}
+
+struct view config_key_nearest(enum config_scope scope, struct view name)
+{
+    struct nearest nearest = {name};
+    for (int i = 0; i < CONFIG_KEY_COUNT; i++) {
+        if (config_keys[i].scope == scope) {
+            nearest_offer(&nearest, view_text(config_keys[i].name));
+        }
+    }
+    return nearest.best;
 }
 
 bool config_key_find(enum config_scope scope, struct view name, enum config_key *key)

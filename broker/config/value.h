@@ -50,4 +50,7 @@ MUST_USE enum status config_list_change(struct view text, struct view changes, b
 /* The key of that scope with exactly this name; false when there is none. */
 bool config_key_find(enum config_scope scope, struct view name, enum config_key *key);
 
+/* The key of that scope that a mistyped name may mean; else the null view. */
+struct view config_key_nearest(enum config_scope scope, struct view name);
+
 #endif

@@ -7,9 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/nearest.h"
 #include "broker/version.h"
 #include "cli/command/zookeeper.h"
 #include "client/zookeeper/relay.h"
+
+static bool is_kafka_tool; /* the process runs one command */
 
 static int usage_code(const struct command *command)
 {
@@ -37,10 +40,17 @@ int command_error(const char *format, ...)
     return 1;
 }
 
+int command_failure(const char *prefix, struct failure failure)
+{
+    assert(failure.code != KAFKA_NONE && failure.message != NULL);
+    return command_error("%s%s%s%s", prefix, is_kafka_tool ? failure_exception(failure.code) : "",
+                         is_kafka_tool ? ": " : "", failure.message);
+}
+
 int command_client_error(const struct command *command)
 {
     assert(command->client != NULL);
-    return command_error("%s", failure_text(command->arena, client_failure(command->client)));
+    return command_failure("", client_failure(command->client));
 }
 
 void command_warn_if_partial(bool is_complete, const char *things)
@@ -144,15 +154,21 @@ static const struct subcommand *take_subcommand(const struct command *command,
 {
     assert(command->spec->subcommands != NULL);
     struct strings names = {0};
+    struct nearest nearest = {view_text(words->count > 0 ? words->items[0] : "")};
     for (const struct subcommand *row = command->spec->subcommands; row->name != NULL; row++) {
         if (words->count > 0 && strcmp(row->name, words->items[0]) == 0) {
             *words = (struct strings){words->items + 1, words->count - 1};
             return row;
         }
         strings_add(command->arena, &names, row->name);
+        nearest_offer(&nearest, view_text(row->name));
     }
     const char *choices = strings_join(command->arena, names, ", ");
-    if (words->count > 0) {
+    if (nearest.best.data != NULL) {
+        command_usage_error(
+            command, "Unknown command '%s'; choose from: %s\nDid you mean %s %.*s ?",
+            words->items[0], choices, command->spec->name, VIEW_PRINT(nearest.best));
+    } else if (words->count > 0) {
         command_usage_error(command, "Unknown command '%s'; choose from: %s", words->items[0],
                             choices);
     } else {
@@ -216,6 +232,7 @@ int command_main(const struct command_spec *spec, int count, char **words)
     struct arena arena;
     struct options options;
     array_arena_init(&arena);
+    is_kafka_tool = !text_starts_with(spec->name, "ottla");
     struct command command = {.spec = spec, .arena = &arena, .options = &options};
     int code = parse_and_run(&command, &options, count, words);
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {

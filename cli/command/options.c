@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/nearest.h"
+
 enum { HELP_COLUMN = 40, HELP_WIDTH = 100 };
 
 static const struct option_spec builtins[] = {
@@ -46,6 +48,22 @@ static const struct option_spec *find_exact(const struct option_spec *specs, con
     return NULL;
 }
 
+static const char *describe_unknown(const struct options *options, const char *name)
+{
+    struct nearest nearest = {view_text(name)};
+    for (const struct option_spec *spec = options->specs; spec->names != NULL; spec++) {
+        const char *names = (spec->flags & OPTION_HIDDEN) == 0 ? spec->names : NULL;
+        for (; names != NULL; names = next_name(names)) {
+            nearest_offer(&nearest, (struct view){(const uint8_t *)names, strcspn(names, "|")});
+        }
+    }
+    nearest_offer(&nearest, VIEW_LITERAL("help"));
+    const char *text = text_format(options->arena, "%s is not a recognized option", name);
+    return nearest.best.data == NULL ? text
+                                     : text_format(options->arena, "%s\nDid you mean --%.*s ?",
+                                                   text, VIEW_PRINT(nearest.best));
+}
+
 /* Aliases and hidden options cannot be abbreviated, so that they make no abbreviation ambiguous. */
 static const char *find_abbreviated(const struct options *options, const char *name,
                                     const struct option_spec **found)
@@ -66,7 +84,7 @@ static const char *find_abbreviated(const struct options *options, const char *n
         return text_format(arena, "%s is ambiguous: it could be %s", name,
                            strings_join(arena, candidates, ", "));
     }
-    return candidates.count == 1 ? NULL : text_format(arena, "%s is not a recognized option", name);
+    return candidates.count == 1 ? NULL : describe_unknown(options, name);
 }
 
 static const char *check_value(const struct options *options, const struct option_spec *spec,

@@ -225,6 +225,10 @@ static bool read_changes(const struct command *command, struct props *settings)
     props_set_pairs(command->arena, settings, pairs);
     EACH(setting, *settings) {
         setting->value = units_resolve(command->arena, setting->key, setting->value);
+        const char *advice = units_advice(setting->key, setting->value);
+        if (advice != NULL) {
+            command_error("%s=%s: %s", setting->key, setting->value, advice);
+        }
     }
     return (options_number(command->options, "partitions", 1) > 0 && replicas > 0 &&
             replicas <= INT16_MAX) ||

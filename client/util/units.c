@@ -77,3 +77,17 @@ const char *units_resolve(struct arena *arena, const char *key, const char *valu
                            (strcmp(suffix, ".bytes") == 0 && units_parse_bytes(value, &number)));
     return has_unit ? text_number(arena, number) : value;
 }
+
+const char *units_advice(const char *key, const char *value)
+{
+    size_t digits = strspn(value, "0123456789");
+    if (digits == 0 || value[digits] == 0) {
+        return NULL;
+    }
+    if (text_ends_with(key, ".ms")) {
+        return "A duration takes ms, s, m, h, d or w, as in 7d.";
+    }
+    return text_ends_with(key, ".bytes")
+               ? "A size takes KiB, MiB, GiB, TiB, KB, MB, GB or TB, as in 2GiB."
+               : NULL;
+}

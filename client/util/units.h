@@ -14,4 +14,7 @@ MUST_USE bool units_parse_bytes(const char *text, int64_t *bytes);
 /* A setting's value as the broker takes it: a unit is resolved if the key ends in .ms or .bytes. */
 const char *units_resolve(struct arena *arena, const char *key, const char *value);
 
+/* The units that the key takes, if the value looks like a number with another one; else null. */
+const char *units_advice(const char *key, const char *value);
+
 #endif

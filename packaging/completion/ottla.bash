@@ -39,7 +39,7 @@ _ottla() {
   COMPREPLY=()
   if [ "$command" = ottla ]; then
     if [ "$COMP_CWORD" = 1 ]; then
-      _ottla_offer < <(ottla --help | sed -n 's/^  ottla \([a-z-]*\).*/\1/p'; ottla --list-tools)
+      _ottla_offer < <(ottla help all | sed -n 's/^  ottla \([a-z-]*\).*/\1/p'; ottla --list-tools)
       return
     fi
     command=${COMP_WORDS[1]} first=2

@@ -80,7 +80,7 @@ static void note_failure(struct partition_log *log, enum status status)
     log_error("cleaner", "Cannot compact the log of %s-%d: %s. %s", log->identity.topic,
               (int)log->identity.partition, status_text(status),
               is_permanent ? "It stays readable, but is not compacted until it is repaired or "
-                             "the broker restarts. Check its segments with ottla dump-log."
+                             "the broker restarts. Check its segments with ottla kafka-dump-log."
                            : "Retrying within a minute.");
 }
 

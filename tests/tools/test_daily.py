@@ -115,7 +115,7 @@ def test_mistakes_are_named():
     shell.rejects(1, "Profile p does not exist", "topic list --profile p")
     assert "Topic ordres does not exist" in shell.attempt("produce ordres x").err
     assert shell.attempt("produce ordres x").err == ""
-    text = shell.run("--help")
+    text = shell.run("help all")
     assert text.index("ottla topic") < text.index("ottla format")
 
 

@@ -45,7 +45,7 @@ def test_every_name_runs_its_tool():
     names = succeeds("--list-tools").split()
     assert names == sorted(names) and {"kafka-topics", "kafka-run-class"} <= set(names)
     for name in names:
-        assert name in succeeds("--help").split()
+        assert name in succeeds("help", "all").split()
         for link in (name, name + ".sh"):
             done = run(folder, link, "--help")
             assert re.search(f"usage: {name} ", done.stdout + done.stderr, re.I), done

@@ -52,7 +52,10 @@ LIMITS = ("maximum", "maxLength", "maxItems", "minimum", "minLength", "minItems"
 
 def key_table(text):
     rows = csv.DictReader(io.StringIO(text), delimiter="\t", quoting=csv.QUOTE_NONE)
-    return {(row["scope"], row["name"]): row for row in rows}
+    table = {(row["scope"], row["name"]): row for row in rows}
+    for row in table.values():  # the releases had one mark for both
+        row["update"] = row["update"].replace("cluster-only", "cluster-wide")
+    return table
 
 
 def key_changes(old, new, corrected, widened):
@@ -95,11 +98,13 @@ def output(binary, *words):
 
 def flags(release):
     names = re.findall(r"^  (?:ottla |(?=kafka-))([a-z][a-z-]+)", output(release, "--help"), re.M)
-    overview = output(CURRENT, "--help")
+    overview = output(CURRENT, "help", "all")
     assert "server" in names and not [name for name in names if name not in overview]
     count = 0
     for name in {*names} - {"container-health", "kafka-server-stop"}:
         old, new = ({*FLAG.findall(output(one, name, "--help"))} for one in (release, CURRENT))
+        if output(release, name, "--help") == output(release, "--help"):  # one text for all
+            new = {*FLAG.findall(overview)}
         assert old <= new, (name, old - new)
         count += len(old)
     assert count >= (10 if release.is_first else 300), count
