@@ -21,7 +21,7 @@ SCOPES = {
 }
 # read-only-here: per-broker in Kafka, and so in DescribeConfigs, but Ottla reads it only at startup.
 UPDATES = {"read-only": "RESTART", "read-only-here": "PER_BROKER", "per-broker": "PER_BROKER",
-           "cluster-wide": "CLUSTER_WIDE"}
+           "cluster-wide": "CLUSTER_WIDE", "cluster-only": "CLUSTER_ONLY"}
 STATUSES = ("supported", "ignored", "rejected")
 IMPORTANCE = {"high": 0, "medium": 1, "low": 2}
 LIMITS = {"int": (-2**31, 2**31 - 1), "short": (-2**15, 2**15 - 1), "long": (-2**63, 2**63 - 1)}

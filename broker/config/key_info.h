@@ -44,6 +44,7 @@ enum config_update {
     CONFIG_UPDATE_RESTART,      /* read-only while the broker runs */
     CONFIG_UPDATE_PER_BROKER,   /* on one broker */
     CONFIG_UPDATE_CLUSTER_WIDE, /* on one broker or on all */
+    CONFIG_UPDATE_CLUSTER_ONLY, /* on all, because it must not depend on the leader */
     CONFIG_UPDATE_ALWAYS        /* topics, groups, subscriptions, quotas */
 };
 

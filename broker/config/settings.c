@@ -9,7 +9,8 @@ bool setting_is_key(enum config_key key)
     assert(key < CONFIG_KEY_COUNT);
     return key == CONFIG_CORDONED_LOG_DIRS ||
            (config_keys[key].scope == CONFIG_SCOPE_BROKER &&
-            config_keys[key].update == CONFIG_UPDATE_CLUSTER_WIDE);
+            (config_keys[key].update == CONFIG_UPDATE_CLUSTER_WIDE ||
+             config_keys[key].update == CONFIG_UPDATE_CLUSTER_ONLY));
 }
 
 int64_t setting_least(enum config_key key)
@@ -22,12 +23,7 @@ int64_t setting_least(enum config_key key)
 bool setting_is_for_one(enum config_key key)
 {
     assert(setting_is_key(key));
-    if (strncmp(config_keys[key].name, "ottla.balance.", strlen("ottla.balance.")) == 0) {
-        return key == CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND;
-    }
-    return key != CONFIG_MIN_INSYNC_REPLICAS && key != CONFIG_OTTLA_TWO_REPLICAS_FAILOVER &&
-           key != CONFIG_OTTLA_MQTT_ACCESS_RULES && key != CONFIG_OTTLA_MQTT_ACCESS_NEEDS_ACLS &&
-           key != CONFIG_OTTLA_DELETION_PROTECTION_ENABLE;
+    return config_keys[key].update != CONFIG_UPDATE_CLUSTER_ONLY;
 }
 
 bool setting_is_for_all(enum config_key key)
