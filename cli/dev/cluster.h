@@ -14,12 +14,22 @@ enum { DEV_MAX_NODES = 7 };
 
 enum node_state { NODE_STOPPED, NODE_STARTING, NODE_RUNNING, NODE_FROZEN, NODE_STOPPING };
 
+/* Services that can have a port of their own. With several nodes, the supervisor forwards it. */
+enum dev_service_kind { DEV_REGISTRY, DEV_REST_PROXY, DEV_SERVICES };
+
+struct dev_service {
+    bool is_on;
+    int port;
+    int fd; /* the supervisor's listening socket; -1 with one node */
+};
+
 struct dev_node {
     int id;
     int port;
     int internal_port; /* for other brokers and the supervisor; `port` unless that has a login */
     int controller_port;
     int http_port;
+    int service_ports[DEV_SERVICES];
     struct config *config;
     const char *log_path;
     enum node_state state;
@@ -31,6 +41,8 @@ struct dev_cluster {
     struct arena *arena;
     struct dev_node nodes[DEV_MAX_NODES];
     int node_count;
+    int first_id;
+    struct dev_service services[DEV_SERVICES];
     int http_port;
     int http_fd;
     bool has_sasl;

@@ -32,6 +32,10 @@ static const struct option_spec options[] = {
      "The port of the console, the API and the registry. The default is 9404, and with --port a "
      "free one.",
      OPTION_INT32},
+    {"registry-port", "port",
+     "Also serve the Schema Registry at the root of this port, as on 8081.", OPTION_INT32},
+    {"rest-port", "port", "Serve the REST Proxy on this port, as on 8082.", OPTION_INT32},
+    {"first-id", "id", "The first broker's node id; the default is 1.", OPTION_INT32},
     {"topic", "name[:partitions]", "Create a topic.", OPTION_REPEATS},
     {"init", "path", "Create the topics, users, ACLs, schemas and records of a file.",
      OPTION_REPEATS},
@@ -54,6 +58,14 @@ struct supervisor {
     int code;
 };
 
+/* Null if it has no port of its own. */
+static const char *service_url(const struct dev_cluster *cluster, enum dev_service_kind kind)
+{
+    const struct dev_service *service = &cluster->services[kind];
+    return service->is_on ? text_format(cluster->arena, "http://" DEV_HOST ":%d", service->port)
+                          : NULL;
+}
+
 static bool announce(const struct supervisor *self)
 {
     const struct dev_cluster *cluster = &self->cluster;
@@ -64,19 +76,23 @@ static bool announce(const struct supervisor *self)
     }
     const char *servers = strings_join(arena, addresses, ",");
     const char *url = text_format(arena, "http://" DEV_HOST ":%d", cluster->http_port);
+    const char *registry = service_url(cluster, DEV_REGISTRY);
+    const char *rest = service_url(cluster, DEV_REST_PROXY);
+    registry = registry != NULL ? registry : text_format(arena, "%s" HTTP_REGISTRY_PREFIX, url);
     if (options_has(self->options, "json")) {
         json_print_and_free(
-            json_pack("{ss ss ss+ so so so}", "bootstrap_servers", servers, "http_url", url,
-                      "schema_registry_url", url, HTTP_REGISTRY_PREFIX, "cluster_id",
+            json_pack("{ss ss ss ss* so so so}", "bootstrap_servers", servers, "http_url", url,
+                      "schema_registry_url", registry, "rest_proxy_url", rest, "cluster_id",
                       json_of_string(cluster->id), "directory", json_of_string(cluster->directory),
                       "nodes", dev_nodes_json(cluster)),
             JSON_COMPACT);
         putchar('\n');
     } else {
-        printf("Bootstrap servers  %s\nConsole and API    %s\nSchema Registry    %s%s\n"
+        printf("Bootstrap servers  %s\nConsole and API    %s\nSchema Registry    %s\n%s"
                "Data and logs      %s\nReady. Ctrl-C stops it%s.\n",
-               servers, url, url, HTTP_REGISTRY_PREFIX, cluster->directory,
-               cluster->is_temporary ? " and deletes the data" : "");
+               servers, url, registry,
+               rest != NULL ? text_format(arena, "REST Proxy         %s\n", rest) : "",
+               cluster->directory, cluster->is_temporary ? " and deletes the data" : "");
     }
     return fflush(stdout) == 0;
 }

@@ -28,7 +28,14 @@ enum action { STOP, KILL, FREEZE, RESUME, START, RESTART, FIND_LEADER };
 static const char *const action_names[] = {"stop",  "kill",    "freeze", "resume",
                                            "start", "restart", NULL};
 
+struct service_proxy {
+    struct dev_proxy proxy; /* without connections if it is not needed */
+    const struct dev_cluster *cluster;
+    int kind;
+};
+
 struct dev_control {
+    struct service_proxy services[DEV_SERVICES];
     struct dev_cluster *cluster;
     struct service_memory *memory;
     struct dev_proxy proxy;
@@ -97,6 +104,11 @@ static json_t *entry_json(const struct fault_table *table, struct fault_entry en
     return object;
 }
 
+static int last_id(const struct dev_cluster *cluster)
+{
+    return cluster->first_id + cluster->node_count - 1;
+}
+
 static struct reply add_fault(const struct route_call *call)
 {
     const struct dev_cluster *cluster = call->control->cluster;
@@ -104,7 +116,8 @@ static struct reply add_fault(const struct route_call *call)
     struct view body = {evbuffer_pullup(input, -1), evbuffer_get_length(input)};
     struct fault fault;
     struct fault_entry entry;
-    const char *error = fault_json_parse(call->arena, body, cluster->node_count, &fault);
+    const char *error =
+        fault_json_parse(call->arena, body, cluster->first_id, last_id(cluster), &fault);
     if (error != NULL) {
         return error_reply(HTTP_BADREQUEST, error);
     }
@@ -178,11 +191,11 @@ static struct reply route_nodes(const struct route_call *call)
 {
     struct dev_cluster *cluster = call->control->cluster;
     struct strings path = call->path;
-    int64_t id = 1;
+    int64_t id = cluster->first_id;
     int action = path.count == 3 ? word_index(action_names, path.items[2]) : -1;
-    if (path.count > 1 && !text_to_int64(path.items[1], 1, cluster->node_count, &id)) {
-        return error_reply(HTTP_NOTFOUND,
-                           text_format(call->arena, "The nodes are 1 to %d.", cluster->node_count));
+    if (path.count > 1 && !text_to_int64(path.items[1], cluster->first_id, last_id(cluster), &id)) {
+        return error_reply(HTTP_NOTFOUND, text_format(call->arena, "The nodes are %d to %d.",
+                                                      cluster->first_id, last_id(cluster)));
     }
     if (path.count > 2 && action < 0) {
         return error_reply(HTTP_NOTFOUND,
@@ -192,10 +205,10 @@ static struct reply route_nodes(const struct route_call *call)
         return wrong_method(call, action >= 0 ? "POST" : "GET");
     }
     if (action >= 0) {
-        return begin_action(call, &cluster->nodes[id - 1], (enum action)action);
+        return begin_action(call, &cluster->nodes[id - cluster->first_id], (enum action)action);
     }
     return (struct reply){HTTP_OK, path.count > 1
-                                       ? dev_node_json(&cluster->nodes[id - 1])
+                                       ? dev_node_json(&cluster->nodes[id - cluster->first_id])
                                        : json_pack("{so}", "items", dev_nodes_json(cluster))};
 }
 
@@ -211,7 +224,7 @@ static struct reply route_leaders(const struct route_call *call)
     return call->method == EVHTTP_REQ_GET ? begin_wait(call, &wait) : wrong_method(call, "GET");
 }
 
-enum { NO_LEADER = -1, NO_PARTITION = -2 };
+enum { NO_LEADER = -1, NO_PARTITION = -2, NOT_ASKED = -3 };
 
 /* It blocks the supervisor, which has nothing urgent to do. */
 static int32_t ask_for_leader(const struct dev_node *node, const struct wait *wait)
@@ -237,19 +250,19 @@ static int32_t ask_for_leader(const struct dev_node *node, const struct wait *wa
 /* All running nodes have to name the same running node. */
 static struct reply check_leader(const struct dev_cluster *cluster, const struct wait *wait)
 {
-    int32_t agreed = 0;
+    int32_t agreed = NOT_ASKED;
     EACH_OF(node, cluster->nodes, cluster->node_count) {
         if (node->state == NODE_RUNNING && agreed != NO_LEADER) {
             int32_t leader = ask_for_leader(node, wait);
-            agreed = agreed == 0 || agreed == leader ? leader : NO_LEADER;
+            agreed = agreed == NOT_ASKED || agreed == leader ? leader : NO_LEADER;
         }
     }
     if (agreed == NO_PARTITION) {
         return error_reply(HTTP_NOTFOUND, "No such topic or partition.");
     }
-    if (agreed > 0 && agreed <= cluster->node_count &&
-        cluster->nodes[agreed - 1].state == NODE_RUNNING) {
-        return (struct reply){HTTP_OK, dev_node_json(&cluster->nodes[agreed - 1])};
+    if (agreed >= cluster->first_id && agreed <= last_id(cluster) &&
+        cluster->nodes[agreed - cluster->first_id].state == NODE_RUNNING) {
+        return (struct reply){HTTP_OK, dev_node_json(&cluster->nodes[agreed - cluster->first_id])};
     }
     return (struct reply){0};
 }
@@ -306,15 +319,34 @@ void dev_control_update(struct dev_control *control)
 
 /* Dispatch ------------------------------------------------------------------------------------ */
 
-static void forward(struct dev_control *control, struct evhttp_request *request)
+/* Null after a response. */
+static const struct dev_node *first_running(const struct dev_cluster *cluster,
+                                            struct evhttp_request *request)
 {
-    EACH_OF(node, control->cluster->nodes, control->cluster->node_count) {
+    EACH_OF(node, cluster->nodes, cluster->node_count) {
         if (node->state == NODE_RUNNING) {
-            dev_proxy_forward(&control->proxy, request, node->http_port);
-            return;
+            return node;
         }
     }
     http_respond_error(request, HTTP_SERVUNAVAIL, "No node is running.");
+    return NULL;
+}
+
+static void forward(struct dev_control *control, struct evhttp_request *request)
+{
+    const struct dev_node *node = first_running(control->cluster, request);
+    if (node != NULL) {
+        dev_proxy_forward(&control->proxy, request, node->http_port);
+    }
+}
+
+static void forward_to_service(void *context, struct evhttp_request *request)
+{
+    struct service_proxy *service = context;
+    const struct dev_node *node = first_running(service->cluster, request);
+    if (node != NULL) {
+        dev_proxy_forward(&service->proxy, request, node->service_ports[service->kind]);
+    }
 }
 
 /* A web page must not control the cluster, also not by DNS rebinding. */
@@ -377,12 +409,25 @@ struct dev_control *dev_control_new(struct dev_cluster *cluster, struct event_ba
     control->timer = evtimer_new(base, on_timer, control);
     list_init(&control->proxy.relays);
     list_init(&control->waits);
+    for (int i = 0; i < DEV_SERVICES; i++) {
+        struct service_proxy *service = &control->services[i];
+        *service = (struct service_proxy){{base}, cluster, i};
+        list_init(&service->proxy.relays);
+        if (cluster->services[i].fd >= 0) {
+            service->proxy.connections = http_connections_new(base, cluster->services[i].fd, NULL,
+                                                              bodies, forward_to_service, service);
+        }
+    }
     return control;
 }
 
 void dev_control_free(struct dev_control *control)
 {
     struct list_link *next;
+    EACH_OF(service, control->services, DEV_SERVICES) {
+        dev_proxy_close(&service->proxy);
+        http_connections_free(service->proxy.connections);
+    }
     dev_proxy_close(&control->proxy);
     http_connections_free(control->proxy.connections);
     for (struct list_link *at = list_first(&control->waits); at != NULL; at = next) {

@@ -70,15 +70,18 @@ static bool open_kept(struct dev_cluster *cluster, const char *directory)
     struct arena *arena = cluster->arena;
     const char *path = text_format(arena, "%s/dev.properties", directory);
     const char *count = text_number(arena, cluster->node_count);
+    const char *first = text_number(arena, cluster->first_id);
     struct props stored = {0};
     bool exists = false;
     cluster->directory = directory;
     enum status status = directory[0] != '\0' ? file_make_path(directory) : STATUS_INVALID;
     status = status == STATUS_OK ? file_exists(path, &exists) : status;
     if (status == STATUS_OK && !exists) {
-        status = file_replace(
-            path, view_text(text_format(arena, "cluster.id=%s\nbrokers=%s\n", cluster->id, count)),
-            true);
+        status =
+            file_replace(path,
+                         view_text(text_format(arena, "cluster.id=%s\nbrokers=%s\nfirst.id=%s\n",
+                                               cluster->id, count, first)),
+                         true);
     }
     const char *error =
         status == STATUS_OK ? props_load(arena, path, &stored) : status_text(status);
@@ -87,6 +90,12 @@ static bool open_kept(struct dev_cluster *cluster, const char *directory)
     if (error != NULL || brokers == NULL || cluster->id == NULL) {
         return command_error("Cannot use %s: %s.", path,
                              error != NULL ? error : "it is incomplete") == 0;
+    }
+    const char *first_id = props_take(&stored, "first.id");
+    first_id = first_id != NULL ? first_id : "1";
+    if (strcmp(first_id, first) != 0) {
+        return command_error("%s has other node ids. Use --first-id %s, or another directory.",
+                             directory, first_id) == 0;
     }
     return strcmp(brokers, count) == 0 ||
            command_error(

@@ -118,7 +118,7 @@ static void check(struct reader *reader, const struct fault *fault)
     }
 }
 
-const char *fault_json_parse(struct arena *arena, struct view text, int node_count,
+const char *fault_json_parse(struct arena *arena, struct view text, int first_id, int last_id,
                              struct fault *fault)
 {
     json_error_t error = {0};
@@ -134,7 +134,7 @@ const char *fault_json_parse(struct arena *arena, struct view text, int node_cou
                            MAX_BODY_BYTES, error.text[0] != '\0' ? ": " : "", error.text);
     }
     take_api(&reader, fault);
-    take_number(&reader, "node", 1, node_count, &fault->node);
+    take_number(&reader, "node", first_id, last_id, &fault->node);
     take_text(&reader, "topic", fault->topic);
     take_number(&reader, "partition", 0, INT32_MAX, &fault->partition);
     take_text(&reader, "group", fault->group);

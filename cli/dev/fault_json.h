@@ -7,8 +7,8 @@
 #include "client/util/json.h"
 
 /* Rejects a fault that could never hit, or would do nothing. Returns an error message, or null. */
-MUST_USE const char *fault_json_parse(struct arena *arena, struct view text, int node_count,
-                                      struct fault *fault);
+MUST_USE const char *fault_json_parse(struct arena *arena, struct view text, int first_id,
+                                      int last_id, struct fault *fault);
 
 /* A new object with the members that are set, which fault_json_parse accepts. */
 json_t *fault_json_of(const struct fault *fault);

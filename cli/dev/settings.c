@@ -12,6 +12,9 @@
 #include "client/provision/manifest_files.h"
 
 enum { DEFAULT_PORT = 9092, DEFAULT_HTTP_PORT = 9404, MAX_DEFAULT_REPLICAS = 3, BACKLOG = 1024 };
+enum { MAX_FIRST_ID = 1000000000 };
+
+#define PORT_RULE "The ports must differ, and be from 0 to 65535."
 
 /* They make a node small and its groups quick. */
 static const char *const test_settings[] = {
@@ -45,6 +48,48 @@ static const char *const own_keys[] = {"node.id",
                                        "ottla.init.file",
                                        NULL};
 
+static const struct {
+    const char *option;
+    const char *key;
+} service_names[DEV_SERVICES] = {
+    [DEV_REGISTRY] = {"--registry-port", "ottla.schema.registry.listener"},
+    [DEV_REST_PROXY] = {"--rest-port", "ottla.rest.proxy.listener"}};
+
+/* The service whose listener this override sets, or DEV_SERVICES. One node takes it as it is. */
+static int service_of_override(const struct dev_cluster *cluster, const char *pair)
+{
+    for (int i = 0; i < DEV_SERVICES && cluster->node_count > 1; i++) {
+        const char *key = text_format(cluster->arena, "%s=", service_names[i].key);
+        if (text_starts_with(pair, key) && strchr(pair, ':') != NULL) {
+            return i;
+        }
+    }
+    return DEV_SERVICES;
+}
+
+static const char *read_service_port(struct dev_cluster *cluster, const struct options *options,
+                                     int kind, struct ints *taken)
+{
+    struct dev_service *service = &cluster->services[kind];
+    struct strings overrides = options_values(options, "override");
+    const char *text = options_value(options, service_names[kind].option + strlen("--"));
+    int64_t port;
+    EACH(pair, overrides) {
+        text = service_of_override(cluster, *pair) == kind ? strrchr(*pair, ':') + 1 : text;
+    }
+    *service = (struct dev_service){.is_on = text != NULL, .fd = -1};
+    if (text == NULL) {
+        return NULL;
+    }
+    if (!text_to_int64(text, 0, UINT16_MAX, &port) ||
+        (port != 0 && ints_contain(*taken, (int32_t)port))) {
+        return PORT_RULE;
+    }
+    service->port = (int)port;
+    ints_add(cluster->arena, taken, service->port);
+    return NULL;
+}
+
 static const char *read_ports(struct dev_cluster *cluster, const struct options *options)
 {
     const char *text = options_value(options, "port");
@@ -63,12 +108,13 @@ static const char *read_ports(struct dev_cluster *cluster, const struct options 
             : ports.count > 1 ? ports.items[i]
                               : (int64_t)ports.items[0] + (ports.items[0] != 0 ? i : 0);
         if (port < 0 || port > UINT16_MAX || (port != 0 && ints_contain(taken, (int32_t)port))) {
-            return "The ports must differ, and be from 0 to 65535.";
+            return PORT_RULE;
         }
         ints_add(cluster->arena, &taken, (int32_t)port);
         *(i < cluster->node_count ? &cluster->nodes[i].port : &cluster->http_port) = (int)port;
     }
-    return NULL;
+    const char *error = read_service_port(cluster, options, DEV_REGISTRY, &taken);
+    return error != NULL ? error : read_service_port(cluster, options, DEV_REST_PROXY, &taken);
 }
 
 static const char *read_topic(struct dev_cluster *cluster, const char *text)
@@ -109,6 +155,11 @@ bool dev_settings_read(struct dev_cluster *cluster, const struct command *comman
         return command_usage_error(command, "Unexpected argument: %s", options->words.items[0]) ==
                0;
     }
+    int64_t first_id = options_number(options, "first-id", 1);
+    if (first_id < 0 || first_id > MAX_FIRST_ID) {
+        return command_usage_error(command, "--first-id is from 0 to %d.", MAX_FIRST_ID) == 0;
+    }
+    cluster->first_id = (int)first_id;
     cluster->node_count = (int)count;
     cluster->has_sasl = options_has(options, "sasl");
     const char *error = read_ports(cluster, options);
@@ -147,20 +198,49 @@ static int reserve(int *port, const char *option)
     return fd;
 }
 
+/* Likewise, for a port that the supervisor serves. */
+static int listen_on(int *port, const char *option)
+{
+    int fd = reserve(port, option);
+    if (fd >= 0 && listen(fd, BACKLOG) != 0) {
+        command_error("Cannot use port %d: %s.", *port, strerror(errno));
+        return -1;
+    }
+    return fd;
+}
+
+static bool reserve_service(struct dev_cluster *cluster, int kind)
+{
+    struct dev_service *service = &cluster->services[kind];
+    const char *option = service_names[kind].option;
+    if (!service->is_on) {
+        return true;
+    }
+    if (cluster->node_count == 1) {
+        bool is_reserved = reserve(&service->port, option) >= 0;
+        cluster->nodes[0].service_ports[kind] = service->port;
+        return is_reserved;
+    }
+    service->fd = listen_on(&service->port, option);
+    bool is_done = service->fd >= 0;
+    EACH_OF(node, cluster->nodes, cluster->node_count) {
+        is_done = is_done && reserve(&node->service_ports[kind], option) >= 0;
+    }
+    return is_done;
+}
+
 bool dev_settings_reserve_ports(struct dev_cluster *cluster)
 {
     EACH_OF(node, cluster->nodes, cluster->node_count) {
-        node->id = (int)(node - cluster->nodes) + 1;
+        node->id = (int)(node - cluster->nodes) + cluster->first_id;
         if (reserve(&node->port, "--port") < 0) {
             return false;
         }
         node->internal_port = cluster->has_sasl ? 0 : node->port;
     }
-    cluster->http_fd = reserve(&cluster->http_port, "--http-port");
-    bool is_done =
-        cluster->http_fd >= 0 &&
-        (listen(cluster->http_fd, BACKLOG) == 0 ||
-         command_error("Cannot use port %d: %s.", cluster->http_port, strerror(errno)) == 0);
+    cluster->http_fd = listen_on(&cluster->http_port, "--http-port");
+    bool is_done = cluster->http_fd >= 0 && reserve_service(cluster, DEV_REGISTRY) &&
+                   reserve_service(cluster, DEV_REST_PROXY);
     EACH_OF(node, cluster->nodes, cluster->node_count) {
         is_done = is_done && reserve(&node->http_port, "--port") >= 0 &&
                   (cluster->node_count == 1 || reserve(&node->controller_port, "--port") >= 0) &&
@@ -198,6 +278,11 @@ static void add_listeners(const struct dev_cluster *cluster, const struct dev_no
     }
     ADD("listeners=%s", listeners);
     ADD("ottla.http.listener=" DEV_HOST ":%d", own->http_port);
+    for (int i = 0; i < DEV_SERVICES; i++) {
+        if (cluster->services[i].is_on) {
+            ADD("%s=" DEV_HOST ":%d", service_names[i].key, own->service_ports[i]);
+        }
+    }
 }
 
 static void add_settings(const struct dev_cluster *cluster, const struct dev_node *node,
@@ -253,7 +338,9 @@ bool dev_settings_load(struct dev_cluster *cluster, const struct options *option
         struct strings settings = {0};
         add_settings(cluster, node, &settings);
         EACH(pair, overrides) {
-            strings_add(cluster->arena, &settings, *pair);
+            if (service_of_override(cluster, *pair) == DEV_SERVICES) {
+                strings_add(cluster->arena, &settings, *pair);
+            }
         }
         node->log_path =
             text_format(cluster->arena, "%s/node-%d.log", cluster->directory, node->id);

@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 from client import batch, wait_for
-from dev_cluster import Dev, ottla, processes_with, values, wait_until_clean
+from dev_cluster import OPENER, Dev, ottla, processes_with, values, wait_until_clean
 from kcat import kcat
 from ottla import answers, free_port
 
@@ -65,6 +65,27 @@ def test_nodes_are_killed_frozen_and_restarted_behind_one_http_address():
         assert dev.http("GET", "/health/ready")[0] == 503
         assert [dev.act(node, "start") for node in (1, 2, 3)] == ["starting", "running", "running"]
         assert kcat(dev.bootstrap, "-C", "-t", "a", "-e") == written
+
+
+def test_services_have_their_own_ports_and_nodes_their_first_id():
+    def get(url):
+        with OPENER.open(url, timeout=90) as response:
+            return response.read()
+
+    for count in (1, 3):
+        port = free_port()
+        words = ("--registry-port", port, "--rest-port", 0, "--first-id", 0, "--topic", "a")
+        with Dev("--brokers", count, *words) as dev:
+            assert dev.info["schema_registry_url"] == f"http://127.0.0.1:{port}"
+            brokers = dev.connect().call("Metadata", 5, topics=None)["brokers"]
+            assert sorted(one["nodeId"] for one in brokers) == list(range(count))
+            assert dev.leader("a") < count and dev.http("GET", f"/api/v1/nodes/{count}")[0] == 404
+            assert dev.http("POST", "/registry/subjects/s/versions", {"schema": '"int"'})[0] == 200
+            if count > 1:
+                dev.act(0, "kill")
+                dev.leader("_schemas")
+            assert get(dev.info["schema_registry_url"] + "/subjects") == b'["s"]'
+            assert b'"a"' in get(dev.info["rest_proxy_url"] + "/topics")
 
 
 def test_wrong_control_requests_are_rejected():

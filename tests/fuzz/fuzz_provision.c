@@ -39,12 +39,12 @@ static void check_order(const struct manifest *manifest)
 static void fuzz_fault(struct arena *arena, struct view text)
 {
     struct fault fault;
-    if (fault_json_parse(arena, text, 3, &fault) != NULL) {
+    if (fault_json_parse(arena, text, 1, 3, &fault) != NULL) {
         return;
     }
     json_t *first = fault_json_of(&fault);
     char *printed = json_dumps(first, 0);
-    assert(fault_json_parse(arena, view_text(printed), 3, &fault) == NULL);
+    assert(fault_json_parse(arena, view_text(printed), 1, 3, &fault) == NULL);
     json_t *second = fault_json_of(&fault);
     assert(json_equal(first, second));
     json_decref(first);
