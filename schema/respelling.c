@@ -7,19 +7,38 @@
 
 #include "schema/protobuf/protobuf.h"
 
-static bool same_value(struct task *task, const struct doc *a, const struct doc *b)
+/* Confluent's registry drops an Avro `doc` that is empty. */
+static bool is_dropped(enum schema_type type, const struct doc_member *member)
 {
-    if (b == NULL || a->kind != b->kind || a->items.count != b->items.count) {
+    return type == SCHEMA_AVRO && same_text(member->name, "doc") &&
+           member->value->kind == DOC_STRING && member->value->text[0] == 0;
+}
+
+static int kept_count(enum schema_type type, const struct doc *doc)
+{
+    int count = doc->items.count;
+    EACH_IN(const struct doc_member, member, doc_items(doc, DOC_OBJECT)) {
+        count -= is_dropped(type, member);
+    }
+    return count;
+}
+
+static bool same_value(struct task *task, enum schema_type type, const struct doc *a,
+                       const struct doc *b)
+{
+    if (b == NULL || a->kind != b->kind || kept_count(type, a) != kept_count(type, b)) {
         return false;
     }
     bool is_same = a->kind == DOC_NUMBER ? strtold(a->text, NULL) == strtold(b->text, NULL)
                                          : same_text(a->text, b->text);
     task_step(task, 1);
     for (int i = 0; is_same && i < doc_items(a, DOC_ARRAY).count; i++) {
-        is_same = same_value(task, a->items.items[i], b->items.items[i]);
+        is_same = same_value(task, type, a->items.items[i], b->items.items[i]);
     }
     EACH_IN(const struct doc_member, member, doc_items(a, DOC_OBJECT)) {
-        is_same = is_same && same_value(task, member->value, doc_get(task, b, member->name));
+        is_same =
+            is_same && (is_dropped(type, member) ||
+                        same_value(task, type, member->value, doc_get(task, b, member->name)));
     }
     return is_same;
 }
@@ -35,6 +54,6 @@ bool schema_is_respelled(struct task *task, const struct schema *original,
     const char *second = schema_text(task, stored, SCHEMA_NORMALIZED);
     return original->type == SCHEMA_PROTOBUF
                ? same_text(first, second)
-               : same_value(task, doc_parse(task, view_text(first), 0),
+               : same_value(task, original->type, doc_parse(task, view_text(first), 0),
                             doc_parse(task, view_text(second), 0));
 }

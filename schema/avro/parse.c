@@ -212,7 +212,10 @@ static const struct avro_type *define(struct parser *parser, const struct doc *d
     }
     struct avro_type *known = declare(parser, name);
     if (known->doc != NULL && !known->is_imported) {
-        task_reject(task, "The type %.200s is defined twice", name.full);
+        if (!same_text(doc_print(task, doc, DOC_SORTED), doc_print(task, known->doc, DOC_SORTED))) {
+            task_reject(task, "The type %.200s is defined twice, and differently", name.full);
+        }
+        return known;
     }
     /* Two references may both contain a type, if they agree. */
     struct avro_type *type = known->doc == NULL ? known : TASK_NEW(task, struct avro_type);

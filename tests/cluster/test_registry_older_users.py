@@ -90,6 +90,18 @@ def test_names_defaults_and_unused_imports_are_checked_only_on_request():
             assert api.rejects("n", **one) == 42201 and "validateNewSchemas" in api.text, api.text
 
 
+def test_a_type_may_be_defined_twice_if_equally():
+    def twice(*symbols):
+        types = [{"type": "enum", "name": "Color", "symbols": [one]} for one in symbols]
+        fields = [{"name": name, "type": one} for name, one in zip("ab", types, strict=True)]
+        return compact({"type": "record", "name": "R", "fields": fields})
+
+    with one_node() as (_, api):
+        stored = api.get(f"/schemas/ids/{api.register('s', twice('RED', 'RED'))}")["schema"]
+        assert stored.endswith('{"name":"b","type":"Color"}]}'), stored
+        assert api.rejects("t", twice("RED", "BLUE")) == 42201
+
+
 def test_a_clients_original_finds_what_another_registry_has_stored():
     marks = (
         'import "google/protobuf/descriptor.proto"; '
@@ -100,6 +112,7 @@ def test_a_clients_original_finds_what_another_registry_has_stored():
         "p": proto("message M { string a = 1; }", "marks"),
         "a": {"schema": '{"type":"int","x":100.0,"y":1}'},
         "j": {"schema": '{"maximum":1E+2,"type":"number"}', "schemaType": "JSON"},
+        "d": {"schema": '{"type":"record","name":"R","fields":[]}'},
     }
     with one_node() as (broker, api), Client(broker.port) as client:
         client.create_topic("_schemas", 1, cleanup_policy="compact")
@@ -119,6 +132,7 @@ def test_a_clients_original_finds_what_another_registry_has_stored():
             "p": descriptor("x", "string a = 1"),
             "a": {"schema": '{"type":"int","y":1,"x":1e2}'},
             "j": {"schema": '{"type":"number","maximum":100}', "schemaType": "JSON"},
+            "d": {"schema": '{"type":"record","name":"R","doc":"","fields":[]}'},
         }
         for number, (subject, body) in enumerate(originals.items(), 2):
             assert api.call("POST", f"/subjects/{subject}", **body)["id"] == number
