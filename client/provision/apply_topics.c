@@ -22,16 +22,35 @@ static const char *place_of_failure(const struct apply *apply, const struct mani
     return place;
 }
 
+/* The declared properties, as they were understood. */
+static const char *describe(struct arena *arena, const struct manifest_topic *topic)
+{
+    struct strings parts = {0};
+    if (topic->partitions > 0) {
+        strings_add(arena, &parts, text_format(arena, "partitions=%d", topic->partitions));
+    }
+    if (topic->replication_factor > 0) {
+        strings_add(arena, &parts,
+                    text_format(arena, "replicationFactor=%d", topic->replication_factor));
+    }
+    EACH(setting, topic->config) {
+        strings_add(arena, &parts, text_format(arena, "%s=%s", setting->key, setting->value));
+    }
+    return parts.count > 0 ? text_format(arena, " with %s", strings_join(arena, parts, ", ")) : "";
+}
+
 static bool create(struct apply *apply, const struct manifest_topic *topic)
 {
     const struct new_topic request = {topic->name, topic->partitions, topic->replication_factor,
                                       .configs = topic->config, .validates_only = apply->is_check};
     bool is_done = admin_create_topic(apply->client, apply->arena, &request);
     return apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
-                         "create topic %s", topic->name);
+                         "create topic %s%s", topic->name,
+                         is_done && apply->is_check ? describe(apply->arena, topic) : "");
 }
 
-/* A broker describes a value in its own spelling: "0.5" for "0.50", "a,b" for "a, b". */
+/* A broker describes a value in its own spelling: "0.5" for "0.50", "a,b" for "a, b", "true" for
+ * "True". Other words keep their case, which matters in a group's id. */
 static bool is_same_value(struct arena *arena, const char *declared, const char *described)
 {
     char *ends[2];
@@ -42,8 +61,9 @@ static bool is_same_value(struct arena *arena, const char *declared, const char 
         text_to_int64(described, INT64_MIN, INT64_MAX, &integers[1])) {
         return integers[0] == integers[1];
     }
-    return is_same_number ||
-           strcasecmp(strings_join(arena, text_split(arena, declared, ','), ","), described) == 0;
+    bool is_flag = same_text(described, "true") || same_text(described, "false");
+    return is_same_number || (is_flag && strcasecmp(declared, described) == 0) ||
+           same_text(strings_join(arena, text_split(arena, declared, ','), ","), described);
 }
 
 static void update_config(struct apply *apply, const struct manifest_topic *topic)

@@ -56,6 +56,16 @@ static bool is_listed(const char *list, const char *key)
     return false;
 }
 
+static bool has_room(struct reader *reader, const struct tree *node, int32_t added)
+{
+    bool fits = manifest_size(reader->manifest) + added <= MANIFEST_MAX_ITEMS;
+    if (!fits) {
+        FAIL(reader, node, "there are more than %d topics, users, ACLs and schemas",
+             MANIFEST_MAX_ITEMS);
+    }
+    return fits;
+}
+
 /* As in a compose file, a member named x-... is free, as a place for anchors. */
 static bool expect(struct reader *reader, const struct tree *node, const char *noun,
                    const char *members)
@@ -71,11 +81,7 @@ static bool expect(struct reader *reader, const struct tree *node, const char *n
                  members);
         }
     }
-    if (manifest_size(manifest) > MANIFEST_MAX_ITEMS) {
-        FAIL(reader, node, "there are more than %d topics, users, ACLs and schemas",
-             MANIFEST_MAX_ITEMS);
-    }
-    return manifest->error == NULL;
+    return has_room(reader, node, 0) && manifest->error == NULL;
 }
 
 /* A missing member is null, on the line of its mapping. */
@@ -339,6 +345,9 @@ static void read_acl(struct reader *reader, const struct tree *node, const char 
     }
     if (is_cluster && strcmp(acl.name, "kafka-cluster") != 0) {
         FAIL(reader, node, "the cluster has no \"name\"");
+    }
+    if (!has_room(reader, node, operations.count)) {
+        return;
     }
     EACH(operation, operations) {
         acl.operation = choice_in(reader, operation, "operations", binding_operations, FIRST_NAMED);

@@ -163,6 +163,7 @@ def test_files_as_people_save_them_read_like_clean_ones():
 
 
 BOMB = "x-0: &a0 [x]" + "".join(f", x-{n + 1}: &a{n + 1} [{f'*a{n}, ' * 9}]" for n in range(12))
+MANY = "All," * 100001
 BAD_THIRD_LINES = {
     "  - {name: b, partition: 2}": 'unknown member "partition"',
     "  - {name: b, partitions: 1.5}": "whole number",
@@ -186,6 +187,7 @@ BAD_THIRD_LINES = {
     "users: [{name: u, password: s3cret}]": "passwordFile",
     "users: [{name: “u”}]": "typographic",
     "users: [{name: u, acls: [{resource: topic, name: a, operations: [Reed]}]}]": "All, Read,",
+    "users: [{name: u, acls: [{resource: cluster, operations: [" + MANY + "]}]}]": "more than",
     "users: [{name: u, acls: [{resource: cluster, operations: [All]}]}]": "cannot use ACLs",
     "schemas: [{subject: s, file: order.avsc}]": "invalid",
     "schemas: [{subject: s, schema: '1', references: [{name: s, subject: s}]}]": "cycle",
@@ -206,6 +208,20 @@ def test_a_bad_file_changes_nothing_and_names_the_line():
         path.write_text(SCHEMAS)
         assert "--registry" in ottla("apply", "-f", path, "-b", dev.bootstrap).stderr
         assert dev.connect().metadata() == {}
+
+
+def test_a_dry_run_shows_what_it_understood_and_a_change_of_case():
+    with Dev() as dev:
+
+        def apply(group, *flags):
+            config = f"retention.ms: 1d, ottla.read.only: False, ottla.retention.groups: {group}"
+            text = f"topics: [{{name: a, partitions: 2, config: {{{config}}}}}]"
+            return output("apply", "-f", "-", "-b", dev.bootstrap, *flags, stdin=text)
+
+        assert "create topic a with partitions=2, retention.ms=86400000" in apply("B", "--dry-run")
+        assert "create topic a\n" in apply("B")
+        assert "Nothing to change" in apply("B")
+        assert "give topic a ottla.retention.groups=b instead of B\n" in apply("b", "--dry-run")
 
 
 def test_risky_updates_need_a_flag_and_other_settings_stay():

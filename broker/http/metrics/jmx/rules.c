@@ -13,7 +13,7 @@
 #include "base/memory.h"
 #include "security/java/regex.h"
 
-enum { TEXT_MAX_BYTES = 4096, PART_MAX_BYTES = 512 };
+enum { TEXT_MAX_BYTES = 4096, PART_MAX_BYTES = 512, MAX_DEPTH = 32, MAX_ANCHORS = 1000 };
 
 struct reader {
     yaml_document_t document;
@@ -294,16 +294,45 @@ static void read_root(struct reader *reader, const yaml_node_t *root)
     log_unused(reader, root);
 }
 
+static void open_parser(yaml_parser_t *parser, struct view text)
+{
+    if (yaml_parser_initialize(parser) == 0) {
+        abort(); /* out of memory */
+    }
+    yaml_parser_set_input_string(parser, text.data, text.length);
+}
+
+/* libyaml's time is quadratic in both. A syntax error is left to the loader, which names its line. */
+static bool exceeds_depth_or_anchors(struct view text)
+{
+    yaml_parser_t parser;
+    yaml_token_t token;
+    int depth = 0;
+    int anchors = 0;
+    yaml_token_type_t type = YAML_STREAM_START_TOKEN;
+    open_parser(&parser, text);
+    while (type != YAML_STREAM_END_TOKEN && depth <= MAX_DEPTH && anchors <= MAX_ANCHORS &&
+           yaml_parser_scan(&parser, &token) != 0) {
+        type = token.type;
+        depth += type == YAML_FLOW_SEQUENCE_START_TOKEN || type == YAML_FLOW_MAPPING_START_TOKEN;
+        depth -= depth > 0 &&
+                 (type == YAML_FLOW_SEQUENCE_END_TOKEN || type == YAML_FLOW_MAPPING_END_TOKEN);
+        anchors += type == YAML_ANCHOR_TOKEN;
+        yaml_token_delete(&token);
+    }
+    yaml_parser_delete(&parser);
+    return depth > MAX_DEPTH || anchors > MAX_ANCHORS;
+}
+
 struct jmx_rules *jmx_rules_parse(const char *path, struct view text)
 {
     struct reader reader = {.rules = memory_new_zero(1, sizeof *reader.rules), .path = path};
     yaml_parser_t parser;
     arena_init(&reader.rules->arena, SIZE_MAX / 2);
-    if (yaml_parser_initialize(&parser) == 0) {
-        abort(); /* out of memory */
-    }
-    yaml_parser_set_input_string(&parser, text.data, text.length);
-    if (yaml_parser_load(&parser, &reader.document) != 0) {
+    open_parser(&parser, text);
+    if (exceeds_depth_or_anchors(text)) {
+        reader.error = "it has more than 32 levels of brackets, or 1000 anchors";
+    } else if (yaml_parser_load(&parser, &reader.document) != 0) {
         read_root(&reader, yaml_document_get_root_node(&reader.document));
         yaml_document_delete(&reader.document);
     } else {
