@@ -12,8 +12,6 @@
 #include "cli/command/zookeeper.h"
 #include "client/zookeeper/relay.h"
 
-static bool is_kafka_tool; /* the process runs one command */
-
 static int usage_code(const struct command *command)
 {
     return command->spec->usage_code != 0 ? command->spec->usage_code : 1;
@@ -40,17 +38,10 @@ int command_error(const char *format, ...)
     return 1;
 }
 
-int command_failure(const char *prefix, struct failure failure)
-{
-    assert(failure.code != KAFKA_NONE && failure.message != NULL);
-    return command_error("%s%s%s%s", prefix, is_kafka_tool ? failure_exception(failure.code) : "",
-                         is_kafka_tool ? ": " : "", failure.message);
-}
-
 int command_client_error(const struct command *command)
 {
     assert(command->client != NULL);
-    return command_failure("", client_failure(command->client));
+    return command_error("%s", failure_text(command->arena, client_failure(command->client)));
 }
 
 void command_warn_if_partial(bool is_complete, const char *things)
@@ -232,7 +223,6 @@ int command_main(const struct command_spec *spec, int count, char **words)
     struct arena arena;
     struct options options;
     array_arena_init(&arena);
-    is_kafka_tool = !text_starts_with(spec->name, "ottla");
     struct command command = {.spec = spec, .arena = &arena, .options = &options};
     int code = parse_and_run(&command, &options, count, words);
     if (fflush(stdout) != 0 || ferror(stdout) != 0) {

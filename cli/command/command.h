@@ -86,7 +86,4 @@ MUST_USE bool command_start_client(struct command *command, const char *default_
 /* command_load_config and command_start_client, for the admin tools. */
 MUST_USE bool command_connect(struct command *command);
 
-/* Like command_error. Only Kafka's tools name the Java exception, for scripts that look for it. */
-int command_failure(const char *prefix, struct failure failure);
-
 #endif

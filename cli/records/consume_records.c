@@ -59,7 +59,9 @@ int consume_records_run(struct client *client, struct consume_records *run)
     struct failure failure = client_failure(client);
     int code = interrupt_take(interrupt);
     if (outcome == CLIENT_FAILED && code == 0) {
-        code = command_failure("ERROR ", failure);
+        code = run->names_exceptions
+                   ? command_error("ERROR %s: %s", failure_exception(failure.code), failure.message)
+                   : command_error("ERROR %s", failure.message);
     } else if (outcome == OUTPUT_CLOSED) {
         /* A reader such as `head` has had enough, which is no failure. */
         __fpurge(stdout);

@@ -12,8 +12,9 @@ struct consume_records {
     /* Writes a record to stdout. False, after printing an error, ends the run without a commit. */
     bool (*print)(void *context, const struct consumed *consumed);
     void *context;
-    int64_t count;      /* result: records printed */
-    bool has_timed_out; /* result: idle_ms has passed */
+    bool names_exceptions; /* errors have Java's class, as in Kafka's tool */
+    int64_t count;         /* result: records printed */
+    bool has_timed_out;    /* result: idle_ms has passed */
 };
 
 /* Prints records until a limit is reached or a signal arrives. An offset is committed only after

@@ -28,11 +28,11 @@ static void report(struct session *session, int32_t count, struct failure failur
     session->run->failed += count;
     if (session->reported < REPORTED_FAILURES_MAX) {
         session->reported++;
-        char prefix[512]; /* a topic's name has at most 249 characters */
-        snprintf(prefix, sizeof prefix,
-                 "ERROR Error when sending %d message%s to topic %.300s: ", count,
-                 count == 1 ? "" : "s", session->run->topic);
-        command_failure(prefix, failure);
+        bool is_named = session->run->names_exceptions;
+        command_error("ERROR Error when sending %d message%s to topic %s: %s%s%s", count,
+                      count == 1 ? "" : "s", session->run->topic,
+                      is_named ? failure_exception(failure.code) : "", is_named ? ": " : "",
+                      failure.message);
     }
 }
 

@@ -21,6 +21,7 @@ struct produce_lines {
     bool has_one_record;                               /* line breaks do not split the input */
     /* Gets the converter and each acknowledged batch; may be null. */
     void (*confirm)(void *converter, const struct delivery *delivery);
+    bool names_exceptions; /* errors have Java's class, as in Kafka's tool */
     int64_t acknowledged;
     int64_t failed;
 };

@@ -36,8 +36,9 @@ api_handler api_list_groups, api_list_topic_groups, api_get_group, api_delete_gr
 api_handler api_get_doctor, api_get_held, api_get_history, api_list_clients, api_list_client_errors,
     api_get_topic_use, api_list_applications;
 
-/* Finishes a page about these clients, with `complete` and `hints`. */
 struct client_list;
+
+/* Finishes a page about these clients, with `complete` and `hints`. */
 json_t *api_finish_clients(struct page *page, const struct client_list *clients);
 
 /* transactions.c */

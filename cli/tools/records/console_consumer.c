@@ -159,6 +159,7 @@ static int consume(struct command *command, struct typed_records *typed)
         return 1;
     }
     formatter.skips_errors = options_has(command->options, "skip-message-on-error");
+    records.names_exceptions = true;
     int code = consume_records_run(command->client, &records);
     buffer_free(&formatter.line);
     if (records.has_timed_out) {

@@ -86,6 +86,7 @@ static int produce(struct command *command, struct typed_records *typed)
         return 1;
     }
     client_settings(command->client)->auto_creates_topics = true;
+    lines.names_exceptions = true;
     return produce_lines_run(command->client, &lines);
 }
 
