@@ -1,4 +1,4 @@
-/* The help texts. The reference has a paragraph for each node command, which is also its own help. */
+/* The help texts. A node command's paragraph in the reference is also its own help. */
 #include "cli/help.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* A text to search for. It is also found where JSON has escaped it, as in "M\u00fcller". The time is
- * linear, and the memory does not depend on the record. */
+/* A text to search for. It is also found where JSON has escaped it, as in "M\u00fcller". The time
+ * is linear, and the memory does not depend on the record. */
 #ifndef OTTLA_SERVICES_HTTP_API_SEARCH_NEEDLE_H
 #define OTTLA_SERVICES_HTTP_API_SEARCH_NEEDLE_H
 

@@ -1,5 +1,5 @@
-/* The search condition `where`: comparisons of a JSON value's fields, joined by `and` and `or`, as in
- * total > 100 and (state = open or items.*.sku contains lamp). docs/http-api.md has the rules. */
+/* The search condition `where`: comparisons of a JSON value's fields, joined by `and` and `or`.
+ * docs/http-api.md has the rules. */
 #ifndef OTTLA_SERVICES_HTTP_API_SEARCH_WHERE_H
 #define OTTLA_SERVICES_HTTP_API_SEARCH_WHERE_H
 

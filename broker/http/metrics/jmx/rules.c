@@ -302,7 +302,7 @@ static void open_parser(yaml_parser_t *parser, struct view text)
     yaml_parser_set_input_string(parser, text.data, text.length);
 }
 
-/* libyaml's time is quadratic in both. A syntax error is left to the loader, which names its line. */
+/* libyaml's time is quadratic in both. Syntax errors are left to the loader. */
 static bool exceeds_depth_or_anchors(struct view text)
 {
     yaml_parser_t parser;
