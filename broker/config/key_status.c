@@ -188,15 +188,14 @@ static void log_broker_keys(const struct config *config)
 }
 
 /* Other unknown keys are common in files that were written for Kafka and its plug-ins. */
-static bool warn_if_mistyped(struct view name)
+static void warn_if_mistyped(struct view name)
 {
     struct view near = config_key_nearest(CONFIG_SCOPE_BROKER, name);
-    if (near.data == NULL || name.length > near.length + strlen(".ms")) {
-        return false;
+    bool is_extension = name.length > near.length + strlen(".ms"); /* as a plug-in's keys are */
+    if (near.data != NULL && !is_extension) {
+        log_warn("config", "The key %.*s is unknown, and has no effect. Did you mean %.*s?",
+                 VIEW_PRINT(name), VIEW_PRINT(near));
     }
-    log_warn("config", "The key %.*s is unknown, and has no effect. Did you mean %.*s?",
-             VIEW_PRINT(name), VIEW_PRINT(near));
-    return true;
 }
 
 void config_log_notes(const struct config *config)
@@ -222,8 +221,9 @@ void config_log_notes(const struct config *config)
             log_info("config", "%.*s is ignored: %s.", VIEW_PRINT(name), excuse);
         } else if (!is_used(config, name)) {
             bool is_known = excuse != NULL || is_listener_key(name, &key);
-            if (is_known || !warn_if_mistyped(name)) {
-                key_list_add(is_known ? &ignored : &unknown, name);
+            key_list_add(is_known ? &ignored : &unknown, name);
+            if (!is_known) {
+                warn_if_mistyped(name);
             }
         }
     }

@@ -46,7 +46,7 @@ static bool create(struct apply *apply, const struct manifest_topic *topic)
     bool is_done = admin_create_topic(apply->client, apply->arena, &request);
     return apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
                          "create topic %s%s", topic->name,
-                         is_done && apply->is_check ? describe(apply->arena, topic) : "");
+                         is_done ? describe(apply->arena, topic) : "");
 }
 
 /* A broker describes a value in its own spelling: "0.5" for "0.50", "a,b" for "a, b", "true" for

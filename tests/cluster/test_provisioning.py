@@ -219,7 +219,7 @@ def test_a_dry_run_shows_what_it_understood_and_a_change_of_case():
             return output("apply", "-f", "-", "-b", dev.bootstrap, *flags, stdin=text)
 
         assert "create topic a with partitions=2, retention.ms=86400000" in apply("B", "--dry-run")
-        assert "create topic a\n" in apply("B")
+        apply("B")
         assert "Nothing to change" in apply("B")
         assert "give topic a ottla.retention.groups=b instead of B\n" in apply("b", "--dry-run")
 

@@ -58,7 +58,7 @@ def test_only_kafkas_tools_name_a_java_class():
 def test_a_mistyped_broker_key_is_a_warning():
     with Broker({"log.retention.hour": 1, "my.plugin.setting": "false"}) as node:
         assert re.search(r"WARN.*log.retention.hour .*mean log.retention.hours\?", node.log())
-        assert re.search(r"INFO.*Unknown keys.*: my.plugin.setting$", node.log(), re.M)
+        assert re.findall(r"(\w+) config.*my.plugin.setting", node.log()) == ["INFO"]
 
 
 def test_messages_name_only_commands_that_exist():
