@@ -137,10 +137,10 @@ static enum status read_location(const char *data_path, const char *name,
         free(old_data_path);
         free(path);
     } else if (status != STATUS_NOT_FOUND) {
-        log_error("journal",
-                  "Cannot read %s/" JOURNAL_LOCATION_NAME ": %s. If it is corrupt, replace it by a "
-                  "copy of the file " JOURNAL_IDENTITY_NAME " in the journal's folder.",
-                  home, status_text(status));
+        log_error("journal", "Cannot read %s/" JOURNAL_LOCATION_NAME ": %s. %s.", home,
+                  status_text(status),
+                  status == STATUS_CORRUPT ? "Replace it by a copy of the journal's file identity"
+                                           : "Check the disk");
     }
     buffer_free(&text);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
