@@ -31,7 +31,9 @@ enum status topic_override_check(struct view name, struct view value, struct are
     assert(arena != NULL && override != NULL && why != NULL);
     enum config_key key = CONFIG_KEY_COUNT;
     if (!config_key_find(CONFIG_SCOPE_TOPIC, name, &key)) {
-        struct view near = config_key_nearest(CONFIG_SCOPE_TOPIC, name);
+        size_t skip = view_starts_with(name, VIEW_LITERAL("log.")) ? strlen("log.") : 0;
+        struct view rest = view_slice(name, skip, name.length - skip); /* of a broker's key */
+        struct view near = config_key_nearest(CONFIG_SCOPE_TOPIC, rest);
         *why = near.data == NULL
                    ? arena_format(arena, "Topics have no configuration %.*s", VIEW_PRINT(name))
                    : arena_format(arena, "Topics have no configuration %.*s. Did you mean %.*s?",

@@ -36,7 +36,7 @@ def test_one_broker_serves_a_group_and_ignores_the_environment():
         kcat(dev.bootstrap, "-P", "-t", "b", lines=["x" * 990000] * 5)
         assert dev.connect().list_offset("b", 0)[2] == 6
         assert not answers(dev.port(), host="127.0.0.2")
-    assert "num.partitons" in dev.errors and len(dev.errors.splitlines()) == 1, dev.errors
+    assert ["num.partitons" in line for line in dev.errors.splitlines()] == [True] * 2, dev.errors
 
 
 def test_nodes_are_killed_frozen_and_restarted_behind_one_http_address():

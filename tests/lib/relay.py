@@ -36,13 +36,12 @@ class Relay:
             self.sockets += [near, far]
             for source, sink in ((near, far), (far, near)):
                 sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                arguments = (source, sink, source is far)
-                threading.Thread(target=self.copy, args=arguments, daemon=True).start()
+                threading.Thread(target=self.copy, args=(source, sink), daemon=True).start()
 
     def has_carried(self, text):
         return any(text in stream for stream in self.streams)
 
-    def copy(self, source, sink, is_response):
+    def copy(self, source, sink):
         stream = bytearray()
         if self.streams is not None:
             self.streams.append(stream)
@@ -50,7 +49,7 @@ class Relay:
             while data := source.recv(65536):
                 if self.streams is not None:
                     stream += data
-                if not (is_response and self.drops_responses):
+                if not (self.drops_responses and source.getsockname()[1] != self.port):
                     sink.sendall(data)
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_RDWR)

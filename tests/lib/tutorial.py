@@ -45,6 +45,8 @@ def follow(terminal):
                 wait_for(str(shown), partial(shows, command, shown), TIMEOUT_S, 0.5)
             else:
                 assert shows(command, shown), (command, shown, terminal.lines())
+            if command.startswith("kill -9 ${pid"):  # a dying broker still accepts a connection
+                terminal.run("wait ${pid[leader]} 2>/dev/null || true")
             if "ottla server" in command:
                 wait_for("the brokers", partial(are_brokers_up, terminal), TIMEOUT_S, 0.2)
     except AssertionError:

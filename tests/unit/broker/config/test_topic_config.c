@@ -162,7 +162,7 @@ START_TEST(wrong_overrides_are_told)
 {
     refused("foo", "1", STATUS_NOT_FOUND, "Topics have no configuration foo");
     refused("log.retention.ms", "1", STATUS_NOT_FOUND,
-            "Topics have no configuration log.retention.ms");
+            "Topics have no configuration log.retention.ms. Did you mean retention.ms?");
     refused("retention.ms", NULL, STATUS_INVALID,
             "The topic configuration retention.ms needs a value");
     refused("retention.ms", "x", STATUS_INVALID,
