@@ -50,7 +50,7 @@ def read_keys(root, rows):
         path: re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
         for folder in ("broker", "cli")
         for path in (root / folder).rglob("*.c")
-        if path.name not in NOT_READERS
+        if path.name not in NOT_READERS and path.parent.name != "export"  # it reads for Kafka
     }
     resolver = code.pop(root / "broker/config/topic_config.c")
     users = "\n".join([*code.values(), *re.findall(r"return settings->\w+", resolver)])
@@ -60,10 +60,6 @@ def read_keys(root, rows):
     readers = {path.parent.name for path in code if "CONFIG_METADATA_LOG_DIR" in code[path]}
     if readers == {"takeover"}:
         read.remove("CONFIG_METADATA_LOG_DIR")
-    # An export asks whether Kafka will hold unclean elections; the broker never does.
-    unclean = "CONFIG_UNCLEAN_LEADER_ELECTION_ENABLE"
-    if {path.parent.name for path in code if unclean in code[path]} == {"export"}:
-        read -= {unclean, "TOPIC_" + unclean}
     fields = dict(re.findall(r"TARGET\((TOPIC_CONFIG_\w+), (\w+)\)", resolver)) | OTHER_FIELDS
     read |= {key for key, field in fields.items() if re.search(rf"(->|\.){field}\b", users)}
     # The SASL mechanisms and the quotas look their keys up by name.
