@@ -1,4 +1,3 @@
-import { useEffect, useRef } from "preact/hooks";
 import { login, signOut } from "../api/login";
 import { useSession } from "../api/session";
 import { Badge } from "../components/Badge";
@@ -26,12 +25,6 @@ export function Sidebar({ current, onShowShortcuts }: SidebarProps) {
   const session = useSession();
   const theme = useStore(themeChoice);
   const isSignedIn = useStore(login).authorization !== null;
-  // On a phone the menu is one row that scrolls.
-  const menu = useRef<HTMLElement>(null);
-  useEffect(() => {
-    const link = menu.current?.querySelector<HTMLElement>("[aria-current]");
-    menu.current?.scrollTo({ left: (link?.offsetLeft ?? 0) - innerWidth / 3 });
-  }, [current]);
   return (
     <aside class="sidebar">
       <a class="brand" href={href("/")}>
@@ -39,7 +32,7 @@ export function Sidebar({ current, onShowShortcuts }: SidebarProps) {
         Ottla
         <span class="brand-version">{session.version}</span>
       </a>
-      <nav ref={menu} aria-label="Main">
+      <nav aria-label="Main">
         {sections.map(({ id, label, icon }) => (
           <a key={id} href={href(`/${id}`)} aria-current={id === current ? "page" : undefined}>
             <Icon name={icon} />
