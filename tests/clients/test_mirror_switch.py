@@ -23,7 +23,7 @@ import kafka_peer  # noqa: E402
 import nodes  # noqa: E402
 import steady_clients  # noqa: E402
 import toolchains  # noqa: E402
-from application import PARTITIONS, Application  # noqa: E402
+from application import Application  # noqa: E402
 from certificates import Authority  # noqa: E402
 from client import DEADLINE_S, NONE, batch  # noqa: E402
 from cluster import PROTOCOL_MAP, Cluster  # noqa: E402
@@ -36,6 +36,7 @@ from relay import Relay  # noqa: E402
 
 TAGS = {"from_ottla": "ci", "from_kafka": "slow"}
 
+PARTITIONS = 6
 JAVA = "java-" + steady_clients.short(kafka_peer.VERSION)
 SETTINGS = nodes.SETTINGS | {
     "auto.leader.rebalance.enable": "false",
@@ -217,7 +218,9 @@ def move(source, relays, identity, commands, new_producers):
                 producers.append(Transactions(stack, command, servers, name))
                 assert not producers[-1].wait_outcome()
             else:
-                applications.append(Application(name, command, servers, name))
+                applications.append(
+                    Application("clients", PARTITIONS, name, command, servers, name)
+                )
                 stack.callback(applications[-1].close)
                 wait_progress(source, applications[-1:])
         mirror, topics = Mirror(target), "--topics=" + "|".join(commands)

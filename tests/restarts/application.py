@@ -25,8 +25,8 @@ def some(values):
 class Application:
     """The records are the numbers from 0, and go to the partitions in turn."""
 
-    def __init__(self, layer, client, command, servers, name):
-        self.client, self.name, self.partitions = client, name, layer.partitions
+    def __init__(self, layer, partitions, client, command, servers, name):
+        self.client, self.name, self.partitions = client, name, partitions
         self.version = None
         self.sent = 0
         self.acked, self.failed = set(), set()
@@ -35,7 +35,7 @@ class Application:
         self.errors = Counter()  # since take_errors()
         self.fault = ""  # why it has failed
         self.lock = threading.Lock()
-        self.log_path = jobs.log_path(layer.name, name)
+        self.log_path = jobs.log_path(layer, name)
         self.log = open(self.log_path, "ab", buffering=0)
         self.process = subprocess.Popen(
             [*command, servers, name],

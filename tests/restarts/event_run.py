@@ -70,7 +70,12 @@ class Run:
                 running.pop(client).close()
             self.layer.create_topic(self.cluster, name, self.layer.partitions)
             running[client] = Application(
-                self.layer, client, self.commands[client], self.cluster.bootstrap, name
+                self.layer.name,
+                self.layer.partitions,
+                client,
+                self.commands[client],
+                self.cluster.bootstrap,
+                name,
             )
         if new:
             self.progress()
