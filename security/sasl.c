@@ -69,5 +69,6 @@ void sasl_exchange_free(struct sasl_exchange *exchange)
         exchange->release(exchange);
     }
     free(exchange->user);
+    free(exchange->groups);
     free(exchange);
 }

@@ -20,7 +20,7 @@ enum sasl_mechanism {
     SASL_MECHANISM_COUNT
 };
 
-enum { SASL_USER_MAX_BYTES = 4096 };
+enum { SASL_USER_MAX_BYTES = 4096, SASL_GROUPS_MAX_BYTES = 32 * 1024 };
 
 enum sasl_outcome {
     /* `output` is to be sent, even if empty, and the answer goes to the next step. */
@@ -42,6 +42,8 @@ struct sasl_exchange {
     bool may_block;     /* the next step may compute or wait for long: not for an event loop */
     bool is_delegated;  /* server: the login is by a delegation token */
     char *user;         /* server, owned: the name that was claimed; proven after SASL_DONE */
+    char *groups;       /* server, owned: sorted names, each followed by a newline; null: none */
+    bool is_over_http;  /* server: an ID token of the console's sign-in may count */
     int64_t expires_ms; /* server: the wall-clock end of the credential; 0: none */
     /* After SASL_FAILED, for the log; a server never sends it to the client. No secret is in it. */
     struct security_failure failure;

@@ -40,7 +40,7 @@ SUBJECTS = {
     "Tiered storage": "remote. log.local log.remote",
     "Backup and restore": "backup. restore.",
     "TLS": "ssl.",
-    "OAuth": "sasl.oauthbearer sasl.login",
+    "OAuth": "sasl.oauthbearer sasl.login oauth. http.oidc",
     "Logins": "sasl. security. delegation. authentication. connection",
     "Authorization and quotas": "authorizer. allow. super. audit. quota. controller.quota",
     "HTTP services": "http. schema. confluent. rest. jmx.",

@@ -59,8 +59,9 @@ static bool reject(enum config_key key, struct view name, struct view value)
     const struct config_key_info *info = &config_keys[key];
     value = config_trim(value);
     if (info->status != CONFIG_STATUS_REJECTED || value.length == 0 ||
-        view_equal(value, view_text(info->default_text))) {
-        return false;
+        view_equal(value, view_text(info->default_text)) ||
+        view_is(value, "io.strimzi.kafka.oauth.server.OAuthKafkaPrincipalBuilder")) {
+        return false; /* Strimzi's builder names users as Kafka's does */
     }
     assert(info->type != CONFIG_TYPE_PASSWORD);
     log_error("config",

@@ -54,6 +54,7 @@ bool listener_key_is_used(enum config_key key)
     const char *name = config_keys[key].name;
     return (strncmp(name, "ssl.", strlen("ssl.")) == 0 ||
             strncmp(name, "sasl.", strlen("sasl.")) == 0 ||
+            strncmp(name, "ottla.oauth.", strlen("ottla.oauth.")) == 0 ||
             key == CONFIG_OTTLA_SSL_ALLOW_WEAK_CERTIFICATES ||
             key == CONFIG_CONNECTIONS_MAX_REAUTH_MS) &&
            config_keys[key].status == CONFIG_STATUS_SUPPORTED;

@@ -9,8 +9,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include <jansson.h>
-
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/config_file.h"
@@ -106,6 +104,7 @@ void oauth_endpoint_free(struct oauth_endpoint *endpoint)
     free(endpoint->key);
     free(endpoint->url);
     free(endpoint->path);
+    free(endpoint->token_path);
     arena_free(&endpoint->arena);
 }
 
@@ -120,24 +119,63 @@ static void describe_status(long status, struct view body, struct security_failu
     json_decref(json);
 }
 
-static bool request_once(struct oauth_endpoint *endpoint, const struct oauth_form *form,
-                         struct buffer *content, bool *is_retriable,
-                         struct security_failure *failure)
+static bool read_file(const char *path, struct buffer *content, struct security_failure *failure)
 {
-    struct http_client client = {PTHREAD_MUTEX_INITIALIZER, .is_cancelled = &endpoint->is_cancelled,
+    struct arena arena;
+    struct view text;
+    struct view why;
+    arena_init(&arena, SIZE_MAX);
+    bool is_read = config_file_read(path, &arena, &text, &why) == STATUS_OK;
+    if (is_read) {
+        buffer_append(content, text.data, text.length);
+    } else {
+        security_fail(failure, "%.*s", VIEW_PRINT(why));
+    }
+    arena_free(&arena);
+    return is_read;
+}
+
+/* Sets the empty buffer to a C string. */
+static bool read_token(const char *path, struct buffer *token, struct security_failure *failure)
+{
+    if (!read_file(path, token, failure)) {
+        return security_fail(failure, "its token file: %s", failure->text);
+    }
+    while (token->length > 0 && isspace(token->data[token->length - 1])) {
+        token->length--;
+    }
+    bool is_valid = token->length > 0;
+    for (size_t i = 0; i < token->length; i++) {
+        is_valid &= isgraph(token->data[i]) != 0;
+    }
+    buffer_append(token, "", 1);
+    return is_valid || security_fail(failure, "%s does not have a token as its only line", path);
+}
+
+bool oauth_endpoint_request(const struct oauth_endpoint *endpoint, struct oauth_request *request,
+                            struct buffer *content, struct security_failure *failure)
+{
+    struct http_client client = {PTHREAD_MUTEX_INITIALIZER, .is_cancelled = request->is_cancelled,
                                  .tls = endpoint->tls, .connect_ms = endpoint->connect_ms,
                                  .request_ms = endpoint->connect_ms + endpoint->read_ms};
-    struct http_client_call call = {"GET", endpoint->url, .max_bytes = ENDPOINT_MAX_BYTES,
+    struct http_client_call call = {"GET", request->url, .max_bytes = ENDPOINT_MAX_BYTES,
                                     .response = content};
-    if (form != NULL) {
+    struct buffer token = {0};
+    request->is_retriable = false;
+    if (request->form != NULL) {
         call.method = "POST";
-        call.login = form->login;
-        call.body = form->body;
+        call.login = request->form->login;
+        call.body = request->form->body;
+    } else if (endpoint->token_path != NULL && !read_token(endpoint->token_path, &token, failure)) {
+        buffer_free(&token);
+        return false;
     }
+    call.token = (const char *)token.data;
     enum status status = http_client_run(&client, &call);
     http_client_free(&client);
-    *is_retriable = status == STATUS_OK ? call.status >= 500 || call.status == 429
-                                        : status == STATUS_BUSY || status == STATUS_TIMEOUT;
+    buffer_free(&token);
+    request->is_retriable = status == STATUS_OK ? call.status >= 500 || call.status == 429
+                                                : status == STATUS_BUSY || status == STATUS_TIMEOUT;
     if (status != STATUS_OK) {
         return security_fail(failure, "%s",
                              status == STATUS_LIMIT ? "the response is larger than 1 MiB"
@@ -161,19 +199,36 @@ static bool pause_until(struct oauth_endpoint *endpoint, uint64_t end_ms)
     return !atomic_load(&endpoint->is_cancelled);
 }
 
-static bool read_file(const char *path, struct buffer *content, struct security_failure *failure)
+const char *oauth_discovered_url(const struct oauth_endpoint *endpoint, const json_t *document,
+                                 const char *name, struct security_failure *failure)
 {
-    struct arena arena;
-    struct view text;
-    struct view why;
-    arena_init(&arena, SIZE_MAX);
-    bool is_read = config_file_read(path, &arena, &text, &why) == STATUS_OK;
-    if (is_read) {
-        buffer_append(content, text.data, text.length);
-    } else {
-        security_fail(failure, "%.*s", VIEW_PRINT(why));
+    const char *url = json_string_value(json_object_get(document, name));
+    bool needs_https = http_tls_is_https(endpoint->url);
+    if (url != NULL && (http_tls_is_https(url) || (!needs_https && has_prefix(url, "http://")))) {
+        return url;
     }
-    arena_free(&arena);
+    security_fail(failure, "the discovery document has no %s URL in %s",
+                  needs_https ? "https" : "http", name);
+    return NULL;
+}
+
+/* A discovery document stands for the keys that it names. */
+static bool read_url(const struct oauth_endpoint *endpoint, struct oauth_request *request,
+                     struct buffer *content, struct security_failure *failure)
+{
+    request->url = endpoint->url;
+    if (!oauth_endpoint_request(endpoint, request, content, failure)) {
+        return false;
+    }
+    if (request->form != NULL || strstr(endpoint->url, OAUTH_DISCOVERY_PATH) == NULL) {
+        return true;
+    }
+    json_t *document = json_loadb((const char *)content->data, content->length, 0, NULL);
+    content->length = 0;
+    request->url = oauth_discovered_url(endpoint, document, "jwks_uri", failure);
+    bool is_read =
+        request->url != NULL && oauth_endpoint_request(endpoint, request, content, failure);
+    json_decref(document);
     return is_read;
 }
 
@@ -182,15 +237,14 @@ bool oauth_endpoint_read(struct oauth_endpoint *endpoint, const struct oauth_for
 {
     assert(endpoint->url != NULL && content->length == 0);
     uint64_t end_ms = clock_monotonic_ms() + (uint64_t)endpoint->backoff_max_ms;
-    bool is_retriable = false;
+    struct oauth_request request = {.form = form, .is_cancelled = &endpoint->is_cancelled};
     for (uint64_t wait_ms = (uint64_t)endpoint->backoff_ms;; wait_ms = 2 * wait_ms + 1) {
-        if (endpoint->path != NULL
-                ? read_file(endpoint->path, content, failure)
-                : request_once(endpoint, form, content, &is_retriable, failure)) {
+        if (endpoint->path != NULL ? read_file(endpoint->path, content, failure)
+                                   : read_url(endpoint, &request, content, failure)) {
             return true;
         }
         uint64_t next_ms = clock_monotonic_ms() + wait_ms;
-        if (!is_retriable || next_ms >= end_ms || !pause_until(endpoint, next_ms)) {
+        if (!request.is_retriable || next_ms >= end_ms || !pause_until(endpoint, next_ms)) {
             return security_fail(failure, "%s: %s", endpoint->key, failure->text);
         }
     }

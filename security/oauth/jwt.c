@@ -146,22 +146,32 @@ const char *jwt_check_claims(const struct jwt *jwt, const struct jwt_rules *rule
         security_fail(failure, "the token has no user name in its claim '%s'", rules->user_claim);
         return NULL;
     }
+    if (rules->needs_bearer_type && !jwt_claim_has(jwt, "typ", VIEW_LITERAL("Bearer")) &&
+        !jwt_claim_has(jwt, "token_type", VIEW_LITERAL("Bearer"))) {
+        security_fail(failure, "the token's type is not Bearer");
+        return NULL;
+    }
     return check_times(jwt, rules->skew_ms, now_ms, failure) && check_parties(jwt, rules, failure)
                ? user
                : NULL;
 }
 
-static void append_part(struct buffer *text, const char *json)
+void jwt_encode_base64(struct view bytes, struct buffer *text)
 {
-    assert(json != NULL);
+    assert(bytes.length > 0);
     size_t start = text->length;
-    base64_encode(view_text(json), text);
+    base64_encode(bytes, text);
     while (text->data[text->length - 1] == '=') {
         text->length--;
     }
     for (uint8_t *at = text->data + start; at < text->data + text->length; at++) {
         *at = *at == '+' ? '-' : *at == '/' ? '_' : *at;
     }
+}
+
+static void append_part(struct buffer *text, const char *json)
+{
+    jwt_encode_base64(view_text(json), text);
     buffer_append(text, ".", 1);
 }
 

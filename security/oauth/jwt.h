@@ -26,6 +26,7 @@ struct jwt_rules {
     char *issuer;    /* null: any */
     char *audiences; /* comma-separated, one must be there; null: any */
     int64_t skew_ms;
+    bool needs_bearer_type; /* in the claim typ or token_type */
 };
 
 /* jwt_free releases the token, also after a failure. */
@@ -41,6 +42,9 @@ bool jwt_claim_has(const struct jwt *jwt, const char *claim, struct view value);
 /* The user name, which lives as long as the token; null if a claim breaks the rules. */
 const char *jwt_check_claims(const struct jwt *jwt, const struct jwt_rules *rules, int64_t now_ms,
                              struct security_failure *failure);
+
+/* Appends the bytes in Base64 with the URL alphabet, without padding. */
+void jwt_encode_base64(struct view bytes, struct buffer *text);
 
 /* Appends a token with these claims and no signature. */
 void jwt_write_unsecured(const json_t *claims, struct buffer *text);

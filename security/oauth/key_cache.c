@@ -129,6 +129,8 @@ struct key_cache *key_cache_open(struct sasl_setting url, const struct sasl_sett
     pthread_mutex_init(&cache->lock, NULL);
     pthread_cond_init(&cache->changed, NULL);
     cache->refresh_ms = 3600000;
+    cache->endpoint.token_path =
+        setting_copy(setting_of(settings, "ottla.oauth.jwks.token.file"), NULL);
     if (openssl_load(failure) &&
         setting_number(setting_of(settings, "sasl.oauthbearer.jwks.endpoint.refresh.ms"), 1,
                        &cache->refresh_ms, failure) &&

@@ -12,7 +12,10 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "security/oauth/endpoint.h"
+#include "security/oauth/groups.h"
 #include "security/oauth/key_cache.h"
+#include "security/oauth/oidc.h"
+#include "security/oauth/strimzi.h"
 #include "security/setting.h"
 
 #define BEARER "auth=Bearer "
@@ -25,6 +28,9 @@ struct oauth_server {
     struct jwt_rules rules;
     char *scope_claim;
     char *required_scopes; /* space-separated; null: none */
+    char *groups_claim;    /* null: none */
+    char groups_delimiter;
+    struct oidc *oidc; /* null: none */
 };
 
 struct login {
@@ -121,7 +127,12 @@ static const char *validate(struct login *login, const struct jwt *jwt)
         return INVALID_TOKEN;
     }
     int64_t now_ms = clock_wall_ms();
-    const char *user = jwt_check_claims(jwt, &server->rules, now_ms, &exchange->failure);
+    struct jwt_rules rules = server->rules;
+    if (exchange->is_over_http && oidc_takes_id_token(server->oidc, jwt)) {
+        rules.audiences = NULL;
+        rules.needs_bearer_type = false;
+    }
+    const char *user = jwt_check_claims(jwt, &rules, now_ms, &exchange->failure);
     if (user == NULL) {
         return INVALID_TOKEN;
     }
@@ -130,6 +141,11 @@ static const char *validate(struct login *login, const struct jwt *jwt)
     jwt_time(jwt, "exp", &exchange->expires_ms);
     exchange->expires_ms += exchange->expires_ms <= now_ms ? server->rules.skew_ms : 0;
     assert(exchange->expires_ms > now_ms);
+    if (server->groups_claim != NULL &&
+        !jwt_read_groups(jwt, server->groups_claim, server->groups_delimiter, &exchange->groups,
+                         &exchange->failure)) {
+        return INVALID_TOKEN;
+    }
     return check_scopes(server, jwt, &exchange->failure) ? NULL : INSUFFICIENT_SCOPE;
 }
 
@@ -188,6 +204,8 @@ static void server_free(struct sasl_provider *provider)
     free(server->rules.audiences);
     free(server->scope_claim);
     free(server->required_scopes);
+    free(server->groups_claim);
+    oidc_free(server->oidc);
     free(server);
 }
 
@@ -240,8 +258,41 @@ static bool open_signed(struct oauth_server *server, struct sasl_setting url,
     server->rules.skew_ms = skew_s * 1000;
     server->rules.user_claim =
         setting_copy(setting_of(settings, "sasl.oauthbearer.sub.claim.name"), "sub");
+    if (server->rules.issuer != NULL &&
+        setting_of(settings, "ottla.http.oidc.client.id").value != NULL) {
+        server->oidc = oidc_open(server->rules.issuer, settings, failure);
+        if (server->oidc == NULL) {
+            return false;
+        }
+    }
     server->keys = key_cache_open(url, settings, failure);
     return server->keys != NULL;
+}
+
+static bool open_tokens(struct oauth_server *server, bool is_signed,
+                        const struct sasl_settings *settings, struct security_failure *failure)
+{
+    struct sasl_setting url = setting_of(settings, "sasl.oauthbearer.jwks.endpoint.url");
+    server->groups_claim = setting_copy(setting_of(settings, "ottla.oauth.groups.claim"), NULL);
+    if (is_signed) {
+        return open_signed(server, url, settings, failure);
+    }
+    oauth_warn_without_endpoint(url, settings);
+    return open_unsecured(server, settings, failure);
+}
+
+static bool open_as_strimzi(struct oauth_server *server, const struct sasl_settings *settings,
+                            struct security_failure *failure)
+{
+    struct strimzi_settings strimzi;
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX / 2);
+    bool is_open = strimzi_settings_init(&strimzi, settings, &arena, failure) &&
+                   open_tokens(server, true, &strimzi.settings, failure);
+    server->rules.needs_bearer_type = strimzi.needs_bearer_type;
+    server->groups_delimiter = strimzi.groups_delimiter;
+    arena_free(&arena);
+    return is_open;
 }
 
 struct sasl_provider *oauth_server_open(const struct sasl_settings *settings,
@@ -254,7 +305,8 @@ struct sasl_provider *oauth_server_open(const struct sasl_settings *settings,
     bool wants_none =
         setting_is_kafka_class(handler, "OAuthBearerUnsecuredValidatorCallbackHandler");
     bool is_broker_validator = setting_is_kafka_class(validator, "BrokerJwtValidator");
-    bool is_handler_known = handler.value == NULL || wants_keys || wants_none;
+    bool is_strimzi = view_is(view_text(handler.value), STRIMZI_HANDLER);
+    bool is_handler_known = handler.value == NULL || wants_keys || wants_none || is_strimzi;
     if (!is_handler_known || (validator.value != NULL && !is_broker_validator &&
                               !setting_is_kafka_class(validator, "DefaultJwtValidator"))) {
         struct sasl_setting unknown = is_handler_known ? validator : handler;
@@ -267,13 +319,26 @@ struct sasl_provider *oauth_server_open(const struct sasl_settings *settings,
     struct oauth_server *server = memory_new_zero(1, sizeof *server);
     server->provider = (struct sasl_provider){begin, server_free};
     bool is_signed = !wants_none && (wants_keys || is_broker_validator || url.value != NULL);
-    if (!is_signed) {
-        oauth_warn_without_endpoint(url, settings);
-    }
-    if (is_signed ? open_signed(server, url, settings, failure)
-                  : open_unsecured(server, settings, failure)) {
+    if (is_strimzi ? open_as_strimzi(server, settings, failure)
+                   : open_tokens(server, is_signed, settings, failure)) {
         return &server->provider;
     }
     server_free(&server->provider);
     return NULL;
+}
+
+static const struct oauth_server *server_of(const struct sasl_provider *provider)
+{
+    assert(provider->begin == begin);
+    return (const struct oauth_server *)provider;
+}
+
+bool oauth_server_reads_groups(const struct sasl_provider *provider)
+{
+    return provider != NULL && server_of(provider)->groups_claim != NULL;
+}
+
+const struct oidc *oauth_server_oidc(const struct sasl_provider *provider)
+{
+    return provider != NULL ? server_of(provider)->oidc : NULL;
 }

@@ -12,10 +12,10 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static struct sasl_setting unset(const struct sasl_settings *settings, const char *key)
+static struct sasl_setting find(const struct sasl_settings *settings, const char *key)
 {
     (void)settings;
-    return (struct sasl_setting){key, NULL};
+    return (struct sasl_setting){key, strcmp(key, "ottla.oauth.groups.claim") == 0 ? "a.b" : NULL};
 }
 
 static void serve(struct view message)
@@ -23,11 +23,12 @@ static void serve(struct view message)
     struct security_failure failure;
     struct buffer output = {0};
     struct sasl_provider *server =
-        oauth_server_open(&(struct sasl_settings){unset, NULL, "JAAS"}, &failure);
+        oauth_server_open(&(struct sasl_settings){find, NULL, "JAAS"}, &failure);
     struct sasl_exchange *exchange = server->begin(server, NULL);
     bool is_done = exchange->step(exchange, message, &output) == SASL_DONE;
     assert(is_done ? strlen(exchange->user) <= SASL_USER_MAX_BYTES
                    : exchange->failure.text[0] != '\0');
+    assert(exchange->groups == NULL || strlen(exchange->groups) <= SASL_GROUPS_MAX_BYTES);
     buffer_free(&output);
     sasl_exchange_free(exchange);
     sasl_provider_free(server);

@@ -290,7 +290,7 @@ def settings_that_count(tree):
     named = set(re.findall(r"\b(?:TOPIC_|GROUP_)?CONFIG_[A-Z0-9_]+", code))
     # The mechanisms stand below the key table, and look their keys up by name.
     quoted = {name for source in product_files(tree) if source.folder == "security"
-              for name in re.findall(r'"(sasl\.[a-z.]+)"[,)]', source.text)}
+              for name in re.findall(r'"((?:sasl|ottla\.oauth)\.[a-z.]+)"[,)]', source.text)}
     # The ssl.* keys of outgoing HTTP are read by their prefix.
     text = "\n".join(source.text for source in product_files(tree))
     quoted |= {prefix + name for prefix in re.findall(r'http_tls_keys \w+ = \{"([a-z0-9.]+)"', text)
