@@ -156,9 +156,12 @@ static bool send_version(struct channel *channel, const struct channel_request *
     enum status status = message_encode_to(
         &request_header_type, api_request_header_version(api, version), &header, output);
     assert(status == STATUS_OK);
-    /* PeerActAs has a body of version 1 behind a header of version 0 (peer-controller.schema). */
-    status = message_encode_to(api->request, api->key == API_PEER_ACT_AS ? 1 : version,
-                               request->body, output);
+    /* PeerActAs has a later body behind a header of version 0 (peer-controller.schema). */
+    if (api->key == API_PEER_ACT_AS) {
+        version = ((const struct peer_act_as_request *)request->body)->groups.length > 0 ? 2 : 1;
+    }
+    status = message_encode_to(api->request, version, request->body, output);
+    version = header.request_api_version;
     if (status != STATUS_OK) {
         output->length = start;
         return status == STATUS_UNSUPPORTED
@@ -457,7 +460,8 @@ static bool negotiate(struct channel *channel, uint64_t deadline)
 static bool act_as(struct channel *channel, uint64_t deadline)
 {
     const struct client_proxy *proxy = channel->config->proxy;
-    const struct peer_act_as_request body = {proxy->user, proxy->address, proxy->incarnation};
+    const struct peer_act_as_request body = {proxy->user, proxy->address, proxy->incarnation,
+                                             proxy->groups};
     struct peer_act_as_response response = {KAFKA_UNKNOWN_SERVER_ERROR};
     if (send_version(channel, &(struct channel_request){API_PEER_ACT_AS, &body}, 0) &&
         channel_receive(channel, deadline, &channel->arena, &response) &&

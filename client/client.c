@@ -67,6 +67,13 @@ void client_reset(struct client *client)
     client->throttle_ms = 0;
 }
 
+void client_disconnect(struct client *client)
+{
+    for (struct client_channel *entry = client->channels; entry != NULL; entry = entry->next) {
+        channel_close(&entry->channel);
+    }
+}
+
 size_t client_trim(struct client *client)
 {
     size_t bytes = sizeof *client + client->cluster_arena.used_bytes;

@@ -54,6 +54,9 @@ void client_free(struct client *client);
  * broker has closed or whose login expires. */
 void client_reset(struct client *client);
 
+/* Closes all connections. Later requests open new ones. */
+void client_disconnect(struct client *client);
+
 /* channel_trim for all channels. Returns the memory that the client still has. */
 size_t client_trim(struct client *client);
 

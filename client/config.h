@@ -29,6 +29,7 @@ struct client_proxy {
     struct view user; /* for PeerActAs, to other brokers; both empty: the node's own rights */
     struct view address;
     struct uuid incarnation; /* of this broker's process */
+    struct view groups;      /* of the user */
 };
 
 struct client_config {

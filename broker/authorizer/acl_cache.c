@@ -8,7 +8,7 @@
 
 #include "base/memory.h"
 
-enum { SLOTS = 4096, KEY_BYTES = 480, HEAD_BYTES = 6 };
+enum { SLOTS = 4096, KEY_BYTES = 480, HEAD_BYTES = 14 };
 
 struct entry {
     uint32_t operations;
@@ -31,20 +31,23 @@ static void clear(struct acl_cache *cache)
     cache->acls = NULL;
 }
 
-/* All inputs of the decision but the table; the client's port is none. 0 if it is too long. */
+/* All inputs of the decision but the table; the client's port is none. 0: there is no key. */
 static size_t make_key(const struct acl_question *question, struct view name, uint8_t *key)
 {
     struct view user = question->principal->user;
     struct view host = question->principal->address;
     const uint8_t *colon = memrchr(host.data, ':', host.length);
     host.length = colon != NULL ? (size_t)(colon - host.data) + 1 : 0;
-    if (name.data == NULL || HEAD_BYTES + user.length + host.length + name.length > KEY_BYTES) {
+    uint64_t groups_id = question->principal->groups_id;
+    if (name.data == NULL || (question->principal->groups.length > 0 && groups_id == 0) ||
+        HEAD_BYTES + user.length + host.length + name.length > KEY_BYTES) {
         return 0;
     }
     const uint16_t lengths[] = {(uint16_t)user.length, (uint16_t)host.length};
     key[0] = (uint8_t)question->policy;
     key[1] = (uint8_t)question->resource;
     uint8_t *end = mempcpy(key + 2, lengths, sizeof lengths);
+    end = mempcpy(end, &groups_id, sizeof groups_id);
     assert(end == key + HEAD_BYTES);
     end = mempcpy(end, user.data, user.length);
     end = mempcpy(end, host.data, host.length);

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/view_split.h"
 #include "broker/authorizer/acl_host.h"
 #include "broker/config/describe.h"
 #include "messages/metadata_records.h"
@@ -19,6 +20,7 @@ struct key {
     enum acl_pattern pattern;
     struct view name;
     struct view user;
+    bool is_group; /* `user` names a group */
 };
 
 /* The ACLs that apply to a resource, summed up. */
@@ -34,9 +36,10 @@ static const struct access_control_entry_record *acl_at(const struct acl_questio
     return record_table_at(question->acls, index);
 }
 
-static int compare_principal(struct view principal, struct view user)
+static int compare_principal(struct view principal, bool is_group, struct view user)
 {
-    const struct view prefix = VIEW_LITERAL(ACL_USER_PREFIX);
+    const struct view prefix =
+        is_group ? VIEW_LITERAL(ACL_GROUP_PREFIX) : VIEW_LITERAL(ACL_USER_PREFIX);
     size_t head = principal.length < prefix.length ? principal.length : prefix.length;
     int order = view_compare(view_slice(principal, 0, head), prefix);
     return order != 0 ? order
@@ -53,8 +56,9 @@ static int compare(const struct access_control_entry_record *acl, const struct k
 {
     int order = compare_pattern(acl, key);
     order = order != 0 ? order : view_compare(acl->resource_name, key->name);
-    return order != 0 || key->user.data == NULL ? order
-                                                : compare_principal(acl->principal, key->user);
+    return order != 0 || key->user.data == NULL
+               ? order
+               : compare_principal(acl->principal, key->is_group, key->user);
 }
 
 static size_t lower_bound(const struct acl_question *question, const struct key *key)
@@ -83,15 +87,33 @@ static uint32_t operations_of(const struct access_control_entry_record *acl)
     return acl->operation == ACL_ALL ? ALL_OPERATIONS : is_known ? 1U << acl->operation : 0;
 }
 
-static void add_user(const struct acl_question *question, const struct key *key,
-                     struct verdict *verdict)
+/* Returns the index behind the principal's ACLs. */
+static size_t add_user(const struct acl_question *question, const struct key *key,
+                       struct verdict *verdict)
 {
     assert(key->user.data != NULL);
-    for (size_t at = lower_bound(question, key); is_at(question, at, key); at++) {
+    size_t at = lower_bound(question, key);
+    for (; is_at(question, at, key); at++) {
         const struct access_control_entry_record *acl = acl_at(question, at);
         if (acl_host_matches(acl->host, question->principal->address)) {
             *(acl->permission_type == ACL_ALLOW ? &verdict->allowed : &verdict->denied) |=
                 operations_of(acl);
+        }
+    }
+    return at;
+}
+
+/* Both lists are sorted, so a group below the next ACL needs no search. */
+static void add_groups(const struct acl_question *question, struct key key, struct verdict *verdict)
+{
+    struct view rest = question->principal->groups;
+    key.is_group = true;
+    key.user = WILDCARD;
+    add_user(question, &key, verdict);
+    for (size_t at = 0; rest.length > 0 && at < record_table_count(question->acls);) {
+        key.user = view_take_field(&rest, '\n');
+        if (compare(acl_at(question, at), &key) <= 0) {
+            at = add_user(question, &key, verdict);
         }
     }
 }
@@ -108,6 +130,9 @@ static size_t add_pattern(const struct acl_question *question, enum acl_pattern 
         add_user(question, &key, verdict);
         key.user = WILDCARD;
         add_user(question, &key, verdict);
+        if (question->principal->groups.length > 0) {
+            add_groups(question, key, verdict);
+        }
     }
     return first;
 }
@@ -162,12 +187,42 @@ uint32_t acl_allowed_operations(const struct acl_question *question, struct view
     return with_implied(verdict.allowed) & ~verdict.denied;
 }
 
+/* A binary search over the lines. */
+bool principal_has_group(const struct principal *principal, struct view name)
+{
+    const struct view groups = principal->groups;
+    size_t low = 0;
+    size_t high = groups.length;
+    while (low < high) {
+        const uint8_t *before = memrchr(groups.data + low, '\n', (high - low) / 2);
+        size_t start = before != NULL ? (size_t)(before - groups.data) + 1 : low;
+        struct view rest = view_slice(groups, start, high - start);
+        int order = view_compare(view_take_field(&rest, '\n'), name);
+        if (order == 0) {
+            return true;
+        }
+        low = order < 0 ? high - rest.length : low;
+        high = order < 0 ? high : start;
+    }
+    return false;
+}
+
+static bool is_named(const struct principal *principal, struct view name)
+{
+    const struct view prefix = VIEW_LITERAL(ACL_GROUP_PREFIX);
+    if (principal->groups.length > 0 && view_starts_with(name, prefix)) {
+        name = view_slice(name, prefix.length, name.length - prefix.length);
+        return view_equal(name, WILDCARD) || principal_has_group(principal, name);
+    }
+    return compare_principal(name, false, principal->user) == 0 ||
+           compare_principal(name, false, WILDCARD) == 0;
+}
+
 static bool grants(const struct acl_question *question,
                    const struct access_control_entry_record *acl, enum acl_operation operation)
 {
     return acl->permission_type == ACL_ALLOW && (operations_of(acl) & 1U << operation) != 0 &&
-           (compare_principal(acl->principal, question->principal->user) == 0 ||
-            compare_principal(acl->principal, WILDCARD) == 0) &&
+           is_named(question->principal, acl->principal) &&
            acl_host_matches(acl->host, question->principal->address);
 }
 

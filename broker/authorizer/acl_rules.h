@@ -25,6 +25,9 @@ struct acl_question {
     enum acl_resource resource;
 };
 
+/* Whether the name is among its groups. */
+bool principal_has_group(const struct principal *principal, struct view name);
+
 /* The operations that are allowed on the resource of that name, as bits by their numbers. */
 uint32_t acl_allowed_operations(const struct acl_question *question, struct view name);
 

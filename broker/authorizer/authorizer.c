@@ -13,6 +13,8 @@ struct authorizer {
     enum acl_policy policy;
     struct view *super_users; /* without "User:" */
     size_t super_user_count;
+    struct view *super_groups; /* without "Group:" */
+    size_t super_group_count;
 };
 
 /* These differ only in where they keep the ACLs. Confluent's ConfluentServerAuthorizer adds role
@@ -57,9 +59,15 @@ static bool add_super_user(struct authorizer *authorizer, struct view principal)
                   VIEW_PRINT(principal), VIEW_PRINT(principal));
         return false;
     }
-    if (principal.length < prefix.length ||
-        memcmp(principal.data, prefix.data, prefix.length) != 0) {
-        log_warn("config", "super.users: %.*s matches no client, because it is not User:NAME.",
+    if (view_starts_with(principal, VIEW_LITERAL(ACL_GROUP_PREFIX))) {
+        size_t length = strlen(ACL_GROUP_PREFIX);
+        authorizer->super_groups[authorizer->super_group_count++] =
+            view_slice(principal, length, principal.length - length);
+        return true;
+    }
+    if (!view_starts_with(principal, prefix)) {
+        log_warn("config",
+                 "super.users: %.*s matches no client, because it is not User:NAME or Group:NAME.",
                  VIEW_PRINT(principal));
         return true;
     }
@@ -77,7 +85,8 @@ static enum status read_super_users(struct authorizer *authorizer, struct view t
 {
     size_t capacity = text.length / strlen(ACL_USER_PREFIX) + 1;
     authorizer->super_users = arena_take(arena, capacity, sizeof *authorizer->super_users);
-    if (authorizer->super_users == NULL) {
+    authorizer->super_groups = arena_take(arena, capacity, sizeof *authorizer->super_groups);
+    if (authorizer->super_users == NULL || authorizer->super_groups == NULL) {
         log_error("config", "super.users is too long.");
         return STATUS_LIMIT;
     }
@@ -129,16 +138,27 @@ enum status authorizer_open(const struct config *config, struct arena *arena,
     return read_super_users(made, users, arena);
 }
 
-enum acl_policy authorizer_policy(const struct authorizer *authorizer, struct view user)
+enum acl_policy authorizer_policy(const struct authorizer *authorizer,
+                                  const struct principal *principal)
 {
-    assert(user.data != NULL);
+    assert(principal->user.data != NULL);
     if (authorizer == NULL) {
         return ACL_POLICY_UNRESTRICTED;
     }
     for (size_t i = 0; i < authorizer->super_user_count; i++) {
-        if (view_equal(authorizer->super_users[i], user)) {
+        if (view_equal(authorizer->super_users[i], principal->user)) {
+            return ACL_POLICY_UNRESTRICTED;
+        }
+    }
+    for (size_t i = 0; i < authorizer->super_group_count; i++) {
+        if (principal_has_group(principal, authorizer->super_groups[i])) {
             return ACL_POLICY_UNRESTRICTED;
         }
     }
     return authorizer->policy;
+}
+
+size_t authorizer_super_groups(const struct authorizer *authorizer)
+{
+    return authorizer != NULL ? authorizer->super_group_count : 0;
 }

@@ -15,7 +15,11 @@ struct authorizer;
 MUST_USE enum status authorizer_open(const struct config *config, struct arena *arena,
                                      const struct authorizer **authorizer);
 
-/* The policy for the user. The authorizer may be null. */
-enum acl_policy authorizer_policy(const struct authorizer *authorizer, struct view user);
+/* The policy for the user and its groups. The authorizer may be null. */
+enum acl_policy authorizer_policy(const struct authorizer *authorizer,
+                                  const struct principal *principal);
+
+/* How many super users are groups. The authorizer may be null. */
+size_t authorizer_super_groups(const struct authorizer *authorizer);
 
 #endif

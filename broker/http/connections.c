@@ -11,6 +11,7 @@
 #include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
+#include <event2/http_struct.h>
 #include <event2/keyvalq_struct.h>
 #include <event2/listener.h>
 #include <fcntl.h>
@@ -32,7 +33,7 @@
 #include "io/service_memory.h"
 
 enum {
-    MAX_UNPARSED_BYTES = HTTP_MAX_BODY_BYTES + 4 * HTTP_MAX_HEADER_BYTES,
+    MAX_UNPARSED_BYTES = HTTP_MAX_BODY_BYTES + HTTP_MAX_HEAD_BYTES + 3 * HTTP_MAX_HEADER_BYTES,
     MAX_SINGLE_WRITE_BYTES = 1024 * 1024,
     ALL_METHODS = 0xffff, /* the routes reject those that they do not take */
     SMALL_REQUEST_BYTES = 2 * HTTP_MAX_HEADER_BYTES,
@@ -557,6 +558,15 @@ static void response_sent(struct evhttp_request *request, void *argument)
     }
 }
 
+static bool has_long_headers(struct evhttp_request *request)
+{
+    const char *value =
+        evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
+    bool has_token = value != NULL && strncasecmp(value, "Bearer ", strlen("Bearer ")) == 0;
+    return request->headers_size > HTTP_MAX_HEADER_BYTES + (has_token ? strlen(value) : 0) ||
+           strlen(evhttp_request_get_uri(request)) > HTTP_MAX_HEADER_BYTES;
+}
+
 static void request_received(struct evhttp_request *request, void *argument)
 {
     struct http_connections *connections = argument;
@@ -568,7 +578,9 @@ static void request_received(struct evhttp_request *request, void *argument)
     list_push_back(&connections->all, &connection->link);
     evhttp_request_set_on_complete_cb(request, response_sent, connection);
     prepare_response(connection, request, has_unread_body(request));
-    if (connection->head.body_length != 0 && connections->min_deferred_bytes > 0) {
+    if (has_long_headers(request)) {
+        http_respond_error(request, HTTP_BADREQUEST, "The headers may have at most 16 KiB.");
+    } else if (connection->head.body_length != 0 && connections->min_deferred_bytes > 0) {
         http_respond_error(request, HTTP_ENTITYTOOLARGE, "A body may have at most 1 MiB.");
     } else {
         connections->handle(connections->context, request);
@@ -619,7 +631,7 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     connections->listener =
         evconnlistener_new(base, NULL, NULL, LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC, 0, fd);
     evconnlistener_set_error_cb(connections->listener, accept_failed);
-    evhttp_set_max_headers_size(connections->http, HTTP_MAX_HEADER_BYTES);
+    evhttp_set_max_headers_size(connections->http, HTTP_MAX_HEAD_BYTES);
     evhttp_set_max_body_size(connections->http, HTTP_MAX_BODY_BYTES);
     evhttp_set_allowed_methods(connections->http, ALL_METHODS);
     evhttp_set_bevcb(connections->http, accepted, connections);

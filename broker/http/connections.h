@@ -19,7 +19,8 @@ enum {
     HTTP_ADDRESS_BYTES = 64,
     HTTP_MAX_CONNECTIONS = 64, /* one more closes an idle one; without one, the next ones wait */
     HTTP_MAX_SET_ASIDE = 1024, /* further ones, within 1/16 of the limit on open files */
-    HTTP_MAX_HEADER_BYTES = 16 * 1024,
+    HTTP_MAX_HEADER_BYTES = 16 * 1024, /* with the URL, but without a bearer token */
+    HTTP_MAX_HEAD_BYTES = 64 * 1024,   /* with that token */
     HTTP_MAX_BODY_BYTES = 1024 * 1024, /* that evhttp reads */
     HTTP_FIRST_REQUEST_S = 10,         /* from the accept to the end of the first request */
     HTTP_NEXT_REQUEST_S = 30,          /* from one response to the end of the next request */

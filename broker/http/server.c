@@ -32,10 +32,12 @@
 #include "broker/http/metrics/scraper.h"
 #include "broker/http/response.h"
 #include "broker/http/security/gate.h"
+#include "broker/http/security/sign_on.h"
 #include "broker/net/detail_counters.h"
 #include "broker/node.h"
 #include "broker/security/node_security.h"
 
+enum { SIGN_ON = HTTP_SERVICE_NONE, GATEWAYS };
 enum { MAX_PORTS = 2 + 2 * HTTP_SERVICE_MAX_LISTENERS };
 
 struct http_server {
@@ -50,7 +52,7 @@ struct http_server {
     struct http_connections *connections;
     struct http_gate *gate;
     struct scraper *scraper;
-    struct http_gateway *gateways[HTTP_SERVICE_NONE]; /* null: not served here */
+    struct http_gateway *gateways[GATEWAYS]; /* by service; null: not served here */
     char *api_obstacle; /* why the API and the console are off; null: they are on */
     struct event *stop_event;
     pthread_t thread;
@@ -156,9 +158,14 @@ static void admitted(void *context, struct evhttp_request *request,
                      const struct principal *principal)
 {
     struct http_server *server = context;
+    if (sign_on_is_path(request) && server->gateways[SIGN_ON] == NULL) {
+        sign_on_respond_off(request);
+        return;
+    }
     if (http_is_for_api(request)) {
+        int gateway = sign_on_is_path(request) ? SIGN_ON : (int)http_service_of(request);
         assert(server->api_obstacle == NULL);
-        http_gateway_request(server->gateways[http_service_of(request)], request, principal);
+        http_gateway_request(server->gateways[gateway], request, principal);
         return;
     }
     const struct route *route = route_of(request);
@@ -245,7 +252,7 @@ static void stop_requested(evutil_socket_t fd, short what, void *argument)
     struct http_server *server = argument;
     (void)fd;
     (void)what;
-    for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
+    for (int i = 0; i < GATEWAYS; i++) {
         if (server->gateways[i] != NULL) {
             http_gateway_stop(server->gateways[i]);
         }
@@ -287,6 +294,15 @@ static int start(struct http_server *server, int socket_fd)
             server->broker, server->base, server->connections, server->services->apis[i],
             is_proxy ? server->proxy : server->registry, server->memory, (enum http_service)i);
         if (server->gateways[i] == NULL) {
+            return EMFILE;
+        }
+    }
+    struct sasl_listener *sasl = http_gate_security(server->gate)->sasl;
+    if (server->kind == HTTP_SERVICE_API && sign_on_is_offered(sasl)) {
+        server->gateways[SIGN_ON] =
+            http_gateway_new(server->broker, server->base, server->connections, &sign_on_api, sasl,
+                             server->memory, HTTP_SERVICE_API);
+        if (server->gateways[SIGN_ON] == NULL) {
             return EMFILE;
         }
     }
@@ -389,6 +405,10 @@ static enum status open_port(struct http_server *plan, int *socket_fd)
     }
     if (status != STATUS_OK) {
         return status;
+    }
+    if (plan->kind == HTTP_SERVICE_API && !config_is_controller_only(plan->broker->config) &&
+        !sign_on_check(plan->broker->config, http_gate_security(plan->gate)->sasl)) {
+        return STATUS_INVALID;
     }
     bool has_tls = http_gate_security(plan->gate)->tls != NULL;
     if (plan->kind == HTTP_SERVICE_NONE) {
@@ -647,7 +667,7 @@ void http_server_free(struct http_server *server)
     jmx_exporter_free(server->agent.exporter);
     free(server->details);
     arena_free(&server->registry_tls);
-    for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
+    for (int i = 0; i < GATEWAYS; i++) {
         http_gateway_free(server->gateways[i]);
     }
     http_server_free(server->next);

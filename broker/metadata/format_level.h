@@ -32,6 +32,7 @@ enum {
     FORMAT_LEVEL_GUARDS = 7,         /* deletion protection, read-only topics, retention groups */
     FORMAT_LEVEL_SWITCH = 8,         /* mirrors that keep their source's identity */
     FORMAT_LEVEL_JOURNAL_DIRS = 8,   /* a journal outside its data directory */
+    FORMAT_LEVEL_GROUPS = 8,         /* the groups of a principal, in requests between nodes */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

@@ -9,6 +9,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/features/mqtt/writer.h"
 #include "broker/quota/ledger.h"
+#include "broker/peer/node_level.h"
 #include "io/clock.h"
 
 enum { MAX_LOGIN_PACKET_BYTES = 256 * 1024, POLL_MS = 5, EVICTION_MS = 500, LINGER_MS = 2000 };
@@ -326,6 +327,7 @@ static void free_client(struct mqtt_client *client)
     for (size_t i = 0; i < sizeof client->names / sizeof *client->names; i++) {
         free(client->names[i]);
     }
+    buffer_free(&client->groups);
     free(client);
 }
 
@@ -424,6 +426,13 @@ void mqtt_client_tick(struct mqtt_client *client, uint64_t now_ms)
     } else if (client->state == CLIENT_ACTIVE) {
         mqtt_session_tick(client, now_ms);
     }
+}
+
+struct view mqtt_client_groups(const struct mqtt_client *client)
+{
+    return client->groups.length > 0 && node_level_allows_groups(client->hub->shard->broker)
+               ? buffer_view(&client->groups)
+               : VIEW_EMPTY;
 }
 
 void mqtt_client_set_name(struct mqtt_client *client, struct view *name, struct view text)

@@ -134,6 +134,7 @@ struct mqtt_client {
     unsigned callbacks; /* outstanding ones, beside writes and the session's operation */
     struct view id, user, address;
     char *names[3];       /* their bytes, as C strings */
+    struct buffer groups; /* of its latest login, as in struct principal */
     uint64_t active_ms;   /* of the last packet, or of the close */
     uint64_t deadline_ms; /* of the login or eviction; UINT64_MAX: none */
     uint64_t input_resume_ms, output_resume_ms;
@@ -168,6 +169,9 @@ void mqtt_client_open(struct mqtt_hub *hub, const struct mqtt_endpoint *endpoint
 void mqtt_client_wake(struct mqtt_client *client);
 void mqtt_client_yield(struct mqtt_client *client);
 void mqtt_client_poll(struct mqtt_client *client);
+
+/* The groups that count for its ACLs. */
+struct view mqtt_client_groups(const struct mqtt_client *client);
 
 /* Sets its id, user or address to a copy of the text, once. */
 void mqtt_client_set_name(struct mqtt_client *client, struct view *name, struct view text);

@@ -39,7 +39,7 @@ static void free_login(struct mqtt_client *client)
     buffer_free(&login->input);
     buffer_free(&login->output);
     free(login->user);
-    free(login->result.user);
+    http_login_free(&login->result);
     free(login);
     client->login = NULL;
 }
@@ -82,7 +82,7 @@ static void check_password(struct mqtt_login *login)
                             login->user != NULL && http_takes_bearer(login->sasl)};
     for (size_t i = 0; i < sizeof attempts / sizeof *attempts && !login->result.is_valid; i++) {
         if (applies[i]) {
-            free(login->result.user);
+            http_login_free(&login->result);
             http_credentials_verify(login->sasl, &attempts[i], &login->result);
         }
     }
@@ -105,6 +105,8 @@ static void work(struct worker_job *job)
     }
     if (login->outcome != SASL_CONTINUE) {
         login->result.user = exchange->user != NULL ? memory_copy_text(exchange->user) : NULL;
+        login->result.groups = exchange->groups;
+        exchange->groups = NULL;
         login->result.failure = exchange->failure;
         login->result.expires_ms = exchange->expires_ms;
     }
@@ -134,6 +136,10 @@ static void conclude(struct mqtt_client *client, struct view properties)
     } else {
         audit(client, mechanism, user, NULL);
         client->deadline_ms = deadline_of(login);
+        buffer_free(&client->groups);
+        if (login->result.groups != NULL) {
+            buffer_append(&client->groups, login->result.groups, strlen(login->result.groups));
+        }
         if (client->state == CLIENT_ACTIVE) {
             mqtt_put_notice(&client->socket.output, MQTT_AUTH, MQTT_OK, properties);
         } else {

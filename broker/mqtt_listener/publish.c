@@ -48,6 +48,7 @@ struct mqtt_message mqtt_message_of(struct mqtt_client *client, const struct mqt
         .properties = buffer_view(&hub->scratch),
         .client_id = client->id,
         .user = client->user,
+        .groups = mqtt_client_groups(client),
         .address = client->address,
         .kafka_topic = hub->rules->topics[mqtt_rules_topic(hub->rules, packet->topic)],
         .offset = -1,

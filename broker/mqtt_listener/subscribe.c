@@ -24,7 +24,8 @@ struct match {
 bool mqtt_may_read(const struct mqtt_client *client, struct view name, bool is_shared,
                    const char *action)
 {
-    const struct mqtt_question question = {client->user, client->id, MQTT_READ, name, is_shared};
+    const struct mqtt_question question = {client->user, client->id, MQTT_READ,
+                                           name,         is_shared,  mqtt_client_groups(client)};
     return mqtt_may(client->hub->shard, &question, client->address, action);
 }
 

@@ -158,6 +158,7 @@ static void release(struct connection *connection)
     }
     client_history_add(connection);
     free(connection->principal);
+    block_unref(connection->groups);
     buffer_free(&connection->sends);
     free(connection);
 }
@@ -201,6 +202,14 @@ void connection_authenticated(struct connection *connection, struct view princip
     assert(is_unauthenticated(connection) && connection->principal == NULL);
     unauthenticated_remove(connection);
     connection->principal = principal.data != NULL ? view_copy_text(principal) : NULL;
+}
+
+void connection_set_groups(struct connection *connection, struct view groups)
+{
+    static _Atomic uint64_t last_id;
+    block_unref(connection->groups);
+    connection->groups = groups.length > 0 ? block_copy(groups) : NULL;
+    connection->groups_id = groups.length > 0 ? ++last_id : 0;
 }
 
 void connection_becomes_peer(struct connection *connection, struct liveness_node *node,

@@ -73,6 +73,8 @@ struct connection {
     bool has_unreadable;         /* a file range could not be read: the connection is to close */
     bool has_share_sessions;     /* it has opened one (broker/features/share/session.h) */
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
+    struct block *groups;        /* of its latest login, as in struct principal; null: none */
+    uint64_t groups_id;          /* changes with them */
     bool is_acting;              /* its principal is from PeerActAs, not from its login */
     bool is_service;             /* of a node's own service: no ACL or quota applies */
     bool is_local;               /* from a thread of this process (broker/net/local_socket.h) */
@@ -188,6 +190,9 @@ struct transport *connection_take_transport(struct connection *connection);
 
 /* The connection has proven to be of this user, whose name is copied; null: ANONYMOUS. */
 void connection_authenticated(struct connection *connection, struct view principal);
+
+/* Replaces the groups of its user. Requests that have begun keep the earlier ones. */
+void connection_set_groups(struct connection *connection, struct view groups);
 
 /* The other side is another node of the cluster, which said hello: from now on the bounds on
  * clients do not hold for it, its answers are written as they come, and what it sends proves it

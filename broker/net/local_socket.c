@@ -16,7 +16,8 @@ struct local_socket {
     const struct listener *listener;
     int fd;
     bool is_service;
-    char *user; /* null: ANONYMOUS */
+    char *user;   /* null: ANONYMOUS */
+    char *groups; /* null: none */
     char address[CONNECTION_ADDRESS_BYTES];
 };
 
@@ -50,9 +51,11 @@ static void socket_arrived(struct shard *shard, struct mail *mail)
         assert(local->listener->security == NULL && connection->principal == NULL);
         connection->counted = false; /* its opener has limits of its own */
         connection->principal = local->user;
+        connection_set_groups(connection, view_text(local->groups));
         connection->is_local = true;
         connection->is_service = local->is_service;
     }
+    free(local->groups);
     free(local);
 }
 
@@ -73,6 +76,7 @@ int local_socket_open(struct shard *shard, const struct listener *listener,
     if (!view_is(principal->user, "ANONYMOUS")) {
         local->user = view_copy_text(principal->user);
     }
+    local->groups = principal->groups.length > 0 ? view_copy_text(principal->groups) : NULL;
     snprintf(local->address, sizeof local->address, "%.*s", VIEW_PRINT(principal->address));
     shard_post(shard, &local->mail);
     return ends[0];

@@ -146,6 +146,11 @@ int16_t node_level(const struct broker *broker)
     return level;
 }
 
+bool node_level_allows_groups(const struct broker *broker)
+{
+    return node_level(broker) >= FORMAT_LEVEL_GROUPS;
+}
+
 bool node_level_allows_dirs(const struct broker *broker)
 {
     return atomic_load(&broker->node_level->stored) >= FORMAT_LEVEL_DATA_DIRS;

@@ -52,6 +52,9 @@ int16_t node_level(const struct broker *broker);
  * would not find them. Any thread. */
 bool node_level_allows_dirs(const struct broker *broker);
 
+/* Whether users have groups, which all nodes must be able to take. Any thread. */
+bool node_level_allows_groups(const struct broker *broker);
+
 /* Raises the level unless it is that high already. Blocks for the write, which happens once for
  * each level in the life of a directory. A failed write is logged and retried. Any thread. */
 void node_level_raise(struct broker *broker, int16_t level);

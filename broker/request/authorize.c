@@ -6,7 +6,9 @@
 #include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/peer/node_level.h"
 #include "broker/security/audit.h"
+#include "broker/security/node_security.h"
 #include "messages/peer_controller.h"
 #include "protocol/api_table.h"
 
@@ -20,8 +22,25 @@ void request_identify(struct request *request)
                           : VIEW_LITERAL("ANONYMOUS");
     principal->address = view_text(connection->address);
     principal->is_delegated = connection->is_delegated;
+    if (connection->groups != NULL && node_level_allows_groups(request->home->broker)) {
+        block_unref(request->groups);
+        request->groups = block_ref(connection->groups);
+        principal->groups = (struct view){request->groups->bytes, request->groups->capacity};
+        principal->groups_id = connection->groups_id;
+    }
     request->sender.policy = authorizer_policy(
-        connection->is_service ? NULL : request->home->broker->authorizer, principal->user);
+        connection->is_service ? NULL : request->home->broker->authorizer, principal);
+}
+
+const char *groups_obstacle(const struct broker *broker)
+{
+    if (broker->security == NULL || !node_security_reads_groups(broker->security)) {
+        return "no OAUTHBEARER listener has ottla.oauth.groups.claim";
+    }
+    return node_level_allows_groups(broker)
+               ? NULL
+               : "groups need format level 8; after the upgrade, run ottla cluster upgrade "
+                 "--finalize";
 }
 
 static struct acl_question question_of(const struct request *request, const struct shard *here,
@@ -117,5 +136,6 @@ int16_t request_sender_forward(const struct request_sender *sender, const struct
     forward->address = sender->principal.address;
     forward->is_delegated = sender->principal.is_delegated;
     forward->policy = (int8_t)sender->policy;
-    return 1;
+    forward->groups = sender->principal.groups;
+    return forward->groups.length > 0 ? 2 : 1;
 }

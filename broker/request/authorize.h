@@ -17,6 +17,9 @@ void request_identify(struct request *request);
 
 /* The client that sent the request, also if another node forwarded it. It lives as long as the
  * request. For a node's own request it is ANONYMOUS, with an empty address. */
+/* Null, or why no user of this node has groups. */
+const char *groups_obstacle(const struct broker *broker);
+
 static inline const struct principal *request_principal(const struct request *request)
 {
     return &request->sender.principal;

@@ -135,9 +135,7 @@ static void copy_sender(struct request *request, const struct request_sender *se
         return;
     }
     request->sender = *sender;
-    principal->user = arena_copy(&request->arena, principal->user);
-    principal->address = arena_copy(&request->arena, principal->address);
-    assert(principal->user.data != NULL && principal->address.data != NULL);
+    *principal = principal_copy(&request->arena, &sender->principal);
 }
 
 struct request *request_new_inside(struct shard *shard, const struct api *api,
@@ -402,5 +400,6 @@ void request_free(struct request *request)
     buffer_free(&request->error_codes);
     arena_free(&request->arena);
     block_unref(request->frame);
+    block_unref(request->groups);
     memory_free(request);
 }

@@ -48,6 +48,7 @@ struct request {
     int32_t correlation_id;
     struct view client_id;
     struct request_sender sender; /* set once the message is decoded */
+    struct block *groups;         /* holds those of the sender, or is null */
     struct request_quota *quota;  /* in the arena; null: none applies (request_quota.h) */
     struct injection *injection;  /* in the arena; null: no injected fault (broker/api/faults/) */
     struct view body;             /* the encoded message, part of the frame */

@@ -1,4 +1,4 @@
-/* The names of ACL operations and resource types. */
+/* The names of ACL operations and resource types, and copies of principals. */
 #include "broker/security/acl.h"
 
 #include <assert.h>
@@ -37,4 +37,15 @@ const char *acl_resource_name(enum acl_resource resource)
     };
     assert(resource >= ACL_TOPIC && resource < ACL_RESOURCE_END);
     return names[resource];
+}
+
+struct principal principal_copy(struct arena *arena, const struct principal *principal)
+{
+    struct principal copy = *principal;
+    copy.user = arena_copy(arena, principal->user);
+    copy.address = arena_copy(arena, principal->address);
+    copy.groups = principal->groups.length > 0 ? arena_copy(arena, principal->groups) : VIEW_NULL;
+    assert(copy.user.data != NULL && copy.address.data != NULL &&
+           copy.groups.length == principal->groups.length);
+    return copy;
 }

@@ -3,7 +3,9 @@
 #define OTTLA_BROKER_SECURITY_ACL_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
+#include "base/arena.h"
 #include "base/view.h"
 
 enum { ACL_ANY = 1 }; /* in a filter, for each of the four enums */
@@ -42,13 +44,19 @@ enum acl_permission { ACL_DENY = 2, ACL_ALLOW = 3, ACL_PERMISSION_END };
 
 #define ACL_CLUSTER_NAME VIEW_LITERAL("kafka-cluster")
 #define ACL_USER_PREFIX "User:"
+#define ACL_GROUP_PREFIX "Group:"
 
 /* The sender of a request. The views are borrowed. */
 struct principal {
     struct view user;    /* without "User:"; ANONYMOUS if the connection has no login */
     struct view address; /* of the client: "IPv4:port" or "[IPv6]:port" */
     bool is_delegated;   /* logged in with a delegation token */
+    struct view groups;  /* of the user's token: sorted names, each followed by a newline */
+    uint64_t groups_id;  /* stands for those in this process, for caches; 0: none was assigned */
 };
+
+/* A copy whose views are in the arena. */
+struct principal principal_copy(struct arena *arena, const struct principal *principal);
 
 /* The names that Kafka's tools use, such as "DescribeConfigs" and "TransactionalId". */
 const char *acl_operation_name(enum acl_operation operation);

@@ -14,6 +14,7 @@
 #include "broker/config/listener_keys.h"
 #include "broker/config/process_settings.h"
 #include "broker/security/credentials.h"
+#include "security/oauth/server.h"
 
 enum { ENTRIES_MOST = 3 * LISTENER_LIMIT, RELOAD_EVERY_MS = 1000 };
 
@@ -294,4 +295,16 @@ void node_security_tick(struct node_security *security, uint64_t now_ms)
     }
     security->next_reload_ms = now_ms + RELOAD_EVERY_MS;
     node_tls_reload(security->tls);
+}
+
+bool node_security_reads_groups(struct node_security *security)
+{
+    bool reads = false;
+    pthread_mutex_lock(&security->lock);
+    for (int i = 0; i < security->count; i++) {
+        const struct sasl_listener *sasl = security->entries[i]->listener.sasl;
+        reads |= sasl != NULL && oauth_server_reads_groups(sasl->servers[SASL_OAUTHBEARER]);
+    }
+    pthread_mutex_unlock(&security->lock);
+    return reads;
 }

@@ -64,6 +64,9 @@ const struct dial_security *node_security_dial(struct node_security *security, s
 /* The same for the listener on which the controllers are reached. */
 const struct dial_security *node_security_dial_controller(const struct node_security *security);
 
+/* Whether any listener takes groups from tokens. Safe from every thread. */
+bool node_security_reads_groups(struct node_security *security);
+
 /* The users that SCRAM logins are checked against. */
 struct credentials *node_security_credentials(const struct node_security *security);
 

@@ -11,13 +11,17 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/authorizer/authorizer.h"
 #include "broker/config/key_status.h"
+#include "broker/config/process_settings.h"
 #include "broker/http/server.h"
 #include "broker/features/mirror/mirrors.h"
 #include "broker/server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/history_guard.h"
 #include "broker/quorum/recovery/recovered_quorum.h"
+#include "broker/request/authorize.h"
+#include "broker/security/node_security.h"
 #include "broker/server/disk_watchdog.h"
 #include "broker/server/hardening/capabilities.h"
 #include "broker/server/hardening/seccomp.h"
@@ -135,6 +139,10 @@ static int run_once(const struct config *config, const struct ready_listener *li
     broker->mirrors = mirrors;
     if (status == STATUS_OK) {
         status = http_server_start(broker, api, server_of(broker)->service_memory, &http);
+    }
+    if (status == STATUS_OK && authorizer_super_groups(broker->authorizer) > 0 &&
+        !config_is_controller_only(config) && !node_security_reads_groups(broker->security)) {
+        log_warn("config", "A group in super.users has no effect: %s.", groups_obstacle(broker));
     }
     if (status == STATUS_OK) {
         status = broker_open(broker);

@@ -178,7 +178,11 @@ static int list(struct command *command)
 {
     struct bindings acls = {0};
     int code = people_expect_words(command, 0, 1, "user") ? find(command, "match", &acls) : 2;
-    return code != 0 ? code : report_print(command, rows_of(acls), "No ACLs.");
+    if (code != 0) {
+        return code;
+    }
+    admin_warn_of_groups(command->client, command->arena, acls);
+    return report_print(command, rows_of(acls), "No ACLs.");
 }
 
 static int add(struct command *command, const char *permission)
@@ -245,7 +249,7 @@ int people_acl_main(int count, char **words)
         {0},
     };
     static const struct command_spec spec = {
-        "ottla acl", "Manages ACLs. A user is a name, a principal such as User:alice, or '*'.",
+        "ottla acl", "Manages ACLs. A user is a name, '*', User:NAME, or Group:NAME of a token.",
         options,     NULL,
         subcommands, "[user]",
         true,        2};

@@ -15,7 +15,7 @@ static const struct {
     {5, "the new group protocols, delayed delivery"},
     {6, "MQTT, balancing, tiered storage, backups, mirrors, several data directories"},
     {7, "write caching, topic guards, failover with two replicas, partial backups"},
-    {8, "mirrors with --keep-identity, ottla.journal.dirs"},
+    {8, "mirrors with --keep-identity, ottla.journal.dirs, groups from tokens"},
 };
 
 struct level_survey {

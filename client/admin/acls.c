@@ -2,11 +2,13 @@
 #include "client/admin/acls.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "messages/create_acls.h"
 #include "messages/delete_acls.h"
 #include "messages/describe_acls.h"
+#include "messages/extensions.h"
 
 const char *const binding_resource_types[] = {
     "UNKNOWN",          "ANY",  "TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID",
@@ -97,6 +99,29 @@ bool admin_describe_acls(struct client *client, struct arena *arena, const struc
     return true;
 }
 
+void admin_warn_of_groups(struct client *client, struct arena *arena, struct bindings acls)
+{
+    static bool has_asked;
+    bool has_group = false;
+    EACH(acl, acls) {
+        has_group |= text_starts_with(acl->principal, "Group:");
+    }
+    if (!has_group || client_settings(client)->proxy != NULL || has_asked) {
+        return;
+    }
+    has_asked = true;
+    const struct describe_load_request request = {.include_setup = true};
+    const struct last_failure before = *client_last_failure(client);
+    struct describe_load_response load;
+    const struct call call = {TO_ANY, {API_DESCRIBE_LOAD, &request}, &load, arena};
+    if (client_call_once(client, &call, client_retry_start(client).deadline) &&
+        load.groups_obstacle.length > 0) {
+        fprintf(stderr, "WARN ACLs for a group have no effect: %.*s.\n",
+                VIEW_PRINT(load.groups_obstacle));
+    }
+    *client_last_failure(client) = before;
+}
+
 bool admin_create_acls(struct client *client, struct arena *arena, struct bindings acls)
 {
     struct create_acls_request request = {0};
@@ -114,6 +139,7 @@ bool admin_create_acls(struct client *client, struct arena *arena, struct bindin
             return false;
         }
     }
+    admin_warn_of_groups(client, arena, acls);
     return client_check_results(client, response.results_count, acls.count);
 }
 

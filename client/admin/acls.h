@@ -40,6 +40,10 @@ int binding_compare(const void *a, const void *b);
 MUST_USE bool admin_describe_acls(struct client *client, struct arena *arena,
                                   const struct binding *filter, struct bindings *found);
 
+/* In a tool, warns once if any of them is for a group and the broker takes no groups from tokens.
+ * admin_create_acls calls it. */
+void admin_warn_of_groups(struct client *client, struct arena *arena, struct bindings acls);
+
 /* Each fails with the first error of the response. */
 MUST_USE bool admin_create_acls(struct client *client, struct arena *arena, struct bindings acls);
 MUST_USE bool admin_delete_acls(struct client *client, struct arena *arena,

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/view_split.h"
 #include "broker/version.h"
 #include "client/admin/acls.h"
 #include "services/http_api/handlers.h"
@@ -44,9 +45,13 @@ json_t *api_get_session(struct exchange *exchange)
             json_array_append_new(operations, json_string(binding_operations[i]));
         }
     }
-    return json_pack("{sosbsssosb}", "user", json_of_text(exchange->call->principal.user),
-                     "read_only", exchange->call->is_read_only, "version", OTTLA_VERSION,
-                     "cluster_operations", operations, "external_registry",
+    json_t *groups = json_array();
+    for (struct view rest = exchange->call->principal.groups; rest.length > 0;) {
+        json_array_append_new(groups, json_of_text(view_take_field(&rest, '\n')));
+    }
+    return json_pack("{sososbsssosb}", "user", json_of_text(exchange->call->principal.user),
+                     "groups", groups, "read_only", exchange->call->is_read_only, "version",
+                     OTTLA_VERSION, "cluster_operations", operations, "external_registry",
                      registry_has_external(exchange->call->service));
 }
 

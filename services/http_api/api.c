@@ -184,9 +184,10 @@ static struct client *open_client(struct exchange *exchange)
                                                .interrupt_fd = call->interrupt_fd,
                                                .proxy = &session->proxy});
     }
-    session->proxy = (struct client_proxy){
-        {call->host, call->port}, connect_local,           admit_response,   exchange,
-        call->principal.user,     call->principal.address, call->incarnation};
+    session->proxy = (struct client_proxy){{call->host, call->port}, connect_local,
+                                           admit_response,           exchange,
+                                           call->principal.user,     call->principal.address,
+                                           call->incarnation,        call->principal.groups};
     client_reset(session->client);
     client_settings(session->client)->end_ms = clock_monotonic_ms() + REQUEST_MAX_MS;
     return session->client;

@@ -90,6 +90,7 @@ def cluster_paths() -> Json:
     node = members(id=INT, role=one_of("leader follower observer"), lag=KNOWN_INT)
     session = members(
         user=TEXT,
+        groups=about(array(TEXT), "Those of the token that count for ACLs."),
         read_only=FLAG,
         version=TEXT,
         cluster_operations=array(TEXT),

@@ -13,7 +13,8 @@ static int connect_local(void *context)
 {
     const struct rest_session *session = context;
     return session->connect_user(session->gateway,
-                                 &(struct principal){session->proxy.user, session->proxy.address});
+                                 &(struct principal){session->proxy.user, session->proxy.address,
+                                                     .groups = session->proxy.groups});
 }
 
 static bool admit_response(void *context, int api, size_t bytes, struct last_failure *failure)
@@ -79,12 +80,29 @@ void rest_session_free(void *session)
 {
     struct rest_session *own = session;
     client_free(own->client);
+    buffer_free(&own->groups);
     arena_free(&own->arena);
     free(own);
 }
 
+/* A consumer instance outlives its user's token, and its connections keep their groups. */
+static void adopt_groups(struct rest_session *session, struct view groups)
+{
+    if (groups.length == session->groups.length &&
+        (groups.length == 0 || view_equal(groups, session->proxy.groups))) {
+        return;
+    }
+    session->groups.length = 0;
+    if (groups.length > 0) {
+        buffer_append(&session->groups, groups.data, groups.length);
+    }
+    session->proxy.groups = buffer_view(&session->groups);
+    client_disconnect(session->client);
+}
+
 void rest_session_attach(struct rest_session *session, struct rest_exchange *exchange)
 {
+    adopt_groups(session, exchange->call->principal.groups);
     session->exchange = exchange;
     exchange->client = session->client;
     client_settings(session->client)->interrupt_fd = exchange->call->interrupt_fd;

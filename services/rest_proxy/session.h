@@ -12,6 +12,7 @@ struct rest_session {
     struct http_gateway *gateway;
     struct rest_proxy *owner;
     size_t unattended_bytes; /* its part of the owner's */
+    struct buffer groups;    /* of the latest request */
     struct arena arena;
 };
 

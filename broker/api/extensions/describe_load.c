@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "broker/authorizer/authorizer.h"
 #include "broker/config/endpoint.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -18,6 +19,7 @@
 #include "io/clock.h"
 #include "io/process.h"
 #include "messages/extensions.h"
+#include "messages/metadata_records.h"
 #include "storage/space/pinned_bytes.h"
 
 struct load_part {
@@ -115,6 +117,22 @@ static void add_journals(const struct broker *broker, struct arena *arena,
     }
 }
 
+static void add_group_rules(const struct request *request, struct describe_load_response *response)
+{
+    const struct broker *broker = request->home->broker;
+    const char *obstacle = groups_obstacle(broker);
+    if (obstacle == NULL || broker->authorizer == NULL) {
+        return;
+    }
+    struct record_table *acls = request->home->metadata->cluster->security.acls;
+    response->groups_obstacle = view_text(obstacle);
+    response->group_rules = (int32_t)authorizer_super_groups(broker->authorizer);
+    for (size_t i = 0; i < record_table_count(acls); i++) {
+        const struct access_control_entry_record *acl = record_table_at(acls, i);
+        response->group_rules += view_starts_with(acl->principal, VIEW_LITERAL(ACL_GROUP_PREFIX));
+    }
+}
+
 static void add_setup(struct request *request, struct arena *arena,
                       struct describe_load_response *response)
 {
@@ -124,6 +142,7 @@ static void add_setup(struct request *request, struct arena *arena,
                                                  &response->node_users_count);
     response->level_held_since_ms = atomic_load(&broker->node_level->held_since_ms);
     add_journals(broker, arena, response);
+    add_group_rules(request, response);
     if (!request_may_quietly(request, request->home, ACL_DESCRIBE_CONFIGS, ACL_CLUSTER,
                              ACL_CLUSTER_NAME)) {
         return;

@@ -126,9 +126,7 @@ static void call_controller(struct remote *remote, const struct modern_remote_ca
     assert(call->api == API_CREATE_TOPICS);
     const struct request *request = request_of(call->token);
     remote->sender = request->sender;
-    remote->sender.principal.user = arena_copy(&remote->arena, request->sender.principal.user);
-    remote->sender.principal.address =
-        arena_copy(&remote->arena, request->sender.principal.address);
+    remote->sender.principal = principal_copy(&remote->arena, &request->sender.principal);
     remote->controller =
         (struct controller_call){.api_key = (int16_t)call->api,
                                  .api_version = api_find(call->api)->request->last_version,

@@ -12,6 +12,7 @@
 #include "broker/request/authorize.h"
 #include "messages/errors.h"
 #include "messages/peer_controller.h"
+#include "security/sasl.h"
 
 /* "IPv4:port" or "[IPv6]:port", as far as its characters go. */
 static bool is_address(struct view text)
@@ -24,26 +25,32 @@ static bool is_address(struct view text)
     return is_valid;
 }
 
-/* The header says version 0 whatever the body has. Zero if the body has no incarnation. */
-static struct uuid read_incarnation(struct request *request)
+/* The header says version 0 whatever the body has. The fields that it lacks are zero. */
+static struct peer_act_as_request read_whole(struct request *request)
 {
     struct peer_act_as_request longer;
-    struct view body = request->body;
-    enum status status =
-        message_decode(&peer_act_as_request_type, 1, &body, &request->arena, &longer);
-    return status == STATUS_OK ? longer.incarnation : (struct uuid){0};
+    for (int16_t version = 2; version > 0; version--) {
+        struct view body = request->body;
+        if (message_decode(&peer_act_as_request_type, version, &body, &request->arena, &longer) ==
+            STATUS_OK) {
+            return longer;
+        }
+    }
+    return *(const struct peer_act_as_request *)request->message;
 }
 
 void peer_act_as_handle(struct request *request)
 {
-    const struct peer_act_as_request *message = request->message;
+    const struct peer_act_as_request whole = read_whole(request);
+    const struct peer_act_as_request *message = &whole;
     struct connection *connection = request->connection;
     assert(connection != NULL);
     bool is_service = message->address.length == 0 && message->user.length == 0;
     if (!request->home->broker->in_cluster || !connection->listener->is_inter_broker ||
         connection->peer != NULL || connection->is_acting || connection->request_count != 1 ||
         request->api_version != 0 || !(is_service || is_address(message->address)) ||
-        !peer_access_allows_acting(request->home, read_incarnation(request)) ||
+        !peer_access_allows_acting(request->home, message->incarnation) ||
+        message->groups.length > SASL_GROUPS_MAX_BYTES ||
         memchr(message->user.data, 0, message->user.length) != NULL) {
         request_refuse(request,
                        "PeerActAs is for a node's own connection to the inter-broker listener");
@@ -54,6 +61,7 @@ void peer_act_as_handle(struct request *request)
     connection_uncount(connection);
     connection->is_acting = true;
     connection->is_service = is_service;
+    connection_set_groups(connection, message->groups);
     if (is_service) {
         request_answer(request, request->home, &peer_act_as_response_default);
         return;

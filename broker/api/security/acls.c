@@ -1,11 +1,13 @@
 /* DescribeAcls from this node's metadata; CreateAcls and DeleteAcls as controller commands. */
 #include <assert.h>
 
+#include "base/log.h"
 #include "broker/api/controller_request.h"
 #include "broker/api/handlers.h"
 #include "broker/authorizer/acl_filter.h"
 #include "broker/controller/acls.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/request/authorize.h"
 #include "messages/describe_acls.h"
 
 #define RESOURCE describe_acls_response_describe_acls_resource
@@ -133,11 +135,25 @@ void create_acls_refuse(struct request *request, int16_t error)
     request_answer(request, request->home, &response);
 }
 
+static void warn_of_groups(const struct request *request)
+{
+    const struct create_acls_request *message = request->message;
+    const char *obstacle = groups_obstacle(request->home->broker);
+    for (int32_t i = 0; obstacle != NULL && i < message->creations_count; i++) {
+        if (view_starts_with(message->creations[i].principal, VIEW_LITERAL(ACL_GROUP_PREFIX))) {
+            log_warn("security", "An ACL for a group has no effect on this node: %s.", obstacle);
+            return;
+        }
+    }
+}
+
 bool create_acls_check(struct request *request)
 {
     int16_t error = change_error(request);
     if (error != KAFKA_NONE) {
         create_acls_refuse(request, error);
+    } else {
+        warn_of_groups(request);
     }
     return error == KAFKA_NONE;
 }

@@ -318,6 +318,7 @@ static void succeed(struct step *step)
         connection_authenticated(connection, view_text(exchange->user));
     }
     connection->is_delegated = exchange->is_delegated;
+    connection_set_groups(connection, view_text(exchange->groups));
     connection->login->session_end_ns =
         session_ms > 0 ? clock_monotonic_ns() + (uint64_t)session_ms * 1000 * 1000 : 0;
     report(connection, sasl_mechanism_name(connection->login->mechanism), exchange->user, NULL);

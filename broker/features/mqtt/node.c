@@ -101,10 +101,9 @@ bool mqtt_may(struct shard *shard, const struct mqtt_question *question, struct 
     if (broker->authorizer == NULL && !access->is_set) {
         return true;
     }
-    const struct principal principal = {question->user, address};
+    const struct principal principal = {question->user, address, .groups = question->groups};
     const struct acl_question acl = {shard->metadata->cluster->security.acls, &principal,
-                                     authorizer_policy(broker->authorizer, question->user),
-                                     ACL_TOPIC};
+                                     authorizer_policy(broker->authorizer, &principal), ACL_TOPIC};
     enum acl_operation operation = question->right == MQTT_READ ? ACL_READ : ACL_WRITE;
     if (broker->authorizer != NULL && acl.policy == ACL_POLICY_UNRESTRICTED) {
         return true;
@@ -143,7 +142,7 @@ static bool is_reserved(struct view topic, struct view client_id)
 bool mqtt_may_publish(struct shard *shard, const struct mqtt_message *message, const char *action)
 {
     const struct mqtt_question question = {message->user, message->client_id, MQTT_WRITE,
-                                           message->topic};
+                                           message->topic, .groups = message->groups};
     return !is_reserved(message->topic, message->client_id) &&
            mqtt_may(shard, &question, message->address, action);
 }

@@ -20,8 +20,9 @@ struct mqtt_question {
     struct view user;
     struct view client_id;
     enum mqtt_right right;
-    struct view name; /* a topic name or a filter */
-    bool needs_all;   /* a denied part of the filter denies it */
+    struct view name;   /* a topic name or a filter */
+    bool needs_all;     /* a denied part of the filter denies it */
+    struct view groups; /* as in struct principal */
 };
 
 /* False, with a log line, for an invalid rule. Views point into the configuration. */

@@ -634,8 +634,7 @@ static void fill_call(struct job *job, struct evhttp_request *request,
                        .data;
     call->http_port = http_connections_port(job->gateway->connections);
     call->is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
-    call->principal = (struct principal){arena_copy(&job->arena, principal->user),
-                                         arena_copy(&job->arena, principal->address)};
+    call->principal = principal_copy(&job->arena, principal);
 }
 
 static void take_lookups(struct http_gateway *gateway)

@@ -37,7 +37,7 @@ static bool authorize(const struct http_api_call *call, const char *route,
     const struct broker *broker = call->broker;
     enum acl_policy policy = broker == NULL
                                  ? ACL_POLICY_UNRESTRICTED
-                                 : authorizer_policy(broker->authorizer, call->principal.user);
+                                 : authorizer_policy(broker->authorizer, &call->principal);
     if (policy == ACL_POLICY_UNRESTRICTED) {
         return true;
     }

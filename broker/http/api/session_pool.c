@@ -37,6 +37,7 @@ struct entry {
     struct session_pool *pool;
     char *user;
     char *host;
+    char *groups; /* null: none */
     void *session;
     struct event *expiry;
 };
@@ -59,6 +60,7 @@ static void *remove_entry(struct list_link *link)
     event_free(entry->expiry);
     free(entry->user);
     free(entry->host);
+    free(entry->groups);
     free(entry);
     return session;
 }
@@ -123,7 +125,9 @@ static void *take_session(struct session_pool *pool, const struct principal *pri
     for (struct list_link *at = list_first(&pool->entries); at != NULL;
          at = list_next(&pool->entries, at)) {
         struct entry *entry = container_of(at, struct entry, link);
-        if (view_is(principal->user, entry->user) && view_is(host_of(principal), entry->host)) {
+        if (view_is(principal->user, entry->user) && view_is(host_of(principal), entry->host) &&
+            (entry->groups != NULL ? view_is(principal->groups, entry->groups)
+                                   : principal->groups.length == 0)) {
             newest = entry;
         }
     }
@@ -176,11 +180,13 @@ void session_pool_put(struct session_pool *pool, const struct principal *princip
         return;
     }
     struct entry *entry = memory_new(sizeof *entry);
-    *entry = (struct entry){.pool = pool,
-                            .user = view_copy_text(principal->user),
-                            .host = view_copy_text(host_of(principal)),
-                            .session = session,
-                            .expiry = evtimer_new(pool->base, expired, entry)};
+    *entry = (struct entry){
+        .pool = pool,
+        .user = view_copy_text(principal->user),
+        .host = view_copy_text(host_of(principal)),
+        .groups = principal->groups.length > 0 ? view_copy_text(principal->groups) : NULL,
+        .session = session,
+        .expiry = evtimer_new(pool->base, expired, entry)};
     event_add(entry->expiry, &(struct timeval){IDLE_S, 0});
     list_push_back(&pool->entries, &entry->link);
     if (++pool->count > SESSIONS_MAX) {

@@ -13,6 +13,7 @@ struct http_credentials {
     const char *user;   /* null: `secret` is a bearer token */
     const char *secret; /* the password or the token */
     bool is_delegated;  /* they are a delegation token's id and HMAC */
+    bool is_over_http;  /* as in struct sasl_exchange */
 };
 
 /* Parses the header's value into the arena. False if it is malformed or of another scheme, or if

@@ -12,7 +12,9 @@
 #include "broker/http/api/exposure.h"
 #include "broker/http/response.h"
 #include "broker/http/security/login_queue.h"
+#include "broker/http/security/sign_on.h"
 #include "broker/node.h"
+#include "broker/peer/node_level.h"
 #include "broker/security/audit.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
@@ -122,19 +124,22 @@ static void challenge(const struct http_gate *gate, struct evhttp_request *reque
     http_respond_error(request, HTTP_UNAUTHORIZED, "This path needs a valid login.");
 }
 
-static void admit(const struct http_gate *gate, struct evhttp_request *request, struct view user)
+static void admit(const struct http_gate *gate, struct evhttp_request *request, struct view user,
+                  const char *groups)
 {
     const struct principal principal = {
         .user = user,
+        .groups = node_level_allows_groups(gate->broker) ? view_text(groups) : VIEW_NULL,
         .address = view_text(http_request_origin(gate->connections, request).address)};
     assert(user.data != NULL);
     gate->admitted(gate->context, request, &principal);
 }
 
-static void login_done(void *context, struct evhttp_request *request, const char *user)
+static void login_done(void *context, struct evhttp_request *request,
+                       const struct http_login *login)
 {
-    if (user != NULL) {
-        admit(context, request, view_text(user));
+    if (login->is_valid) {
+        admit(context, request, view_text(login->user), login->groups);
     } else {
         challenge(context, request);
     }
@@ -166,7 +171,7 @@ static void log_in_by_header(struct http_gate *gate, struct evhttp_request *requ
         evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
     struct http_credentials credentials;
     struct arena arena;
-    arena_init(&arena, (size_t)8 * HTTP_MAX_HEADER_BYTES);
+    arena_init(&arena, (size_t)8 * HTTP_MAX_HEAD_BYTES);
     if (header != NULL && http_credentials_parse(view_text(header), &arena, &credentials)) {
         login_queue_add(gate->logins, request, &credentials);
     } else {
@@ -183,7 +188,7 @@ static void log_in_by_subject(const struct http_gate *gate, struct evhttp_reques
 {
     struct buffer name = {0};
     if (principal_rules_apply(gate->security.principal_rules, subject, &name)) {
-        admit(gate, request, name.length > 0 ? buffer_view(&name) : VIEW_EMPTY);
+        admit(gate, request, name.length > 0 ? buffer_view(&name) : VIEW_EMPTY, NULL);
     } else {
         report(address, "SSL", subject, "no rule of ssl.principal.mapping.rules applies");
         http_respond_error(request, HTTP_FORBIDDEN, "This certificate names no user.");
@@ -204,13 +209,15 @@ void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
     } else if (http_is_for_api(request) && !atomic_load(&gate->broker->serving)) {
         /* The SCRAM users are not loaded yet, and clients do not retry after 401. */
         http_respond_error(request, HTTP_SERVUNAVAIL, "The node is starting or stopping.");
+    } else if (sign_on_is_path(request)) {
+        admit(gate, request, VIEW_LITERAL("ANONYMOUS"), NULL);
     } else if ((http_is_for_api(request) ? gate->api.sasl : gate->security.sasl) != NULL) {
         log_in_by_header(gate, request, origin.address);
     } else if (has_certificate) {
         log_in_by_subject(gate, request, origin.address,
                           subject.length > 0 ? buffer_view(&subject) : VIEW_EMPTY);
     } else {
-        admit(gate, request, VIEW_LITERAL("ANONYMOUS"));
+        admit(gate, request, VIEW_LITERAL("ANONYMOUS"), NULL);
     }
     buffer_free(&subject);
 }
@@ -219,7 +226,7 @@ bool http_gate_authorize(const struct http_gate *gate, struct evhttp_request *re
                          const struct principal *principal, enum acl_operation operation,
                          const char *path)
 {
-    enum acl_policy policy = authorizer_policy(gate->broker->authorizer, principal->user);
+    enum acl_policy policy = authorizer_policy(gate->broker->authorizer, principal);
     assert(operation > ACL_ALL && operation < ACL_OPERATION_END);
     if (policy == ACL_POLICY_UNRESTRICTED ||
         (gate->security.sasl == NULL && !gate->security.requires_certificate)) {

@@ -39,7 +39,7 @@ struct login_queue {
 static enum status verify(struct list_link *link, uint8_t **pages)
 {
     struct job *job = container_of(link, struct job, link);
-    const struct http_credentials credentials = {job->user, job->secret};
+    const struct http_credentials credentials = {job->user, job->secret, .is_over_http = true};
     (void)pages;
     known_logins_verify(job->queue->known, job->queue->settings.sasl, &credentials, &job->login);
     return STATUS_OK;
@@ -64,7 +64,7 @@ static void job_free(struct job *job)
     explicit_bzero(job->secret, strlen(job->secret));
     free(job->secret);
     free(job->user);
-    free(job->login.user);
+    http_login_free(&job->login);
     free(job);
 }
 
@@ -102,7 +102,7 @@ static void finish(evutil_socket_t fd, short what, void *argument)
     (void)fd;
     (void)what;
     if (request != NULL) {
-        settings->done(settings->context, request, job->login.is_valid ? job->login.user : NULL);
+        settings->done(settings->context, request, &job->login);
     }
     job_free(job);
 }

@@ -20,8 +20,8 @@ struct login_queue_settings {
     /* A login is verified. Called at once, also if its connection has closed. */
     void (*verified)(void *context, const char *address, const char *scheme,
                      const struct http_login *login);
-    /* The request goes on; `user` is null after a failure, which is reported after the delay. */
-    void (*done)(void *context, struct evhttp_request *request, const char *user);
+    /* The request goes on; after a failure, only when the delay is over. */
+    void (*done)(void *context, struct evhttp_request *request, const struct http_login *login);
     void *context;
     struct scram_directory *directory;
 };

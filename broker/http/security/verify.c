@@ -26,6 +26,13 @@ bool http_takes_bearer(const struct sasl_listener *sasl)
     return sasl->servers[SASL_OAUTHBEARER] != NULL;
 }
 
+void http_login_free(struct http_login *login)
+{
+    free(login->user);
+    free(login->groups);
+    login->user = login->groups = NULL;
+}
+
 /* Takes the server's result, and frees it. */
 static void conclude(struct sasl_exchange *server, enum sasl_outcome outcome,
                      struct http_login *login)
@@ -34,9 +41,10 @@ static void conclude(struct sasl_exchange *server, enum sasl_outcome outcome,
     login->is_valid = outcome == SASL_DONE;
     login->failure = server->failure;
     login->expires_ms = server->expires_ms;
-    free(login->user);
+    http_login_free(login);
     login->user = server->user;
-    server->user = NULL;
+    login->groups = server->groups;
+    server->user = server->groups = NULL;
     sasl_exchange_free(server);
 }
 
@@ -85,13 +93,15 @@ static void try_password(const struct sasl_listener *sasl, enum sasl_mechanism m
     sasl_provider_free(provider);
 }
 
-static void try_token(const struct sasl_listener *sasl, const char *token, struct http_login *login)
+static void try_token(const struct sasl_listener *sasl, const struct http_credentials *credentials,
+                      struct http_login *login)
 {
-    const char *parts[] = {"n,,\1auth=Bearer ", token, "\1\1"};
+    const char *parts[] = {"n,,\1auth=Bearer ", credentials->secret, "\1\1"};
     struct buffer message = {0};
     struct buffer reply = {0};
     struct sasl_exchange *server = sasl_listener_begin(sasl, SASL_OAUTHBEARER);
     assert(server != NULL);
+    server->is_over_http = credentials->is_over_http;
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         buffer_append(&message, parts[i], strlen(parts[i]));
     }
@@ -108,7 +118,7 @@ void http_credentials_verify(const struct sasl_listener *sasl,
     security_fail(&login->failure, "sasl.enabled.mechanisms has no mechanism for this scheme");
     if (credentials->user == NULL && http_takes_bearer(sasl)) {
         login->mechanism = SASL_OAUTHBEARER;
-        try_token(sasl, credentials->secret, login);
+        try_token(sasl, credentials, login);
     }
     struct security_failure reasons = {0};
     for (int i = 0; i < PASSWORD_MECHANISMS && credentials->user != NULL && !login->is_valid; i++) {

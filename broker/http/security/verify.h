@@ -12,7 +12,11 @@ struct http_login {
     struct security_failure failure; /* for the log, never for the client */
     enum sasl_mechanism mechanism;   /* the last one tried */
     int64_t expires_ms;              /* the wall-clock end of the credential; 0: none */
+    char *groups;                    /* owned; as in struct sasl_exchange */
 };
+
+/* Frees the user and the groups, and sets them to null. */
+void http_login_free(struct http_login *login);
 
 /* Whether the listener has a mechanism for passwords, or for tokens. */
 bool http_takes_basic(const struct sasl_listener *sasl);

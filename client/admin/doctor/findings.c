@@ -545,6 +545,22 @@ static void check_format_level(struct exam *exam)
     }
 }
 
+static void check_group_rules(struct exam *exam)
+{
+    EACH(broker, exam->facts->brokers) {
+        exam->broker = broker;
+        if (broker->load.group_rules > 0) {
+            report(exam, SEVERITY_WARNING, "acl",
+                   text_format(exam->arena,
+                               "ACLs and super users with Group: have no effect, because %s.",
+                               text_of(exam->arena, broker->load.groups_obstacle)),
+                   "Take the groups from a claim of the tokens, or delete those rules. See "
+                   "docs/oauth.md.");
+        }
+    }
+    exam->broker = NULL;
+}
+
 struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts)
 {
     struct exam exam = {arena, facts};
@@ -564,6 +580,7 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
     check_mirrors(&exam);
     check_retention(&exam);
     check_format_level(&exam);
+    check_group_rules(&exam);
     if (facts->brokers.count > 1) {
         check_racks(&exam);
     }

@@ -5,8 +5,8 @@
 #include "client/admin/doctor/facts.h"
 #include "client/util/json.h"
 
-#define DOCTOR_CHECKS                                                                   \
-    "address, backup, broker, certificate, disk, diverged, journal, listener, mirror, " \
+#define DOCTOR_CHECKS                                                                        \
+    "acl, address, backup, broker, certificate, disk, diverged, journal, listener, mirror, " \
     "partitions, quorum, racks, replicas, retention, sync, upgrade"
 
 enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_SKIPPED, SEVERITY_COUNT };

@@ -87,7 +87,7 @@ void rest_instance_unsubscribe(struct rest_instance *instance)
 static bool account(struct rest_instances *table, struct rest_instance *instance)
 {
     /* An arena's chunks have up to twice the bytes that are used. */
-    size_t bytes = client_trim(instance->session->client) +
+    size_t bytes = client_trim(instance->session->client) + instance->session->groups.capacity +
                    2 * (consumer_memory_bytes(instance->consumer) +
                         instance->manual.arena.used_bytes + instance->session->arena.used_bytes);
     bytes = bytes > MIN_INSTANCE_BYTES ? bytes : MIN_INSTANCE_BYTES;
