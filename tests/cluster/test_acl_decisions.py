@@ -7,6 +7,7 @@ Two programs read the same lines of tab-separated words, and print a number for 
   ask USER HOST TYPE NAME       the allowed operations, as bits
   any USER HOST TYPE OPERATION  whether it is allowed on any resource of the type
   filter FIELDS                 the number of ACLs that the filter selects
+Ottla's program also takes USER|GROUP|GROUP| for a user with groups.
 """
 
 import os
@@ -81,12 +82,40 @@ def output_of(command, text):
     return [int(line) for line in done.stdout.split()]
 
 
+def decided(lines):
+    text = "".join("\t".join(map(str, line)) + "\n" for line in lines)
+    return output_of([Path(BINARY).parent / "tests/unit/broker/acl_decide"], text)
+
+
+def test_an_acl_for_a_users_group_counts_as_one_for_the_user():
+    with_groups, renamed = [], []
+    for _ in range(WORLDS // 10):
+        groups = sorted({name() for _ in range(random.choice((1, 3, 20)))}, key=str.encode)
+        user = "|".join(("me", *groups, ""))
+        for line in world():
+            own, other = list(line), list(line)
+            if line[0] == "reset":
+                group = name(3)
+                own[1], other[1] = "super.users=Group:" + group, "super.users="
+                other[1] += "User:me" * (group in groups)
+            elif line[0] == "acl" and line[4] != "User:*":
+                group = name()
+                own[4] = "Group:" + group
+                other[4] = "User:me" if group in (*groups, "*") else "User:other"
+            elif line[0] in ("ask", "any"):
+                own[1], other[1] = user, "me"
+            if line[0] != "filter":
+                with_groups.append(own)
+                renamed.append(other)
+    results = decided(with_groups)
+    assert results == decided(renamed) and len(set(results)) > 20
+
+
 @cases.tag("slow")
 def test_decisions_equal_kafkas():
     lines = [line for _ in range(WORLDS) for line in world()]
     text = "".join("\t".join(map(str, line)) + "\n" for line in lines)
-    build = Path(BINARY).parent
-    ours = output_of([build / "tests/unit/broker/acl_decide"], text)
+    ours = decided(lines)
     source = str(Path(__file__).with_name("AclDecisions.java"))
     kafkas = output_of(kafka_peer.java_command(source), text)
     questions = [line for line in lines if line[0] not in ("reset", "acl")]

@@ -87,11 +87,12 @@ class SigningKey:
 
 
 class Issuer(http.server.ThreadingHTTPServer):
-    """Serves /jwks, and /token for any client id with CLIENT_SECRET. `reply` replaces both."""
+    """Serves /jwks, and /token for any client id with CLIENT_SECRET. `reply` replaces both.
+    With `bearer`, a GET needs that token. Its discovery document has no usable sign-in."""
 
     def __init__(self, keys, identity=None):
         super().__init__(("127.0.0.1", free_port()), IssuerRequest)
-        self.keys, self.reply, self.requests = keys, None, []
+        self.keys, self.reply, self.requests, self.bearer = keys, None, [], None
         self.url = f"http{'s' if identity else ''}://127.0.0.1:{self.server_port}"
         if identity is not None:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -113,7 +114,14 @@ class IssuerRequest(http.server.BaseHTTPRequestHandler):
         self.wfile.write(text.encode())
 
     def do_GET(self):
-        self.respond(*((200, self.server.jwks()) if self.path == "/jwks" else (404, "")))
+        server = self.server
+        document = {"issuer": ISSUER, "jwks_uri": server.url + "/jwks"}
+        document["authorization_endpoint"] = "javascript:alert(1)"
+        pages = {"/jwks": server.jwks(), "/.well-known/openid-configuration": json.dumps(document)}
+        if server.bearer and self.headers["Authorization"] != "Bearer " + server.bearer:
+            self.respond(403, "")
+        else:
+            self.respond(200 if self.path in pages else 404, pages.get(self.path, ""))
 
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"])).decode()

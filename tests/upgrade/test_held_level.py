@@ -9,6 +9,7 @@ from functools import partial
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import acls
 import cases
 import features
 import level6
@@ -17,13 +18,17 @@ import mirroring
 import releases
 import state
 import tiering
+import token_users
 from client import NONE, until, wait_equal, wait_log
 from cluster import Cluster
 from commands import run_ottla
+from deployment import Deployment
 from faulty import HeldClock
 from format_level import FORMAT_LEVEL, level_of, stored_level
 from histories import SNAPSHOTS
+from identity_providers import unsigned_token
 from level6 import expect, ottla
+from secured import jaas
 from test_data import SingleNode, restart_all
 from test_level6 import check, new_cluster, start_over
 from test_rolling import under_load, upgrade_node, wait_in_sync
@@ -186,6 +191,38 @@ def single_node(release):
         assert f"has format level {FORMAT_LEVEL}" in done.stdout + done.stderr, done
 
 
+def groups(release):
+    """The older controller could not take them, so no node applies them yet."""
+    unsigned = jaas("OAUTHBEARER", unsecuredLoginStringClaim_sub="node")
+    settings = {
+        "sasl.enabled.mechanisms": "OAUTHBEARER",
+        "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config": unsigned,
+        token_users.CLAIM: "groups",
+    }
+    cluster = Deployment(True, HELD | settings, 2, voters=1)
+    for node in cluster:
+        cluster[node].binary = release
+    user = token_users.TokenUser(cluster[2], unsigned_token("ann", groups=["dev"]))
+    topic = {"name": "made", "numPartitions": 1, "replicationFactor": 1}
+
+    def create(client):
+        response = client.call("CreateTopics", 5, topics=[topic], timeoutMs=30000)
+        return response["topics"][0]["errorCode"]
+
+    with cluster:
+        replace(cluster, 2, None)
+        words = ("acl", "allow", "Group:dev", "-t", "made", "--producer")
+        assert "format level 8" in run_ottla(*words, "-b", cluster[2].bootstrap).stderr
+        with user.kafka() as client:
+            expect(create(client), acls.TOPIC_DENIED)
+            expect(user.api.get("/session")["groups"], [])
+            replace(cluster, 1, None)
+            until("all nodes", lambda: "--finalize" in upgrade_command(cluster[2]))
+            upgrade_command(cluster[2], "--finalize")
+            expect_level(cluster, FORMAT_LEVEL)
+            expect(create(client), NONE)
+
+
 def test_a_new_cluster_has_the_latest_level():
     for cluster in (SingleNode(HELD), Cluster(3, HELD)):
         with cluster:
@@ -194,7 +231,7 @@ def test_a_new_cluster_has_the_latest_level():
 
 
 if __name__ == "__main__":
-    scenarios = {one.__name__: one for one in (backup, finalize, single_node)}
+    scenarios = {one.__name__: one for one in (backup, finalize, groups, single_node)}
     scenarios["level5_under_load"] = older_features
     for one in (level6, level7):
         scenarios[f"killed_{one.__name__}"] = partial(newer_features, one, 1)

@@ -88,9 +88,14 @@ static uint32_t decide(struct world *world, char **words)
     char address[64];
     (void)snprintf(address, sizeof address, strchr(words[2], ':') != NULL ? "[%s]:1" : "%s:1",
                    words[2]);
-    const struct principal principal = {.user = text(words[1]), .address = text(address)};
+    char *groups = words[1];
+    const char *user = strsep(&groups, "|");
+    for (char *at = groups; at != NULL && *at != '\0'; at++) {
+        *at = (char)(*at == '|' ? '\n' : *at);
+    }
+    const struct principal principal = {text(user), text(address), .groups = view_text(groups)};
     const struct acl_question question = {world->image.acls, &principal,
-                                          authorizer_policy(world->authorizer, principal.user),
+                                          authorizer_policy(world->authorizer, &principal),
                                           (enum acl_resource)number(words[3])};
     return strcmp(words[0], "any") == 0
                ? acl_allows_any(&question, (enum acl_operation)number(words[4]))
