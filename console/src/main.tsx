@@ -8,9 +8,10 @@ import "./styles/overlays.css";
 import "./styles/shell.css";
 
 import { render } from "preact";
+import { finishSignOn } from "./api/signOn";
 import { App } from "./shell/App";
 
 const root = document.getElementById("app");
 if (root !== null) {
-  render(<App />, root);
+  void finishSignOn().then(() => render(<App />, root));
 }

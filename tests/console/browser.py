@@ -45,6 +45,7 @@ class Tab:
     def __init__(self, browser, cluster, node=1, screenshots=None):
         self.cluster, self.origin, self.screenshots = cluster, cluster.origin(node), screenshots
         self.problems = []
+        self.other_origin = None  # of an identity provider, for which the page may leave
         self.needs_login = cluster.has_login
         self.context = browser.new_context(viewport=VIEWPORT, locale="en-US", timezone_id="UTC")
         self.context.set_default_timeout(TIMEOUT_MS)
@@ -56,7 +57,8 @@ class Tab:
         self.page.on("pageerror", lambda error: self.problems.append(f"page error: {error}"))
 
     def check_request(self, request):
-        if not request.url.removeprefix("blob:").startswith(self.origin + "/"):
+        origins = tuple(f"{one}/" for one in (self.origin, self.other_origin) if one)
+        if not request.url.removeprefix("blob:").startswith(origins):
             self.problems.append(f"a request to another origin: {request.url}")
 
     def check_message(self, message):

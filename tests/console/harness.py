@@ -56,8 +56,8 @@ __all__ = ["ADMIN", "GUEST", "MARKUP", "expect", "segment", "tag"]
 class Mode:
     """A kind of cluster: the suffix of its cases' names, and the arguments of its Deployment."""
 
-    def __init__(self, suffix="", **arguments):
-        self.suffix, self.arguments = suffix, arguments
+    def __init__(self, suffix="", make=Deployment, **arguments):
+        self.suffix, self.make, self.arguments = suffix, make, arguments
 
 
 OPEN = Mode()
@@ -87,7 +87,7 @@ class Runner:
 
     def cluster(self, mode):
         if mode not in self.clusters:
-            self.clusters[mode] = self.stack.enter_context(Deployment(**mode.arguments))
+            self.clusters[mode] = self.stack.enter_context(mode.make(**mode.arguments))
         return self.clusters[mode]
 
     def run(self, name, function, mode):

@@ -3,27 +3,43 @@ import { toBase64, utf8 } from "../lib/bytes";
 import { readStored, writeStored } from "../lib/storage";
 import { Store } from "../lib/store";
 
+/** How a token of the identity provider is replaced before it expires. */
+export interface Renewal {
+  refreshToken: string;
+  /** By this browser's clock. */
+  dueMs: number;
+  expiresMs: number;
+}
+
 export interface Login {
   authorization: string | null;
+  renewal: Renewal | null;
   /** The broker has responded with 401, so the login form is shown. */
   isRequired: boolean;
+  /** Why the last sign-in failed or ended. */
+  problem?: Error;
 }
 
 export const login = new Store<Login>({
   authorization: readStored("sessionStorage", "authorization"),
+  renewal: JSON.parse(readStored("sessionStorage", "renewal") ?? "null") as Renewal | null,
   isRequired: false,
 });
+
+function store(next: Login): void {
+  writeStored("sessionStorage", "authorization", next.authorization);
+  writeStored("sessionStorage", "renewal", next.renewal && JSON.stringify(next.renewal));
+  login.set(next);
+}
 
 export function basicAuthorization(user: string, password: string): string {
   return `Basic ${toBase64(utf8(`${user}:${password}`))}`;
 }
 
-export function signIn(authorization: string): void {
-  writeStored("sessionStorage", "authorization", authorization);
-  login.set({ authorization, isRequired: false });
+export function signIn(authorization: string, renewal: Renewal | null = null): void {
+  store({ authorization, renewal, isRequired: false });
 }
 
-export function signOut(): void {
-  writeStored("sessionStorage", "authorization", null);
-  login.set({ authorization: null, isRequired: true });
+export function signOut(problem?: Error): void {
+  store({ authorization: null, renewal: null, isRequired: true, problem });
 }

@@ -5,6 +5,7 @@ import type { Session } from "./types";
 
 export const SessionContext = createContext<Session>({
   user: null,
+  groups: [],
   read_only: false,
   version: "",
   cluster_operations: [],

@@ -11,6 +11,7 @@ export interface Page<T> {
 
 export interface Session {
   user: string | null;
+  groups: string[];
   read_only: boolean;
   version: string;
   /** Such as DESCRIBE; empty without Describe on the cluster. */

@@ -1,10 +1,13 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ApiError, request } from "../api/client";
-import { basicAuthorization, signIn } from "../api/login";
+import { basicAuthorization, login, signIn } from "../api/login";
+import { describeFailure, startSignOn } from "../api/signOn";
 import { Button } from "../components/Button";
 import { Segmented, TextField } from "../components/Fields";
 import { ErrorNotice } from "../components/States";
 import { useAction } from "../lib/action";
+import { useApi } from "../lib/load";
+import { useStore } from "../lib/store";
 
 const METHODS = [
   { value: "password", label: "User and password" },
@@ -15,6 +18,27 @@ const REJECTIONS = {
   password: "The user or the password is wrong.",
   token: "The token is not valid, or has expired.",
 };
+
+function SignOn() {
+  const { data } = useApi<{ is_offered: boolean }>("/sign-on");
+  const { problem } = useStore(login);
+  const start = useAction(() =>
+    startSignOn().catch((thrown: unknown) => Promise.reject(describeFailure(thrown))),
+  );
+  return (
+    <>
+      <ErrorNotice error={start.pending ? undefined : (start.error ?? problem)} />
+      {data?.is_offered && (
+        <>
+          <Button kind="primary" pending={start.pending} onClick={start.run}>
+            Sign in with your company login
+          </Button>
+          <p class="field-hint">or</p>
+        </>
+      )}
+    </>
+  );
+}
 
 export function LoginForm() {
   const [method, setMethod] = useState<"password" | "token">("password");
@@ -60,6 +84,7 @@ export function LoginForm() {
           <h1>Sign in to Ottla</h1>
           <p class="muted">Use the same credentials as a Kafka client.</p>
         </header>
+        <SignOn />
         <Segmented label="Method" options={METHODS} value={method} onChange={setMethod} />
         {method === "password" ? (
           <>

@@ -1,13 +1,13 @@
-import { login, signOut } from "../api/login";
+import { login } from "../api/login";
 import { useSession } from "../api/session";
 import { Badge } from "../components/Badge";
 import { Button } from "../components/Button";
 import { Segmented } from "../components/Fields";
 import { Icon } from "../components/Icon";
-import { Name } from "../components/Layout";
 import { href } from "../lib/router";
 import { useStore } from "../lib/store";
 import { chooseTheme, themeChoice } from "../lib/theme";
+import { Account } from "./Account";
 import { sections } from "./sections";
 
 const THEMES = [
@@ -50,13 +50,7 @@ export function Sidebar({ current, onShowShortcuts }: SidebarProps) {
             Read-only
           </Badge>
         )}
-        {isSignedIn && (
-          <div class="account">
-            <Icon name="user" />
-            <Name text={session.user ?? ""} />
-            <Button kind="ghost" small icon="signOut" label="Sign out" onClick={signOut} />
-          </div>
-        )}
+        {isSignedIn && <Account />}
         <div class="sidebar-tools">
           <Segmented label="Theme" options={THEMES} value={theme} onChange={chooseTheme} />
           <Button

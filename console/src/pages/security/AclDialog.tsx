@@ -98,7 +98,7 @@ export function AclDialog({ onDone, onClose }: { onDone: () => void; onClose: ()
           label="Principal"
           required
           placeholder="User:alice"
-          hint="User:* matches everyone."
+          hint="User:* matches everyone, and Group:NAME a group in a token."
           value={acl.principal}
           onChange={(principal) => change({ principal })}
         />
