@@ -24,6 +24,7 @@ sys.path.append(os.path.join(engine.TOP, "tests", "upgrade"))
 import cases
 import releases
 from format_level import FORMAT_LEVEL
+from identity_providers import AUDIENCE, ISSUER, SigningKey
 from kcat import kcat
 
 RELEASE_0_4_0 = "8c2a3f33c608faa862dc5a305e371ecd9db659ca"
@@ -297,6 +298,45 @@ def test_a_secured_cluster_with_every_feature():
         assert "compact,delete" in release.ottla("topic", "describe", "orders")
         assert "with 4 partitions" in "".join(kcat(*shop, "-L"))
         assert release.uids() == old
+
+
+def test_a_service_account_and_a_company_group_log_in():
+    write = [{"resource": "topic", "name": "orders", "operations": ["Write"]}]
+    key = SigningKey(kubernetes.HOME, "company")
+    server = f"https://{kubernetes.ADDRESS}"
+    accounts = {"issuer": server, "jwksUrl": f"{server}:{kubernetes.PORT}/openid/v1/jwks"}
+    company = {"issuer": ISSUER, "audience": AUDIENCE, "jwksUrl": "file:/company/keys"}
+    company |= {"groupsClaim": "groups", "consoleClientId": "console"}
+    values = {
+        **TLS,
+        **SASL,
+        "replicas": 1,
+        "topics": [{"name": "orders"}],
+        "oauth": company | {"serviceAccounts": accounts},
+        "users": [
+            {"subject": "system:serviceaccount:accounts:ottla", "acls": write},
+            {"group": "/shop/dev", "acls": write},
+        ],
+        "extraVolumes": [{"name": "company", "configMap": {"name": "company"}}],
+        "extraVolumeMounts": [{"name": "company", "mountPath": "/company"}],
+    }
+    with Release("accounts", values) as release:
+        keys = {"keys": json.dumps({"keys": [key.jwk]})}
+        release.api("configmaps", {"metadata": {"name": "company"}, "data": keys})
+        release.apply()
+        login = (
+            "security.protocol=SASL_SSL sasl.mechanism=OAUTHBEARER ssl.truststore.type=PEM "
+            "ssl.truststore.location=/etc/ottla/tls/ca.crt sasl.oauthbearer.token.endpoint.url="
+            "file:/etc/ottla/api/token"
+        )
+        tool = f"--command-config /run/ottla/own -b ottla-0.ottla-nodes.{release.host[6:]}:9092"
+        script = f"printf '%s\\n' {login} >/run/ottla/own; echo hello | ottla produce orders {tool}"
+        denied = release.execute("sh", "-c", f"{script}; ottla topic delete orders -y {tool}")
+        assert "authoriz" in denied.lower(), denied
+        assert "hello" in release.ottla("consume", "orders", "--from", "first", "-e")
+        for groups, status in (["/shop/dev"], 200), (["/shop"], 403):
+            header = "Authorization: Bearer " + key.token("ann", groups=groups)
+            assert release.status_of("/api/v1/topics/orders", "-H", header) == status
 
 
 def test_the_hooks_roll_back_under_the_brokers_account():

@@ -21,6 +21,7 @@ from ottla import TOP
 ON = {"enabled": True}
 TLS = {"tls": {**ON, "secret": "certificate"}}
 SASL = {"sasl": {**ON, "secret": "passwords"}}
+OAUTH = {"issuer": "https://login.example.com/", "audience": "kafka"}
 PROXIED = {**ON, "type": "ClusterIP", "host": "kafka-{id}.example.com"}
 CHART = "packaging/helm/ottla"
 RELEASES = ("dd67d6515780aa3e8c95dbc045acfc40d37ebe54", "8c2a3f33c608faa862dc5a305e371ecd9db659ca")
@@ -49,6 +50,12 @@ MISTAKES = [
     ({**SASL, "listeners": {"external": {"protocol": "SASL_SSL"}}}, "needs tls.enabled"),
     ({**TLS, **SASL, "listeners": {"internal": {"protocol": "SSL"}}}, "sasl.superUsers"),
     ({"storage": {"journal": ON}}, "need storage.journal.size"),
+    ({"oauth": OAUTH}, "needs sasl.enabled"),
+    ({**SASL, "oauth": {"groupsClaim": "groups"}}, "need oauth.issuer"),
+    ({**SASL, "oauth": {"issuer": "https://login"}}, "needs oauth.audience"),
+    ({**SASL, "oauth": OAUTH, "users": [{"group": "dev"}]}, "needs oauth.groupsClaim"),
+    ({**SASL, "oauth": OAUTH, "users": [{"name": "a", "subject": "a"}]}, "needs one of"),
+    ({**SASL, "users": [{"subject": "a"}]}, "needs oauth.issuer"),
     ({"restore": ON}, "needs restore.url"),
     ({"restore": {"url": "s3://b"}}, "need restore.enabled"),
 ]
@@ -77,6 +84,25 @@ def test_mistakes_are_named():
     for values, message in MISTAKES:
         done = template(values)
         assert done.returncode == 1 and message in done.stderr, (values, done.stderr)
+
+
+def test_only_listeners_with_an_issuer_take_tokens():
+    def with_tokens(oauth, **more):
+        found = settings(render({**SASL, "external": ON, "oauth": oauth, **more}))
+        keys = [key for key, value in found.items() if value.endswith(",OAUTHBEARER")]
+        return found, [key.split(".")[2] for key in keys]
+
+    accounts = {"serviceAccounts": {"issuer": "https://kubernetes"}}
+    assert with_tokens({})[1] == []
+    assert with_tokens(accounts)[1] == ["client"]
+    assert with_tokens(OAUTH | accounts)[1] == ["client", "console", "external"]
+    company = OAUTH | {"groupsClaim": "groups", "consoleClientId": "console"}
+    found, listeners = with_tokens(company, sasl=SASL["sasl"] | {"superUsers": ["Group:ops", "a"]})
+    assert listeners == ["client", "external"]
+    assert found["super.users"] == "User:node;User:admin;Group:ops;User:a"
+    url = "https://login.example.com/.well-known/openid-configuration"
+    assert found["sasl.oauthbearer.jwks.endpoint.url"] == url
+    assert found["ottla.http.oidc.client.id"] == "console"
 
 
 def test_the_usual_values_reach_their_objects():

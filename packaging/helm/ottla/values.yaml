@@ -65,7 +65,20 @@ sasl:
   # The keys are user names and the values passwords: node, admin, each of `users`, and metrics for
   # the ServiceMonitor.
   secret: ""
-  superUsers: [] # besides node and admin: user names, or subjects of certificates
+  superUsers: [] # besides node and admin: user names, subjects of certificates, or Group:NAME
+
+# Logins with tokens, beside those of `sasl`; see docs/oauth.md.
+oauth:
+  issuer: "" # such as https://login.example.com/realms/main
+  audience: ""
+  jwksUrl: "" # the default is the one that the issuer's discovery document names
+  userClaim: "" # the default is sub
+  groupsClaim: "" # such as groups
+  consoleClientId: "" # a public client of the issuer, for the console's sign-in
+  serviceAccounts: # port 9092 takes the tokens of pods, in place of those of the issuer above
+    issuer: "" # in the output of: kubectl get --raw /.well-known/openid-configuration
+    audience: "" # of their projected tokens; the default is the issuer
+    jwksUrl: "" # the default is the API server's
 
 # PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. The default follows from tls.enabled and sasl.enabled.
 listeners:
@@ -87,6 +100,9 @@ topics: []
 #   acls:
 #     - {resource: topic, name: orders, operations: [Read, Write]}
 #     - {resource: group, name: shop-, pattern: prefixed, operations: [Read]}
+# With `oauth`, an entry may have `group` or `subject` in place of `name`, and then has no password:
+# - {group: /shop/dev, acls: [...]}
+# - {subject: "system:serviceaccount:shop:billing", acls: [...]}
 users: []
 
 # A Service for each pod, for clients outside Kubernetes. {id} stands for the pod's number.

@@ -23,6 +23,7 @@ balance: {enabled: false}
 upgrade: {requireHealthy: true, terminationGracePeriodSeconds: 600}
 tls: {enabled: false}
 sasl: {enabled: false, superUsers: []}
+oauth: {issuer: "", serviceAccounts: {}}
 topics: []
 users: []
 external: {enabled: false, type: NodePort, host: "", port: 9094, firstNodePort: 30094, sourceRanges: []}

@@ -1,6 +1,15 @@
 {{/* The users, ACLs and topics of the values, as a file for `ottla apply`. */}}
 {{- define "ottla.provision" -}}
-{{- $users := .Values.users | default list }}
+{{- $users := list }}
+{{- $ofTokens := list }}
+{{- range .Values.users }}
+{{- if .name }}
+{{- $users = append $users . }}
+{{- else }}
+{{- $type := empty .group | ternary "User" "Group" }}
+{{- $ofTokens = append $ofTokens (dict "name" (.group | default .subject) "principalType" $type "acls" (.acls | default list)) }}
+{{- end }}
+{{- end }}
 {{- if .Values.sasl.enabled }}
 {{- $users = append $users (dict "name" "admin") }}
 {{- if .Values.serviceMonitor.enabled }}
@@ -17,5 +26,5 @@
 {{- $login := dict "name" . "passwordFile" (print "/etc/ottla/sasl/" .) "mechanisms" "SCRAM-SHA-512" }}
 {{- $users = append $users $login }}
 {{- end }}
-{{- dict "topics" .Values.topics "users" $users | toYaml }}
+{{- dict "topics" .Values.topics "users" (concat $users $ofTokens | default list) | toYaml }}
 {{- end }}

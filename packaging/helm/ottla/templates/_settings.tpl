@@ -9,6 +9,7 @@ on `replicas` above 3, or scaling would restart every pod. */}}
 {{- end }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
 {{- $hosts := list $name $service (printf "%s.svc" $service) (include "ottla.host" .) }}
+{{- $hasTwoIssuers := and .Values.oauth.issuer .Values.oauth.serviceAccounts.issuer }}
 cluster.id: {{ include "ottla.clusterId" . | quote }}
 log.dirs: /data/ottla
 {{- if .Values.storage.journal.enabled }}
@@ -17,7 +18,7 @@ ottla.journal.dirs: /journal/ottla
 controller.quorum.voters: {{ join "," $voters }}
 controller.listener.names: CONTROLLER
 inter.broker.listener.name: INTERNAL
-listener.security.protocol.map: {{ with $protocols }}CLIENT:{{ .client }},INTERNAL:{{ .internal }},CONTROLLER:{{ .internal }},EXTERNAL:{{ .external }}{{ end }}
+listener.security.protocol.map: {{ with $protocols }}CLIENT:{{ .client }},INTERNAL:{{ .internal }},CONTROLLER:{{ .internal }},EXTERNAL:{{ .external }}{{ if $hasTwoIssuers }},CONSOLE:{{ .client }}{{ end }}{{ end }}
 ottla.http.listener: ":9404"
 ottla.http.allowed.hosts: {{ concat $hosts .Values.console.allowedHosts | join "," }}
 ottla.balance.enable: {{ .Values.balance.enabled }}
@@ -25,7 +26,7 @@ ottla.balance.enable: {{ .Values.balance.enabled }}
 replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector
 {{- end }}
 {{- if or .Values.tls.enabled .Values.sasl.enabled }}
-ottla.http.listener.name: CLIENT
+ottla.http.listener.name: {{ empty $hasTwoIssuers | ternary "CLIENT" "CONSOLE" }}
 {{- end }}
 {{- if .Values.tls.enabled }}
 ssl.keystore.location: /run/ottla/keystore.pem
@@ -43,7 +44,29 @@ sasl.jaas.config: ${dir:/run/ottla:jaas}
 {{- $superUsers := concat (list "node" "admin") (.Values.sasl.superUsers | default list) }}
 {{- if eq $protocols.internal "PLAINTEXT" }}{{ $superUsers = append $superUsers "ANONYMOUS" }}{{ end }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users: {{ join ";User:" $superUsers | print "User:" | quote }}
+super.users: {{ join ";User:" $superUsers | print "User:" | replace ";User:Group:" ";Group:" | quote }}
+{{- end }}
+{{- with .Values.oauth }}
+{{- if .issuer }}
+sasl.oauthbearer.expected.issuer: {{ quote .issuer }}
+sasl.oauthbearer.expected.audience: {{ quote .audience }}
+sasl.oauthbearer.jwks.endpoint.url: {{ .jwksUrl | default (print (trimSuffix "/" .issuer) "/.well-known/openid-configuration") | quote }}
+{{- range $key, $value := dict "sasl.oauthbearer.sub.claim.name" .userClaim "ottla.oauth.groups.claim" .groupsClaim "ottla.http.oidc.client.id" .consoleClientId }}
+{{- if $value }}
+{{ $key }}: {{ quote $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with .Values.oauth.serviceAccounts }}
+{{- if .issuer }}
+listener.name.client.sasl.oauthbearer.expected.issuer: {{ quote .issuer }}
+listener.name.client.sasl.oauthbearer.expected.audience: {{ .audience | default .issuer | quote }}
+listener.name.client.sasl.oauthbearer.jwks.endpoint.url: {{ .jwksUrl | default "https://kubernetes.default.svc/openid/v1/jwks" | quote }}
+listener.name.client.sasl.oauthbearer.sub.claim.name: sub
+listener.name.client.ottla.oauth.jwks.token.file: /etc/ottla/api/token
+listener.name.client.oauthbearer.sasl.jaas.config: org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required ssl.truststore.type="PEM" ssl.truststore.location="/etc/ottla/api/ca.crt";
+{{- end }}
 {{- end }}
 {{- if .Values.registry.enabled }}
 ottla.schema.registry.listener: ":8081"
@@ -77,6 +100,12 @@ ottla.remote.s3.endpoint: {{ quote . }}
 {{- end }}
 {{- end }}
 
+{{/* A cluster creates the user with which its nodes log in, but a single node has no login. */}}
+{{- define "ottla.needsNodeUser" -}}
+{{- $internal := (include "ottla.protocols" . | fromYaml).internal }}
+{{- if and (eq (include "ottla.voters" .) "1") (hasPrefix "SASL" $internal) }}true{{ end }}
+{{- end }}
+
 {{/* Broker keys that `config` may override. */}}
 {{- define "ottla.defaultSettings" -}}
 default.replication.factor: {{ min 3 (include "ottla.replicas" .) }}
@@ -88,6 +117,19 @@ ottla.shards: 2 # not one for each CPU of a large machine
 {{- end }}
 {{- if .Values.sasl.enabled }}
 sasl.enabled.mechanisms: SCRAM-SHA-512
+{{- end }}
+{{- if include "ottla.needsNodeUser" . }}
+ottla.init.file: /etc/ottla/chart/node.yaml
+{{- end }}
+{{- /* Only a listener with an issuer may have OAUTHBEARER, or it would take unsigned tokens. */}}
+{{- $accounts := .Values.oauth.serviceAccounts.issuer }}
+{{- with .Values.oauth }}
+{{- $isExternal := and $.Values.external.enabled (hasPrefix "SASL" (include "ottla.protocols" $ | fromYaml).external) }}
+{{- range $name, $has := dict "client" (or .issuer $accounts) "console" (and .issuer $accounts) "external" (and .issuer $isExternal) }}
+{{- if $has }}
+listener.name.{{ $name }}.sasl.enabled.mechanisms: SCRAM-SHA-512,OAUTHBEARER
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 

@@ -63,8 +63,24 @@
     {{- fail "The values below restore need restore.enabled." }}
   {{- end }}
 {{- end }}
+{{- range $name, $one := dict "oauth" (omit $v.oauth "serviceAccounts") "oauth.serviceAccounts" $v.oauth.serviceAccounts }}
+  {{- if and (not $one.issuer) (compact (values $one)) }}
+    {{- fail (printf "The values below %s need %s.issuer." $name $name) }}
+  {{- end }}
+  {{- if and $one.issuer (not (and $v.sasl.enabled (hasPrefix "SASL" $protocols.client))) }}
+    {{- fail (printf "%s needs sasl.enabled, and SASL on the client listener." $name) }}
+  {{- end }}
+{{- end }}
+{{- if and $v.oauth.issuer (not $v.oauth.audience) }}{{ fail "oauth.issuer needs oauth.audience." }}{{ end }}
 {{- range $v.users }}
   {{- if not $v.sasl.enabled }}{{ fail "users needs sasl.enabled." }}{{ end }}
+  {{- if ne 1 (list .name .group .subject | compact | len) }}
+    {{- fail "An entry of users needs one of name, group and subject." }}
+  {{- end }}
+  {{- if and .group (not $v.oauth.groupsClaim) }}{{ fail "A group in users needs oauth.groupsClaim." }}{{ end }}
+  {{- if and .subject (not $v.oauth.issuer) (not $v.oauth.serviceAccounts.issuer) }}
+    {{- fail "A subject in users needs oauth.issuer or oauth.serviceAccounts.issuer." }}
+  {{- end }}
   {{- if has .name (list "node" "admin") }}
     {{- fail "The users node and admin are built in; remove them from users." }}
   {{- end }}

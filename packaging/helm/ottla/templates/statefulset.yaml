@@ -131,6 +131,9 @@ spec:
           volumeMounts:
             {{- include "ottla.mounts" . | nindent 12 }}
             - {name: data, mountPath: /data}
+            {{- if .Values.oauth.serviceAccounts.issuer }}
+            - {name: api, mountPath: /etc/ottla/api, readOnly: true}
+            {{- end }}
             {{- if .Values.storage.journal.size }}
             - {name: journal, mountPath: /journal}
             {{- end }}
@@ -142,7 +145,7 @@ spec:
       volumes:
         - {name: chart, configMap: {name: {{ $name }}}}
         {{- include "ottla.volumes" . | nindent 8 }}
-        {{- if .Values.rack.enabled }}
+        {{- if or .Values.rack.enabled .Values.oauth.serviceAccounts.issuer }}
         - name: api
           projected:
             sources:
