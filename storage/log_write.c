@@ -551,10 +551,14 @@ static struct log_content *first_due(struct log_shard *shard, struct list *logs,
     return content != NULL && content->dirty_since_ms + wait_ms <= shard->now_ms ? content : NULL;
 }
 
-/* A write past the page cache holds up the journal's on the same disk: those are to be few. */
+/* A write past the page cache holds up the journal's on the same disk: those are to be few. A
+ * load that is spread over many logs would cost many small writes, so logs with readers gather
+ * too. */
 static bool may_gather(const struct partition_log *log)
 {
-    return patience(log) > 1 && log->content->directory_made && !wants_job(log->content)
+    bool is_spread = log->shard->unwritten_bytes > log->shard->settings.write_after_bytes;
+    return (patience(log) > 1 || is_spread) && log->content->directory_made
+        && !wants_job(log->content)
         && log->settings->flush_ms == INT64_MAX && log->settings->flush_messages == INT64_MAX;
 }
 
