@@ -222,8 +222,12 @@ static void tick_leader(struct raft *raft, bool is_watched)
     raft_rest_tick(raft, is_watched);
     raft_transfer_tick(raft);
     check_quorum(raft);
-    if (raft->role == RAFT_LEADER && ++raft->heartbeat_elapsed >= raft->limits->heartbeat_ticks) {
-        raft_spares_end(raft);
+    if (raft->role != RAFT_LEADER) {
+        return;
+    }
+    bool is_round = ++raft->heartbeat_elapsed >= raft->limits->heartbeat_ticks;
+    raft_spares_tick(raft, is_round);
+    if (is_round) {
         raft_send_heartbeats(raft);
     }
 }
@@ -308,6 +312,7 @@ static enum raft_result handle(struct raft *raft, const struct raft_event *event
     case RAFT_EVENT_MESSAGE:
         return handle_message(raft, event->message);
     case RAFT_EVENT_PROPOSE:
+        raft->is_caller_busy = event->propose.is_busy && raft->limits->busy_commits > 0;
         return raft_propose(raft, event->propose.payloads, event->propose.count,
                             event->propose.at_once);
     case RAFT_EVENT_PERSISTED:

@@ -178,6 +178,7 @@ struct raft_event {
             const struct slice *payloads;
             size_t count;
             bool at_once; /* for spares too: more copies are wanted than commit it */
+            bool is_busy; /* the caller's groups commit often: spares may wait for the next tick */
         } propose;
         struct {
             /* PERSISTED: the `term` and `last` of the RAFT_ACTION_APPEND that is durable now. */
@@ -438,6 +439,8 @@ uint64_t raft_unclean_term(const struct raft *raft);
 bool raft_may_lack_tail(const struct raft *raft);
 /* Leader: whether too many of its voters may have lacked a tail, so that commits may be undone. */
 bool raft_election_may_have_lost(const struct raft *raft);
+/* Whether it still needs the LINGERED that it asked for. A needless one does no harm. */
+bool raft_lingers(const struct raft *raft);
 /* Memory that the group holds, without payloads. */
 size_t raft_memory_bytes(const struct raft *raft);
 

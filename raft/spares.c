@@ -7,9 +7,24 @@
  * falls back, a spare steps in one linger later and takes its place. At each round of the heartbeat
  * timer all begin level again, for busy_commits commits, so that the quickest are found.
  *
+ * Many quiet groups cost as much as one busy group. So while the caller is busy, spares stay for
+ * KEPT_ROUNDS rounds, and an entry that has committed waits for the next tick.
+ *
  * This decides only when a message leaves; nothing that is promised hangs on it.
  */
 #include "raft/state.h"
+
+enum { KEPT_ROUNDS = 16 };
+
+static bool waits_for_tick(const struct raft *raft)
+{
+    return raft->is_caller_busy && raft->commit == raft_window_last(&raft->window);
+}
+
+bool raft_lingers(const struct raft *raft)
+{
+    return raft->lingers;
+}
 
 bool raft_spare_waits(struct raft *raft, const struct raft_peer *peer, uint64_t end)
 {
@@ -19,7 +34,7 @@ bool raft_spare_waits(struct raft *raft, const struct raft_peer *peer, uint64_t 
         raft_window_bytes(&raft->window, peer->next - 1, end) >= limits->message_bytes / 2) {
         return false;
     }
-    if (!raft->lingers) {
+    if (!raft->lingers && !waits_for_tick(raft)) {
         raft->lingers = true;
         raft_emit(raft, RAFT_ACTION_LINGER);
     }
@@ -32,7 +47,9 @@ void raft_spares_count(struct raft *raft)
     if (raft->commits < raft->limits->busy_commits) {
         raft->commits++;
     }
-    bool is_busy = raft->commits > 0 && raft->commits == raft->limits->busy_commits;
+    bool is_busy =
+        raft->is_caller_busy || (raft->commits > 0 && raft->commits == raft->limits->busy_commits);
+    raft->lingers = raft->lingers && !waits_for_tick(raft);
     for (uint32_t i = 0; i < raft->peer_count; i++) {
         raft->peers[i].spare = is_busy && raft->peers[i].match < raft->commit;
     }
@@ -42,7 +59,7 @@ static void send_what_waits(struct raft *raft)
 {
     assert(raft->role == RAFT_LEADER);
     raft->due = raft_window_last(&raft->window);
-    for (uint32_t i = 0; i < raft->peer_count && raft->lingers; i++) {
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
         if (raft->peers[i].state == RAFT_PEER_REPLICATE) {
             raft_send_append(raft, &raft->peers[i], false);
         }
@@ -51,14 +68,24 @@ static void send_what_waits(struct raft *raft)
 
 void raft_spares_lingered(struct raft *raft)
 {
-    if (raft->role == RAFT_LEADER) {
+    if (raft->role == RAFT_LEADER && raft->lingers) {
         send_what_waits(raft);
     }
     raft->lingers = false;
 }
 
+void raft_spares_tick(struct raft *raft, bool is_round)
+{
+    if (is_round && (!raft->is_caller_busy || ++raft->spare_rounds >= KEPT_ROUNDS)) {
+        raft_spares_end(raft);
+    } else if (is_round || !raft->lingers) {
+        send_what_waits(raft);
+    }
+}
+
 void raft_spares_end(struct raft *raft)
 {
+    raft->spare_rounds = 0;
     raft->commits = 0;
     for (uint32_t i = 0; i < raft->peer_count; i++) {
         raft->peers[i].spare = false;

@@ -110,6 +110,8 @@ struct raft {
     bool next_in_line; /* follower of a lost leader: second to stand, and the first needs it */
     uint8_t commits; /* leader: since all peers began level, up to busy_commits */
     bool lingers; /* LINGERED is to come */
+    bool is_caller_busy;  /* at the latest proposal */
+    uint8_t spare_rounds; /* leader: heartbeat rounds since all peers began level */
     bool uses_grant; /* candidate: it leads alone once its vote is durable */
     bool may_have_lost; /* leader: raft_election_may_have_lost */
     bool vote_sent; /* candidate: own vote is durable and the requests are out */
@@ -219,6 +221,8 @@ bool raft_spare_waits(struct raft *raft, const struct raft_peer *peer, uint64_t 
 void raft_spares_count(struct raft *raft);
 /* The event LINGERED, in any role. */
 void raft_spares_lingered(struct raft *raft);
+/* A tick of the leader; `is_round`: its heartbeats follow. */
+void raft_spares_tick(struct raft *raft, bool is_round);
 /* Nobody is a spare any more, and what waits leaves. */
 void raft_spares_end(struct raft *raft);
 

@@ -268,6 +268,9 @@ static enum raft_result step(struct group *group, const struct raft_event *event
         }
         send_out(group, action);
     }
+    if (!raft_lingers(group->raft)) {
+        linger_leave(group);
+    }
     for (size_t i = 0; i < actions->count; i++) {
         carry_out(group, &actions->list[i]);
     }
@@ -308,6 +311,7 @@ enum raft_result group_propose(struct group *group, struct slice payload,
                                .propose = {.payloads = &payload,
                                            .count = 1,
                                            .at_once = proposal->copies > 0}};
+    event.propose.is_busy = group_is_replicated(group) && linger_count(group, payload.length);
     uint64_t index = 0;
     enum raft_result result = step(group, &event, &index);
     if (result != RAFT_OK) {

@@ -75,6 +75,7 @@ struct group {
     void *machine_state;
     struct group_ticks ticks;
     struct list_link lingering;       /* in the shard's groups with entries for spares (linger.h) */
+    uint64_t lingering_since_ms;
     struct in_sync *in_sync;          /* of the replicas, while it is led here (in_sync.h) */
     uint32_t steps;                   /* nested ones under way */
     uint64_t window_bytes;            /* counted in the shard's */

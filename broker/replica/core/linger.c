@@ -4,16 +4,44 @@
 #include <assert.h>
 
 #include "broker/replica/core/shard_replicas.h"
+#include "io/clock.h"
+
+enum { PERIOD_MS = 100, BUSY_ENTRIES = 8, WINDOW_SHARE = 4 };
 
 static void lingered(struct shard_timer *timer)
 {
     struct lingering *linger = container_of(timer, struct lingering, timer);
+    uint64_t now_ms = clock_monotonic_ms();
     struct list_link *link;
-    while ((link = list_pop_front(&linger->groups)) != NULL) {
+    while ((link = list_first(&linger->groups)) != NULL) {
         struct group *group = container_of(link, struct group, lingering);
         assert(!group->closed);
+        if (linger->is_busy && now_ms < group->lingering_since_ms + linger->wait_ms) {
+            shard_timer_set(group->shard, timer,
+                            group->lingering_since_ms + linger->wait_ms - now_ms);
+            return;
+        }
+        list_remove(link);
         group_step(group, &(struct raft_event){.kind = RAFT_EVENT_LINGERED});
     }
+}
+
+bool linger_count(struct group *group, size_t bytes)
+{
+    struct replicas *replicas = group->shard->replicas;
+    struct lingering *linger = &replicas->linger;
+    uint64_t now_ms = clock_monotonic_ms();
+    if (now_ms >= linger->period_end_ms) {
+        linger->is_busy =
+            linger->period_entries >= BUSY_ENTRIES && now_ms < linger->period_end_ms + PERIOD_MS &&
+            linger->period_bytes <= replicas->window_max_bytes / WINDOW_SHARE;
+        linger->period_end_ms = now_ms + PERIOD_MS;
+        linger->period_entries = linger->period_bytes = 0;
+    }
+    linger->period_entries++;
+    linger->period_bytes += bytes;
+    linger->is_busy &= linger->period_bytes <= replicas->window_max_bytes / WINDOW_SHARE;
+    return linger->is_busy;
 }
 
 void linger_init(struct lingering *linger, uint32_t wait_ms)
@@ -25,10 +53,11 @@ void linger_init(struct lingering *linger, uint32_t wait_ms)
 void linger_begin(struct group *group)
 {
     struct lingering *linger = &group->shard->replicas->linger;
-    assert(linger->wait_ms > 0 && !list_contains(&group->lingering));
-    if (group->closed) {
+    assert(linger->wait_ms > 0);
+    if (group->closed || list_contains(&group->lingering)) {
         return;
     }
+    group->lingering_since_ms = clock_monotonic_ms();
     if (list_is_empty(&linger->groups)) {
         shard_timer_set(group->shard, &linger->timer, linger->wait_ms);
     }

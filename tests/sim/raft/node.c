@@ -192,6 +192,7 @@ enum raft_result node_propose(struct cluster *cluster, struct node *node, uint32
     struct raft_event event = {.kind = RAFT_EVENT_PROPOSE};
     event.propose.payloads = payloads;
     event.propose.count = count;
+    event.propose.is_busy = node->id % 2 == 0;
     enum raft_result result = step(cluster, node, &event);
     for (uint32_t i = 0; i < count; i++) {
         block_unref(payloads[i].block);

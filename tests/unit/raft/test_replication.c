@@ -197,6 +197,72 @@ START_TEST(all_begin_level_with_the_heartbeat_timer)
 }
 END_TEST
 
+static void propose_busily(struct node *node)
+{
+    static const struct slice empty;
+    const struct raft_event event = {.kind = RAFT_EVENT_PROPOSE,
+                                     .propose = {.payloads = &empty, .count = 1, .is_busy = true}};
+    node_step(node, event);
+}
+
+/* A quiet group of a busy caller, whose second entry waits for node 3. */
+static void open_among_busy(struct node *node)
+{
+    static struct raft_limits limits;
+    limits = raft_limits_default;
+    limits.busy_commits = 4;
+    open_leader(node, &limits);
+    propose_busily(node);
+    commit_with(node, 2, 1);
+    answer(node, 3, 1);
+    propose_busily(node);
+    ck_assert(sends(node, 2, 2, 2) && node_sent(node, RAFT_APPEND, 3) == NULL);
+    ck_assert(raft_lingers(node->raft));
+}
+
+START_TEST(a_committed_entry_of_a_busy_caller_waits_for_the_tick)
+{
+    struct node node;
+    open_among_busy(&node);
+    commit_with(&node, 2, 2);
+    ck_assert(!raft_lingers(node.raft));
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_LINGERED});
+    ck_assert_ptr_null(node_sent(&node, RAFT_APPEND, 3));
+    node_tick(&node);
+    ck_assert(sends(&node, 3, 2, 2));
+    node_close(&node);
+}
+END_TEST
+
+START_TEST(a_late_commit_of_a_busy_caller_waits_only_for_the_linger)
+{
+    struct node node;
+    open_among_busy(&node);
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_LINGERED});
+    ck_assert(sends(&node, 3, 2, 2));
+    node_close(&node);
+}
+END_TEST
+
+START_TEST(the_spares_of_a_busy_caller_are_chosen_again_now_and_then)
+{
+    struct node node;
+    int level_rounds = 0;
+    open_among_busy(&node);
+    for (uint64_t index = 2; index < 2 + 32; index++) {
+        commit_with(&node, 2, index);
+        for (uint32_t i = 0; i < raft_limits_default.heartbeat_ticks; i++) {
+            node_tick(&node);
+        }
+        answer(&node, 3, index);
+        propose_busily(&node);
+        level_rounds += sends(&node, 3, index + 1, index + 1);
+    }
+    ck_assert_int_eq(level_rounds, 2);
+    node_close(&node);
+}
+END_TEST
+
 static const struct raft_member without_two[] = {{1, RAFT_VOTER}, {3, RAFT_VOTER}};
 static const struct slice nothing;
 static const struct raft_event needs_three[] = {
@@ -380,6 +446,9 @@ int main(void)
     tcase_add_test(tests, a_spare_takes_the_place_of_a_peer_that_falls_back);
     tcase_add_test(tests, nobody_is_a_spare_while_the_leaders_disk_is_behind);
     tcase_add_test(tests, all_begin_level_with_the_heartbeat_timer);
+    tcase_add_test(tests, a_committed_entry_of_a_busy_caller_waits_for_the_tick);
+    tcase_add_test(tests, a_late_commit_of_a_busy_caller_waits_only_for_the_linger);
+    tcase_add_test(tests, the_spares_of_a_busy_caller_are_chosen_again_now_and_then);
     tcase_add_loop_test(tests, a_spare_that_is_needed_gets_everything_at_once, 0,
                         sizeof needs_three / sizeof *needs_three);
     tcase_add_test(tests, entries_of_all_messages_stay_valid_while_the_list_grows);

@@ -126,12 +126,15 @@ static void check_proposal(const struct group *group, struct view payload)
                   " to a batch behind %" PRId64, group->id, offset, end);
 }
 
-/* A peer that has nothing to do gets what it lacks at once, or by a timer that runs. */
+/* A peer that has nothing to do gets what it lacks at once, or by a timer that runs. If that has
+ * committed, the next tick will do. */
 static void check_lingering(const struct group *group)
 {
     size_t count;
     const struct raft_member *members = raft_members(group->raft, &count);
     bool is_timed = list_contains(&group->lingering) && group->shard->replicas->linger.timer.set;
+    is_timed |= raft_commit_index(group->raft) == raft_last_index(group->raft) &&
+                list_contains(&group->ticks.link);
     for (size_t i = 0; i < count && !is_timed; i++) {
         struct raft_peer_info peer;
         bool is_idle = raft_peer_info(group->raft, members[i].id, &peer) &&
