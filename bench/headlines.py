@@ -70,6 +70,19 @@ COSTS = [
     Headline(READER, "big-12", "consume_cpu_s_per_gb", COST),
     Headline(READERS, "readers-10", "consume_cpu_s_per_gb", COST),
 ]
+PRODUCTION = [
+    *(
+        Headline(f"one broker, {rate:,} records/s", f"production-one-{rate}", metric, unit)
+        for rate in (1000, 5000, 20000)
+        for metric, unit in (
+            ("publish_p50_ms", "publish p50, ms"),
+            ("publish_p99_ms", "publish p99, ms"),
+            ("end_to_end_p99_ms", "end-to-end p99, ms"),
+            ("broker_cores", "cores"),
+        )
+    ),
+    Headline("one broker, p99 of 100 ms", "production-one-max", "records_per_s", RATE),
+]
 WRITTEN = "bytes written a byte"
 OTHERS = [
     *(Headline(label, name, "disk_bytes_per_byte", WRITTEN) for name, label in SUSTAINED.items()),
