@@ -1,5 +1,5 @@
 /* The batches of a schedule log: pages of waiting records, and the state that lists their runs.
- * docs/internals/storage.md has the layout. */
+ * docs/internals/formats.md has the layout. */
 #ifndef OTTLA_STORAGE_DELAY_SCHEDULE_FORMAT_H
 #define OTTLA_STORAGE_DELAY_SCHEDULE_FORMAT_H
 

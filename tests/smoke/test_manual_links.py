@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The manual's links lead somewhere, and the README leads to every page."""
+"""The manual's links lead somewhere, and its index leads to every page."""
 
 import os
 import re
@@ -38,8 +38,9 @@ def test_every_link_has_its_target():
     assert len(found) > 100 and not broken, broken
 
 
-def test_the_readme_lists_every_page():
-    missing = {*ROOT.glob("docs/*.md")} - {path for path, _ in links(ROOT / "README.md")}
+def test_the_index_lists_every_page():
+    index = ROOT / "docs/README.md"
+    missing = {*ROOT.glob("docs/**/*.md")} - {index, *(path for path, _ in links(index))}
     assert not missing, missing
 
 

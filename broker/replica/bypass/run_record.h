@@ -1,4 +1,4 @@
-/* The journal's records of placed batches; docs/internals/storage.md has their layouts. */
+/* The journal's records of placed batches; docs/internals/formats.md has their layouts. */
 #ifndef OTTLA_BROKER_REPLICA_BYPASS_RUN_RECORD_H
 #define OTTLA_BROKER_REPLICA_BYPASS_RUN_RECORD_H
 

@@ -1,4 +1,4 @@
-/* The layout is in docs/internals/storage.md. */
+/* The layout is in docs/internals/formats.md. */
 #include "broker/replica/delay/multi_entry.h"
 
 #include <assert.h>
