@@ -128,6 +128,12 @@ def test_the_archive_has_the_examples_that_its_tutorial_links_to():
     assert (manual / "examples/python/produce.py").is_file()
 
 
+def test_the_manual_is_a_site():
+    with tarfile.open(artifact("*-manual.tar.gz")) as archive:
+        names = {name.partition("/")[2] for name in archive.getnames()}
+    assert {"index.html", "tutorial.html", "internals/formats.html", "console.png"} <= names
+
+
 def test_checksums_notices_and_sboms_cover_everything():
     command = ["sha256sum", "--check", "--strict", artifact("SHA256SUMS")]
     checked = subprocess.check_output(command, cwd=dist.FOLDER, text=True)

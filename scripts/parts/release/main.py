@@ -18,6 +18,7 @@ from typing import NamedTuple
 
 import components
 import image
+import manual
 import packages
 import program
 import wrappers
@@ -42,6 +43,7 @@ STEPS = {
     "maven": Step(wrappers.package("java"), "the JUnit and Spring artifacts", JAVA),
     "npm": Step(wrappers.package("node"), "the npm package"),
     "chart": Step(packages.chart, "the Helm chart", needs_program=False),
+    "manual": Step(manual.archive, "the manual as a site", needs_program=False),
 }
 FOR_ALL = "ca-certificates git python3-venv"
 FOR_PROGRAM = "ccache dpkg-dev esbuild libseccomp2 make meson ninja-build pkg-config"
