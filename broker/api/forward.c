@@ -145,8 +145,8 @@ static struct request_sender read_sender(const struct request *request)
 {
     const struct peer_forward_request *message = request->message;
     const struct authorizer *authorizer = request->home->broker->authorizer;
-    struct request_sender sender = {{message->user, message->address, message->is_delegated, message->groups},
-                                    ACL_POLICY_DENY};
+    struct request_sender sender = {
+        {message->user, message->address, message->is_delegated, message->groups}, ACL_POLICY_DENY};
     assert(request->connection->peer != NULL); /* only a node may name a principal */
     if (authorizer != NULL) {
         sender.policy = authorizer_policy(authorizer, &sender.principal);

@@ -577,8 +577,9 @@ static void request_received(struct evhttp_request *request, void *argument)
     list_remove(&connection->link);
     list_push_back(&connections->all, &connection->link);
     evhttp_request_set_on_complete_cb(request, response_sent, connection);
-    prepare_response(connection, request, has_unread_body(request));
-    if (has_long_headers(request)) {
+    bool is_long = has_long_headers(request);
+    prepare_response(connection, request, is_long || has_unread_body(request));
+    if (is_long) {
         http_respond_error(request, HTTP_BADREQUEST, "The headers may have at most 16 KiB.");
     } else if (connection->head.body_length != 0 && connections->min_deferred_bytes > 0) {
         http_respond_error(request, HTTP_ENTITYTOOLARGE, "A body may have at most 1 MiB.");

@@ -204,14 +204,6 @@ void connection_authenticated(struct connection *connection, struct view princip
     connection->principal = principal.data != NULL ? view_copy_text(principal) : NULL;
 }
 
-void connection_set_groups(struct connection *connection, struct view groups)
-{
-    static _Atomic uint64_t last_id;
-    block_unref(connection->groups);
-    connection->groups = groups.length > 0 ? block_copy(groups) : NULL;
-    connection->groups_id = groups.length > 0 ? ++last_id : 0;
-}
-
 void connection_becomes_peer(struct connection *connection, struct liveness_node *node,
                              struct shard *home)
 {

@@ -69,7 +69,7 @@ def read_keys(root, rows):
         for path in (root / folder).rglob("*.c")
     )
     for row in rows:
-        if row["name"].startswith("sasl.") or row["scope"].startswith("quota-"):
+        if row["name"].startswith(("sasl.", "ottla.oauth.")) or row["scope"].startswith("quota-"):
             read |= {enum_name(row)} if re.search(rf'"{row["name"]}"[,)]', by_name) else set()
         if row["scope"] in ("topic", "group") and enum_name(row) in read:
             names = re.split(r"[,*]", row["broker_synonyms"])
