@@ -15,7 +15,7 @@ static const json_t *find_claim(const json_t *claims, const char *path)
     for (size_t at = 0, total = strlen(path); found != NULL && at < total;) {
         const json_t *object = found;
         char *dot;
-        memcpy(copy, path, total);
+        memcpy(copy, path, total + 1);
         while ((found = json_object_get(object, copy + at)) == NULL &&
                (dot = strrchr(copy + at, '.')) != NULL) {
             *dot = '\0';

@@ -209,11 +209,10 @@ void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
     } else if (http_is_for_api(request) && !atomic_load(&gate->broker->serving)) {
         /* The SCRAM users are not loaded yet, and clients do not retry after 401. */
         http_respond_error(request, HTTP_SERVUNAVAIL, "The node is starting or stopping.");
-    } else if (sign_on_is_path(request)) {
-        admit(gate, request, VIEW_LITERAL("ANONYMOUS"), NULL);
-    } else if ((http_is_for_api(request) ? gate->api.sasl : gate->security.sasl) != NULL) {
+    } else if (!sign_on_is_path(request) &&
+               (http_is_for_api(request) ? gate->api.sasl : gate->security.sasl) != NULL) {
         log_in_by_header(gate, request, origin.address);
-    } else if (has_certificate) {
+    } else if (!sign_on_is_path(request) && has_certificate) {
         log_in_by_subject(gate, request, origin.address,
                           subject.length > 0 ? buffer_view(&subject) : VIEW_EMPTY);
     } else {

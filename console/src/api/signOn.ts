@@ -52,7 +52,7 @@ export async function startSignOn(): Promise<void> {
 }
 
 async function redeem(query: URLSearchParams, attempt: Attempt | null): Promise<void> {
-  if (attempt === null || attempt.state !== query.get("state")) {
+  if (attempt?.state !== query.get("state")) {
     throw new Error("this tab has not started it");
   }
   if (query.has("error")) {
