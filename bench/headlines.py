@@ -83,6 +83,12 @@ PRODUCTION = [
     ),
     Headline("one broker, p99 of 100 ms", "production-one-max", "records_per_s", RATE),
 ]
+PRODUCTION += [
+    Headline(
+        one.label + ", Kafka starved", one.scenario, one.metric + "_vs_starved_kafka", one.unit
+    )
+    for one in PRODUCTION
+]
 WRITTEN = "bytes written a byte"
 OTHERS = [
     *(Headline(label, name, "disk_bytes_per_byte", WRITTEN) for name, label in SUSTAINED.items()),
