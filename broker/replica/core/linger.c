@@ -6,7 +6,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "io/clock.h"
 
-enum { PERIOD_MS = 100, BUSY_ENTRIES = 8, WINDOW_SHARE = 4 };
+enum { PERIOD_MS = 100, BUSY_ENTRIES = 8, MAX_ENTRIES = 256, WINDOW_SHARE = 4 };
 
 static void lingered(struct shard_timer *timer)
 {
@@ -26,21 +26,27 @@ static void lingered(struct shard_timer *timer)
     }
 }
 
+/* More would reach a spare in bursts, and fill frames well enough within the linger time. */
+static bool can_wait(const struct replicas *replicas)
+{
+    return replicas->linger.period_entries <= MAX_ENTRIES &&
+           replicas->linger.period_bytes <= replicas->window_max_bytes / WINDOW_SHARE;
+}
+
 bool linger_count(struct group *group, size_t bytes)
 {
     struct replicas *replicas = group->shard->replicas;
     struct lingering *linger = &replicas->linger;
     uint64_t now_ms = clock_monotonic_ms();
     if (now_ms >= linger->period_end_ms) {
-        linger->is_busy =
-            linger->period_entries >= BUSY_ENTRIES && now_ms < linger->period_end_ms + PERIOD_MS &&
-            linger->period_bytes <= replicas->window_max_bytes / WINDOW_SHARE;
+        linger->is_busy = linger->period_entries >= BUSY_ENTRIES &&
+                          now_ms < linger->period_end_ms + PERIOD_MS && can_wait(replicas);
         linger->period_end_ms = now_ms + PERIOD_MS;
         linger->period_entries = linger->period_bytes = 0;
     }
     linger->period_entries++;
     linger->period_bytes += bytes;
-    linger->is_busy &= linger->period_bytes <= replicas->window_max_bytes / WINDOW_SHARE;
+    linger->is_busy &= can_wait(replicas);
     return linger->is_busy;
 }
 
