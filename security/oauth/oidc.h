@@ -15,7 +15,7 @@ struct oidc_call {
     bool is_unavailable;             /* the provider did not respond, so a later call may work */
 };
 
-/* Reads the keys ottla.http.oidc.*, and contacts nobody. Null on a failure. */
+/* Reads the keys ottla.http.oidc.*, without a request to the provider. Null on a failure. */
 struct oidc *oidc_open(const char *issuer, const struct sasl_settings *settings,
                        struct security_failure *failure);
 
