@@ -61,9 +61,7 @@ def join(client, group):
     return member
 
 
-def cache_after(cluster, durable, cached):
-    """The topic t with so many synced records, and then cached ones."""
-    write(cluster, b"durable", durable)
+def enable_caching(cluster):
     cluster.alter_configs(2, "t", {"write.caching": "true"})
     for node in cluster:  # each replica decides by its own metadata
         with cluster.connect(node) as client:
@@ -71,6 +69,12 @@ def cache_after(cluster, durable, cached):
                 "the config",
                 lambda: "true" in str(client.describe_configs(2, "t", ["write.caching"])),
             )
+
+
+def cache_after(cluster, durable, cached):
+    """The topic t with so many synced records, and then cached ones."""
+    write(cluster, b"durable", durable)
+    enable_caching(cluster)
     write(cluster, b"cached", cached)
 
 
@@ -257,17 +261,18 @@ def test_producers_whose_batches_were_lost_get_their_final_error_at_once():
         cluster.create_topic("t", 1, 3)
         partly, wholly = new_producers(cluster, 2)
         cluster.produce("t", 0, batch([b"v"], partly, 0))
-        cluster.alter_configs(2, "t", {"write.caching": "true"})
+        enable_caching(cluster)
         cluster.produce("t", 0, batch([b"v"], partly, 1))
         cluster.produce("t", 0, batch([b"v"], wholly, 0))
         cut_power(cluster)
-        (new,) = new_producers(cluster, 1)
         with at_leader(cluster) as client:
+            (new,) = new_producers(cluster, 1)  # an id from before the election counts as old
             errors = [
                 client.produce("t", 0, batch([b"v"], one, sequence))[0]
                 for one, sequence in ((partly, 2), (wholly, 1), (new, 1))
             ]
-        assert errors == [OUT_OF_ORDER_SEQUENCE, OUT_OF_ORDER_SEQUENCE, NOT_ENOUGH_REPLICAS]
+        expected = [OUT_OF_ORDER_SEQUENCE, OUT_OF_ORDER_SEQUENCE, NOT_ENOUGH_REPLICAS]
+        assert errors == expected, errors
 
 
 def test_a_producer_that_wrote_after_the_backup_goes_on_at_once():
