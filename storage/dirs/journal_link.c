@@ -246,7 +246,13 @@ enum status journal_link_release(struct journal_link *link)
 
 enum status journal_link_commit(struct journal_link *link)
 {
-    return write_file(link, link->home, JOURNAL_LOCATION_NAME, &link->stamp);
+    uint64_t began_ns = clock_monotonic_ns();
+    enum status status = write_file(link, link->home, JOURNAL_LOCATION_NAME, &link->stamp);
+    uint64_t took_ns = clock_monotonic_ns() - began_ns;
+    if (status == STATUS_OK && (link->fastest_write_ns == 0 || took_ns < link->fastest_write_ns)) {
+        link->fastest_write_ns = took_ns;
+    }
+    return status;
 }
 
 enum status journal_link_advance(struct journal_link *link, uint64_t sequence)

@@ -32,6 +32,7 @@ struct journal_link {
     char *path;     /* of the ring; equal to `home` at the end of a move back */
     bool is_orphan; /* only the location's path led there, and the data directory has a new path */
     struct file *lock;
+    uint64_t fastest_write_ns; /* of the location, which shows what a sync costs there; 0: none */
 };
 
 /* The folder of a data directory's journal below `root`. The caller frees it. */

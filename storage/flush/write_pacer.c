@@ -15,6 +15,12 @@ void write_pacer_note_journal(struct write_pacer *pacer)
     }
 }
 
+void write_pacer_note_replace(struct write_pacer *pacer, uint64_t fastest_ns)
+{
+    enum { TWO_SEEKS_NS = 10 * 1000 * 1000 };
+    atomic_store(&pacer->is_solid_state, fastest_ns < TWO_SEEKS_NS);
+}
+
 void write_pacer_hurry(struct write_pacer *pacer)
 {
     if (pacer != NULL) {
@@ -80,8 +86,10 @@ enum status write_pacer_write_back(struct write_pacer *pacer, struct file *file,
                                    uint64_t to)
 {
     if (write_pacer_has_own_disk(pacer)) {
-        from -= from % WRITE_PACER_PIECE_BYTES;
-        to -= to % WRITE_PACER_PIECE_BYTES;
+        uint64_t piece = atomic_load(&pacer->is_solid_state) ? WRITE_PACER_SOLID_PIECE_BYTES
+                                                             : WRITE_PACER_PIECE_BYTES;
+        from -= from % piece;
+        to -= to % piece;
         return from < to ? file_write_back(file, from, (size_t)(to - from), false) : STATUS_OK;
     }
     return write_pacer_is_pacing(pacer)

@@ -5,7 +5,9 @@
  * themselves, and wait for the device after each step. The later sync has little left to do.
  * Durability still rests on that sync alone. All functions may be called from any thread.
  *
- * With the journal on another device nothing yields, and the disk gets large pieces instead.
+ * With the journal on another device nothing yields. Writeback then starts for each piece of a log,
+ * or the disk would idle until a checkpoint, and the journal would fill during it. A disk that
+ * seeks gets large pieces.
  */
 #ifndef OTTLA_STORAGE_FLUSH_WRITE_PACER_H
 #define OTTLA_STORAGE_FLUSH_WRITE_PACER_H
@@ -24,6 +26,7 @@ struct file;
 struct write_pacer {
     size_t step_bytes; /* 0: nothing is paced */
     bool has_own_disk; /* the journal is elsewhere */
+    atomic_bool is_solid_state;
     _Atomic uint64_t journal_until_ms;
     _Atomic uint64_t hurry_until_ms;
     atomic_size_t started_bytes; /* since the last wait */
@@ -33,12 +36,16 @@ struct write_pacer {
 enum {
     WRITE_PACER_UNIT_BYTES = 64 * 1024, /* a log's last, incomplete unit is left to its sync */
     WRITE_PACER_PIECE_BYTES = 8 * 1024 * 1024, /* takes a hard disk seven times as long as a seek */
+    WRITE_PACER_SOLID_PIECE_BYTES = 256 * 1024, /* one operation of a cloud volume */
     WRITE_PACER_JOURNAL_MS = 1000,
     WRITE_PACER_HURRY_MS = 200,
 };
 
 /* The journal has written records: pace for WRITE_PACER_JOURNAL_MS. A null pacer is allowed. */
 void write_pacer_note_journal(struct write_pacer *pacer);
+
+/* The shortest time in which the disk has replaced a small file durably. */
+void write_pacer_note_replace(struct write_pacer *pacer, uint64_t fastest_ns);
 
 /* Producers will soon have to wait for background writes: do not pace for WRITE_PACER_HURRY_MS. A
  * null pacer is allowed. */

@@ -20,6 +20,7 @@ static enum status write_stamp(struct log_job *job)
 {
     const struct stamp_job *stamp = container_of(job, struct stamp_job, job);
     enum status status = journal_link_advance(stamp->dir->link, stamp->sequence);
+    write_pacer_note_replace(&stamp->dir->pacer, stamp->dir->link->fastest_write_ns);
     job->fatal = status != STATUS_NO_SPACE;
     return status;
 }

@@ -92,6 +92,20 @@ START_TEST(hurrying_suspends_the_pacing)
 }
 END_TEST
 
+START_TEST(a_disk_without_the_journal_gets_small_pieces_unless_it_seeks)
+{
+    enum { MS = 1000 * 1000, PIECE = WRITE_PACER_SOLID_PIECE_BYTES };
+    pacer.has_own_disk = true;
+    write_pacer_note_replace(&pacer, (uint64_t)2 * MS);
+    append(PIECE + 100);
+    ck_assert_uint_eq(seen.end, PIECE);
+    ck_assert_int_eq(seen.waits, 0);
+    write_pacer_note_replace(&pacer, (uint64_t)16 * MS);
+    append(PIECE);
+    ck_assert_uint_eq(seen.end, PIECE);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("write_pacer");
@@ -101,6 +115,7 @@ int main(void)
     tcase_add_test(tests, small_writes_add_up_to_steps);
     tcase_add_test(tests, nothing_is_paced_beside_an_idle_journal);
     tcase_add_test(tests, hurrying_suspends_the_pacing);
+    tcase_add_test(tests, a_disk_without_the_journal_gets_small_pieces_unless_it_seeks);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
