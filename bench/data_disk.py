@@ -11,7 +11,7 @@ import subprocess
 import time
 
 SECTOR_BYTES = 512
-READ_SECTORS, WRITTEN_SECTORS = 2, 6  # fields of the device's stat file
+READ_SECTORS, WRITTEN_SECTORS, DISCARDED_SECTORS = 2, 6, 13  # fields of the device's stat file
 PROBE_WRITE_BYTES, PROBE_S = 16 << 20, 1.0
 QUIET_S, QUIET_BYTES, SETTLE_LIMIT_S = 0.3, 1 << 20, 10.0
 
@@ -35,21 +35,23 @@ class DataDisk:
     def written_bytes(self) -> float:
         return self.counter(WRITTEN_SECTORS)
 
+    def changed_bytes(self) -> float:
+        return self.written_bytes() + self.counter(DISCARDED_SECTORS)
+
     def sync(self) -> None:
         """Writes back the file system's dirty pages, so that they do not disturb the next run."""
         subprocess.run(["sync", "--file-system", self.directory], check=True)
 
     def settle(self) -> float:
-        """Syncs until the brokers' deferred writes have ended; returns written_bytes()."""
+        """Syncs until the brokers' deferred writes and deletions end; returns written_bytes()."""
         deadline = time.monotonic() + SETTLE_LIMIT_S
         self.sync()
         while True:
-            before = self.written_bytes()
+            before = self.changed_bytes()
             time.sleep(QUIET_S)
             self.sync()
-            after = self.written_bytes()
-            if not after - before > QUIET_BYTES or time.monotonic() > deadline:
-                return after
+            if not self.changed_bytes() - before > QUIET_BYTES or time.monotonic() > deadline:
+                return self.written_bytes()
 
     def amplification(self, written_before: float, produced_bytes: float) -> dict[str, float]:
         """The metric of bytes written for each byte produced, deferred writes included."""

@@ -31,6 +31,9 @@ SHAPES = {       # how librdkafka batches, how many records, how often they are 
     "one": dict(load=dict(batch_records=1, linger_ms=0, in_flight=5), records=100000, passes=10),
 }
 
+# By default a run's files go a minute later, and their discards stall a later run's syncs.
+PROMPT_DELETION = "log.segment.delete.delay.ms=0"
+
 
 def parser(description, scenarios, has_sync=False):
     p = argparse.ArgumentParser(description=description)
@@ -108,9 +111,9 @@ class Setting:
 
     def __enter__(self):
         end_on_sigterm()
+        os.environ["KAFKA_EXTRA"] = PROMPT_DELETION + ";" + os.environ.get("KAFKA_EXTRA", "")
         if getattr(self.options, "sync", None) == "both":
-            os.environ["KAFKA_EXTRA"] = (
-                os.environ.get("KAFKA_EXTRA", "") + ";log.flush.interval.messages=1")
+            os.environ["KAFKA_EXTRA"] += ";log.flush.interval.messages=1"
         if profiles.is_simulated(self.options):
             print("# These figures are%s." % profiles.label(self.options).replace("-", " "))
         self.home = tempfile.mkdtemp(prefix="ottla-bench-", dir=self.options.dir)
@@ -144,7 +147,7 @@ class Setting:
 
     def ottla(self, directory="ottla", overrides=()):
         return self.own(Ottla(os.path.join(self.home, directory), self.binary(),
-                              [*overrides, *self.overrides()]))
+                              [PROMPT_DELETION, *overrides, *self.overrides()]))
 
     def kafka(self):
         return self.own(Kafka(os.path.join(self.home, "kafka"), kafka_cache()))
