@@ -73,7 +73,7 @@ COSTS = [
 PRODUCTION = [
     *(
         Headline(f"one broker, {rate:,} records/s", f"production-one-{rate}", metric, unit)
-        for rate in (1000, 5000, 20000)
+        for rate in (250, 1000, 5000, 20000)
         for metric, unit in (
             ("publish_p50_ms", "publish p50, ms"),
             ("publish_p99_ms", "publish p99, ms"),
