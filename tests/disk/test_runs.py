@@ -83,8 +83,9 @@ def test_small_batches_bypass_the_journal_only_under_load():
                 check_flood(client, partition, count)
 
 
-@cases.tag("slow")
+@cases.tag("realtime")
 def test_followers_write_small_batches_once():
+    """A run lingers for 2 ms, so the client needs a core to keep three disks under load."""
     with three() as cluster:
         cluster.create_topic("t", PARTITIONS, 3)
         ports = [cluster[cluster.wait_leader("t", p)].port for p in range(PARTITIONS)]
