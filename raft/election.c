@@ -349,12 +349,18 @@ static void vote(struct raft *raft, int32_t candidate)
     raft_reset_timer(raft);
 }
 
-/* Someone asks although a leader lives: it may have missed that, so the leader shows itself. */
+/* Someone asks although a leader lives: it may have missed that, so the leader shows itself.
+ * A removed replica wakes no follower: it may not know the leader, which would then stay quiesced
+ * while that follower's timer runs out. */
 static void defend_lease(struct raft *raft, const struct raft_message *request)
 {
+    bool is_member =
+        raft_members_flags(raft->active.members, raft->active.count, request->from) != 0;
     raft_reason(raft, "a leader was heard lately");
-    raft_wake(raft);
-    if (raft->role == RAFT_LEADER && raft_find_peer(raft, request->from) != NULL) {
+    if (is_member || raft->role == RAFT_LEADER) {
+        raft_wake(raft);
+    }
+    if (is_member && raft->role == RAFT_LEADER) {
         raft_send_heartbeats(raft);
     }
 }

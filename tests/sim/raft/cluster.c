@@ -261,6 +261,9 @@ static void leave_behind(struct cluster *cluster)
 {
     run_ticks(cluster, IDLE_TICKS);
     struct node *leader = cluster_leader(cluster);
+    if (leader == NULL) {
+        check_fail(cluster, "liveness: the idle group has lost its leader");
+    }
     size_t count;
     const struct raft_member *members = raft_members(leader->raft, &count);
     uint32_t which = rng_below(&cluster->rng, (uint32_t)count);
