@@ -70,6 +70,14 @@ static bool may_begin(const struct broker *broker)
     return is_first && is_voter(broker) && !is_recovered;
 }
 
+/* The only voter has lost its journal, but not its cluster. */
+static bool has_past(const struct metadata_log *log)
+{
+    const struct partition_log *records = partition_log_of(group_partition(log->group, 0));
+    return log->broker->voter_count == 1 && (atomic_load(&log->broker->keeps_metadata) ||
+                                             (records != NULL && partition_log_end(records) > 0));
+}
+
 static bool complete(struct broker *broker)
 {
     enum status status = log_dir_complete(broker->log_dir);
@@ -86,7 +94,9 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
     struct broker *broker = log->broker;
     struct answers answers = count_answers(broker);
     bool is_late = now_ms - log->first_start_ms >= WAIT_FOR_ALL_MS;
-    if (answers.kept > 0 || any_keeps(broker)) {
+    if (has_past(log)) {
+        log->first_start = FIRST_START_OVER;
+    } else if (answers.kept > 0 || any_keeps(broker)) {
         log_warn("cluster", "The %s is empty, but the cluster already exists. This "
                  "node recovers from the other nodes and does not vote until it has caught up.",
                  broker->dirs[METADATA_DIR].has_lost_journal ? "journal" : "data directory");

@@ -10,7 +10,8 @@ import signal
 import sys
 from pathlib import Path
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "cluster")]
 
 import cases
 import exporting
@@ -23,6 +24,7 @@ from cluster import Cluster
 from commands import run_ottla
 from faulty import Faulty
 from log_dirs import SMALL
+from test_quorum import add_voter, growing_cluster, wait_members
 
 DIRS, LOST = "ottla.journal.dirs", "ottla.journal.lost.ids"
 LARGE = Tail(bytes(500_001))
@@ -323,8 +325,8 @@ def test_an_export_has_the_records_of_the_journal():
 
 
 @contextlib.contextmanager
-def new_cluster(settings=None):
-    cluster = Cluster(3, SMALL | (settings or {}), kind=Faulty)
+def new_cluster(settings=None, make=Cluster):
+    cluster = make(3, SMALL | (settings or {}), kind=Faulty)
     for node in cluster:
         use(cluster[node], "fast")
         cluster[node].spawn()
@@ -367,6 +369,60 @@ def test_in_a_cluster_a_node_without_its_journal_recovers_from_the_others():
         assert "The metadata log of node 1" in rejection(cluster[1], *words)
         os.rename(cluster[1].root, cluster[1].root + ".away")
         assert "is missing" in rejection(cluster[1], *words, "--accept-loss")
+
+
+def start_without_leading(broker):
+    start = len(broker.log())
+    broker.spawn()
+    outcomes = "not registered yet|Registered as broker"
+    found = until("the registration", lambda: re.search(outcomes, broker.log()[start:]))
+    assert found[0] == "not registered yet", "it has elected itself"
+
+
+def test_the_only_voter_of_a_cluster_waits_for_a_recovery_without_its_journal():
+    with new_cluster(make=growing_cluster) as cluster:
+        voter = cluster[1]
+        cluster.create_on("later", [2, 3])
+        cluster.produce("later", 0, batch([b"kept"]))
+        cluster.kill(1)
+        shutil.rmtree(voter.root)
+        assert declare_lost(voter) == 1
+        for _ in range(2):  # it also waits after a crash
+            start_without_leading(voter)
+            cluster.kill(1)
+        assert "has lost its journal" in voter.log()
+        for node in (2, 3):
+            cluster.stop(node)
+        for folder in (voter.data_dir, voter.root):
+            shutil.rmtree(folder)
+        del voter.overrides[LOST]
+        words = ["--cluster-id", cluster.cluster_id, "--from", cluster[2].data_dir, "--accept-loss"]
+        run_ottla("recover", *words, *voter.command()[2:])
+        cluster.start_all()
+        assert values(cluster[cluster.wait_leader("later")], "later") == [b"kept"]
+
+
+def test_the_first_voter_of_a_cluster_does_not_lead_alone_without_its_journal():
+    with new_cluster(make=growing_cluster) as cluster:
+        cluster.restart(1)  # its last checkpoint has one voter
+        for node in (2, 3):
+            assert add_voter(cluster, 1, node)["errorCode"] == NONE
+        wait_members(cluster, [1, 2, 3], [])
+        voters = Path(cluster[1].data_dir, "quorum.voters")
+        until("the stored voters", lambda: voters.read_text().count("127.0.0.1") == 4)
+        cluster.kill(1)
+        cluster.create_on("later", [2, 3])
+        for node in (2, 3):
+            cluster.kill(node)
+        shutil.rmtree(cluster[1].root)
+        assert declare_lost(cluster[1]) == 1
+        start_without_leading(cluster[1])
+        for node in (2, 3):
+            cluster[node].spawn()
+        for node in cluster:
+            cluster[node].wait_ready()
+        until("the recovery", lambda: not os.path.exists(cluster[1].data_dir + "/.incomplete"))
+        assert cluster.metadata(1, ["later"])["topics"][0]["errorCode"] == NONE
 
 
 @cases.tag("slow")

@@ -44,14 +44,17 @@ struct group_loss {
 };
 
 /* A single voter has nobody to make up for it. */
-static bool has_several_voters(const struct group *group)
+static bool has_several_voters(const struct group *group, const struct group_start *start)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < group->members.count; i++) {
         count += (group->members.items[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
     }
     assert(count <= group->members.count);
-    /* The checkpoint may be from a time when the others had left the voters. */
+    /* The checkpoint may be from a time before the others had joined, or after they had left. */
+    if (group->id == METADATA_GROUP_ID) {
+        return count > 1 || (start->latest != NULL ? start->latest_count : start->member_count) > 1;
+    }
     int32_t replica_count = 0;
     if (group_place(group) != NULL) {
         partition_group_original(group_place(group), &replica_count);
@@ -97,6 +100,13 @@ static bool is_only_voter(const struct group *group)
         log_error("replica", "This node was the only voter of the controller quorum, and its data "
                   "directory is empty. No active controller can be elected until the old directory "
                   "is restored, or ottla recover rebuilds the quorum from a broker's log.");
+        return true;
+    }
+    /* It would reuse Raft indexes that the brokers have. */
+    if (group->topic == NULL && broker->in_cluster && group->dir->data->has_lost_journal) {
+        log_error("replica", "This node is the only voter of the controller quorum, and has lost "
+                  "its journal. No active controller can be elected until ottla recover rebuilds "
+                  "the quorum from the newest log (docs/failures.md, When most disks are lost).");
         return true;
     }
     return false;
@@ -216,7 +226,7 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         return; /* what it promised is there, or it has made up for what was lost */
     }
     bool has_nothing = checkpoint_is_lost || (start->existed && has_lost(group));
-    bool is_shared = has_nothing && has_several_voters(group);
+    bool is_shared = has_nothing && has_several_voters(group, start);
     bool is_lost = is_shared || (start->existed && is_only_voter(group));
     if (!is_lost && (!is_newcomer(group) || planted(PLANT_NEWCOMER_BELIEVES))) {
         if (checkpoint_is_lost) {
