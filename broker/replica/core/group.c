@@ -630,6 +630,9 @@ static void open_stored(struct group *group, const struct group_start *start)
     }
     open_partitions(group, &checkpoint, boot, comes_again(group, &checkpoint, boot));
     start_raft(group, start, &checkpoint, boot, checkpoint_is_lost);
+    if (group_loss_has_unlisted_records(group, boot, &checkpoint)) {
+        group_checkpoint(group);
+    }
     checkpoint_free(&checkpoint);
     if (group->storage != STATUS_OK) {
         could_not_open(group);

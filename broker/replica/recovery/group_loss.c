@@ -19,6 +19,7 @@
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/group_members.h"
+#include "broker/replica/core/topic_logs.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
@@ -235,12 +236,34 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         return;
     }
     hold(group);
-    group->recovery.loss->lacks_checkpoint = checkpoint_is_lost && !planted(PLANT_BROKEN_LEFT);
+    bool keeps_log = is_lost && !is_shared && group->dir->data->has_lost_journal;
+    group->recovery.loss->lacks_checkpoint =
+        keeps_log || (checkpoint_is_lost && !planted(PLANT_BROKEN_LEFT));
     if (is_lost && group->topic != NULL &&
         replicas_may_log(group->shard->replicas, REPLICAS_LOG_LOSS)) {
         log_warn("replica", "No local data for %s, and possibly other partitions; recovering from "
                  "the leader, not voting until caught up.", GROUP_LABEL(group));
     }
+}
+
+bool group_loss_has_unlisted_records(const struct group *group, const struct journal_boot *boot,
+                                     const struct checkpoint *checkpoint)
+{
+    const struct data_dir *dir = group->dir->data;
+    bool may_have_lost = dir->has_lost_journal || (dir->link != NULL && boot == NULL);
+    if (!may_have_lost || group->recovery.loss != NULL || group->storage != STATUS_OK) {
+        return false;
+    }
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            const struct checkpoint_partition *known =
+                checkpoint_find(checkpoint, topic_log_id(group), at->number);
+            if (partition_log_end(at->log) > (known == NULL ? 0 : known->next_offset)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static void marked(void *context, enum status status)

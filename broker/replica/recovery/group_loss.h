@@ -29,6 +29,7 @@
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
 
+struct checkpoint;
 struct group;
 
 /* The state of a recovering replica. */
@@ -58,6 +59,11 @@ bool group_loss_of_checkpoint(struct group *group, const struct group_start *sta
  * has of the group and is used; null: nothing. */
 void group_loss_begin(struct group *group, const struct group_start *start,
                       const struct journal_boot *boot, bool checkpoint_is_lost);
+
+/* Whether a sole replica has kept records of a lost journal. It needs a checkpoint at once, because
+ * the next recovery expects the journal to have all that is above the last one. */
+bool group_loss_has_unlisted_records(const struct group *group, const struct journal_boot *boot,
+                                     const struct checkpoint *checkpoint);
 
 /* When Raft is made and has not started: writes down what begins. */
 void group_loss_record(struct group *group);
