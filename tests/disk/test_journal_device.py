@@ -192,20 +192,24 @@ def test_a_single_broker_keeps_its_logs_when_the_journals_are_declared_lost():
 
 
 def test_records_that_outlive_their_journal_survive_the_next_crash():
+    def has(folder, data):
+        segment = Path(broker.data_dir, folder, "0" * 20 + ".log")
+        return segment.exists() and data in segment.read_bytes()
+
     with new_broker() as broker:
-        create(broker)
-        produce(broker, b"kept")
-        segment = Path(broker.data_dir, "t-0", "0" * 20 + ".log")
-        until("the log writer", lambda: segment.exists() and b"kept" in segment.read_bytes())
+        create(broker, "orders")
+        produce(broker, b"kept", "orders")
+        until("the topic in its log", lambda: has("__cluster_metadata-0", b"orders"))
+        until("the record in its log", lambda: has("orders-0", b"kept"))
         broker.kill9()
         shutil.rmtree(broker.root)
         assert declare_lost(broker) == 1
         broker.start()
-        produce(broker, b"new")
-        until("a checkpoint", lambda: Path(broker.data_dir, "groups/1/checkpoint").exists())
+        produce(broker, b"new", "orders")
+        until("a checkpoint", Path(broker.data_dir, "groups/1/checkpoint").exists)
         broker.kill9()
         broker.start()
-        assert values(broker) == [b"kept", b"new"]
+        assert values(broker, "orders") == [b"kept", b"new"]
 
 
 def test_each_directory_has_its_journal_and_loses_only_its_own():
