@@ -539,6 +539,19 @@ void faults_start(void)
     next_fault(NULL, 0);
 }
 
+enum status __real_checkpoint_remove(const char *groups_directory, uint64_t group);
+enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t group);
+
+enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t group)
+{
+    enum status status = __real_checkpoint_remove(groups_directory, group);
+    if (status != STATUS_OK) {
+        node_current()->leftovers_life = node_current()->life;
+    }
+    return status;
+}
+
+/* The operator restarts a node that has warned of files which only its next start removes. */
 void faults_stop(void)
 {
     dirs_disturb(false);
@@ -549,6 +562,9 @@ void faults_stop(void)
         node->disk_us = 300;
         node->disk_stall_ns = 0;
         node_mend_disk(node);
+        if (node->broker != NULL && node->leftovers_life == node->life) {
+            node_kill(node, false);
+        }
         if (node->broker == NULL) {
             node_start(node);
         } else if (node->is_paused) {

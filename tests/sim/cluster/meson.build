@@ -36,6 +36,7 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=store_url_open', '-Wl,--wrap=thread_pool_submit', '-Wl,--wrap=thread_pool_stop',
     '-Wl,--wrap=tier_log_appended', '-Wl,--wrap=local_tier_trim', '-Wl,--wrap=metadata_restore_topic',
     '-Wl,--wrap=write_cache_append', '-Wl,--wrap=journal_open',
+    '-Wl,--wrap=checkpoint_remove',
     '-Wl,--wrap=group_step', '-Wl,--wrap=placed_boot_restore',
     '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append', '-Wl,--wrap=node_call'],
   dependencies: [broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
