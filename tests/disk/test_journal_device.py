@@ -196,7 +196,7 @@ def test_records_that_outlive_their_journal_survive_the_next_crash():
         segment = Path(broker.data_dir, folder, "0" * 20 + ".log")
         return segment.exists() and data in segment.read_bytes()
 
-    with new_broker() as broker:
+    with new_broker({"checkpoint.interval.ms": 3600000}) as broker:
         create(broker, "orders")
         produce(broker, b"kept", "orders")
         until("the topic in its log", lambda: has("__cluster_metadata-0", b"orders"))
