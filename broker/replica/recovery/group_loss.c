@@ -147,7 +147,7 @@ bool group_loss_of_checkpoint(struct group *group, const struct group_start *sta
         return true;
     }
     bool is_broken = status == STATUS_CORRUPT;
-    bool has_lost_voters = group->dir->data->has_lost_journal && start->latest_count > 1;
+    bool has_lost_voters = start->latest_count > 1 && group->dir->data->has_lost_journal;
     bool is_missing = status == STATUS_NOT_FOUND && (boot_lacks_entries(boot) || has_lost_voters);
     if ((!is_broken && !is_missing) || (boot != NULL && boot->damaged)) {
         return false;
