@@ -50,6 +50,7 @@ void sim_disk_set_failing(bool failing);
 /* From now on every read, listing and file_exists fails with STATUS_IO, until this is taken
  * back. */
 void sim_disk_set_reads_failing(bool failing);
+bool sim_disk_fails_only_reads(void);
 
 /* From now on reads of this file that touch the bytes from `from` up to `to` fail with STATUS_IO,
  * whatever it is called by then, and those of the file before do not any more. Null: none. */

@@ -17,6 +17,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
+#include "tests/sim/sim_file.h"
 
 enum fault_kind {
     FAULT_KILL, FAULT_POWER, FAULT_PAUSE, FAULT_CUT, FAULT_ONE_WAY, FAULT_ISOLATE, FAULT_SLOW_WAY,
@@ -545,7 +546,7 @@ enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t grou
 enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t group)
 {
     enum status status = __real_checkpoint_remove(groups_directory, group);
-    if (status != STATUS_OK) {
+    if (status != STATUS_OK && sim_disk_fails_only_reads()) {
         node_current()->leftovers_life = node_current()->life;
     }
     return status;

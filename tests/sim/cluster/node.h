@@ -40,7 +40,7 @@ struct sim_node {
     bool is_paused;
     bool is_off;                 /* the whole machine */
     uint64_t journal_turns;
-    unsigned leftovers_life;     /* the last one that could not remove a replica */
+    unsigned leftovers_life;     /* the last one in which a read error ended a removal */
     unsigned snapshot_life;      /* the last one whose registration caused a snapshot */
     struct {
         unsigned life;
