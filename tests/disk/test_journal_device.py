@@ -191,25 +191,33 @@ def test_a_single_broker_keeps_its_logs_when_the_journals_are_declared_lost():
         assert "is missing" in rejection(broker)  # the ids were those of the earlier journals
 
 
-def test_records_that_outlive_their_journal_survive_the_next_crash():
+def write_to_the_logs(broker):
     def has(folder, data):
         segment = Path(broker.data_dir, folder, "0" * 20 + ".log")
         return segment.exists() and data in segment.read_bytes()
 
+    create(broker, "orders")
+    produce(broker, b"kept", "orders")
+    until("the topic in its log", lambda: has("__cluster_metadata-0", b"orders"))
+    until("the record in its log", lambda: has("orders-0", b"kept"))
+
+
+def check_the_next_crash(broker):
+    broker.start()
+    produce(broker, b"new", "orders")
+    until("a checkpoint", Path(broker.data_dir, "groups/1/checkpoint").exists)
+    broker.kill9()
+    broker.start()
+    assert values(broker, "orders") == [b"kept", b"new"]
+
+
+def test_records_that_outlive_their_journal_survive_the_next_crash():
     with new_broker({"checkpoint.interval.ms": 3600000}) as broker:
-        create(broker, "orders")
-        produce(broker, b"kept", "orders")
-        until("the topic in its log", lambda: has("__cluster_metadata-0", b"orders"))
-        until("the record in its log", lambda: has("orders-0", b"kept"))
+        write_to_the_logs(broker)
         broker.kill9()
         shutil.rmtree(broker.root)
         assert declare_lost(broker) == 1
-        broker.start()
-        produce(broker, b"new", "orders")
-        until("a checkpoint", Path(broker.data_dir, "groups/1/checkpoint").exists)
-        broker.kill9()
-        broker.start()
-        assert values(broker, "orders") == [b"kept", b"new"]
+        check_the_next_crash(broker)
 
 
 def test_each_directory_has_its_journal_and_loses_only_its_own():
@@ -421,6 +429,25 @@ def test_the_only_voter_of_a_cluster_waits_for_a_recovery_without_its_journal():
         run_ottla("recover", *words, *voter.command()[2:])
         cluster.start_all()
         assert values(cluster[cluster.wait_leader("later")], "later") == [b"kept"]
+
+
+def test_a_cluster_of_one_recovers_from_its_own_log_without_its_journal():
+    cluster = growing_cluster(1, SMALL | {"checkpoint.interval.ms": 3600000}, kind=Faulty)
+    node = cluster[1]
+    use(node, "fast")
+    with contextlib.closing(cluster):
+        node.spawn()
+        wait_log(node, "Moving the journal")
+        node.wait_ready()
+        write_to_the_logs(node)
+        node.kill9()
+        shutil.rmtree(node.root)
+        assert declare_lost(node) == 1
+        start_without_leading(node)
+        node.kill9()
+        words = ["--cluster-id", cluster.cluster_id, "--accept-loss"]
+        run_ottla("recover", *words, *node.command()[2:])
+        check_the_next_crash(node)
 
 
 def test_the_first_voter_of_a_cluster_does_not_lead_alone_without_its_journal():
