@@ -53,6 +53,8 @@ class Exported(Kafka):
         self.overrides = {**SMALL, "process.roles": "broker,controller", **node.overrides}
         self.overrides["controller.listener.names"] = "CONTROLLER"
         self.overrides["log.dirs"] = ",".join(map(str, self.dirs))
+        # Without a delay, Kafka's cleaner closes a segment that its coordinator is still loading.
+        self.overrides["log.segment.delete.delay.ms"] = 60000
 
     def wait_ready(self, timeout_s=None):
         if "broker" in self.overrides["process.roles"]:
