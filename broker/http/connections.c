@@ -562,8 +562,11 @@ static bool has_long_headers(struct evhttp_request *request)
 {
     const char *value =
         evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization");
-    bool has_token = value != NULL && strncasecmp(value, "Bearer ", strlen("Bearer ")) == 0;
-    return request->headers_size > HTTP_MAX_HEADER_BYTES + (has_token ? strlen(value) : 0) ||
+    size_t limit = HTTP_MAX_HEADER_BYTES;
+    if (value != NULL && strncasecmp(value, "Bearer ", strlen("Bearer ")) == 0) {
+        limit += strlen(value);
+    }
+    return request->headers_size > limit ||
            strlen(evhttp_request_get_uri(request)) > HTTP_MAX_HEADER_BYTES;
 }
 

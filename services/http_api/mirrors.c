@@ -40,7 +40,10 @@ json_t *api_get_mirror(struct exchange *exchange)
                    (size_t)mirror->findings->pending_count +
                    (size_t)mirror->findings->restarts_count;
     EACH(topic, mirror->topics) {
-        items += 1 + (has_partitions ? (size_t)topic->definition->partition_count : 0);
+        items++;
+        if (has_partitions) {
+            items += (size_t)topic->definition->partition_count;
+        }
     }
     return api_hold(exchange, items * API_ITEM_BYTES) ? mirror_status_json(mirror, has_partitions)
                                                       : NULL;
