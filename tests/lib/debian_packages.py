@@ -50,7 +50,8 @@ def bootstrap(suite, root):
     """Makes a minimal Debian whose apt reaches the mirror in the same way as this machine's."""
     # An older debootstrap lacks the names of newer suites, which all use the script of sid.
     mirror = ""  # debootstrap's default
-    toolchains.run(["debootstrap", "--variant=minbase", suite, root, mirror, "sid"])
+    unshare = ["unshare", "--mount"]  # an interrupted debootstrap leaves /proc mounted in its root
+    toolchains.run([*unshare, "debootstrap", "--variant=minbase", suite, root, mirror, "sid"])
     settings = subprocess.check_output(["apt-config", "dump", "Acquire"], text=True)
     kept = [line for line in settings.splitlines(True) if "Proxy" in line or "::Check-" in line]
     Path(root, "etc/apt/apt.conf.d/90mirror").write_text("".join(kept))
