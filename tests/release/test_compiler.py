@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """No source has the expression that the release's GCC miscompiles.
 
-With a bool `b`, it turns `k + (b ? x : 0)` and `b ? k + x : k` into `b * x + k`, and so evaluates an
-`x` such as `strlen(p)` or `p->size` that `b` guards. GCC 16.2 still does this with calls. No flag
-prevents it; an `if` statement does.
+With a bool `b`, it turns `k + (b ? x : 0)` and `b ? k + x : k` into `b * x + k`, and so evaluates
+an `x` such as `strlen(p)` or `p->size` that `b` guards. GCC 16.2 still does this with calls. No
+flag prevents it; an `if` statement does.
 """
 
 import contextlib

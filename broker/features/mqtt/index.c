@@ -44,6 +44,7 @@ struct search {
 
 static uint64_t hash_of(uint64_t parent, struct view level)
 {
+    assert(level.data != NULL);
     return XXH64(level.data, level.length, parent);
 }
 

@@ -169,6 +169,7 @@ void session_pool_note(struct session_pool *pool, struct http_api_call *call)
     if (user == NULL) {
         user = memory_new_zero(1, sizeof *user);
         user->name = view_copy_text(name);
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): uthash unlinks a user that is freed */
         HASH_ADD_KEYPTR(hh, pool->muted, user->name, name.length, user);
     }
     user->until_ms = max_u64(user->until_ms, now_ms + (uint64_t)call->delay_ms);

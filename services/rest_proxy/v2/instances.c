@@ -178,6 +178,7 @@ static void *work(void *argument)
 
 static void join_workers(struct rest_instances *table, int (*join)(pthread_t, void **))
 {
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a worker is unlinked before it is freed */
     LIST_EACH(struct worker, worker, &table->workers, link) {
         if (join(worker->thread, NULL) == 0) {
             list_remove(&worker->link);
