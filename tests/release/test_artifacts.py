@@ -16,6 +16,7 @@ import dist  # puts the modules below on the path
 from dist import artifact
 
 import cases
+import metrics
 import seccomp_program
 from client import wait_for
 from cluster import Cluster, log_bytes
@@ -59,6 +60,12 @@ def test_the_archive_runs_on_glibc_2_34():
         assert "Seccomp:\t2" in Path(f"/proc/{broker.pid}/status").read_text()
         tool = [unpacked("amd64") / "bin/kafka-topics.sh", "--bootstrap-server", broker.bootstrap]
         assert subprocess.check_output([*old_loader(), *tool, "--list"]) == b"t\n"
+
+
+def test_both_programs_serve_http_without_a_login():
+    for architecture, prefix in (("amd64", []), ("arm64", emulator())):
+        with released(Broker(metrics.listener()), architecture, prefix) as broker:
+            assert metrics.Scrape(broker).samples, architecture
 
 
 def test_a_missing_library_names_its_package():
