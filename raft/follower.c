@@ -179,6 +179,7 @@ void raft_handle_persisted(struct raft *raft, uint64_t term, uint64_t index)
     }
     raft->durable = index;
     if (raft->role == RAFT_LEADER) {
+        raft_admit_new_members(raft);
         raft_advance_commit(raft);
         raft_tell_commit(raft);
         raft_serve_reads(raft);

@@ -197,6 +197,8 @@ void raft_rebuild_peers(struct raft *raft, uint64_t next)
                         : (struct raft_peer){.id = member->id,
                                              .active = true,
                                              .withdrawn = true,
+                                             .joining = next == raft->active.index,
+                                             .probe = next - 1,
                                              .next = next};
         peers[at].flags = member->flags;
         at++;

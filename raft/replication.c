@@ -78,7 +78,7 @@ void raft_send_append(struct raft *raft, struct raft_peer *peer, bool even_if_em
 {
     assert(raft->role == RAFT_LEADER);
     for (;;) {
-        if (peer->state == RAFT_PEER_SNAPSHOT ||
+        if (peer->joining || peer->state == RAFT_PEER_SNAPSHOT ||
             (peer->state == RAFT_PEER_PROBE && peer->probing)) {
             return;
         }
@@ -118,6 +118,19 @@ void raft_send_to_all(struct raft *raft)
 {
     for (uint32_t i = 0; i < raft->peer_count; i++) {
         raft_send_append(raft, &raft->peers[i], false);
+    }
+}
+
+void raft_admit_new_members(struct raft *raft)
+{
+    if (raft->durable < raft->active.index && raft->commit < raft->active.index) {
+        return;
+    }
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
+        if (raft->peers[i].joining) {
+            raft->peers[i].joining = false;
+            raft_send_append(raft, &raft->peers[i], true);
+        }
     }
 }
 
@@ -395,6 +408,7 @@ void raft_commit_to(struct raft *raft, uint64_t index)
     raft->commit = index;
     if (raft->role == RAFT_LEADER) {
         raft_spares_count(raft);
+        raft_admit_new_members(raft);
         raft_continue_change(raft);
     }
 }

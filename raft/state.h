@@ -36,6 +36,7 @@ struct raft_peer {
     bool gone;    /* dead for a while: the group may rest without it */
     bool withdrawn; /* did not say that it may vote */
     bool spare;   /* the latest commit did without it: see spares.c */
+    bool joining; /* gets no entries yet: see raft_admit_new_members */
     uint32_t tail_nonce; /* in its vote or its latest heartbeat reply */
     uint64_t match;
     uint64_t next;        /* the first entry that was not sent */
@@ -183,7 +184,7 @@ uint64_t raft_quorum_match(const struct raft *raft);
 bool raft_is_sole_voter(const struct raft *raft);
 struct raft_peer *raft_find_peer(const struct raft *raft, int32_t id);
 /* Makes `peers` agree with the members in force; keeps what is known of those that stay, the others
- * begin at `next`. */
+ * begin at `next`. They are joining if that is the membership entry. */
 void raft_rebuild_peers(struct raft *raft, uint64_t next);
 void raft_free_peers(struct raft *raft);
 
@@ -197,6 +198,10 @@ enum raft_result raft_propose(struct raft *raft, const struct slice *payloads, s
 void raft_append_own(struct raft *raft, enum raft_entry_kind kind, struct slice payload);
 void raft_send_append(struct raft *raft, struct raft_peer *peer, bool even_if_empty);
 void raft_send_to_all(struct raft *raft);
+/* Starts to replicate to new members once their membership entry is durable here or committed.
+ * Until then, every voter may lose the cached entries before it, and a new member that had applied
+ * them would diverge. */
+void raft_admit_new_members(struct raft *raft);
 /* Call before a leader releases the entries up to `to`: those in flight must still count. */
 void raft_count_released(struct raft *raft, uint64_t to);
 /* From now on one message at a time, the first one asking about `index`; `wait` = not before the
