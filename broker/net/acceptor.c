@@ -220,7 +220,7 @@ static void arrived(struct shard *shard, struct mail *mail)
 {
     struct arrival *arrival = container_of(mail, struct arrival, mail);
     if (atomic_load(&shard->broker->closing)) {
-        close(arrival->fd);
+        transport_reset(transport_from_socket(arrival->fd)); /* as connection_close does */
         if (!arrival->is_over_limit) {
             acceptor_connection_gone(shard->broker, arrival->address);
         }

@@ -272,7 +272,13 @@ void connection_close(struct connection *connection, const char *reason)
         log_info("net", "Closing the connection from %s: %s.", connection->address, reason);
     }
     client_history_closing(connection, reason);
-    transport_close(connection_take_transport(connection));
+    /* franz-go takes an EOF before its first responses for a wrong security protocol, and fails its
+     * records. It retries after a reset. */
+    if (!connection->was_served && atomic_load(&connection->shard->broker->stopping)) {
+        transport_reset(connection_take_transport(connection));
+    } else {
+        transport_close(connection_take_transport(connection));
+    }
 }
 
 struct transport *connection_take_transport(struct connection *connection)
@@ -344,7 +350,7 @@ static void could_not_write(struct connection *connection, int error)
 static bool end_with_answer(struct connection *connection)
 {
     assert(connection->closing_when_idle);
-    if (!connection_is_idle(connection)) {
+    if (!connection->was_served || !connection_is_idle(connection)) {
         transport_cork(connection->transport, false);
         return false;
     }

@@ -67,6 +67,7 @@ struct connection {
     bool closing_after_answers;
     bool closing_when_idle;      /* with the answer behind which nothing is under way */
     bool came_late;              /* while the broker stops */
+    bool was_served;             /* a request other than ApiVersions has completed */
     bool counted;                /* in the process's register of connections */
     bool spliced;                /* a file range is among what is still to be written */
     bool has_bare_frames;        /* SASL tokens come without a request header */

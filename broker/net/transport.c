@@ -219,6 +219,14 @@ void transport_close(struct transport *transport)
     free(transport);
 }
 
+void transport_reset(struct transport *transport)
+{
+    const struct linger no_linger = {.l_onoff = 1};
+    setsockopt(transport->fd, SOL_SOCKET, SO_LINGER, &no_linger, sizeof no_linger);
+    transport_drop_tls(transport); /* a close_notify would read as an EOF */
+    transport_close(transport);
+}
+
 void transport_set_reading(struct transport *transport, bool on)
 {
     assert(transport->callbacks != NULL);

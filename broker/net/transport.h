@@ -68,6 +68,9 @@ void transport_detach(struct transport *transport);
 /* Closes and frees it, attached or not. */
 void transport_close(struct transport *transport);
 
+/* The same for a detached one, but the other side reads ECONNRESET. Unsent bytes are dropped. */
+void transport_reset(struct transport *transport);
+
 /* Turns the readable callback on or off. */
 void transport_set_reading(struct transport *transport, bool on);
 

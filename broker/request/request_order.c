@@ -126,6 +126,7 @@ void requests_write_responses(struct connection *connection)
         if (!connection->closed) {
             request_write_answer(request, connection->out);
             connection->closing_after_answers |= request->close_after;
+            connection->was_served |= request->api_key != API_API_VERSIONS;
             request_count_phases(request);
         }
         connection_release_frame(connection, &request->charge);

@@ -76,6 +76,7 @@ def test_nothing_is_refused_by_a_leader_that_stops():
         for pause_s in (0, 0.003, 0.023, 0.037):
             leader = cluster.wait_leader("t")
             with cluster.connect(leader) as unused:
+                unused.call("Metadata", 1, topics=[])
                 end = produce_until_closed(cluster, leader, "t", end, pause_s)
                 assert unused.socket.recv(1) == b""
             cluster[leader].stop_after_signal()

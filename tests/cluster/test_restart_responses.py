@@ -1,18 +1,23 @@
 #!/usr/bin/env python3
 """Responses that exist only while a node pauses, loads or stops."""
 
+import contextlib
 import os
 import re
 import signal
+import socket
 import sys
+import tempfile
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+from certificates import Authority
 from client import NONE, NOT_LEADER, REBALANCE, Client, batch, produce_one, until, wait_equal
 from cluster import Cluster
 from ottla import Broker
+from tls_workshop import secured, store
 
 LOADING = 14
 # No pause of a loaded machine causes an election.
@@ -143,6 +148,44 @@ def test_two_stopping_nodes_transfer_to_one_that_stays():
             deposed = f"no longer the leader of t-{partition}; the leader epoch is {epoch + 1}."
             assert deposed in cluster[partition + 1].log()
             assert cluster.wait_leader("t", partition) in (3, 4, 5)
+
+
+def is_reset(client):
+    """Reads below TLS, because a close_notify before the reset would be an EOF to a client."""
+    try:
+        socket.socket.recv(client.socket, 1)
+    except ConnectionResetError:
+        return True
+    return False
+
+
+def test_a_stop_resets_connections_that_it_has_not_served():
+    """franz-go fails its records after an EOF there, and retries after a reset."""
+    with tempfile.TemporaryDirectory() as folder:
+        authority = Authority(folder)
+        context = authority.client_context()
+        with secured(store(authority.issue("broker").pem, "PEM")) as broker:
+            silent, greeted, waiting, served = (Client(broker.port) for _ in range(4))
+            with_tls = Client(broker.tls_port)
+            with_tls.socket = context.wrap_socket(with_tls.socket, server_hostname="localhost")
+            for client in (greeted, waiting, with_tls):
+                client.api_versions()
+            served.create_topic("t")
+            topics = [{"topic": "t", "partitions": [{"partitionMaxBytes": 1000}]}]
+            waiting.send("Fetch", 4, maxWaitMs=60000, minBytes=1, topics=topics)
+            served.api_versions()
+    assert [is_reset(one) for one in (silent, greeted, waiting, with_tls)] == [True] * 4
+    assert not is_reset(served)
+
+
+def test_a_stopping_node_ends_no_connection_with_api_versions():
+    with Cluster(3) as cluster, cluster.connect(1) as client:
+        client.api_versions()
+        cluster[1].process.terminate()
+        with contextlib.suppress(ConnectionResetError):
+            while True:
+                client.api_versions()  # raises EOFError after an orderly close
+        cluster[1].stop_after_signal()
 
 
 if __name__ == "__main__":

@@ -233,6 +233,11 @@ int transport_write(struct transport *transport, struct evbuffer *out, bool has_
 
 /* A wire has no segments, acknowledgements or probes to tune. */
 
+void transport_reset(struct transport *transport)
+{
+    transport_close(transport);
+}
+
 void transport_end_writing(struct transport *transport)
 {
     (void)transport;
