@@ -83,7 +83,7 @@ def span(text, top):
     return int(low), int(high or low)
 
 
-def read_schema(path, messages):
+def read_schema(path, messages, with_private=False):
     api, message, stack = None, None, []
     with open(path) as lines:
         for line in lines:
@@ -100,7 +100,7 @@ def read_schema(path, messages):
                 stack = [message.fields, message.structs.setdefault(words[1], [])]
             else:
                 field = Field(words, message)
-                if (field.tag or 0) >= FIRST_PRIVATE_TAG:
+                if (field.tag or 0) >= FIRST_PRIVATE_TAG and not with_private:
                     continue
                 del stack[depth:]
                 stack[depth - 1].append(field)
