@@ -93,17 +93,24 @@ class LargeCluster(SeparateRoles):
         with a running leader and all running replicas in the ISR. Returns the partitions."""
         running, found = set(self.running()), {}
 
-        def is_settled():
+        def unsettled():
             brokers, partitions = parse_metadata(self.all_topics(node))
             found.update(partitions)
-            are_whole = (
-                one.leader in running and set(one.isr) == running.intersection(one.replicas)
-                for one in partitions.values()
-            )
-            return brokers >= running and len(partitions) >= count and all(are_whole)
+            faults = [f"no broker {one}" for one in running - brokers]
+            faults += [f"{len(partitions)} partitions"] if len(partitions) < count else []
+            faults += [
+                (key, one)
+                for key, one in partitions.items()
+                if one.leader not in running or set(one.isr) != running.intersection(one.replicas)
+            ]
+            return faults
 
         for node in nodes or self.running()[:1]:
-            wait_for(f"leaders and full ISRs on broker {node}", is_settled, SETTLE_S, 0.2)
+            what = f"leaders and full ISRs on broker {node}"
+            try:
+                wait_for(what, lambda: not unsettled(), SETTLE_S, 0.2)
+            except AssertionError as error:
+                raise AssertionError(f"{error}: {unsettled()[:10]}") from error
         return found
 
     def create_topics(self, names, width):
