@@ -102,6 +102,28 @@ def process_of_broker(cluster):
     return process
 
 
+def test_a_controllers_late_report_does_not_replace_a_leaders_own():
+    """The leader is only silent for a moment. Its link stays, so it repeats no announcement."""
+    with SeparateRoles(1, 2, {"ottla.shards": 1, "broker.session.timeout.ms": 60000}) as cluster:
+        cluster.create_on("t", [3])
+
+        def wait_leader(node):
+            wait_for(f"leader {node}", lambda: cluster.partition(2, "t", 0)["leaderId"] == node)
+
+        wait_leader(3)
+        late = {"group": 1, "epoch": cluster.partition(2, "t", 0)["leaderEpoch"], "leads": False}
+        with cluster.connect(1) as client, cluster.connect(2) as link:
+            known = hello(client, cluster, {"nodeId": 9, "incarnation": b"9" * 16})
+            controller = {"nodeId": 1, "incarnation": known["incarnation"]}
+            assert hello(link, cluster, controller, 2)["errorCode"] == NONE
+            cluster.pause(3)
+            wait_leader(-1)
+            link.send("PeerLeaders", 1, leaderId=3, leaders=[late])
+            link.api_versions()
+            cluster.resume(3)
+            wait_leader(3)
+
+
 def test_a_relay_ignores_the_address_in_a_hello():
     cluster = Cluster(2, PATIENT | {"ottla.shards": 1}, voters=1)
     with cluster, socket.create_server(("127.0.0.1", 0)) as other:

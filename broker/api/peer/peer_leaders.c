@@ -27,6 +27,7 @@ struct told_leader {
 struct leaders_leg {
     struct mail mail;
     int32_t leader;
+    bool is_relayed;             /* by a controller */
     uint64_t modulus;            /* not 0: the list is complete for the ids with this remainder */
     uint64_t remainder;
     size_t count;
@@ -71,6 +72,17 @@ static void end_others(const struct shard *shard, struct leaders_leg *leg)
     }
 }
 
+/* A controller's report may be older than the leader's own announcement. The leader repeats that
+ * only on a new link, so the report must not replace it while the old link may still recover. */
+static bool is_announced_directly(const struct broker *broker, int32_t leader,
+                                  const struct told_leader *told)
+{
+    const struct liveness_node *node = liveness_find(broker->liveness, leader);
+    const struct group_leader known = directory_get(broker->directory, told->group);
+    return known.leader == leader && known.epoch == told->epoch && node != NULL &&
+           atomic_load(&node->incoming) > 0;
+}
+
 static void arrived(struct shard *shard, struct mail *mail)
 {
     struct leaders_leg *leg = container_of(mail, struct leaders_leg, mail);
@@ -78,6 +90,9 @@ static void arrived(struct shard *shard, struct mail *mail)
     struct directory *directory = shard->broker->directory;
     for (size_t i = 0; i < leg->count; i++) {
         const struct told_leader *told = &leg->told[i];
+        if (leg->is_relayed && is_announced_directly(shard->broker, leg->leader, told)) {
+            continue;
+        }
         if (told->leads) {
             directory_set_told(directory, told->group, leg->leader, told->epoch, told->lag);
             replicas_leader_announced(shard->replicas, told->group);
@@ -97,7 +112,7 @@ static bool is_possible(const struct peer_leaders_request_leader *wire)
 }
 
 static void post_legs(struct broker *broker, const struct peer_leaders_request *wire,
-                      int32_t leader)
+                      int32_t leader, bool is_relayed)
 {
     size_t counts[SHARDS_MAX] = {0};
     struct leaders_leg *legs[SHARDS_MAX] = {0};
@@ -110,7 +125,7 @@ static void post_legs(struct broker *broker, const struct peer_leaders_request *
         if (counts[i] > 0 || is_complete) {
             legs[i] = memory_new(sizeof *legs[i] + counts[i] * sizeof legs[i]->told[0]);
             *legs[i] = (struct leaders_leg){.mail.run = arrived, .leader = leader,
-                                            .modulus = modulus,
+                                            .is_relayed = is_relayed, .modulus = modulus,
                                             .remainder = (uint64_t)wire->shard};
         }
     }
@@ -147,10 +162,10 @@ void peer_leaders_handle(struct request *request)
     }
     const struct peer_leaders_request *wire = request->message;
     if (request->api_version == 0) {
-        post_legs(broker, wire, liveness_id(request->connection->peer));
+        post_legs(broker, wire, liveness_id(request->connection->peer), false);
     } else if (is_from_controller(request->connection) &&
                reach_note_serving(broker, wire->leader_id)) {
-        post_legs(broker, wire, wire->leader_id);
+        post_legs(broker, wire, wire->leader_id, true);
     }
     request->home->work++;
     request_finish_silently(request, request->home, false);
