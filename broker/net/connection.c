@@ -344,22 +344,6 @@ static void could_not_write(struct connection *connection, int error)
     close_for_error(connection, file_range_failed(connection, error) ? 0 : error);
 }
 
-/* If nothing else is under way, the answer that is corked and the end of the connection leave in
- * one segment: who has read the one sees the other, and sends no request that would be lost.
- * Returns whether it has ended. */
-static bool end_with_answer(struct connection *connection)
-{
-    assert(connection->closing_when_idle);
-    if (!connection->was_served || !connection_is_idle(connection)) {
-        transport_cork(connection->transport, false);
-        return false;
-    }
-    /* Closing alone would drop the response if a byte has just arrived. */
-    transport_end_writing(connection->transport);
-    connection_close(connection, NULL);
-    return true;
-}
-
 static void write_out(struct connection *connection)
 {
     if (connection->has_unreadable) {
@@ -396,7 +380,7 @@ static void write_out(struct connection *connection)
         connection_close(connection, NULL);
         return;
     }
-    if (connection->closing_when_idle && end_with_answer(connection)) {
+    if (connection->closing_when_idle && connection_end_with_response(connection)) {
         return;
     }
     /* Many connections may have chosen the same shard while their requests were in flight. */

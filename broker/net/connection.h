@@ -242,6 +242,10 @@ static inline bool connection_is_waiting(const struct connection *connection)
 /* Whether it has no request in flight, and no byte to read or write. */
 bool connection_is_idle(const struct connection *connection);
 
+/* While draining: ends a served, idle connection in one segment with its corked response, so that
+ * the client sends no request that would be lost. Returns whether it has ended. */
+bool connection_end_with_response(struct connection *connection);
+
 /* Closes idle connections, resumes paused ones; called at each tick of the shard. */
 void connections_tick(struct shard *shard, uint64_t now_ms);
 

@@ -70,6 +70,19 @@ void connections_tick(struct shard *shard, uint64_t now_ms)
     }
 }
 
+bool connection_end_with_response(struct connection *connection)
+{
+    assert(connection->closing_when_idle);
+    if (!connection->was_served || !connection_is_idle(connection)) {
+        transport_cork(connection->transport, false);
+        return false;
+    }
+    /* Closing alone would drop the response if a byte has just arrived. */
+    transport_end_writing(connection->transport);
+    connection_close(connection, NULL);
+    return true;
+}
+
 bool connections_drain(struct shard *shard, bool all)
 {
     uint64_t now_ms = clock_monotonic_ms();
