@@ -86,7 +86,6 @@
     BUG(CHANGES_LISTED, "shards take over each change of a topic for itself") \
     BUG(OLD_TERM_COUNTED, "entries of an older term are committed by counting copies") \
     BUG(JOINT_LEFT_EARLY, "a joint change is left before it is committed") \
-    BUG(BEAT_IGNORED, "a heartbeat of an old generation is taken") \
     BUG(MEMBERS_NOT_SAVED, "checkpoints do not keep the members") \
     BUG(VOTER_AT_ONCE, "a new voter on metadata is not waited for until it has caught up") \
     BUG(REMOVED_LEADER_STAYS, "a leader that is removed goes on") \

@@ -3,7 +3,6 @@
  */
 #include <assert.h>
 
-#include "base/planted.h"
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/machine.h"
 #include "messages/heartbeat.h"
@@ -26,7 +25,7 @@ static enum kafka_error heartbeat(struct coordinator *coordinator,
     if (error != KAFKA_NONE) {
         return error;
     }
-    if (message->generation_id != group->generation && !planted(PLANT_BEAT_IGNORED)) {
+    if (message->generation_id != group->generation) {
         return KAFKA_ILLEGAL_GENERATION;
     }
     assert(group->state != GROUP_EMPTY);
