@@ -18,11 +18,11 @@ from client import Client, batch, wait_for
 from cluster import Cluster
 from ottla import BINARY, TOP, Broker, free_port
 
-# Used only by tools or before the filter is installed, or libc makes another call of them.
+# Used only by tools or before the filter is installed, or libc makes another call or none.
 NOT_UNDER_THE_FILTER = set(
     """chown eventfd fchown fork kill setgid setgroups setrlimit setsid setuid
     sigaction signal signalfd sigpending sigprocmask recv send syscall readdir lchown link symlink
-    chdir waitpid""".split()
+    chdir waitpid getpagesize""".split()
 )
 OTHER_USER = 54321
 FILE_CAPABILITIES, NET_BIND_SERVICE = 0b1110, 1 << 10
