@@ -8,7 +8,15 @@ const kafka = new kafkajs.Kafka({
 })
 
 async function consume (member) {
-  const consumer = kafka.consumer({ groupId: 'g', heartbeatInterval: 300, sessionTimeout: 15000 })
+  // kafkajs tries a dead coordinator six times, each after a fetch and a backoff, before it asks
+  // for the new one. With the default times, that takes most of a minute.
+  const consumer = kafka.consumer({
+    groupId: 'g',
+    heartbeatInterval: 300,
+    sessionTimeout: 15000,
+    maxWaitTimeInMs: 500,
+    retry: { initialRetryTime: 100, maxRetryTime: 300 }
+  })
   await consumer.connect()
   await consumer.subscribe({ topic: 't', fromBeginning: true })
   await consumer.run({
