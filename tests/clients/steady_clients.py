@@ -6,7 +6,8 @@ settings differ from the client's defaults in shorter intervals and backoffs, an
 It does not compress, so that the test can read its batches.
 
 Java, librdkafka, franz-go and sarama use TLS if STEADY_CA names an authority's certificate. The
-first three use the group protocol of KIP-848 with STEADY_PROTOCOL=consumer.
+first three use the group protocol of KIP-848 with STEADY_PROTOCOL=consumer. STEADY_RETRY_EOF sets
+franz-go's AlwaysRetryEOF.
 
 Each line of input, `PARTITION VALUE`, is a record to send. The client's log goes to standard error,
 and standard output has these lines:

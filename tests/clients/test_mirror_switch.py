@@ -275,6 +275,8 @@ def group_type(cluster, name):
 def commands_of(*clients):
     """Each client with the classic group protocol, and if it has it with that of KIP-848."""
     commands = {one: steady_clients.CLIENTS[one].command() for one in clients}
+    if "franz-go" in commands:  # as the manual says: a cut relay accepts connections and ends them
+        commands["franz-go"] = ["env", "STEADY_RETRY_EOF=1", *commands["franz-go"]]
     modern = ["env", "STEADY_PROTOCOL=consumer"]
     return commands | {one + "-848": modern + commands[one] for one in clients if one != "sarama"}
 

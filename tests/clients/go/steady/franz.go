@@ -15,14 +15,18 @@ func runFranz() {
 	if os.Getenv("STEADY_PROTOCOL") == "consumer" {
 		options = context.WithValue(options, "opt_in_kafka_next_gen_balancer_beta", true)
 	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(servers...),
+	settings := []kgo.Opt{kgo.SeedBrokers(servers...),
 		kgo.WithContext(options), kgo.DialTLSConfig(tlsConfig()),
 		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelWarn, nil)),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(backoff),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }),
 		kgo.ConsumerGroup(name), kgo.ConsumeTopics(name),
-		kgo.HeartbeatInterval(heartbeatInterval), kgo.AutoCommitInterval(commitInterval))
+		kgo.HeartbeatInterval(heartbeatInterval), kgo.AutoCommitInterval(commitInterval)}
+	if os.Getenv("STEADY_RETRY_EOF") != "" {
+		settings = append(settings, kgo.AlwaysRetryEOF())
+	}
+	client, err := kgo.NewClient(settings...)
 	must(err)
 	go func() {
 		for {
