@@ -17,6 +17,7 @@ struct block *block_new(size_t capacity)
 {
     struct block *block = memory_new(sizeof *block + capacity);
     atomic_init(&block->references, 1);
+    atomic_init(&block->responses, 0);
     block->has_pages = false;
     block->capacity = capacity;
     return block;
@@ -44,6 +45,7 @@ struct block *block_on_pages(uint8_t *memory, size_t capacity, struct block_regi
     struct paged_head *head = place;
     head->region = region;
     atomic_init(&head->block.references, 1);
+    atomic_init(&head->block.responses, 0);
     head->block.has_pages = true;
     head->block.capacity = capacity;
     size_t end = block_pages_bytes(capacity) - BLOCK_PAGE;

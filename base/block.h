@@ -18,6 +18,7 @@ struct block_region;
 struct block {
     atomic_uint references;
     bool has_pages;
+    atomic_ushort responses; /* references from unsent responses; it may wrap */
     size_t capacity;
     uint8_t bytes[];
 };

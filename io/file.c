@@ -476,13 +476,14 @@ enum status file_size(struct file *file, uint64_t *size_bytes)
     return STATUS_OK;
 }
 
-enum status file_modified_ms(struct file *file, int64_t *time_ms)
+enum status file_stat(const char *path, struct file_facts *facts)
 {
     struct stat info;
-    if (fstat(file->descriptor, &info) != 0) {
-        return read_failure("stat", file->path);
+    if (WATCHED(path, stat(path, &info)) != 0) {
+        return errno == ENOENT ? STATUS_NOT_FOUND : read_failure("stat", path);
     }
-    *time_ms = (int64_t)info.st_mtim.tv_sec * 1000 + info.st_mtim.tv_nsec / 1000000;
+    uint64_t ns = (uint64_t)info.st_mtim.tv_sec * 1000000000 + (uint64_t)info.st_mtim.tv_nsec;
+    *facts = (struct file_facts){(uint64_t)info.st_size, (int64_t)(ns / 1000000), ns};
     return STATUS_OK;
 }
 

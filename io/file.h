@@ -108,8 +108,14 @@ bool file_is_orphan(struct file *file);
 /* The current length. */
 MUST_USE enum status file_size(struct file *file, uint64_t *size_bytes);
 
-/* The time of the last write (mtime), in milliseconds since the epoch. */
-MUST_USE enum status file_modified_ms(struct file *file, int64_t *time_ms);
+struct file_facts {
+    uint64_t size_bytes;
+    int64_t modified_ms; /* since the epoch */
+    uint64_t version;    /* differs after a write */
+};
+
+/* Does not open the file. */
+MUST_USE enum status file_stat(const char *path, struct file_facts *facts);
 
 /* The number of hard links to the file. */
 MUST_USE enum status file_link_count(struct file *file, uint64_t *count);

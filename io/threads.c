@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/work_watch.h"
 
 struct thread_pool {
     pthread_mutex_t lock;
@@ -67,6 +68,7 @@ static void *work(void *context)
     struct thread_pool *pool = context;
     uint8_t *pages = NULL;
     pthread_setname_np(pthread_self(), pool->settings.name);
+    work_watch_start(pool->settings.name);
     if (pool->settings.niceness != 0) {
         id_t self = (id_t)gettid();
         setpriority(PRIO_PROCESS, self, getpriority(PRIO_PROCESS, self) + pool->settings.niceness);
@@ -80,6 +82,7 @@ static void *work(void *context)
         }
         pthread_mutex_unlock(&pool->lock);
         enum status status = pool->settings.run(job, &pages);
+        work_watch_end();
         /* Before `finish`, or the job that follows this one would start another thread. */
         size_t jobs_before = atomic_fetch_sub(&pool->job_count, 1);
         assert(jobs_before > 0);

@@ -147,7 +147,7 @@ static void count_ballots(struct raft *raft)
             raft->may_have_lost = !raft_sees_all_tails(raft, said_intact_yes, said_intact_yes) &&
                                   has_flagged_vote(raft) && !raft->uses_grant;
             raft->min_term = 0;
-            raft->tail_nonce = 0;
+            raft->tail_nonce = raft->may_have_lost ? raft->tail_nonce : 0;
             raft_begin_leading(raft);
         }
     } else if (raft_has_quorum(raft, said_no, 0)) {
@@ -177,6 +177,7 @@ void raft_campaign(struct raft *raft, bool ask_first)
     assert(raft->started && raft_may_lead(raft));
     assert(raft->role != RAFT_LEADER);
     raft->leader = RAFT_NO_NODE;
+    raft->listens = false;
     raft->vote_sent = false;
     raft->by_order = false;
     raft->role = ask_first ? RAFT_PRE_CANDIDATE : RAFT_CANDIDATE;

@@ -131,7 +131,8 @@ void raft_handle_grant(struct raft *raft, struct raft_grant grant, bool may_use)
     } else if (raft->role == RAFT_LEADER && raft_window_last_term(&raft->window) < grant.term) {
         raft_append_for_grant(raft);
         raft_publish(raft, last + 1);
-    } else if (raft->role == RAFT_FOLLOWER && raft_is_sole_voter(raft) && raft_may_lead(raft)) {
+    } else if (raft->role == RAFT_FOLLOWER && raft_is_sole_voter(raft) && raft_may_lead(raft) &&
+               !raft->listens) {
         raft_campaign(raft, false);
     }
 }

@@ -16,10 +16,18 @@ bool raft_election_may_have_lost(const struct raft *raft)
     return raft->role == RAFT_LEADER && raft->may_have_lost;
 }
 
+void raft_record_loss(struct raft *raft)
+{
+    if (raft_election_may_have_lost(raft)) {
+        raft->may_have_lost = false;
+        raft->tail_nonce = 0;
+    }
+}
+
 void raft_tail_echo(const struct raft *raft, const struct raft_peer *peer,
                     struct raft_message *heartbeat)
 {
-    if (peer->tail_nonce != 0) {
+    if (peer->tail_nonce != 0 && !raft->may_have_lost) {
         heartbeat->hint_index = peer->tail_nonce;
         heartbeat->index = raft_window_last(&raft->window);
     }

@@ -174,6 +174,19 @@ struct raft_peer *raft_find_peer(const struct raft *raft, int32_t id)
     return NULL;
 }
 
+/* Only snapshots are throttled, and after a replay the window can hold a learner's whole log. */
+static uint64_t start_for(const struct raft *raft, const struct raft_member *member)
+{
+    const struct raft_window *window = &raft->window;
+    uint64_t start = window->start_index;
+    uint64_t last = raft_window_last(window);
+    while (member->flags == RAFT_LEARNER &&
+           raft_window_bytes(window, start, last) > raft->limits->learner_bytes) {
+        start++;
+    }
+    return start;
+}
+
 void raft_rebuild_peers(struct raft *raft, uint64_t next)
 {
     assert(next > 0);
@@ -198,6 +211,7 @@ void raft_rebuild_peers(struct raft *raft, uint64_t next)
                                              .active = true,
                                              .withdrawn = true,
                                              .joining = next == raft->active.index,
+                                             .start = start_for(raft, member),
                                              .probe = next - 1,
                                              .next = next};
         peers[at].flags = member->flags;

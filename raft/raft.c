@@ -20,6 +20,7 @@ const struct raft_limits raft_limits_default = {
     .message_bytes = 1 << 20,
     .inflight_entries = 8192,
     .inflight_bytes = 8 << 20,
+    .learner_bytes = 1 << 20,
     .uncommitted_bytes = 64 << 20,
     .reads = 1024,
     .eager_commit = false,
@@ -82,7 +83,9 @@ void raft_free(struct raft *raft)
 
 /* ---- Start ---- */
 
-static void start(struct raft *raft)
+enum { LISTEN_TIMEOUTS = 3 };
+
+static void start(struct raft *raft, bool hold)
 {
     assert(raft->term >= raft_window_last_term(&raft->window));
     raft->started = true;
@@ -98,7 +101,10 @@ static void start(struct raft *raft)
         raft_become_follower(raft, raft->grant.term, RAFT_NO_NODE);
     }
     raft_emit_role(raft);
-    if (raft_is_sole_voter(raft) && raft_may_lead(raft)) {
+    raft->listens = hold && raft_is_sole_voter(raft);
+    if (raft->listens) {
+        raft->timeout = LISTEN_TIMEOUTS * raft->limits->election_ticks;
+    } else if (raft_is_sole_voter(raft) && raft_may_lead(raft)) {
         raft_reason(raft, "the only voter");
         raft_campaign(raft, false);
     }
@@ -355,6 +361,10 @@ static enum raft_result handle(struct raft *raft, const struct raft_event *event
     case RAFT_EVENT_GRANT:
         raft_handle_grant(raft, event->grant.latest, event->grant.may_use);
         return RAFT_OK;
+    case RAFT_EVENT_SKIP_TERM:
+        assert(event->term > raft->term);
+        raft_become_follower(raft, event->term, RAFT_NO_NODE);
+        return RAFT_OK;
     }
     assert(false); /* the caller made up an event */
     return RAFT_INVALID;
@@ -383,7 +393,7 @@ enum raft_result raft_step(struct raft *raft, const struct raft_event *event,
     if (raft->started) {
         result = handle(raft, event);
     } else if (event->kind == RAFT_EVENT_START) {
-        start(raft);
+        start(raft, event->hold);
     } else {
         raft_reason(raft, "not started");
         result = RAFT_INVALID;

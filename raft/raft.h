@@ -162,12 +162,13 @@ enum raft_event_kind {
     RAFT_EVENT_REJOIN,         /* undo WITHDRAW; what was forgotten is made up for */
     RAFT_EVENT_LINGERED,       /* the time since LINGER is over: spares get what waits for them */
     RAFT_EVENT_GRANT,          /* grant: the group has a new one; every replica gets this event */
+    RAFT_EVENT_SKIP_TERM,      /* term: become a follower without a leader in this higher term */
 };
 
 struct raft_event {
     uint8_t kind; /* enum raft_event_kind */
     bool hold;    /* TICK, PEER_LOST, CAMPAIGN: begin no election, however due; see
-                   * raft_awaits_election() */
+                   * raft_awaits_election(). START: a sole voter first follows for three timeouts */
     bool is_watched; /* TICK: followers soon get PEER_LOST if this leader's thread or links fail,
                       * so a steady group may quiesce between its proposals */
     union {
@@ -217,6 +218,7 @@ struct raft_event {
             bool may_use;             /* it was issued to this process, not to an earlier one */
         } grant;
         int32_t node; /* TRANSFER, PEER_LOST, PEER_GONE, PEER_BACK */
+        uint64_t term; /* SKIP_TERM */
     };
 };
 
@@ -323,6 +325,8 @@ struct raft_limits {
     uint32_t message_bytes;     /* most bytes in one APPEND, except for its first entry */
     uint32_t inflight_entries;  /* most entries sent to a peer and not yet answered */
     uint32_t inflight_bytes;    /* most bytes likewise, except for one message */
+    uint32_t learner_bytes;     /* max bytes of older entries that a new peer gets from the window
+                                 * if it is a learner; for more it needs a snapshot */
     uint32_t uncommitted_bytes; /* PROPOSE gives RAFT_FULL above; one proposal always fits */
     uint32_t reads;             /* READ gives RAFT_FULL above */
     bool eager_commit;          /* tell idle peers at once what is committed, not with the next
@@ -435,10 +439,13 @@ uint32_t raft_log_unclean_term(const struct raft *raft, uint64_t term);
 /* The term of the latest unclean grant, or 0. The caller must drop messages between replicas that
  * differ in it: a superseded one could learn the new term before the grant, and lead the next. */
 uint64_t raft_unclean_term(const struct raft *raft);
-/* Whether it started with a tail_nonce, and has neither caught up nor been elected since. */
+/* Whether it started with a tail_nonce, and has neither caught up nor led without doubt since. */
 bool raft_may_lack_tail(const struct raft *raft);
 /* Leader: whether too many of its voters may have lacked a tail, so that commits may be undone. */
 bool raft_election_may_have_lost(const struct raft *raft);
+/* Leader: the caller has made that fact durable. Until then every tail_nonce stays, so that a
+ * successor's election says the same. */
+void raft_record_loss(struct raft *raft);
 /* Whether it still needs the LINGERED that it asked for. A needless one does no harm. */
 bool raft_lingers(const struct raft *raft);
 /* Memory that the group holds, without payloads. */

@@ -65,6 +65,12 @@ static void emit_append(struct raft *raft, struct raft_peer *peer, uint64_t end)
     }
 }
 
+/* The index after which the peer can get entries. */
+static uint64_t window_start(const struct raft *raft, const struct raft_peer *peer)
+{
+    return peer->start > raft->window.start_index ? peer->start : raft->window.start_index;
+}
+
 static void need_snapshot(struct raft *raft, struct raft_peer *peer)
 {
     peer->state = RAFT_PEER_SNAPSHOT;
@@ -83,8 +89,10 @@ void raft_send_append(struct raft *raft, struct raft_peer *peer, bool even_if_em
             return;
         }
         assert(peer->next <= raft_window_last(&raft->window) + 1);
-        if (peer->next <= raft->window.start_index) {
-            need_snapshot(raft, peer);
+        if (peer->next <= window_start(raft, peer)) {
+            if (raft->commit >= peer->start) { /* an earlier snapshot would not reach it */
+                need_snapshot(raft, peer);
+            }
             return;
         }
         uint64_t end = message_end(raft, peer->next);
@@ -282,7 +290,7 @@ static void accepted(struct raft *raft, struct raft_peer *peer, uint64_t index)
     match_up_to(raft, peer, index);
     if (peer->state == RAFT_PEER_PROBE && index >= peer->probe) {
         peer->state = RAFT_PEER_REPLICATE; /* what went along with the probe is under way */
-    } else if (peer->state == RAFT_PEER_SNAPSHOT && peer->match >= raft->window.start_index) {
+    } else if (peer->state == RAFT_PEER_SNAPSHOT && peer->match >= window_start(raft, peer)) {
         peer->state = RAFT_PEER_REPLICATE;
         peer->next = peer->match + 1;
     }
@@ -373,7 +381,7 @@ void raft_handle_heartbeat_reply(struct raft *raft, const struct raft_message *m
         peer->round_acked = message->round;
     }
     match_up_to(raft, peer, message->hint_index);
-    if (peer->state == RAFT_PEER_SNAPSHOT && peer->match >= raft->window.start_index) {
+    if (peer->state == RAFT_PEER_SNAPSHOT && peer->match >= window_start(raft, peer)) {
         raft_begin_probe(raft, peer, peer->match, false);
     } else if (message->round > peer->round_sent && !message->busy) {
         /* This heartbeat left after the latest append, so that its answer tells what arrived. */

@@ -38,6 +38,7 @@ struct raft_peer {
     bool spare;   /* the latest commit did without it: see spares.c */
     bool joining; /* gets no entries yet: see raft_admit_new_members */
     uint32_t tail_nonce; /* in its vote or its latest heartbeat reply */
+    uint64_t start;       /* entries up to here count as released for it: see learner_bytes */
     uint64_t match;
     uint64_t next;        /* the first entry that was not sent */
     uint64_t probe;       /* PROBE: the index that the latest probe asks about */
@@ -114,6 +115,7 @@ struct raft {
     bool is_caller_busy;  /* at the latest proposal */
     uint8_t spare_rounds; /* leader: heartbeat rounds since all peers began level */
     bool uses_grant; /* candidate: it leads alone once its vote is durable */
+    bool listens; /* it started as the sole voter with `hold`, and has not campaigned since */
     bool may_have_lost; /* leader: raft_election_may_have_lost */
     bool vote_sent; /* candidate: own vote is durable and the requests are out */
 

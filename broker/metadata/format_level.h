@@ -1,7 +1,7 @@
 /* The cluster format level: which Raft entries, metadata records and files the nodes may write.
  * Code that writes a format newer than FORMAT_LEVEL_FIRST first checks
  * shard->metadata->cluster->format_level. The level of a cluster never decreases.
- * Level 7 is frozen: anything that release 0.4.0 cannot read needs level 8.
+ * Level 8 is frozen: anything that release 0.5.0 cannot read needs level 9.
  * A new level is one more line before FORMAT_LEVEL_END; nothing else names the latest one. */
 #ifndef OTTLA_BROKER_METADATA_FORMAT_LEVEL_H
 #define OTTLA_BROKER_METADATA_FORMAT_LEVEL_H
@@ -33,6 +33,10 @@ enum {
     FORMAT_LEVEL_SWITCH = 8,         /* mirrors that keep their source's identity */
     FORMAT_LEVEL_JOURNAL_DIRS = 8,   /* a journal outside its data directory */
     FORMAT_LEVEL_GROUPS = 8,         /* the groups of a principal, in requests between nodes */
+    FORMAT_LEVEL_MOVE_IDS = 9,       /* the id of a reassignment in its partition group's log */
+    FORMAT_LEVEL_LOST_TAILS = 9,     /* lost tails in partition logs, metadata and group state */
+    FORMAT_LEVEL_LOGIN_TERMS = 9,    /* PeerForward version 3 */
+    FORMAT_LEVEL_SNAPSHOT_PARTS = 9, /* metadata snapshots of several batches */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

@@ -57,6 +57,8 @@ fi
 /usr/lib/systemd/system/ottla.service
 /usr/lib/sysusers.d/ottla.conf
 /usr/share/bash-completion/completions/*
+/usr/share/fish/vendor_completions.d/ottla.fish
+/usr/share/zsh/site-functions/_ottla
 /usr/share/doc/ottla
 %license /usr/share/licenses/ottla
 /usr/share/man/man*/*

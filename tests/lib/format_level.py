@@ -6,6 +6,8 @@ from ottla import TOP
 
 with open(os.path.join(TOP, "broker", "metadata", "format_level.h")) as header:
     FORMAT_LEVEL = max(map(int, re.findall(r"FORMAT_LEVEL_\w+ = (\d+)", header.read())))
+with open(os.path.join(TOP, "broker", "peer", "hello.h")) as header:
+    PEER_PROTOCOL = int(re.search(r"HELLO_VERSION_LAST = (\d+)", header.read())[1])
 
 # The fields with which a PeerHello of version 1 passes for today's build.
 PEER_VERSIONS = {"leastVersion": 1, "lastVersion": 2, "maxFormatLevel": FORMAT_LEVEL}

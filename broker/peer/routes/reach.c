@@ -125,10 +125,12 @@ bool reach_is_only_from(const struct shard *shard, int32_t controller, int32_t n
            reach_has(shard->broker, controller, node);
 }
 
+/* A report counts while the node is alive too: behind a path that works one way only, each of its
+ * attempts to connect makes it alive for a moment. */
 bool reach_note_serving(struct broker *broker, int32_t node)
 {
     int index = index_of(broker, node);
-    if (index < 0 || peers_is_alive(broker, node)) {
+    if (index < 0) {
         return false;
     }
     struct liveness_node *found = &broker->liveness->nodes[index];
@@ -137,7 +139,7 @@ bool reach_note_serving(struct broker *broker, int32_t node)
         atomic_store(&found->first_report_ms, now_ms);
     }
     atomic_store(&found->last_report_ms, now_ms);
-    return true;
+    return !peers_is_alive(broker, node);
 }
 
 /* One report is not enough: the controller may only be late in noticing a failure. */

@@ -62,6 +62,11 @@ public final class Hooks {
         };
     }
 
+    /** Follows the start of a cluster. Java's Admin stalls on a controller without a leader. */
+    public static void awaitLeader(String cluster) throws Exception {
+        for (Node node : Node.running(cluster).toList()) node.awaitLeader();
+    }
+
     /** Generating RSA keys would take much of a TLS test's time, so a few are reused. */
     public static synchronized KeyPair keyPair(String algorithm) throws NoSuchAlgorithmException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);

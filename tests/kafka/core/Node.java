@@ -6,7 +6,9 @@ import java.util.*;
 import java.util.concurrent.*;
 import java.util.stream.Stream;
 import kafka.server.*;
-import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.message.*;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.*;
 import org.apache.kafka.common.utils.Utils;
 
@@ -41,8 +43,12 @@ final class Node {
         return ports.get(config.controllerListenerNames().get(0));
     }
 
+    static Stream<Node> running(String cluster) {
+        return RUNNING.stream().filter(node -> node.cluster.equals(cluster));
+    }
+
     Stream<Node> runningBrokers() {
-        return RUNNING.stream().filter(node -> node.isBroker && node.cluster.equals(cluster));
+        return running(cluster).filter(node -> node.isBroker);
     }
 
     /** A combined node is started twice, as a controller and as a broker. */
@@ -81,6 +87,20 @@ final class Node {
             return true;
         });
         return controllerPort();
+    }
+
+    /** A ready broker knows the leader. A controller that needs a login or an ACL is not asked. */
+    void awaitLeader() throws Exception {
+        if (isBroker || !settings.isPlaintext(config.controllerListenerNames().get(0))) return;
+        var request = new DescribeClusterRequest.Builder(
+            new DescribeClusterRequestData().setEndpointType(EndpointType.CONTROLLER.id()));
+        await(() -> {
+            try (Connection connection = new Connection(controllerPort(), null)) {
+                var response = connection.<DescribeClusterResponse>call(request).data();
+                return response.errorCode() == Errors.CLUSTER_AUTHORIZATION_FAILED.code()
+                    || response.brokers().find(response.controllerId()) != null;
+            }
+        });
     }
 
     void awaitBroker() throws Exception {

@@ -48,6 +48,12 @@ public final class Patch {
         type.writeFile(folder);
     }
 
+    private static void append(String name, String method, String statement) throws Exception {
+        CtClass type = open(name);
+        type.getDeclaredMethod(method).insertAfter(statement);
+        type.writeFile(folder);
+    }
+
     private static void allowSubclasses(String name) throws Exception {
         CtClass type = open(name);
         type.setModifiers(Modifier.clear(type.getModifiers(), Modifier.FINAL));
@@ -60,6 +66,8 @@ public final class Patch {
         intercept("kafka.server.ControllerServer", SERVER_METHODS, "server");
         intercept("kafka.server.SharedServer", "loader|raftManager", "server");
         intercept("org.apache.kafka.metadata.storage.Formatter", "run", "format");
+        append("org.apache.kafka.common.test.KafkaClusterTestKit", "startup",
+            "ottla.Hooks.awaitLeader(nodes().clusterId());");
         allowSubclasses("org.apache.kafka.raft.KafkaRaftClient");
         replace("org.junit.jupiter.api.AssertionUtils", "objectsAreEqual",
             "return ottla.Wording.areEqual($1, $2);");

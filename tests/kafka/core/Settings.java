@@ -42,6 +42,10 @@ final class Settings {
         return !keys.getProperty("authorizer.class.name", "").isEmpty();
     }
 
+    boolean isPlaintext(String listener) {
+        return "PLAINTEXT".equals(protocols.get(listener));
+    }
+
     private void setListeners(SharedServer shared) throws Exception {
         node.config.effectiveListenerSecurityProtocolMap()
             .forEach((name, protocol) -> protocols.put(name.value(), protocol.name));

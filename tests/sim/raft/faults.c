@@ -20,6 +20,9 @@ static void draw_limits(struct cluster *cluster)
     cluster->limits.inflight_entries = 1 + rng_below(rng, 3) * rng_below(rng, 64);
     cluster->limits.message_bytes = 200 + rng_below(rng, 2000);
     cluster->limits.inflight_bytes = 400 + rng_below(rng, 8000);
+    if (cluster->limits.inflight_bytes < 2400) {
+        cluster->limits.learner_bytes = cluster->limits.inflight_bytes - 400;
+    }
     cluster->limits.uncommitted_bytes = 2000 + rng_below(rng, 20000);
     cluster->limits.reads = 8;
     cluster->limits.eager_commit = rng_below(rng, 2) == 0;

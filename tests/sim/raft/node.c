@@ -110,6 +110,7 @@ static void act(struct cluster *cluster, struct node *node, const struct raft_ac
     case RAFT_ACTION_COMMIT:
         check_counted(cluster, node, action->commit.last);
         apply(cluster, node, action->commit.first, action->commit.last);
+        raft_record_loss(node->raft);
         break;
     case RAFT_ACTION_ROLE:
         if (action->role.role == RAFT_LEADER) {

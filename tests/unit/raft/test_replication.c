@@ -435,6 +435,83 @@ START_TEST(a_dropped_append_is_resent_when_the_follower_is_no_longer_busy)
 }
 END_TEST
 
+static bool needs_snapshot(const struct node *node)
+{
+    return node_find(node, RAFT_ACTION_SNAPSHOT_NEEDED, 0) != NULL;
+}
+
+/* Node 4 rejects the leader's probe after `probe`, and has the entries up to `last`. */
+static void reject_probe(struct node *node, uint64_t probe, uint64_t last)
+{
+    node_message(node, (struct raft_message){.kind = RAFT_APPEND_REPLY,
+                                             .from = 4,
+                                             .term = 1,
+                                             .index = probe,
+                                             .hint_index = last,
+                                             .log_term = 1});
+}
+
+static void learner_heartbeat(struct node *node)
+{
+    node_message(node, (struct raft_message){.kind = RAFT_HEARTBEAT_REPLY, .from = 4, .term = 1});
+}
+
+/* Ten entries, of which six are committed, and then the entry that adds node 4 as a learner. The
+ * limit covers the entries from 9 on. */
+static void add_learner(struct node *node, struct raft_limits *limits)
+{
+    static const struct raft_member four[] = {
+        {1, RAFT_VOTER}, {2, RAFT_VOTER}, {3, RAFT_VOTER}, {4, RAFT_LEARNER}};
+    char text[101] = {0};
+    memset(text, 'x', 100);
+    *limits = raft_limits_default;
+    limits->learner_bytes = 3 * (100 + sizeof(struct raft_entry));
+    open_leader(node, limits);
+    for (int i = 0; i < 10; i++) {
+        node_propose(node, text);
+    }
+    answer(node, 2, 6);
+    answer(node, 3, 6);
+    struct raft_event event = {.kind = RAFT_EVENT_CHANGE_MEMBERS};
+    event.change.members = four;
+    event.change.count = 4;
+    node_step(node, event);
+    node_persisted(node, 1, 11);
+    ck_assert_ptr_nonnull(node_sent(node, RAFT_APPEND, 4));
+}
+
+START_TEST(a_learner_within_the_limit_gets_entries)
+{
+    struct raft_limits limits;
+    struct node node;
+    add_learner(&node, &limits);
+    reject_probe(&node, 10, 8);
+    ck_assert_uint_eq(node_sent(&node, RAFT_APPEND, 4)->entry_count, 3);
+    node_close(&node);
+}
+END_TEST
+
+START_TEST(a_learner_beyond_the_limit_needs_a_snapshot_that_reaches_it)
+{
+    struct raft_limits limits;
+    struct node node;
+    add_learner(&node, &limits);
+    reject_probe(&node, 10, 7);
+    ck_assert(!needs_snapshot(&node) && node_sent(&node, RAFT_APPEND, 4) == NULL);
+    answer(&node, 2, 8);
+    learner_heartbeat(&node);
+    ck_assert(needs_snapshot(&node));
+    learner_heartbeat(&node);
+    ck_assert(!needs_snapshot(&node) && node_sent(&node, RAFT_APPEND, 4) == NULL);
+    struct raft_event done = {.kind = RAFT_EVENT_SNAPSHOT_DONE};
+    done.snapshot.node = 4;
+    done.snapshot.index = 8;
+    node_step(&node, done);
+    ck_assert_uint_eq(node_sent(&node, RAFT_APPEND, 4)->entry_count, 3);
+    node_close(&node);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("replication");
@@ -459,6 +536,8 @@ int main(void)
     tcase_add_test(tests, follower_at_rest_is_small);
     tcase_add_test(tests, a_transfer_finds_a_voter_right_after_the_quorum_check);
     tcase_add_test(tests, a_dropped_append_is_resent_when_the_follower_is_no_longer_busy);
+    tcase_add_test(tests, a_learner_within_the_limit_gets_entries);
+    tcase_add_test(tests, a_learner_beyond_the_limit_needs_a_snapshot_that_reaches_it);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
