@@ -1,5 +1,5 @@
-/* The limits on the partitions of a cluster and of a broker, and on the size of the topics'
- * metadata. They stop only new partitions, so a cluster that is beyond one goes on. */
+/* The limits on the partitions of a cluster and of a broker. They stop only new partitions, so a
+ * cluster that is beyond one goes on. */
 #ifndef OTTLA_BROKER_CONTROLLER_CAPACITY_H
 #define OTTLA_BROKER_CONTROLLER_CAPACITY_H
 
@@ -8,10 +8,7 @@
 
 /* The partitions that a command would add to a topic. */
 struct growth {
-    const struct topic_image *topic; /* null for a new one, which has the next three */
-    struct view name;
-    const struct topic_override *overrides;
-    uint32_t override_count;
+    const struct topic_image *topic; /* null for a new one */
     const struct partition_groups_record *record;
 };
 

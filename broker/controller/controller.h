@@ -127,8 +127,14 @@ MUST_USE enum status controller_alter_reassignments(
 void controller_end_move(const struct controller *controller, struct uuid topic_id, uint64_t group,
                          int32_t move, struct record_list *records);
 
+/* The partition group's log has this reassignment epoch. If the metadata has a lower one, it has
+ * lost the end of its log, and takes this one: no leader could change the members otherwise. */
+void controller_raise_move_epoch(const struct controller *controller, struct uuid topic_id,
+                                 uint64_t group, int32_t epoch, struct record_list *records);
+
 /* Records a reassignment of the balancer, to a valid target. STATUS_LIMIT: the arena is full. */
-MUST_USE enum status controller_balance_move(const struct topic_image *topic,
+MUST_USE enum status controller_balance_move(const struct image *image,
+                                             const struct topic_image *topic,
                                              const struct partition_group *group,
                                              const int32_t *target, int32_t target_count,
                                              struct arena *arena, struct record_list *records);

@@ -112,7 +112,7 @@ static enum status add_partitions(struct command *command, const struct WISH *wi
         status = place(command, wish, topic, &record, refusal);
     }
     if (status == STATUS_OK && refusal->error == KAFKA_NONE) {
-        status = capacity_take(command, (struct growth){topic, .record = &record}, refusal);
+        status = capacity_take(command, (struct growth){topic, &record}, refusal);
     }
     if (status == STATUS_OK && refusal->error == KAFKA_NONE && !validate_only) {
         *refusal = command_mutate(command, wish->count - topic->partition_count);

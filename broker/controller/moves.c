@@ -18,6 +18,7 @@
 #include "base/planted.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/move_record.h"
+#include "broker/metadata/partition_label.h"
 #include "broker/controller/placement.h"
 #include "io/random.h"
 
@@ -165,7 +166,8 @@ static enum status record_move(const struct mover *mover, const struct partition
     const int32_t *original = partition_group_original(group, &original_count);
     size_t most = (size_t)target_count + (size_t)group->replica_count + (size_t)original_count + 1;
     int32_t *numbers = arena_take(mover->command->arena, most, sizeof *numbers);
-    struct partition_group after = {.id = group->id, .replicas = numbers, .planned = planned};
+    struct partition_group after = {
+        .id = group->id, .replicas = numbers, .move_epoch = group->move_epoch, .planned = planned};
     assert(target_count > 0 && target_count <= INT16_MAX);
     if (numbers == NULL) {
         return STATUS_LIMIT;
@@ -183,6 +185,9 @@ static enum status record_move(const struct mover *mover, const struct partition
         memcpy(numbers + after.replica_count, original, (size_t)original_count * sizeof *numbers);
         int32_t id = 1 + (int32_t)random_below(INT32_MAX - 1);
         numbers[after.replica_count + original_count] = mover->is_balancer ? -id : id;
+        if (image_format_level(mover->command->controller->image) >= FORMAT_LEVEL_MOVE_IDS) {
+            after.move_epoch++;
+        }
     }
     assert(partition_group_numbers(&after) <= most);
     move_record_add(mover->command->records, mover->topic->id, &after);
@@ -360,12 +365,13 @@ enum status controller_alter_reassignments(
     return move_topics(&command, request, count, response->responses);
 }
 
-enum status controller_balance_move(const struct topic_image *topic,
+enum status controller_balance_move(const struct image *image, const struct topic_image *topic,
                                     const struct partition_group *group, const int32_t *target,
                                     int32_t target_count, struct arena *arena,
                                     struct record_list *records)
 {
-    struct command command = {.arena = arena, .records = records};
+    const struct controller controller = {image};
+    struct command command = {.controller = &controller, .arena = arena, .records = records};
     const struct mover mover = {.command = &command, .topic = topic, .is_balancer = true};
     return record_move(&mover, group, target, target_count, 0);
 }
@@ -385,4 +391,22 @@ void controller_end_move(const struct controller *controller, struct uuid topic_
             move_record_add(records, topic_id, &after);
         }
     }
+}
+
+void controller_raise_move_epoch(const struct controller *controller, struct uuid topic_id,
+                                 uint64_t group, int32_t epoch, struct record_list *records)
+{
+    const struct topic_image *topic = image_topic_by_id(controller->image, topic_id);
+    const struct partition_group *place =
+        topic != NULL ? topic_image_find_group(topic, group) : NULL;
+    if (place == NULL || epoch <= place->move_epoch || epoch >= MOVE_EPOCH_END ||
+        image_format_level(controller->image) < FORMAT_LEVEL_MOVE_IDS) {
+        return;
+    }
+    log_warn("controller", "The log of %s has a reassignment that the metadata has lost. Its "
+             "replicas return to the assignment in the metadata.",
+             partition_label(topic, group).text);
+    struct partition_group after = *place;
+    after.move_epoch = epoch;
+    move_record_add(records, topic_id, &after);
 }

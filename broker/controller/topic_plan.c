@@ -233,9 +233,7 @@ enum status topic_plan_make(struct command *command, const struct topic_wish *wi
     if (status != STATUS_OK || refusal->error != KAFKA_NONE || wish->is_internal) {
         return status;
     }
-    const struct growth growth = {NULL, plan->name, plan->overrides, plan->override_count,
-                                  &plan->groups};
-    return capacity_take(command, growth, refusal);
+    return capacity_take(command, (struct growth){NULL, &plan->groups}, refusal);
 }
 
 void topic_plan_record(struct command *command, const struct topic_plan *plan)

@@ -31,6 +31,7 @@ void cluster_image_unref(struct cluster_image *image)
         security_image_free(&image->security);
         record_table_unref(image->group_configs);
         mirror_image_free(&image->mirrors);
+        record_table_unref(image->lost_tails);
         arena_free(&image->arena);
         free(image);
     }
@@ -252,6 +253,7 @@ struct cluster_image *cluster_image_new(const struct image *metadata,
         image->next_producer_id = image_next_producer_id(metadata);
         image->security = security_image_share(image_security(metadata));
         image->group_configs = record_table_ref(image_group_configs(metadata));
+        image->lost_tails = record_table_ref(image_lost_tails(metadata));
         image->mirrors = mirror_image_share(image_mirrors(metadata));
     }
     return image;

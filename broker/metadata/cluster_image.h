@@ -81,6 +81,7 @@ struct cluster_image {
     struct security_image security;
     struct mirror_image mirrors;
     struct record_table *group_configs; /* read through group_config.h */
+    struct record_table *lost_tails;    /* read through lost_tails.h */
 };
 
 /* A new picture with one reference: the brokers that the metadata has registered (null: none), and

@@ -54,9 +54,11 @@ void image_free(struct image *image)
         free((void *)(uintptr_t)image->voters[i].host.data);
     }
     free(image->voters);
+    free(image->node_replicas);
     free_configs(image);
     record_table_unref(image->group_configs);
     mirror_image_free(&image->mirrors);
+    record_table_unref(image->lost_tails);
     security_image_free(&image->security);
     free((void *)(uintptr_t)image->cluster_id.data);
     settings_share_unref(image->defaults);
@@ -249,6 +251,11 @@ int64_t image_next_producer_id(const struct image *image)
 const struct security_image *image_security(const struct image *image)
 {
     return &image->security;
+}
+
+struct record_table *image_lost_tails(const struct image *image)
+{
+    return image->lost_tails;
 }
 
 const struct mirror_image *image_mirrors(const struct image *image)

@@ -91,6 +91,10 @@ struct topic_image *image_next_topic(const struct image *image, uint32_t *cursor
 uint32_t image_topic_count(const struct image *image);
 int64_t image_partition_count(const struct image *image);
 
+/* The partitions that have a replica on the node, and the replicas of all partitions. */
+int64_t image_replica_count(const struct image *image, int32_t node);
+int64_t image_total_replica_count(const struct image *image);
+
 /* The registered brokers, sorted by id; valid until the next image_apply. */
 const struct register_broker_record *image_broker(const struct image *image, int index);
 int image_broker_count(const struct image *image);
@@ -141,6 +145,9 @@ struct record_table *image_group_configs(const struct image *image);
 /* The mirrors and their topics; valid until the next image_apply. */
 const struct mirror_image *image_mirrors(const struct image *image);
 
+/* The table of lost_tails.h; valid until the next image_apply. */
+struct record_table *image_lost_tails(const struct image *image);
+
 /* The cluster format level (format_level.h). */
 int16_t image_format_level(const struct image *image);
 
@@ -166,5 +173,16 @@ void image_difference(const struct image *before, const struct image *after,
 
 /* Appends records that make the same image when they are applied to an empty one. */
 void image_snapshot(const struct image *image, struct record_list *records);
+
+/* A place in a snapshot. Start it zeroed. */
+struct snapshot_cursor {
+    int section;
+    uint32_t position;
+};
+
+/* Appends the next records of image_snapshot, until the list has about `max_bytes`. The image must
+ * not change between the parts. Returns whether this part is the last. */
+bool image_snapshot_part(const struct image *image, struct snapshot_cursor *cursor,
+                         size_t max_bytes, struct record_list *records);
 
 #endif

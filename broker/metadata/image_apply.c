@@ -14,6 +14,7 @@
 #include "base/planted.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
+#include "broker/metadata/lost_tails.h"
 #include "broker/metadata/group_config_table.h"
 #include "broker/metadata/replica_list.h"
 #include "messages/mirrors.h"
@@ -96,6 +97,7 @@ static enum status apply_group_replicas(struct image *image, const void *message
     int32_t target = record->target_count;
     int32_t others = record->others_count;
     if (!replica_list_is_valid(record->replicas, original) || target < 0 || others < 0 ||
+        record->move_epoch < 0 || record->move_epoch == INT32_MAX ||
         (target == 0 && others > 0) || !image_draft_open_id(image, record->topic_id, changes)) {
         return STATUS_INVALID;
     }
@@ -107,6 +109,7 @@ static enum status apply_group_replicas(struct image *image, const void *message
     end = copy_replicas(end, record->replicas, original);
     *end = record->move_id;
     group.planned = (uint64_t)record->planned;
+    group.move_epoch = record->move_epoch;
     group.replica_count = target == 0 ? original : target + others;
     group.target_count = (int16_t)target;
     group.original_count = target == 0 ? 0 : (int16_t)original;
@@ -138,6 +141,7 @@ static enum status apply_remove(struct image *image, const void *message,
         return STATUS_INVALID;
     }
     changes->brokers_changed |= mirror_image_remove_topic(&image->mirrors, topic->id);
+    changes->brokers_changed |= lost_tails_remove_topic(&image->lost_tails, topic->id);
     image_remove_topic(image, topic, changes);
     return STATUS_OK;
 }
@@ -525,6 +529,13 @@ static enum status apply_mirror_topic(struct image *image, const void *message,
     return STATUS_OK;
 }
 
+static enum status apply_lost_tail(struct image *image, const void *message,
+                                   struct image_changes *changes)
+{
+    changes->brokers_changed |= lost_tails_add(&image->lost_tails, message);
+    return STATUS_OK;
+}
+
 /* Every kind of record that changes the image, besides those of security_image.h. */
 static const struct {
     const struct message_type *type;
@@ -534,6 +545,7 @@ static const struct {
     {&partition_groups_record_type, apply_groups},
     {&group_replicas_record_type, apply_group_replicas},
     {&grant_record_type, apply_grant},
+    {&lost_tail_record_type, apply_lost_tail},
     {&config_record_type, apply_config},
     {&remove_topic_record_type, apply_remove},
     {&register_broker_record_type, apply_register},

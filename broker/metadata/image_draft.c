@@ -246,14 +246,13 @@ static void add_to_indexes(struct image *image, struct topic_image *topic)
     if (can_collide(topic->name)) {
         topic_index_add(&image->by_collision, topic);
     }
-    image->partition_count += topic->partition_count;
+    image_count_topic(image, topic, 1);
 }
 
 /* The last reference may go here, so the topic must not be touched after. */
 static void take_from_indexes(struct image *image, struct topic_image *topic)
 {
-    image->partition_count -= topic->partition_count;
-    assert(image->partition_count >= 0);
+    image_count_topic(image, topic, -1);
     if (can_collide(topic->name)) {
         topic_index_remove(&image->by_collision, topic);
     }

@@ -37,7 +37,8 @@ static void add_groups(const struct topic_image *topic, struct record_list *reco
 static void add_moves(const struct topic_image *topic, struct record_list *records)
 {
     for (uint32_t i = 0; i < topic->group_count; i++) {
-        if (partition_group_moves(&topic->groups[i]) || topic->groups[i].planned != 0) {
+        if (partition_group_moves(&topic->groups[i]) || topic->groups[i].planned != 0 ||
+            topic->groups[i].move_epoch > 0) {
             move_record_add(records, topic->id, &topic->groups[i]);
         }
         if (topic->groups[i].grant.term > 0) {
@@ -128,10 +129,8 @@ void image_snapshot_nodes(const struct image *image, struct record_list *records
     add_counters(image, VIEW_EMPTY, records);
 }
 
-void image_snapshot(const struct image *image, struct record_list *records)
+static void add_head(const struct image *image, struct record_list *records)
 {
-    assert(image != NULL && records != NULL);
-    assert(!image->draft.is_active);
     add_format_level(image, records);
     if (image->cluster_id.data != NULL) {
         struct cluster_record cluster = {image->cluster_id, image->has_kafka_group_hash};
@@ -139,13 +138,39 @@ void image_snapshot(const struct image *image, struct record_list *records)
     }
     add_nodes(image, records);
     add_other_configs(image, records);
-    record_table_snapshot(image->group_configs, records);
-    security_image_snapshot(&image->security, records);
     mirror_image_snapshot(&image->mirrors, records);
-    uint32_t cursor = 0;
-    const struct topic_image *topic;
-    while ((topic = image_next_topic(image, &cursor)) != NULL) {
-        add_topic(topic, records);
+}
+
+bool image_snapshot_part(const struct image *image, struct snapshot_cursor *cursor,
+                         size_t max_bytes, struct record_list *records)
+{
+    assert(!image->draft.is_active);
+    const struct record_table *const tables[] = {
+        image->group_configs,   image->security.acls,   image->security.credentials,
+        image->security.tokens, image->security.quotas, image->lost_tails};
+    enum { TABLES = sizeof tables / sizeof *tables };
+    if (cursor->section == 0) {
+        add_head(image, records);
+        cursor->section++;
     }
-    add_counters(image, deleted_names_of(image), records);
+    while (records->bytes.length < max_bytes) {
+        if (cursor->section > TABLES) {
+            const struct topic_image *topic = image_next_topic(image, &cursor->position);
+            if (topic == NULL) {
+                add_counters(image, deleted_names_of(image), records);
+                return true;
+            }
+            add_topic(topic, records);
+        } else if (cursor->position < record_table_count(tables[cursor->section - 1])) {
+            record_table_snapshot_one(tables[cursor->section - 1], cursor->position++, records);
+        } else {
+            *cursor = (struct snapshot_cursor){cursor->section + 1};
+        }
+    }
+    return false;
+}
+
+void image_snapshot(const struct image *image, struct record_list *records)
+{
+    (void)image_snapshot_part(image, &(struct snapshot_cursor){0}, SIZE_MAX, records);
 }

@@ -38,6 +38,11 @@ struct topic_draft {
     uint32_t override_count, override_capacity;
 };
 
+struct node_replicas {
+    int32_t node;
+    int64_t count;
+};
+
 enum { DELETED_NAME_BITS = 1 << 16 };
 
 struct image {
@@ -60,17 +65,24 @@ struct image {
     struct record_table *group_configs; /* group_config_table.h */
     struct security_image security;
     struct mirror_image mirrors;
+    struct record_table *lost_tails; /* lost_tails.h */
     struct view cluster_id; /* owned */
     bool has_kafka_group_hash;
     uint64_t next_group_id;
     int64_t next_producer_id;
     int64_t partition_count;
+    int64_t replica_count;
+    struct node_replicas *node_replicas; /* sorted by node */
+    size_t node_count;
     int16_t format_level;
     int16_t first_format_level; /* as in FormatLevelRecord */
     int64_t level_held_since_ms;
     uint8_t deleted_names[DELETED_NAME_BITS / 8]; /* a Bloom filter with one hash */
     bool is_trial; /* a scratch image that validates proposed records; it repairs nothing */
 };
+
+/* Adds the topic's partitions and replicas to the counts (`sign` is 1), or subtracts them (-1). */
+void image_count_topic(struct image *image, const struct topic_image *topic, int sign);
 
 /* Adds a topic of the real image to a trial image, unless it is null or already there. */
 void image_borrow_topic(struct image *trial, struct topic_image *topic);

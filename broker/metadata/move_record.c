@@ -13,6 +13,7 @@ void move_record_add(struct record_list *records, struct uuid topic_id,
     record.topic_id = topic_id;
     record.group_id = (int64_t)group->id;
     record.planned = (int64_t)group->planned;
+    record.move_epoch = group->move_epoch;
     /* The codec takes what it encodes as not const; it only reads. */
     record.replicas =
         (int32_t *)(uintptr_t)partition_group_original(group, &record.replicas_count);

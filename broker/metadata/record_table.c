@@ -271,10 +271,16 @@ void record_table_remove(struct record_table **table, const void *key)
     }
 }
 
+void record_table_snapshot_one(const struct record_table *table, size_t index,
+                               struct record_list *records)
+{
+    const struct message_type *type = table->order->type;
+    record_list_add(records, type, type->last_version, record_table_at(table, index));
+}
+
 void record_table_snapshot(const struct record_table *table, struct record_list *records)
 {
     for (size_t i = 0; i < record_table_count(table); i++) {
-        const struct message_type *type = table->order->type;
-        record_list_add(records, type, type->last_version, record_table_at(table, i));
+        record_table_snapshot_one(table, i, records);
     }
 }

@@ -36,7 +36,9 @@ void record_table_put(struct record_table **table, const struct record_order *or
 /* Removes the record with that key, if there is one. `key` may be that record. */
 void record_table_remove(struct record_table **table, const void *key);
 
-/* Appends all records, in order. */
+/* Append one record, or all in order. */
+void record_table_snapshot_one(const struct record_table *table, size_t index,
+                               struct record_list *records);
 void record_table_snapshot(const struct record_table *table, struct record_list *records);
 
 #endif

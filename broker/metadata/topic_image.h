@@ -24,6 +24,9 @@ enum {
 /* Partition group ids are below this. They are never reused. */
 #define PARTITION_GROUP_ID_END ((uint64_t)1 << 38)
 
+/* Reassignment epochs from other nodes are below this, which leaves room to count on. */
+enum { MOVE_EPOCH_END = 1 << 30 };
+
 /* One Raft group and where it lives. */
 struct partition_group {
     uint64_t id;              /* never used again once it was given out */
@@ -33,6 +36,7 @@ struct partition_group {
     int16_t target_count;     /* of the replicas are the target; 0: the group stays */
     int16_t original_count;   /* likewise; see partition_group_original */
     struct raft_grant grant;
+    int32_t move_epoch;       /* rises with each reassignment from format level 9 on, and stays */
     uint64_t planned;         /* of a group with several partitions: those that reassignments named
                                * for its target; bit n % 64 stands for its nth partition */
 };

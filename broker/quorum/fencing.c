@@ -99,7 +99,8 @@ static void yield_if_cut_off(struct metadata_log *log, int32_t node, uint64_t no
 enum following { FOLLOWING_STUCK, FOLLOWING_ADVANCES, FOLLOWING_CURRENT };
 
 /* Raft knows what a broker has stored. One that does not apply it responds as a withdrawn replica
- * (replica/leadership/metadata_lag.h), and so does one whose catch-up is stuck. */
+ * (replica/leadership/metadata_lag.h), and so does one whose catch-up is stuck. An offline replica
+ * does not respond. */
 static enum following following_of(const struct metadata_log *log, struct broker_heard *heard)
 {
     struct raft_peer_info peer;
@@ -115,7 +116,7 @@ static enum following following_of(const struct metadata_log *log, struct broker
                     (peer.state == RAFT_PEER_SNAPSHOT && peer.recently_active);
     heard->match_index = peer.match_index;
     heard->commit_index = raft_commit_index(group_raft(log->group));
-    if (peer.withdrawn || (!is_current && !advances)) {
+    if (peer.withdrawn || !peer.recently_active || (!is_current && !advances)) {
         return FOLLOWING_STUCK;
     }
     return is_current ? FOLLOWING_CURRENT : FOLLOWING_ADVANCES;

@@ -9,7 +9,9 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/peer/histories.h"
+#include "broker/replica/machine.h"
 #include "io/clock.h"
+#include "io/work_watch.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
 
@@ -87,16 +89,26 @@ static void confirm_current(struct metadata_log *log)
     group_confirm(log->group, &command->confirm);
 }
 
+static void run_current(struct metadata_log *log);
+
 static void appended(struct append *append)
 {
     struct metadata_log *log = container_of(append, struct metadata_log, append);
     block_unref(append->payload.block);
-    if (log->current == &log->snapshot) {
+    if (log->current == &log->snapshot && log->snapshot_offset < 0) {
         log->snapshot_offset = append->base_offset;
     }
-    if (append->outcome.state == APPEND_COMMITTED) {
-        assert(log->reader.offset > append->base_offset ||
-               planted(PLANT_COMMAND_BEFORE_COMMIT));
+    if (append->outcome.state == APPEND_COMMITTED && log->current == &log->snapshot &&
+        log->has_snapshot_parts) {
+        /* No other command comes between the parts, and neither does another leader. */
+        if (log->group != NULL && group_error(log->group) == KAFKA_NONE &&
+            raft_term(group_raft(log->group)) == log->snapshot_term) {
+            run_current(log);
+        } else {
+            fail_current(log, KAFKA_NOT_CONTROLLER);
+        }
+    } else if (append->outcome.state == APPEND_COMMITTED) {
+        assert(log->reader.offset > append->base_offset || planted(PLANT_COMMAND_BEFORE_COMMIT));
         wait_for_round(log);
     } else {
         fail_current(log, command_error(append->outcome));
@@ -134,6 +146,7 @@ static void run_current(struct metadata_log *log)
 {
     struct record_list records = {0};
     assert(log->ready);
+    work_watch_name("a metadata change");
     log->current->run(log->current, log->image, &records);
     if (records.exceeds_limit) {
         record_list_free(&records);
@@ -154,14 +167,18 @@ static void run_current(struct metadata_log *log)
         return;
     }
     int64_t now_ms = next_timestamp(log);
-    struct slice payload = build_payload(&records, is_snapshot ? SNAPSHOT_KEY : VIEW_NULL, now_ms);
+    struct slice payload =
+        build_payload(&records, is_snapshot ? log->snapshot_key : VIEW_NULL, now_ms);
     log->append = (struct append){.payload = payload, .done = appended};
     log->append.proposal.when_durable = planted(PLANT_COMMAND_BEFORE_COMMIT);
-    log->snapshot_bytes = is_snapshot ? payload.length : log->snapshot_bytes;
+    log->snapshot_term = raft_term(group_raft(log->group));
     record_list_free(&records);
     if (payload.length > batch_limit_of_group_bytes(log->group)) {
-        log_warn("metadata", "Rejected a metadata %s of %zu bytes: it does not fit the journal. "
-                 "Raise journal.size.bytes.", is_snapshot ? "snapshot" : "change", payload.length);
+        log_warn("metadata",
+                 "Rejected a metadata %s of %zu bytes: it does not fit the journal. "
+                 "Raise journal.size.bytes.",
+                 is_snapshot ? "snapshot" : "change", payload.length);
+        log->snapshot_bytes = is_snapshot ? payload.length : log->snapshot_bytes;
         block_unref(payload.block);
         fail_current(log, KAFKA_POLICY_VIOLATION);
         return;

@@ -26,10 +26,11 @@
 #include "broker/replica/machine.h"
 #include "broker/replica/startup.h"
 #include "broker/replica/status.h"
+#include "io/work_watch.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
 
-enum { READ_STEP_BYTES = 1024 * 1024 };
+enum { READ_STEP_BYTES = 1024 * 1024, SNAPSHOT_PART_BYTES = 256 * 1024 };
 
 static const struct group_machine metadata_machine;
 
@@ -56,10 +57,13 @@ static void apply_record(void *context, const struct batch_header *header,
         return;
     }
     log->recovered.applied_term = header->leader_epoch;
-    if (header->base_offset == log->first_offset) {
+    if (header->base_offset == log->reading.first_offset) {
         log->first_timestamp_ms = header->max_timestamp;
     }
-    if (is_snapshot && header->base_offset != log->first_offset) {
+    if (is_snapshot) {
+        metadata_snapshot_count(log, header, record);
+    }
+    if (!snapshot_reading_applies(&log->reading, header, record)) {
         return; /* the image has all of it already */
     }
     enum status status = image_apply(log->image, record->value, &log->changes);
@@ -92,6 +96,14 @@ static void finish(struct metadata_log *log)
                               (uint32_t)config_int(config, CONFIG_MAX_CONNECTIONS_PER_IP));
 }
 
+static void forget_image(struct metadata_log *log)
+{
+    image_changes_free(&log->changes);
+    image_free(log->image);
+    log->image = image_new(log->broker->config);
+    log->broker->groups_before = UINT64_MAX;
+}
+
 /* From where the reader is to the end. */
 static void read_on(struct metadata_log *log)
 {
@@ -101,10 +113,7 @@ static void read_on(struct metadata_log *log)
     if (status == STATUS_CORRUPT && !log->ready && group_status(log->group).has_peers &&
         repair_has_corruption(log->group)) {
         log->awaits_repair = true;
-        image_changes_free(&log->changes);
-        image_free(log->image);
-        log->image = image_new(log->broker->config);
-        log->broker->groups_before = UINT64_MAX;
+        forget_image(log);
         return;
     }
     if (status != STATUS_NOT_FOUND) {
@@ -112,18 +121,21 @@ static void read_on(struct metadata_log *log)
                   status_text(status));
         group_fail(log->group, status);
     }
-    if (status == STATUS_IO) { /* the process begins anew, until it is read (storage_watch.h) */
+    if (status == STATUS_IO || status == STATUS_NO_FILES) {
         unread_metadata(log->group, status);
     }
-    finish(log);
+    if (!log->reading.is_incomplete) {
+        finish(log);
+    }
 }
 
 static void read_from_start(struct metadata_log *log)
 {
+    work_watch_name("loading metadata");
     struct partition_log *records = partition_log_of(group_partition(log->group, 0));
     log_reader_free(&log->reader);
     log_reader_start(&log->reader, records, apply_record, log);
-    log->first_offset = log->reader.offset;
+    log->reading = (struct snapshot_reading){log->reader.offset};
     read_on(log);
 }
 
@@ -145,9 +157,20 @@ static void leftovers_gone(void *context)
 /* Everything that was in the group's log at the start is applied: makes the image. */
 static void begin(struct metadata_log *log)
 {
+    const struct partition_log *records = partition_log_of(group_partition(log->group, 0));
     assert(!log->ready);
+    if (log->reading.is_incomplete && log->reader.offset == partition_log_end(records)) {
+        return;
+    }
     if (!log->awaits_repair) {
         read_from_start(log);
+    }
+    if (log->reading.is_incomplete) {
+        /* A catch-up was interrupted. With a part of the topics, the others would be deleted. */
+        log_info("metadata", "The metadata snapshot of this node is incomplete. Waiting for the "
+                             "rest from the active controller.");
+        forget_image(log);
+        return;
     }
     if (group_status(log->group).is_offline || log->awaits_repair) {
         return;
@@ -176,10 +199,17 @@ static void consider_begin(struct metadata_log *log)
 static void start_over(struct metadata_log *log)
 {
     struct image *before = log->image;
+    int64_t offset = log->reader.offset;
     log->image = image_new(log->broker->config);
     assert(log->changes.count == 0);
     read_from_start(log);
     image_changes_free(&log->changes);
+    if (log->reading.is_incomplete) { /* again with the next batch */
+        image_free(log->image);
+        log->image = before;
+        log->reader.offset = offset;
+        return;
+    }
     image_difference(before, log->image, &log->changes);
     image_free(before);
 }
@@ -233,10 +263,13 @@ static void metadata_closed(struct group *group)
     voter_waits_fail(log, KAFKA_REQUEST_TIMED_OUT);
 }
 
+static void metadata_reopen(void *machine_state);
+
 static const struct group_machine metadata_machine = {
     .applied = metadata_applied,
     .led = metadata_led,
     .close = metadata_closed,
+    .reopen = metadata_reopen,
 };
 
 static enum status begin_with_latest(void *machine_state)
@@ -280,23 +313,19 @@ static void open_group(struct shard *shard, struct mail *mail)
     open_group_with(container_of(mail, struct metadata_log, start), shard, false);
 }
 
-/* The node serves nothing yet, so this may block. A failure takes the directory offline. */
-static void reopen_group(struct metadata_log *log)
+static void metadata_reopen(void *machine_state)
 {
+    struct metadata_log *log = machine_state;
     log_reader_free(&log->reader);
-    if (metadata_group_reset(log->group)) {
-        log->closed = false;
-        open_group_with(log, &log->broker->shards[0], true);
-    }
+    log->closed = false;
+    open_group_with(log, &log->broker->shards[0], true);
 }
 
 /* No image is made from a corrupt log. It is read again from its start once it is repaired. */
 static void follow_repair(struct metadata_log *log)
 {
     struct group *group = log->group;
-    if (metadata_group_needs_reset(group)) {
-        reopen_group(log);
-    } else if (log->awaits_repair && !repair_has_corruption(group)) {
+    if (!metadata_group_reset(group) && log->awaits_repair && !repair_has_corruption(group)) {
         log->awaits_repair = false;
         if (group_status(group).leads) {
             begin(log);
@@ -310,6 +339,7 @@ void metadata_log_start(struct broker *broker)
     log->broker = broker;
     broker->groups_before = UINT64_MAX;
     log->image = image_new(broker->config);
+    log->snapshot_part_bytes = SNAPSHOT_PART_BYTES;
     list_init(&log->commands);
     list_init(&log->voter_waits);
     metadata_rounds_init(log);

@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "broker/metadata/change_set.h"
 #include "broker/quorum/metadata_members.h"
+#include "io/work_watch.h"
 #include "messages/errors.h"
 
 struct metadata_update {
@@ -164,6 +165,7 @@ void metadata_log_groups_started(struct shard *shard)
 
 static void update_visits(struct shard *shard, struct mail *mail)
 {
+    work_watch_name("applying metadata");
     struct update_visit *visit = container_of(mail, struct update_visit, mail);
     struct metadata_update *update = visit->update;
     assert(shard->update == NULL);

@@ -2,10 +2,12 @@
  * appended as records with a key of their own and the log start is raised to them, so that a start
  * reads little however long the history is. The leader alone does it; what fails is tried again
  * with a later command. */
+#include "broker/metadata/format_level.h"
 #include "broker/quorum/metadata_state.h"
 
 #include "base/log.h"
 #include "broker/replica/machine.h"
+#include "io/work_watch.h"
 #include "messages/errors.h"
 
 enum {
@@ -16,8 +18,14 @@ enum {
 static void run_snapshot(struct metadata_command *command, struct image *image,
                          struct record_list *records)
 {
-    (void)command;
-    image_snapshot(image, records);
+    struct metadata_log *log = container_of(command, struct metadata_log, snapshot);
+    bool may_split = image_format_level(image) >= FORMAT_LEVEL_SNAPSHOT_PARTS;
+    bool is_first = log->snapshot_offset < 0;
+    work_watch_name("a metadata snapshot");
+    size_t max_bytes = may_split ? log->snapshot_part_bytes : SIZE_MAX;
+    log->has_snapshot_parts =
+        !image_snapshot_part(image, &log->snapshot_cursor, max_bytes, records);
+    log->snapshot_key = snapshot_key(is_first, !log->has_snapshot_parts);
 }
 
 static void log_start_raised(struct proposal *proposal, enum status status)
@@ -42,6 +50,16 @@ static void snapshot_ended(struct metadata_command *command, int16_t error)
                                  &log->log_start) == CAUSE_NONE;
 }
 
+void metadata_snapshot_count(struct metadata_log *log, const struct batch_header *header,
+                             const struct record *record)
+{
+    if (record->offset == header->base_offset) {
+        bool is_first = view_equal(record->key, snapshot_key(true, true)) ||
+                        view_equal(record->key, snapshot_key(true, false));
+        log->snapshot_bytes = (is_first ? 0 : log->snapshot_bytes) + batch_size_bytes(header);
+    }
+}
+
 static uint64_t least_bytes(const struct metadata_log *log)
 {
     int64_t bytes = config_long(log->broker->config,
@@ -60,6 +78,8 @@ void metadata_snapshot_consider(struct metadata_log *log)
         return;
     }
     log->snapshotting = true;
+    log->snapshot_cursor = (struct snapshot_cursor){0};
+    log->snapshot_offset = -1;
     log->snapshot = (struct metadata_command){.run = run_snapshot, .done = snapshot_ended};
     metadata_commands_add(log, &log->broker->shards[0], &log->snapshot);
 }

@@ -8,6 +8,7 @@
 
 #include <stdatomic.h>
 
+#include "broker/metadata/snapshot_keys.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/quorum/format_upgrade.h"
@@ -17,9 +18,6 @@
 #include "broker/quorum/recovery/recovered_quorum.h"
 #include "broker/replica/append.h"
 #include "broker/replica/log_reader.h"
-
-/* Records of a snapshot have this key; all others have none. */
-#define SNAPSHOT_KEY VIEW_LITERAL("snapshot")
 
 struct metadata_update;
 
@@ -71,16 +69,16 @@ struct metadata_log {
     struct image *image;
     struct log_reader reader;            /* its offset: the first that the image lacks */
     struct mail start;
-    int64_t first_offset;                /* where the image began to be read */
-    int64_t first_timestamp_ms;          /* of the batch at that offset */
-    uint64_t opened_index;               /* the group's last entry when it was opened */
-    bool ready;                          /* the image has what was there at the start */
+    struct snapshot_reading reading; /* with the offset where the image began to be read */
+    int64_t first_timestamp_ms;      /* of the batch at that offset */
+    uint64_t opened_index;           /* the group's last entry when it was opened */
+    bool ready;                      /* the image has what was there at the start */
     enum first_start first_start;
     uint64_t first_start_ms;             /* when the group was first looked at */
     bool is_loss_told;                   /* that most voters lost their disks */
     bool awaits_repair;                  /* the log has a corrupt range; the image is empty */
     bool has_skipped_records;            /* invalid ones, since this process started */
-    bool clearing;                       /* leftovers go first: no round begins (leftovers.h) */
+    bool clearing;                       /* stray logs go first (replica/startup.h) */
     bool is_history_kept;                /* single-node mode: the first checkpoint was started */
     bool announced;                      /* the first round is over */
     bool closed;                         /* the broker ends: nothing is taken any more */
@@ -112,12 +110,21 @@ struct metadata_log {
     struct metadata_command record_voters; /* the log's own command, see metadata_members.c */
     bool is_recording_voters;
 
-    struct metadata_command snapshot;    /* the log's own command */
-    struct proposal log_start;           /* follows a snapshot */
-    int64_t snapshot_offset;             /* of the last snapshot's batch */
-    uint64_t snapshot_bytes;             /* of the last snapshot; 0: none yet */
+    struct metadata_command snapshot; /* the log's own command */
+    struct proposal log_start;        /* follows a snapshot */
+    struct snapshot_cursor snapshot_cursor;
+    size_t snapshot_part_bytes;
+    struct view snapshot_key; /* of its batch in flight */
+    uint64_t snapshot_term;   /* likewise */
+    bool has_snapshot_parts;  /* further batches follow that one */
+    int64_t snapshot_offset;  /* of the last snapshot's first batch; -1: not yet known */
+    uint64_t snapshot_bytes;  /* of the last snapshot; 0: none yet */
     bool snapshotting;
 };
+
+/* Notes the size of a snapshot whose record is read, so that a new leader knows it too. */
+void metadata_snapshot_count(struct metadata_log *log, const struct batch_header *header,
+                             const struct record *record);
 
 /* The image has moved on to where the reader is: its changes go to the rounds to come. */
 void metadata_rounds_take(struct metadata_log *log);

@@ -10,6 +10,7 @@
 #include "broker/quorum/metadata_state.h"
 #include "broker/quorum/recovery/recovery_file.h"
 #include "broker/replica/machine.h"
+#include "broker/replica/startup.h"
 #include "io/random.h"
 #include "messages/errors.h"
 #include "messages/ottla_records.h"
@@ -33,6 +34,11 @@ enum status recovered_quorum_read(const struct broker *broker, struct history_re
 void recovered_quorum_start(struct broker *broker, struct history_recovery recovery)
 {
     broker->metadata->recovered.own = recovery;
+    broker->metadata->recovered.holds_loss_mark = broker->dirs[METADATA_DIR].has_lost_journal;
+    broker->metadata->recovered.awaits_gaps =
+        broker->dirs[METADATA_DIR].has_lost_journal &&
+        (!broker->in_cluster ||
+         (broker->voter_count == 1 && broker->voters[0].node_id == broker->node_id));
     if (broker->histories != NULL && recovery.time_ms > 0) {
         histories_set_recovery(broker->histories, recovery);
     }
@@ -40,7 +46,7 @@ void recovered_quorum_start(struct broker *broker, struct history_recovery recov
 
 bool recovered_quorum_lacks_gaps(const struct metadata_log *log)
 {
-    return log->recovered.applied_term < log->recovered.own.term;
+    return log->recovered.applied_term < log->recovered.own.term || log->recovered.awaits_gaps;
 }
 
 /* The recovered controller may be new to a dynamic quorum. */
@@ -70,18 +76,21 @@ static void write_gaps(struct metadata_command *command, struct image *image,
 {
     const struct metadata_log *log = container_of(command, struct metadata_log, recovered.gaps);
     producer_ids_skip(records, image_next_producer_id(image));
-    if (log->recovered.own.time_ms > 0) {
-        uint64_t next = image_next_group_id(image) + MIN_GROUP_GAP + random_below(RANDOM_GROUP_GAP);
+    uint64_t next = image_next_group_id(image) + MIN_GROUP_GAP + random_below(RANDOM_GROUP_GAP);
+    if (next < PARTITION_GROUP_ID_END / 2) { /* thousands of gaps must not use up the ids */
         const struct next_group_record record = {(int64_t)next, VIEW_EMPTY};
         record_list_add(records, &next_group_record_type, 0, &record);
+    }
+    if (log->recovered.own.time_ms > 0) {
         add_own_voter(log->broker, image, records);
     }
 }
 
 static void gaps_written(struct metadata_command *command, int16_t error)
 {
-    (void)error;
-    container_of(command, struct recovered_quorum, gaps)->is_writing_gaps = false;
+    struct recovered_quorum *recovered = container_of(command, struct recovered_quorum, gaps);
+    recovered->is_writing_gaps = false;
+    recovered->awaits_gaps = recovered->awaits_gaps && error != KAFKA_NONE;
 }
 
 void recovered_quorum_consider(struct metadata_log *log)
@@ -95,9 +104,25 @@ void recovered_quorum_consider(struct metadata_log *log)
     }
 }
 
+/* The stray logs of an offline directory are found only at a later start. */
+static void release_loss_mark(struct metadata_log *log)
+{
+    const struct broker *broker = log->broker;
+    bool is_done = log->recovered.holds_loss_mark && log->announced && !log->recovered.awaits_gaps;
+    for (int i = 0; is_done && i < broker->dir_count; i++) {
+        is_done = !broker->dirs[i].is_listed || !data_dir_is_offline(&broker->dirs[i]) ||
+                  !lost_journal_may_shorten_metadata(broker);
+    }
+    if (is_done) {
+        log->recovered.holds_loss_mark = false;
+        lost_journal_release(broker->shards[0].replicas, METADATA_DIR);
+    }
+}
+
 void recovered_quorum_tick(struct metadata_log *log)
 {
     struct recovered_quorum *recovered = &log->recovered;
+    release_loss_mark(log);
     struct history_recovery later = histories_later_recovery(log->broker->histories);
     if (later.time_ms == 0 || atomic_load(&recovered->verdict) != RECOVERY_CONTINUE) {
         return;

@@ -1,6 +1,7 @@
 /* A node's part in a controller quorum that `ottla recover` has rebuilt: it joins the recovery or
- * stops, and as the active controller it skips the ids that the lost log may have issued. See
- * docs/internals/metadata.md, "Quorum recovery". On shard 0, unless a function says otherwise. */
+ * stops. The active controller skips the ids that the lost end of a metadata log may have issued,
+ * after that command or the loss of the only journal. See docs/internals/metadata.md, "Quorum
+ * recovery". On shard 0, unless a function says otherwise. */
 #ifndef OTTLA_BROKER_QUORUM_RECOVERY_RECOVERED_QUORUM_H
 #define OTTLA_BROKER_QUORUM_RECOVERY_RECOVERED_QUORUM_H
 
@@ -22,6 +23,8 @@ struct recovered_quorum {
     int64_t applied_term; /* of the last batch in the image */
     struct metadata_command gaps;
     bool is_writing_gaps;
+    bool awaits_gaps;     /* the only copy of the log has lost its journal */
+    bool holds_loss_mark; /* of the metadata directory's lost journal */
 };
 
 /* Reads the node's recovery at startup. Fails, with the reason in the log, if the command was
@@ -32,7 +35,7 @@ MUST_USE enum status recovered_quorum_read(const struct broker *broker,
 /* Sets it, after metadata_log_start and before the shards run. */
 void recovered_quorum_start(struct broker *broker, struct history_recovery recovery);
 
-/* Whether the metadata log has no batch since the recovery, and so lacks the gaps. */
+/* Whether the metadata log may have lost its end, and has no batch since. */
 bool recovered_quorum_lacks_gaps(const struct metadata_log *log);
 
 /* On the active controller, puts the command that writes the gaps before all others. */

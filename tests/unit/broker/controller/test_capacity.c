@@ -75,24 +75,44 @@ START_TEST(a_broker_has_a_max_of_replicas)
 }
 END_TEST
 
-START_TEST(the_topics_always_fit_a_snapshot)
+START_TEST(a_deleted_topic_frees_its_replicas)
 {
-    enum { JOURNAL_BYTES = 32 << 20, RECORD_BYTES = 20 }; /* the framing, with the key */
-    struct record_list snapshot = {0};
-    size_t bytes = 0;
+    world_start(&world, SETTINGS("ottla.partitions.per.broker.max=4"));
+    world_add_brokers(&world, 3);
+    world_create(&world, "first", 4, 3);
+    ck_assert_int_eq(create(1, 1, 1), KAFKA_POLICY_VIOLATION);
+    const struct remove_topic_record removal = {world_topic(&world, "first")->id};
+    record_list_add(&world.records, &remove_topic_record_type, 0, &removal);
+    world_commit(&world);
+    ck_assert_int_eq(image_total_replica_count(world.image), 0);
+    ck_assert_int_eq(create(1, 4, 3), KAFKA_NONE);
+}
+END_TEST
+
+START_TEST(the_parts_of_a_snapshot_are_bounded_and_add_up_to_it)
+{
+    enum { PART_BYTES = 4096 };
+    struct record_list whole = {0};
+    struct snapshot_cursor cursor = {0};
+    size_t count = 0;
     world_start(&world, SETTINGS("journal.size.bytes=33554432"));
     world_add_brokers(&world, 3);
-    while (create(_i == 0 ? 1000 : 5, _i == 0 ? 1 : 1000, 3) == KAFKA_NONE) {
+    for (int i = 0; i < 30; i++) {
+        ck_assert_int_eq(create(1000, 1, 3), KAFKA_NONE);
         arena_free(&world.arena);
     }
-    ck_assert(message_has("journal.size.bytes"));
-    image_snapshot(world.image, &snapshot);
-    for (size_t i = 0; i < snapshot.count; i++) {
-        bytes += RECORD_BYTES + record_list_get(&snapshot, i).length;
+    image_snapshot(world.image, &whole);
+    for (bool is_last = false; !is_last;) {
+        struct record_list part = {0};
+        is_last = image_snapshot_part(world.image, &cursor, PART_BYTES, &part);
+        ck_assert_uint_lt(part.bytes.length, (size_t)2 * PART_BYTES);
+        for (size_t i = 0; i < part.count; i++) {
+            ck_assert(view_equal(record_list_get(&part, i), record_list_get(&whole, count++)));
+        }
+        record_list_free(&part);
     }
-    ck_assert_uint_le(bytes, JOURNAL_BYTES / 8 * 3 / 4);
-    ck_assert_uint_ge(bytes, JOURNAL_BYTES / 8 / 2);
-    record_list_free(&snapshot);
+    ck_assert_uint_eq(count, whole.count);
+    record_list_free(&whole);
 }
 END_TEST
 
@@ -103,7 +123,8 @@ int main(void)
     tcase_add_checked_fixture(tests, NULL, tear_down);
     tcase_add_test(tests, a_cluster_has_a_max_of_partitions);
     tcase_add_test(tests, a_broker_has_a_max_of_replicas);
-    tcase_add_loop_test(tests, the_topics_always_fit_a_snapshot, 0, 2);
+    tcase_add_test(tests, a_deleted_topic_frees_its_replicas);
+    tcase_add_test(tests, the_parts_of_a_snapshot_are_bounded_and_add_up_to_it);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }

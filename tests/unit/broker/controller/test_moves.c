@@ -335,6 +335,61 @@ START_TEST(a_cluster_separates_up_to_1024_partitions)
 }
 END_TEST
 
+static void set_level(int16_t level)
+{
+    record_list_add(&world.records, &format_level_record_type, 0,
+                    &(struct format_level_record){.level = level});
+    world_commit(&world);
+}
+
+static void raise_epoch(int32_t epoch)
+{
+    controller_raise_move_epoch(&world.controller, world_topic(&world, "t")->id, group_of(1)->id,
+                                epoch, &world.records);
+    world_commit(&world);
+}
+
+START_TEST(the_epoch_counts_reassignments_from_level_9_on)
+{
+    set_level(FORMAT_LEVEL_MOVE_IDS - 1);
+    settle();
+    want(1, 3, 5, 2, 4);
+    ck_assert_int_eq(send(), KAFKA_NONE);
+    raise_epoch(5);
+    ck_assert_int_eq(group_of(1)->move_epoch, 0);
+    set_level(FORMAT_LEVEL_MOVE_IDS);
+    want(1, -1, 0, 0, 0);
+    ck_assert_int_eq(send(), KAFKA_NONE);
+    ck_assert_int_eq(group_of(1)->move_epoch, 1);
+    settle();
+    want(1, 3, 3, 2, 1); /* only another order */
+    ck_assert_int_eq(send(), KAFKA_NONE);
+    ck_assert_int_eq(group_of(1)->move_epoch, 1);
+    reload_from_snapshot();
+    ck_assert_int_eq(group_of(1)->move_epoch, 1);
+    want(1, 3, 5, 2, 4);
+    ck_assert_int_eq(send(), KAFKA_NONE);
+    ck_assert_int_eq(group_of(1)->move_epoch, 2);
+}
+END_TEST
+
+START_TEST(a_lost_epoch_is_taken_from_the_partition_group)
+{
+    set_level(FORMAT_LEVEL_MOVE_IDS);
+    settle();
+    want(1, 3, 5, 2, 4);
+    ck_assert_int_eq(send(), KAFKA_NONE);
+    int32_t move = partition_group_move(group_of(1));
+    raise_epoch(7);
+    raise_epoch(6);
+    raise_epoch(-1);
+    raise_epoch(INT32_MAX - 1);
+    ck_assert_int_eq(group_of(1)->move_epoch, 7);
+    ck_assert_int_eq(partition_group_move(group_of(1)), move);
+    target_is(group_of(1), 3, (int32_t[]){5, 2, 4});
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("moves");
@@ -347,6 +402,8 @@ int main(void)
     tcase_add_test(tests, what_cannot_be_is_refused);
     tcase_add_test(tests, a_move_is_not_given_up_while_nobody_from_before_is_there);
     tcase_add_test(tests, a_snapshot_keeps_moves);
+    tcase_add_test(tests, the_epoch_counts_reassignments_from_level_9_on);
+    tcase_add_test(tests, a_lost_epoch_is_taken_from_the_partition_group);
     tcase_add_loop_test(tests, no_step_undoes_another, 0, 50);
     tcase_add_test(tests, a_cluster_separates_up_to_1024_partitions);
     suite_add_tcase(suite, tests);

@@ -1,0 +1,33 @@
+/* The latest lost tails of each partition, as LostTailRecords in a record table
+ * (docs/internals/replication.md, "Lost tails"). Both epochs and end offsets ascend in a partition,
+ * because a tail replaces the earlier ones that it covers. */
+#ifndef OTTLA_BROKER_METADATA_LOST_TAILS_H
+#define OTTLA_BROKER_METADATA_LOST_TAILS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/uuid.h"
+
+struct lost_tail_record;
+struct record_table;
+
+enum { LOST_TAILS_PER_PARTITION = 4 };
+
+/* The lost tails of a partition, as they concern a position in its log. */
+struct lost_tail {
+    int32_t epoch;      /* of the latest one; 0: none */
+    int64_t end_offset; /* a position beyond it is in a lost tail; INT64_MAX: none is */
+};
+
+/* For a position that was valid in this leader epoch. */
+struct lost_tail lost_tails_find(const struct record_table *table, struct uuid topic_id,
+                                 int32_t partition, int32_t valid_epoch);
+
+/* Adds a valid record that is later than the partition's others. Returns whether it did. */
+bool lost_tails_add(struct record_table **table, const struct lost_tail_record *record);
+
+/* Returns whether the topic had any. */
+bool lost_tails_remove_topic(struct record_table **table, struct uuid topic_id);
+
+#endif
