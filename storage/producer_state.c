@@ -6,62 +6,17 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#define HASH_FUNCTION HASH_FNV /* the usual one falls through cases without saying so */
-#include <uthash.h>
 
 #include "base/bytes.h"
 #include "base/list.h"
 #include "base/memory.h"
 #include "protocol/crc32c.h"
-
-struct kept_batch {
-    int32_t base_sequence; /* -1: known only by its last sequence, from a snapshot */
-    int32_t last_sequence;
-    int16_t epoch;
-    int64_t base_offset;
-    int64_t last_offset;
-    int64_t timestamp_ms;
-};
-
-/* A marker, with the state that it replaced: a snapshot below the marker needs that. */
-struct marker_undo {
-    struct list_link by_offset;   /* in the state's history */
-    struct list_link of_producer;
-    struct producer *producer;
-    int64_t offset;
-    int64_t transaction_first_offset;
-    int32_t coordinator_epoch;
-    int16_t epoch;
-};
-
-struct producer {
-    int64_t id;
-    int16_t epoch;
-    uint16_t kept_count;
-    uint16_t proposed_count;
-    uint16_t proposed_capacity;
-    int32_t coordinator_epoch;
-    int64_t transaction_first_offset; /* -1: none open */
-    int64_t last_timestamp_ms;
-    struct kept_batch kept[PRODUCER_BATCHES_KEPT]; /* oldest first */
-    struct kept_batch *proposed;                   /* oldest first */
-    struct list_link by_use;
-    struct list_link by_first_offset; /* while a transaction is open */
-    struct list history;              /* struct marker_undo, oldest first */
-    UT_hash_handle hh;
-};
-
-struct producer_state {
-    struct producer *by_id;
-    struct list by_use; /* longest silent first */
-    struct list open;   /* producers with an open transaction, oldest transaction first */
-    struct list history;
-    size_t limit;
-    size_t proposed_count;
-    size_t open_transactions;
-};
+#include "storage/producer_table.h"
 
 enum { PROPOSED_MAX = UINT16_MAX - 1 };
+enum { KEPT_BYTES = PRODUCER_BATCHES_KEPT * sizeof(struct kept_batch) + 16 };
+
+_Static_assert(sizeof(struct producer) + 40 <= PRODUCER_ENTRY_BYTES, "the estimate covers it");
 
 struct producer_state *producer_state_new(size_t entry_limit)
 {
@@ -72,6 +27,12 @@ struct producer_state *producer_state_new(size_t entry_limit)
     list_init(&state->history);
     state->limit = entry_limit;
     return state;
+}
+
+void producer_state_set_pool(struct producer_state *state, struct producer_pool *pool)
+{
+    assert(state->by_id == NULL);
+    state->pool = pool;
 }
 
 static struct producer *find(const struct producer_state *state, int64_t id)
@@ -119,13 +80,36 @@ void producer_state_release_history(struct producer_state *state, int64_t offset
     }
 }
 
-static void remove_producer(struct producer_state *state, struct producer *producer)
+/* The producer has just entered or left the table. */
+static void count_in_pool(struct producer_state *state, const struct producer *producer, bool is_in)
+{
+    struct producer_pool *pool = state->pool;
+    size_t bytes = PRODUCER_ENTRY_BYTES + (producer->kept != &producer->only_kept ? KEPT_BYTES : 0);
+    if (pool == NULL) {
+        return;
+    }
+    pool->count = is_in ? pool->count + 1 : pool->count - 1;
+    pool->bytes = is_in ? pool->bytes + bytes : pool->bytes - bytes;
+    if (state->by_id == NULL) {
+        list_remove(&state->in_pool);
+        pool->table_count--;
+    } else if (!list_contains(&state->in_pool)) {
+        list_push_back(&pool->tables, &state->in_pool);
+        pool->table_count++;
+    }
+}
+
+void remove_producer(struct producer_state *state, struct producer *producer)
 {
     assert(list_is_empty(&producer->history));
     set_transaction(state, producer, -1);
     state->proposed_count -= producer->proposed_count;
     list_remove(&producer->by_use);
     HASH_DEL(state->by_id, producer);
+    count_in_pool(state, producer, false);
+    if (producer->kept != &producer->only_kept) {
+        free(producer->kept);
+    }
     memory_free(producer->proposed);
     free(producer);
 }
@@ -149,25 +133,6 @@ void producer_state_free(struct producer_state *state)
     }
 }
 
-static bool is_busy(const struct producer *producer)
-{
-    return producer->proposed_count > 0 || producer->transaction_first_offset >= 0
-        || !list_is_empty(&producer->history);
-}
-
-/* Keeps the bound: the longest silent producer without open business goes. */
-static void make_room(struct producer_state *state)
-{
-    struct list_link *link = list_first(&state->by_use);
-    while (link != NULL && HASH_COUNT(state->by_id) >= state->limit) {
-        struct producer *producer = container_of(link, struct producer, by_use);
-        link = list_next(&state->by_use, link);
-        if (!is_busy(producer)) {
-            remove_producer(state, producer);
-        }
-    }
-}
-
 /* The producer's entry, made when there is none, moved to the end of the list of use. */
 static struct producer *use(struct producer_state *state, int64_t id)
 {
@@ -176,16 +141,19 @@ static struct producer *use(struct producer_state *state, int64_t id)
     if (producer != NULL) {
         list_remove(&producer->by_use);
     } else {
-        make_room(state);
+        producer_table_make_room(state);
         producer = memory_new_zero(1, sizeof *producer);
         producer->id = id;
         producer->epoch = -1;
         producer->coordinator_epoch = -1;
         producer->transaction_first_offset = -1;
         producer->last_timestamp_ms = -1;
+        producer->kept = &producer->only_kept;
         list_init(&producer->history);
         HASH_ADD(hh, state->by_id, id, sizeof producer->id, producer);
+        count_in_pool(state, producer, true);
     }
+    producer->used_ms = state->pool != NULL ? state->pool->now_ms : 0;
     list_push_back(&state->by_use, &producer->by_use);
     return producer;
 }
@@ -228,7 +196,7 @@ static const struct kept_batch *find_same(const struct kept_batch *kept, size_t 
 static struct producer_answer verdict(enum producer_verdict verdict, const struct kept_batch *same)
 {
     return (struct producer_answer){verdict, same == NULL ? -1 : same->base_offset,
-        same == NULL ? -1 : same->timestamp_ms, -1, -1, false};
+        same == NULL ? -1 : same->timestamp_ms, -1, -1, false, false};
 }
 
 static struct producer_answer accept_first(const struct producer_batch *batch)
@@ -265,7 +233,9 @@ struct producer_answer producer_state_check(const struct producer_state *state,
 {
     struct producer *producer = find(state, batch->producer_id);
     if (producer == NULL) {
-        return accept_first(batch);
+        struct producer_answer answer = accept_first(batch);
+        answer.is_new = true;
+        return answer;
     }
     struct kept_batch wanted = kept_of(batch);
     const struct kept_batch *last = last_batch(producer);
@@ -366,8 +336,22 @@ static void drop_proposed_until(struct producer_state *state, struct producer *p
     }
 }
 
-static void keep(struct producer *producer, const struct kept_batch *batch)
+/* Most short-lived producers write one batch to a partition, so the room for more comes later. */
+static void reserve_kept(struct producer_state *state, struct producer *producer)
 {
+    if (producer->kept_count > 0 && producer->kept == &producer->only_kept) {
+        producer->kept = memory_new(PRODUCER_BATCHES_KEPT * sizeof *producer->kept);
+        producer->kept[0] = producer->only_kept;
+        if (state->pool != NULL) {
+            state->pool->bytes += KEPT_BYTES;
+        }
+    }
+}
+
+static void keep(struct producer_state *state, struct producer *producer,
+    const struct kept_batch *batch)
+{
+    reserve_kept(state, producer);
     if (producer->kept_count == PRODUCER_BATCHES_KEPT) {
         producer->kept_count--;
         memmove(producer->kept, producer->kept + 1, producer->kept_count * sizeof *batch);
@@ -384,7 +368,7 @@ void producer_state_update(struct producer_state *state, const struct producer_b
     }
     if (batch->base_sequence >= 0) {
         struct kept_batch kept = kept_of(batch);
-        keep(producer, &kept);
+        keep(state, producer, &kept);
     }
     producer->last_timestamp_ms = batch->timestamp_ms;
     if (batch->is_transactional && producer->transaction_first_offset < 0) {
@@ -423,21 +407,6 @@ int64_t producer_state_first_open_offset(const struct producer_state *state)
 size_t producer_state_open_count(const struct producer_state *state)
 {
     return state->open_transactions;
-}
-
-size_t producer_state_expire(struct producer_state *state, int64_t now_ms, int64_t expire_ms)
-{
-    size_t count = 0;
-    struct producer *producer;
-    struct producer *next;
-    HASH_ITER(hh, state->by_id, producer, next) {
-        int64_t last = producer->last_timestamp_ms > 0 ? producer->last_timestamp_ms : 0;
-        if (!is_busy(producer) && now_ms - last >= expire_ms) {
-            remove_producer(state, producer);
-            count++;
-        }
-    }
-    return count;
 }
 
 size_t producer_state_count(const struct producer_state *state)
@@ -563,7 +532,7 @@ void producer_state_put(struct producer_state *state, const struct producer_info
             .last_sequence = info->last_sequence, .epoch = info->epoch,
             .base_offset = info->last_offset - info->offset_delta,
             .last_offset = info->last_offset, .timestamp_ms = info->timestamp_ms};
-        keep(producer, &kept);
+        keep(state, producer, &kept);
     }
 }
 
@@ -655,6 +624,7 @@ static bool load_earlier(struct producer_state *state, const uint8_t *at)
                               .base_offset = (int64_t)load_be64(at + 18),
                               .last_offset = (int64_t)load_be64(at + 26),
                               .timestamp_ms = (int64_t)load_be64(at + 34)};
+    reserve_kept(state, producer);
     struct kept_batch *last = &producer->kept[producer->kept_count - 1];
     if (kept.last_offset >= last->base_offset || kept.base_offset > kept.last_offset) {
         return false;

@@ -6,8 +6,8 @@
  * producer_state_update, or vanish with producer_state_drop_proposed when leadership is lost.
  *
  * Sequences count records and wrap from 2147483647 to 0. A producer id without state passes at any
- * sequence, and the caller decides (is_unverified). Entries expire, and their number is bounded:
- * past the bound the one that was silent longest goes.
+ * sequence, and the caller decides (is_unverified). Entries expire, and are evicted when their
+ * table or its pool is too large, the longest idle first.
  */
 #ifndef OTTLA_STORAGE_PRODUCER_STATE_H
 #define OTTLA_STORAGE_PRODUCER_STATE_H
@@ -17,10 +17,30 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
+#include "base/list.h"
 #include "base/status.h"
 #include "base/view.h"
 
-enum { PRODUCER_BATCHES_KEPT = 5 };
+enum {
+    PRODUCER_BATCHES_KEPT = 5,
+    /* After this long without a batch a producer is idle: stock clients have stopped retrying. */
+    PRODUCER_IDLE_MS = 5 * 60 * 1000,
+    PRODUCER_TABLE_IDLE_MAX = 100000, /* a larger table evicts its idle producers */
+    PRODUCER_TABLE_FULL = 250000,     /* the leader slows clients that add to a larger one */
+    PRODUCER_TABLE_MAX = 300000,      /* its snapshot then has at most 64 MiB */
+    PRODUCER_ENTRY_BYTES = 248,       /* with one batch, and its range of past producers */
+};
+
+/* The tables of many logs on one thread, whose memory is limited together. */
+struct producer_pool {
+    struct list tables; /* those that have producers, in the order of eviction */
+    size_t table_count;
+    size_t count;
+    size_t bytes;
+    int64_t now_ms; /* monotonic; its owner advances it */
+    uint64_t idle_evictions;
+    uint64_t early_evictions; /* of producers that were not idle yet */
+};
 
 /* A batch of an idempotent producer, as its header says. */
 struct producer_batch {
@@ -51,6 +71,7 @@ struct producer_answer {
     int32_t missing_sequence;
     int64_t last_offset;
     bool is_unverified; /* accepted above sequence 0, only because the producer is unknown */
+    bool is_new;        /* the table has no entry for the producer */
 };
 
 struct producer_state;
@@ -61,6 +82,19 @@ bool sequence_is_later(int32_t sequence, int32_t than);
 
 /* An empty table. Costs nothing but a pointer until the first update. */
 struct producer_state *producer_state_new(size_t entry_limit);
+
+/* Makes a new table count in the pool, which must outlive it. Without one, no producer is idle. */
+void producer_state_set_pool(struct producer_state *state, struct producer_pool *pool);
+
+/* After recovery: orders the producers by their last offsets, and takes the timestamps of their
+ * last batches for the times of their arrival. */
+void producer_state_recovered(struct producer_state *state, int64_t wall_ms);
+
+/* Evicts producers until the pool has at most `max_bytes`, in at most `max_steps` steps. It takes
+ * the longest idle ones of the larger tables, and none with a pending batch or an open transaction.
+ * With `is_urgent` it also takes those that are not idle yet. */
+void producer_pool_trim(struct producer_pool *pool, size_t max_bytes, bool is_urgent,
+    size_t max_steps);
 
 /* Null is allowed. */
 void producer_state_free(struct producer_state *state);
@@ -107,9 +141,11 @@ size_t producer_state_open_count(const struct producer_state *state);
  * then the high watermark). */
 int64_t producer_state_first_open_offset(const struct producer_state *state);
 
-/* Forgets producers whose last batch is older than expire_ms before now_ms and that have neither
- * proposed batches nor an open transaction. Returns how many. */
-size_t producer_state_expire(struct producer_state *state, int64_t now_ms, int64_t expire_ms);
+/* Forgets up to 16,384 producers that have been idle for expire_ms by the pool's clock, and have
+ * neither proposed batches nor an open transaction. Returns how many. A recovered producer's idle
+ * time is only an estimate, so it stays if its last batch is at or above `recent_offset`. */
+size_t producer_state_expire(struct producer_state *state, int64_t expire_ms,
+                             int64_t recent_offset);
 
 /* How many producer ids are known. */
 size_t producer_state_count(const struct producer_state *state);

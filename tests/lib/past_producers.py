@@ -7,7 +7,7 @@ from client import NONE, batch, wait_for
 NOT_ENOUGH_REPLICAS = 19
 HOUR_MS = 3600_000
 SETTINGS = {
-    "producer.id.expiration.ms": HOUR_MS,
+    "producer.id.expiration.ms": 1000,
     "log.retention.check.interval.ms": 50,
     "log.initial.task.delay.ms": 0,
     "auto.leader.rebalance.enable": "false",
@@ -43,7 +43,7 @@ def wait_expired(cluster):
 
 
 def write_and_expire(cluster, producers):
-    """Producer state expires by the timestamp of its last batch."""
+    """Up to release 0.5.0, producer state expires by the timestamp of its last batch."""
     old_ms = int(time.time() * 1000) - 2 * HOUR_MS
     for producer in producers:
         cluster.produce("t", 0, batch([b"old"], producer, 0, timestamp_ms=old_ms, key=b"k"))

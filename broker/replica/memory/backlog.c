@@ -12,7 +12,7 @@
  * the rest. */
 #define APPEND_FRACTION 0.75
 #define CATCH_UP_FRACTION 0.5
-enum { HALF_WAY_MS = 2000 };
+enum { HALF_WAY_MS = 2000, MUCH_LARGER = 32 };
 
 void backlog_count_unwritten(struct shard_dir *dir)
 {
@@ -58,20 +58,32 @@ bool backlog_admits_read(struct group *group)
 
 static bool blocks_catch_up(const struct group *group)
 {
-    return group->dir->catch_ups > 0 &&
-           memory_usage_exceeds(&group->dir->backlog, CATCH_UP_FRACTION) && !is_exempt(group);
+    const struct list *running = &group->dir->catch_ups;
+    if (!memory_usage_exceeds(&group->dir->backlog, CATCH_UP_FRACTION) || is_exempt(group)) {
+        return false;
+    }
+    for (struct list_link *at = list_first(running); at != NULL; at = list_next(running, at)) {
+        int64_t lacking = container_of(at, struct group_backlog, link)->lacking;
+        if (lacking / MUCH_LARGER <= group->backlog.lacking) {
+            return true;
+        }
+    }
+    return false;
 }
 
-bool backlog_begin_catch_up(struct group *group)
+bool backlog_begin_catch_up(struct group *group, int64_t lacking)
 {
+    group->backlog.lacking = lacking;
     group->backlog.awaits_catch_up = blocks_catch_up(group);
-    group->dir->catch_ups += !group->backlog.awaits_catch_up;
+    if (!group->backlog.awaits_catch_up) {
+        list_push_back(&group->dir->catch_ups, &group->backlog.link);
+    }
     return !group->backlog.awaits_catch_up;
 }
 
 void backlog_end_catch_up(struct group *group)
 {
-    group->dir->catch_ups--;
+    list_remove(&group->backlog.link);
 }
 
 bool backlog_blocks_appends(struct group *group)

@@ -17,9 +17,10 @@ bool backlog_blocks_appends(struct group *group);
 /* Whether a catch-up may send its next read now. If not, it must ask again. */
 bool backlog_admits_read(struct group *group);
 
-/* Whether a catch-up may start. A directory that is behind runs one at a time, because a leader has
- * few slots for them, which other directories and nodes need too. */
-bool backlog_begin_catch_up(struct group *group);
+/* Whether a catch-up of so many offsets may start. A directory that is behind runs one at a time,
+ * because its node's other directories need the leaders' slots too. But none waits for one that is
+ * much larger. */
+bool backlog_begin_catch_up(struct group *group, int64_t lacking);
 
 /* Ends a catch-up that was allowed to start. */
 void backlog_end_catch_up(struct group *group);

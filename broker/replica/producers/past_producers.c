@@ -22,7 +22,11 @@ static void enforce_limit(struct partition *partition)
     if (partition->past_producers.count > 1) {
         size_t own = SPARE_RANGES + producer_state_count(partition_log_producers(partition->log));
         size_t share = GROUP_RANGES_MAX / (size_t)partition->group->partition_count + 1;
-        id_ranges_shrink(&partition->past_producers, own < share ? own : share, PRODUCER_ID_BLOCK);
+        /* A pass visits all ranges, so it makes room for a fifth of them. */
+        size_t max = own + own / 4 < share ? own + own / 4 : share;
+        if (partition->past_producers.count > max) {
+            id_ranges_shrink(&partition->past_producers, max - max / 5, PRODUCER_ID_BLOCK);
+        }
     }
 }
 

@@ -172,19 +172,46 @@ END_TEST
 START_TEST(silent_producers_expire_and_the_number_is_bounded)
 {
     struct producer_state *state = producer_state_new(3);
+    struct producer_pool pool = {0};
+    list_init(&pool.tables);
+    producer_state_set_pool(state, &pool);
     for (int64_t id = 0; id < 5; id++) {
         struct producer_batch b = batch(0, 0, 1, id);
         b.producer_id = id;
-        b.timestamp_ms = 1000 * id;
+        b.timestamp_ms = id == 2 ? INT64_MAX : 0;
+        pool.now_ms = 1000 * id;
         producer_state_update(state, &b);
     }
     ck_assert_uint_eq(producer_state_count(state), 3);
-    ck_assert_uint_eq(producer_state_expire(state, 13500, 10000), 2);
+    pool.now_ms = 13500;
+    ck_assert_uint_eq(producer_state_expire(state, 10000, 0), 2);
     ck_assert_uint_eq(producer_state_count(state), 1);
     struct producer_batch b = batch(0, 1, 1, 9);
     b.producer_id = 4;
     producer_state_propose(state, &b);
-    ck_assert_uint_eq(producer_state_expire(state, INT64_MAX, 1), 0);
+    pool.now_ms = 100000;
+    ck_assert_uint_eq(producer_state_expire(state, 1, 0), 0);
+    producer_state_free(state);
+}
+END_TEST
+
+START_TEST(a_recovered_producer_stays_while_its_append_may_be_recent)
+{
+    struct producer_state *state = producer_state_new(10);
+    struct producer_pool pool = {0};
+    list_init(&pool.tables);
+    producer_state_set_pool(state, &pool);
+    for (int64_t id = 0; id < 3; id++) {
+        struct producer_batch b = batch(0, 0, 1, id);
+        b.producer_id = id;
+        b.timestamp_ms = 1;
+        producer_state_update(state, &b);
+    }
+    producer_state_recovered(state, 1000000);
+    pool.now_ms = 9999;
+    ck_assert_uint_eq(producer_state_expire(state, 10000, 1), 1);
+    pool.now_ms = 10000;
+    ck_assert_uint_eq(producer_state_expire(state, 10000, 1), 2);
     producer_state_free(state);
 }
 END_TEST
@@ -291,6 +318,7 @@ int main(void)
     tcase_add_test(tests, more_proposed_than_five_are_kept);
     tcase_add_test(tests, marker_ends_a_transaction);
     tcase_add_test(tests, silent_producers_expire_and_the_number_is_bounded);
+    tcase_add_test(tests, a_recovered_producer_stays_while_its_append_may_be_recent);
     tcase_add_test(tests, snapshot_has_kafkas_layout_and_comes_back);
     tcase_add_test(tests, a_snapshot_at_any_offset_and_the_later_batches_give_the_whole_state);
     suite_add_tcase(suite, tests);

@@ -1,0 +1,35 @@
+/* Keeps the producer state of a shard's logs within the node's share (CLIENT_PRODUCERS).
+ *
+ * Idle producers are evicted first. A producer that may still retry keeps its state, so the leader
+ * admits fewer new ones instead. A follower cannot, and evicts early at 1.5 times the share. */
+#ifndef OTTLA_BROKER_REPLICA_MEMORY_PRODUCER_MEMORY_H
+#define OTTLA_BROKER_REPLICA_MEMORY_PRODUCER_MEMORY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct client_origin;
+struct partition;
+struct replicas;
+
+/* A shard's. Start it zeroed. */
+struct producer_memory {
+    size_t counted_bytes;
+    uint64_t logged_evictions;
+    uint64_t next_log_ms;
+};
+
+/* Counts the state after a batch was applied, and evicts a few producers if it has grown. */
+void producer_memory_update(struct replicas *replicas);
+
+/* The same after a log was opened, with as many evictions as that needs. */
+void producer_memory_opened(struct replicas *replicas);
+
+/* Advances the age of the producers, and goes on evicting. */
+void producer_memory_tick(struct replicas *replicas, uint64_t now_ms);
+
+/* On the leader: whether the client may add a producer to the partition. */
+bool producer_memory_admits(struct partition *partition, const struct client_origin *origin);
+
+#endif
