@@ -93,9 +93,13 @@ char *checkpoint_text(const struct checkpoint *checkpoint)
     if (checkpoint->member_count > 0) {
         add_members(root, checkpoint);
     }
+    add_bytes(root, "lost_tail", &checkpoint->lost_tail);
     int failed = 0;
     if (checkpoint->has_unclean_term) {
         failed = json_object_set_new(root, "unclean_term", json_integer(checkpoint->unclean_term));
+    }
+    if (checkpoint->move_epoch > 0) {
+        failed |= json_object_set_new(root, "move_epoch", json_integer(checkpoint->move_epoch));
     }
     failed |= json_object_set_new(root, "crc", json_integer(check_of(root)));
     assert(failed == 0);
@@ -214,9 +218,13 @@ static enum status read_fields(json_t *root, struct checkpoint *checkpoint)
     checkpoint->term = (uint64_t)term;
     const json_t *unclean = json_object_get(root, "unclean_term");
     json_int_t unclean_term = json_integer_value(unclean);
-    if (!read_members(root, checkpoint) || unclean_term < 0 || unclean_term > UINT32_MAX) {
+    json_int_t move_epoch = json_integer_value(json_object_get(root, "move_epoch"));
+    if (!read_members(root, checkpoint) || unclean_term < 0 || unclean_term > UINT32_MAX
+        || !read_bytes(root, "lost_tail", &checkpoint->lost_tail)
+        || move_epoch < 0 || move_epoch > INT32_MAX) {
         return STATUS_CORRUPT;
     }
+    checkpoint->move_epoch = (int32_t)move_epoch;
     checkpoint->unclean_term = (uint32_t)unclean_term;
     checkpoint->has_unclean_term = unclean != NULL;
     size_t count = json_array_size(partitions);
@@ -292,6 +300,7 @@ void checkpoint_free(struct checkpoint *checkpoint)
         buffer_free(&checkpoint->partitions[i].checksums);
         buffer_free(&checkpoint->partitions[i].past_producers);
     }
+    buffer_free(&checkpoint->lost_tail);
     free(checkpoint->partitions);
     free(checkpoint->members);
     *checkpoint = (struct checkpoint){0};

@@ -40,10 +40,12 @@ struct checkpoint {
     struct checkpoint_member *members; /* as of that entry; none: those of the group's creation */
     size_t member_count;
     uint64_t members_index; /* of the entry that made them */
+    int32_t move_epoch; /* the latest reassignment epoch up to that entry; 0: none */
     struct checkpoint_partition *partitions;
     size_t partition_count;
     uint32_t unclean_term; /* of an unclean election that precedes that entry; 0: none */
     bool has_unclean_term; /* false in the files of release 0.4.0 or older */
+    struct buffer lost_tail; /* opaque, and freed by checkpoint_free; empty: none */
 };
 
 /* The path of the group's directory, and of what lies in it when the name is not empty. */

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/bytes.h"
 #include "base/log.h"
@@ -12,6 +13,7 @@
 #include "protocol/crc32c.h"
 #include "storage/log_aborted.h"
 #include "storage/bypass/log_places.h"
+#include "storage/verify/gap_entries.h"
 #include "storage/verify/header_check.h"
 #include "storage/verify/open_check.h"
 
@@ -44,7 +46,18 @@ static enum status read_index(struct log_recover *recover, const struct log_segm
     return status == STATUS_NOT_FOUND || status == STATUS_LIMIT ? STATUS_OK : status;
 }
 
-/* How many entries in front rise strictly and point below the recovery point and into the file. */
+/* Whether this offset entry repeats the previous one (gap_entries.h). A run of zeros does not. */
+static bool is_repeated(const struct buffer *bytes, size_t number)
+{
+    if (number == 0 || (number + 1) * LOG_OFFSET_ENTRY_BYTES > bytes->length) {
+        return false;
+    }
+    const uint8_t *entry = bytes->data + number * LOG_OFFSET_ENTRY_BYTES;
+    return memcmp(entry - LOG_OFFSET_ENTRY_BYTES, entry, LOG_OFFSET_ENTRY_BYTES) == 0
+        && (number == 1 || log_index_load_offset(entry).position > 0);
+}
+
+/* How many entries in front rise or repeat, and point below the recovery point into the file. */
 static size_t good_offset_entries(const struct log_recover *recover,
     const struct log_segment *segment, const struct buffer *bytes)
 {
@@ -53,7 +66,8 @@ static size_t good_offset_entries(const struct log_recover *recover,
     for (; (good + 1) * LOG_OFFSET_ENTRY_BYTES <= bytes->length; good++) {
         struct log_offset_entry entry =
             log_index_load_offset(bytes->data + good * LOG_OFFSET_ENTRY_BYTES);
-        if (entry.offset <= last.offset || entry.position <= last.position
+        bool rises = entry.offset > last.offset && entry.position > last.position;
+        if (!(rises || is_repeated(bytes, good))
             || (uint64_t)entry.position >= segment->size_bytes
             || segment->base_offset + entry.offset >= recover->recovery_point) {
             break;
@@ -104,6 +118,7 @@ static void load_times(struct log_segment *segment, const struct buffer *offsets
         && (count == 0 || (*good > 1 && offset_entry(offsets, *good - 2).offset >= last.offset))) {
         (*good)--;
     }
+    *good += is_repeated(offsets, *good) ? 1 : 0; /* a pair stays whole */
     segment->last_index_offset = *good == 0 ? -1 : offset_entry(offsets, *good - 1).offset;
     segment->offsets.written_bytes = *good * LOG_OFFSET_ENTRY_BYTES;
 }
@@ -565,6 +580,11 @@ static enum status save_index(struct log_recover *recover, const struct log_segm
 
 enum status log_recover_save_indexes(struct log_recover *recover, struct log_segment *segment)
 {
+    const struct log_content *content = recover->log->content;
+    size_t next = log_segment_at(content, segment->base_offset) + 1;
+    if (next < content->segment_count) {
+        gap_entries_end(segment, content->segments[next]->base_offset);
+    }
     log_segment_end_times(segment);
     enum status status = save_index(recover, segment, LOG_FILE_INDEX, &segment->offsets);
     if (status == STATUS_OK) {
@@ -593,7 +613,7 @@ static enum status index_bytes(struct log_recover *recover, const struct log_seg
     return status;
 }
 
-enum status log_recover_trust(struct log_recover *recover, struct log_segment *segment)
+static enum status read_summary(struct log_recover *recover, struct log_segment *segment)
 {
     char path[FILE_PATH_MAX];
     struct log_time_entry last;
@@ -604,9 +624,6 @@ enum status log_recover_trust(struct log_recover *recover, struct log_segment *s
     if (status == STATUS_OK && recover->log->settings->compact) {
         status = load_first_timestamp(recover, segment); /* for max.compaction.lag.ms */
     }
-    if (status == STATUS_OK && segment->has_aborted_file) {
-        status = log_aborted_trust(recover->log, segment);
-    }
     log_content_path(recover->log, segment->base_offset, LOG_FILE_TIME_INDEX, path);
     if (status == STATUS_OK) {
         status = log_index_last_time(recover->log->shard, &segment->times, path, &last);
@@ -616,6 +633,15 @@ enum status log_recover_trust(struct log_recover *recover, struct log_segment *s
             segment->last_time_entry = last.timestamp_ms;
         }
         status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
+    return status;
+}
+
+enum status log_recover_trust(struct log_recover *recover, struct log_segment *segment)
+{
+    enum status status = segment->is_summarized ? STATUS_OK : read_summary(recover, segment);
+    if (status == STATUS_OK && segment->has_aborted_file) {
+        status = log_aborted_trust(recover->log, segment);
     }
     segment->written_bytes = segment->size_bytes;
     segment->synced_bytes = segment->size_bytes;

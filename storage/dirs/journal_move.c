@@ -13,6 +13,7 @@
 #include "io/clock.h"
 #include "io/file_copy.h"
 #include "io/file_whole.h"
+#include "storage/dirs/journal_loss.h"
 
 struct walk {
     const char *from;
@@ -170,11 +171,12 @@ enum status journal_move_run(const struct journal_move *move, struct journal_lin
     struct journal_link *target = journal_link_new(log_dir_path(move->dir), home, move->target,
                                                    log_dir_identity(move->dir)->directory_id);
     target->stamp.sequence = move->sequence;
-    if (move->is_lost && !(*link)->is_orphan) {
+    enum status status = move->is_lost ? journal_loss_mark(move->dir) : STATUS_OK;
+    if (status == STATUS_OK && move->is_lost && !(*link)->is_orphan) {
         enum status renamed = set_aside(from);
         (void)renamed; /* its device may be gone */
     }
-    enum status status = prepare(move, target);
+    status = status == STATUS_OK ? prepare(move, target) : status;
     status = status == STATUS_OK ? file_make_path(home) : status;
     status = status == STATUS_OK ? file_sync_parent(home) : status;
     if (status == STATUS_OK && !move->is_lost) {

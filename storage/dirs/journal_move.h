@@ -12,7 +12,7 @@ struct journal_move {
     const char *target;  /* a journal_link_folder, or log_dir_journal_home */
     uint64_t size_bytes; /* that a device must have free */
     uint64_t sequence;   /* of the journal's last frame */
-    bool is_lost;        /* nothing is copied: the target gets an empty journal */
+    bool is_lost;        /* the directory is marked so, and gets an empty journal */
 };
 
 /* Reads the whole journal, and returns its last sequence. Fails like journal_open. */

@@ -149,6 +149,7 @@ struct journal_stats {
     uint64_t sync_bytes;     /* journal_timing_sync_bytes */
     uint64_t stalls;
     uint64_t synced_sequence; /* of the last durable frame */
+    bool is_stalled;         /* the latest stall goes on */
     bool direct;             /* whether the file system took direct writes */
 };
 

@@ -160,6 +160,7 @@ static void stall(struct journal *journal)
         log_warn("journal", "The journal is full; writes wait for checkpoints.");
         pthread_mutex_lock(&journal->lock);
         journal->stats.stalls++;
+        journal->stats.is_stalled = true;
         pthread_mutex_unlock(&journal->lock);
     }
     if (first || journal->now_ms >= journal->last_pressure_ms + PRESSURE_INTERVAL_MS) {
@@ -243,6 +244,11 @@ bool journal_make_room(struct journal *journal, size_t *limit_bytes)
     if (status != STATUS_OK) {
         journal_fail(journal, status);
         return false;
+    }
+    if (journal->stalled) {
+        pthread_mutex_lock(&journal->lock);
+        journal->stats.is_stalled = false;
+        pthread_mutex_unlock(&journal->lock);
     }
     journal->stalled = false;
     assert(*limit_bytes >= JOURNAL_PAGE);

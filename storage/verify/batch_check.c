@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "protocol/crc32c.h"
+#include "storage/verify/gap_entries.h"
 
 /* The max stays in the CPU's cache between the copy and the CRC. */
 enum { MIN_WINDOW_BYTES = 16 * 1024, MAX_WINDOW_BYTES = 128 * 1024 };
@@ -196,10 +197,21 @@ enum status batch_check_run(struct batch_check *check, uint64_t stop, struct log
     struct window window = window_new(check, stop > check->position ? stop - check->position : 0);
     const char *fault = NULL;
     uint64_t next = 0;
+    int64_t paired = -1;
+    struct gap_reader pairs = {.path = check->index_path, .segment = check->segment};
     while (fault == NULL && check->position < stop &&
            !(check->has_tail && check->offset >= check->end_offset)) {
         struct batch_header header;
         fault = find_fault(&window, &header, &next);
+        paired = fault == NULL ? gap_reader_find(&pairs, check->position, &header) : -1;
+        check->has_pair = paired >= 0;
+        if (pairs.failure != STATUS_OK) {
+            window.failure = pairs.failure;
+            break;
+        }
+        if (check->has_pair && paired != header.base_offset) {
+            fault = "a batch's base offset differs from the offset index";
+        }
         if (fault == NULL && check->each != NULL) {
             check->each(check->context, check->position, &header);
         }
@@ -217,7 +229,10 @@ enum status batch_check_run(struct batch_check *check, uint64_t stop, struct log
                                          .offset = check->offset,
                                          .reason = fault};
         find_extent(&window, next, found);
+        /* A check that starts at the batch has taken its offset from the corrupt header. */
+        found->offset = paired >= 0 && paired < found->offset ? paired : found->offset;
     }
+    gap_reader_close(&pairs);
     check->read_bytes += window.read_bytes;
     free(window.memory);
     return window.failure != STATUS_OK ? window.failure

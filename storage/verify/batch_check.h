@@ -3,7 +3,8 @@
  *
  * A batch's CRC does not cover its base offset, length and leader epoch. A wrong length fails the
  * CRC, the base offset must continue the previous batch, and the epoch must be the one that the
- * log's leader epochs have for that offset. */
+ * log's leader epochs have for that offset. Next to a gap, the base offset must be that of the
+ * offset index (gap_entries.h). */
 #ifndef OTTLA_STORAGE_VERIFY_BATCH_CHECK_H
 #define OTTLA_STORAGE_VERIFY_BATCH_CHECK_H
 
@@ -13,6 +14,7 @@
 
 #include "base/status.h"
 #include "io/file.h"
+#include "io/file_whole.h"
 #include "protocol/records.h"
 #include "storage/log_epochs.h"
 #include "storage/verify/log_repair.h"
@@ -29,6 +31,8 @@ struct batch_check {
     bool is_direct;           /* reads are aligned for FILE_DIRECT */
     uint64_t read_bytes;      /* from the file so far */
     struct log_epochs epochs; /* borrowed; empty if they are not to be compared */
+    char index_path[FILE_PATH_MAX]; /* of the offset index; empty if it is not to be compared */
+    bool has_pair;                  /* in that index, for the batch that `each` gets */
     /* Gets each valid batch. May be null. */
     void (*each)(void *context, uint64_t position, const struct batch_header *header);
     void *context;

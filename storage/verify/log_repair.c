@@ -170,6 +170,24 @@ static enum status check_no_hard_links(struct partition_log *log, struct log_seg
     return status == STATUS_OK && count > 1 ? STATUS_INVALID : status;
 }
 
+/* Batches with other offsets than their pairs would be found corrupt again. */
+static enum status check_pairs(const struct partition_log *log, const struct log_segment *segment,
+                               uint64_t position, struct view batches)
+{
+    char path[FILE_PATH_MAX];
+    struct gap_reader pairs = {.path = path, .segment = segment->base_offset};
+    struct view batch;
+    struct batch_header header;
+    bool is_moved = false;
+    segment_pairs_path(log, segment, path);
+    for (; !is_moved && batch_next(&batches, &batch, &header) == STATUS_OK;
+         position += batch.length) {
+        is_moved = gap_reader_is_moved(&pairs, position, &header);
+    }
+    enum status status = gap_reader_close(&pairs);
+    return is_moved ? STATUS_INVALID : status;
+}
+
 enum status log_repair(struct partition_log *log, const struct log_corruption *corruption,
                        struct view batches, void (*done)(void *context, enum status status),
                        void *context)
@@ -194,6 +212,8 @@ enum status log_repair(struct partition_log *log, const struct log_corruption *c
         return STATUS_INVALID;
     }
     enum status status = check_no_hard_links(log, segment);
+    status =
+        status == STATUS_OK ? check_pairs(log, segment, corruption->position, batches) : status;
     if (status != STATUS_OK) {
         return status == STATUS_NOT_FOUND ? STATUS_INVALID : status;
     }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "io/work_watch.h"
 #include "storage/verify/segment_check.h"
 
 enum { STEP_BYTES = 480 * 1024 }; /* with its last batch, usually four reads of batch_check */
@@ -54,6 +55,7 @@ void log_scrub_free(struct log_scrub *scrub)
 
 static enum status run_step(struct log_job *job)
 {
+    work_watch_name("scrubbing");
     struct log_scrub *scrub = container_of(job, struct log_scrub, job);
     assert(scrub->batches.position < scrub->stop);
     enum status status = file_open(scrub->path, FILE_DIRECT, &scrub->batches.file);

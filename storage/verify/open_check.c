@@ -42,6 +42,30 @@ static enum status check_magic(struct file *file, uint64_t position)
     return status == STATUS_OK && magic == BATCH_MAGIC + 1 ? STATUS_UNSUPPORTED : status;
 }
 
+/* The position of the first batch from `start` on that differs from its pair; else UINT64_MAX. */
+static enum status find_moved(struct partition_log *log, struct log_segment *segment,
+                              uint64_t start, uint64_t *position)
+{
+    char path[FILE_PATH_MAX];
+    struct gap_reader pairs = {.path = path, .segment = segment->base_offset};
+    struct file *file;
+    struct log_scan scan;
+    struct batch_header header;
+    *position = UINT64_MAX;
+    segment_pairs_path(log, segment, path);
+    enum status status = path[0] == '\0' ? STATUS_NOT_FOUND : log_segment_file(log, segment, &file);
+    if (status != STATUS_OK) {
+        return unless_invalid(status);
+    }
+    log_scan_start(&scan, file, start, segment->size_bytes);
+    while (*position == UINT64_MAX && (status = log_scan_header(&scan, &header)) == STATUS_OK) {
+        *position = gap_reader_is_moved(&pairs, scan.position, &header) ? scan.position : *position;
+        log_scan_skip(&scan, &header);
+    }
+    log_scan_free(&scan);
+    return gap_reader_close(&pairs) != STATUS_OK ? pairs.failure : unless_invalid(status);
+}
+
 enum status open_check_batches(struct log_recover *recover, struct log_segment *segment,
                                uint64_t start)
 {
@@ -59,8 +83,11 @@ enum status open_check_batches(struct log_recover *recover, struct log_segment *
     /* The cleaner may have removed the batch that ended at the recovery point. */
     if (check.end_offset <= check.offset ||
         (check.has_tail && check.has_gaps && next_base != INT64_MAX)) {
-        return STATUS_OK;
+        /* The replay indexes these batches again, so it must not pass one that has moved. */
+        return next_base == INT64_MAX ? STATUS_OK
+                                      : find_moved(log, segment, start, &recover->unknown_from);
     }
+    segment_pairs_path(log, segment, check.index_path);
     check.epochs = recover->has_true_epochs && !log->content->has_unordered_epochs
                        ? log->content->epochs
                        : check.epochs;
@@ -241,7 +268,11 @@ enum status open_check_drop_indexes(struct partition_log *log, struct log_segmen
 {
     assert(segment->offsets.flying.length == 0 && segment->times.flying.length == 0);
     char path[FILE_PATH_MAX];
-    enum status status = STATUS_OK;
+    uint64_t moved;
+    enum status status = find_moved(log, segment, 0, &moved);
+    if (status != STATUS_OK || moved != UINT64_MAX) {
+        return status;
+    }
     for (int kind = LOG_FILE_INDEX; kind <= LOG_FILE_TIME_INDEX && status == STATUS_OK; kind++) {
         struct log_index *index = log_segment_index(segment, kind);
         log_index_free(log->shard, index);

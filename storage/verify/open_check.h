@@ -30,7 +30,8 @@ MUST_USE enum status open_check_max_timestamp(struct partition_log *log,
 MUST_USE enum status open_check_end(struct partition_log *log, struct log_segment *segment,
                                     int64_t *end_offset, bool *is_consistent);
 
-/* Empties the segment's offset and time index and forgets what they said, before a replay. */
+/* Empties the segment's offset and time index and forgets what they said, before a replay. They
+ * stay if a batch differs from its pair (gap_entries.h): then the batch is the corrupt one. */
 MUST_USE enum status open_check_drop_indexes(struct partition_log *log,
                                              struct log_segment *segment);
 

@@ -57,6 +57,17 @@ int64_t segment_written_bound(const struct log_content *content, const struct lo
     return bound < content->written_offset ? bound : content->written_offset;
 }
 
+void segment_pairs_path(const struct partition_log *log, const struct log_segment *segment,
+                        char path[FILE_PATH_MAX])
+{
+    /* During the cleaner's swap, the name may still belong to the old index. */
+    bool is_being_swapped = segment->log.file != NULL && !list_contains(&segment->log.use);
+    path[0] = '\0';
+    if (log->content->has_gaps && !is_being_swapped) {
+        log_content_path(log, segment->base_offset, LOG_FILE_INDEX, path);
+    }
+}
+
 struct batch_check segment_check_start(const struct partition_log *log,
                                        const struct log_segment *segment, struct batch_place from)
 {
@@ -68,6 +79,7 @@ struct batch_check segment_check_start(const struct partition_log *log,
                                 .end = segment->written_bytes,
                                 .end_offset = segment_written_bound(content, segment),
                                 .has_gaps = log_may_have_gaps(log)};
+    segment_pairs_path(log, segment, check.index_path);
     for (size_t i = 0; i < content->epochs.count && !content->has_unordered_epochs; i++) {
         const struct log_epoch *epoch = &content->epochs.entries[i];
         if (i + 1 == content->epochs.count || epoch[1].start_offset > from.offset) {

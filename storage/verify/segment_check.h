@@ -8,6 +8,7 @@
 
 #include "storage/log_content.h"
 #include "storage/verify/batch_check.h"
+#include "storage/verify/gap_entries.h"
 
 /* Beyond these, the shortest verified range is forgotten, and corrupt ranges are joined. */
 enum { MAX_VERIFIED_RANGES = 8, MAX_CORRUPT_RANGES = 64 };
@@ -36,6 +37,7 @@ struct segment_check {
     struct log_corruption *corrupt; /* by position */
     size_t corrupt_count;
     struct list users;
+    struct gap_writer last_batch;
     bool is_verifying;        /* log_verify_segment is in progress */
     bool has_bad_index;       /* an index entry was wrong, and is not rebuilt yet */
     bool has_rebuilt_indexes; /* since the last repair */
@@ -57,6 +59,10 @@ struct log_segment *segment_user_remove(struct segment_user *user);
 
 /* No written batch of the segment reaches this offset. */
 int64_t segment_written_bound(const struct log_content *content, const struct log_segment *segment);
+
+/* The path of the offset index for a gap_reader; empty if the segment has no pairs to compare. */
+void segment_pairs_path(const struct partition_log *log, const struct log_segment *segment,
+                        char path[FILE_PATH_MAX]);
 
 /* A check of the segment's written bytes from `from` on, without a file. The caller frees its copy
  * of the epochs with log_epochs_free. */

@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/work_watch.h"
 #include "storage/verify/segment_check.h"
 
 enum { STEP_BYTES = 16 * 1024 * 1024 };
@@ -115,10 +116,15 @@ static void note_batch(void *context, uint64_t position, const struct batch_head
         log_segment_index_batch(scan->rebuilt, needs_entry ? 0 : scan->interval_bytes, position,
                                 header);
     }
+    if (scan->batches.has_pair) {
+        int32_t relative = (int32_t)(batch_last_offset(header) - scan->batches.segment);
+        gap_entries_add_pair(scan->rebuilt, (struct log_offset_entry){relative, (int32_t)position});
+    }
 }
 
 static enum status run_step(struct log_job *job)
 {
+    work_watch_name("verifying a segment");
     assert(scan_of(job)->batches.position < scan_of(job)->batches.end);
     struct segment_scan *scan = scan_of(job);
     char path[FILE_PATH_MAX];

@@ -91,12 +91,13 @@ START_TEST(members_come_back_when_there_are_some)
     const char *directory = support_directory();
     struct checkpoint_member members[] = {{3, 1}, {1, 4}};
     struct checkpoint written = {.group = 42, .index = 9, .term = 3, .members = members,
-        .member_count = 2, .members_index = 7};
+        .member_count = 2, .members_index = 7, .move_epoch = 5};
     struct checkpoint read;
     ck_assert_int_eq(checkpoint_write(support_path(directory, "groups"), &written), STATUS_OK);
     ck_assert_int_eq(checkpoint_read(support_path(directory, "groups"), 42, &read), STATUS_OK);
     ck_assert_uint_eq(read.member_count, 2);
     ck_assert_uint_eq(read.members_index, 7);
+    ck_assert_int_eq(read.move_epoch, 5);
     ck_assert_int_eq(read.members[0].id, 3);
     ck_assert_int_eq(read.members[1].id, 1);
     ck_assert_uint_eq(read.members[1].flags, 4);

@@ -196,7 +196,7 @@ static enum status check_object(struct object_store *store)
 {
     struct store_error error;
     struct buffer bytes = {0};
-    enum status status = object_list(store, "a/b", NULL, &bytes, &error);
+    enum status status = object_list(store, "a/b", &bytes, &error);
     if (status == STATUS_OK) {
         ck_assert_uint_eq(bytes.length, sizeof "c");
         bytes.length = 0;

@@ -1,0 +1,60 @@
+/* Protects the base offsets of a log with gaps. No CRC covers them, and a batch next to a gap can
+ * move without an overlap. Such a batch gets a pair: the same offset index entry twice.
+ *
+ * A flipped bit in the index breaks a pair and cannot make one. A batch that differs from its pair
+ * is therefore corrupt, while a single entry that differs is a wrong entry, as in any log. */
+#ifndef OTTLA_STORAGE_VERIFY_GAP_ENTRIES_H
+#define OTTLA_STORAGE_VERIFY_GAP_ENTRIES_H
+
+#include "io/file.h"
+#include "protocol/records.h"
+#include "storage/log_index.h"
+
+struct log_segment;
+
+/* The latest batch that a segment has indexed. */
+struct gap_writer {
+    struct log_offset_entry entry;
+    uint64_t end; /* its end position; 0: none */
+    bool has_pair;
+};
+
+/* log_segment_index_batch, with pairs for the batches on both sides of a gap before this one. */
+void gap_entries_index(struct log_segment *segment, int64_t interval_bytes, uint64_t position,
+                       const struct batch_header *header);
+
+/* Adds a pair for the latest batch, if a gap lies between it and the next segment. */
+void gap_entries_end(struct log_segment *segment, int64_t next_base_offset);
+
+/* Adds a pair for the batch that was indexed last. */
+void gap_entries_add_pair(struct log_segment *segment, struct log_offset_entry entry);
+
+enum { GAP_READER_ENTRIES = 512 };
+
+/* Looks up the pairs of one segment by rising position, on any thread. Set the first two fields and
+ * zero the rest. */
+struct gap_reader {
+    const char *path; /* of the offset index, borrowed; empty: there are no pairs */
+    int64_t segment;  /* its base offset */
+    struct file *file;
+    enum status failure;
+    size_t count; /* of the file's entries */
+    size_t next;
+    size_t first; /* of those in `bytes` */
+    size_t loaded;
+    uint8_t bytes[GAP_READER_ENTRIES * LOG_OFFSET_ENTRY_BYTES];
+};
+
+/* The base offset that its pair gives the batch at this position; -1 without a pair. Blocks. After
+ * an error of io/file.h, `failure` is set and there are no more pairs. */
+int64_t gap_reader_find(struct gap_reader *reader, uint64_t position,
+                        const struct batch_header *header);
+
+/* Whether the batch has a pair with other offsets. */
+bool gap_reader_is_moved(struct gap_reader *reader, uint64_t position,
+                         const struct batch_header *header);
+
+/* Closes the file, and returns `failure`. */
+enum status gap_reader_close(struct gap_reader *reader);
+
+#endif
