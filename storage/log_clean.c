@@ -11,11 +11,13 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/random.h"
+#include "io/work_watch.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/flush/paced_removal.h"
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
 #include "storage/bypass/log_places.h"
+#include "storage/segment_summaries.h"
 
 /* Segments ---------------------------------------------------------------------------------- */
 
@@ -62,6 +64,7 @@ static enum status run_rename(struct log_job *job)
 
 static enum status run_remove(struct log_job *job)
 {
+    work_watch_name("removing a segment");
     struct removal *removal = container_of(job, struct removal, job);
     enum status result = STATUS_OK;
     for (size_t i = 0; i < REMOVED_KINDS; i++) {
@@ -92,15 +95,29 @@ static int64_t removal_time(int64_t now_ms, int64_t delay_ms)
     return time_ms > 0 ? time_ms : 1;
 }
 
+/* Log writes queue behind renames, so few of them are queued at a time. */
+enum { MAX_RENAMES = 32 };
+
+static void drop_more(struct log_shard *shard)
+{
+    struct list_link *link;
+    while (shard->renames < MAX_RENAMES && (link = list_pop_front(&shard->dropping)) != NULL) {
+        log_drop_below_start(container_of(link, struct log_content, dropping)->log, shard->now_ms);
+    }
+}
+
 static void renamed(struct log_job *job, enum status status)
 {
     struct removal *removal = container_of(job, struct removal, job);
+    job->shard->renames--;
+    drop_more(job->shard);
     if (status != STATUS_OK) {
         free_removal(job, status);
         return;
     }
     removal->job.run = run_remove;
     removal->job.even_offline = true;
+    removal->job.is_background = true;
     removal->job.done = free_removal;
     removal->job.not_before_ms = removal_time(removal->now_ms, removal->delay_ms);
     log_writer_submit(removal->writer, job->shard, job);
@@ -118,6 +135,7 @@ void log_remove_files(struct partition_log *log, int64_t base_offset, int64_t no
     removal->now_ms = now_ms;
     removal->job.run = run_rename;
     removal->job.done = renamed;
+    log->shard->renames++;
     log_writer_submit(log->shard->writer, log->shard, &removal->job);
 }
 
@@ -175,6 +193,12 @@ static bool is_below_start(const struct partition_log *log)
 void log_drop_below_start(struct partition_log *log, int64_t now_ms)
 {
     while (is_below_start(log) && can_drop_first(log)) {
+        if (log->shard->renames >= MAX_RENAMES) {
+            if (!list_contains(&log->content->dropping)) {
+                list_push_back(&log->shard->dropping, &log->content->dropping);
+            }
+            return;
+        }
         drop_first(log, now_ms);
     }
 }
@@ -191,8 +215,7 @@ enum status partition_log_delete_records(struct partition_log *log, int64_t offs
     return STATUS_OK;
 }
 
-/* The newest timestamp in a segment; when its records have none, when it was touched last. */
-static int64_t newest_ms(const struct log_segment *segment)
+int64_t log_segment_newest_ms(const struct log_segment *segment)
 {
     return segment->max_timestamp >= 0 ? segment->max_timestamp : segment->touched_ms;
 }
@@ -201,7 +224,8 @@ static bool is_expired(const struct partition_log *log, const struct log_segment
     int64_t now_ms)
 {
     int64_t keep = log->settings->retention_ms;
-    return keep >= 0 && (segment->size_bytes == 0 || now_ms - newest_ms(segment) > keep);
+    return keep >= 0
+        && (segment->size_bytes == 0 || now_ms - log_segment_newest_ms(segment) > keep);
 }
 
 /* Whether a log of `size_bytes` is still as large as retention.bytes without its first segment. */
@@ -253,12 +277,26 @@ int64_t partition_log_retention_offset(const struct partition_log *log, int64_t 
                                                : content->segments[deletable]->base_offset;
 }
 
+/* The lowest offset that may have been appended within producer.id.expiration.ms. */
+static int64_t recent_offset(const struct partition_log *log, int64_t now_ms)
+{
+    int64_t offset = INT64_MAX;
+    for (size_t i = log->content != NULL ? log->content->segment_count : 0; i > 0; i--) {
+        const struct log_segment *segment = log->content->segments[i - 1];
+        if (now_ms - segment->touched_ms >= log->settings->producer_expire_ms) {
+            break;
+        }
+        offset = segment->base_offset;
+    }
+    return offset;
+}
+
 static int64_t clean_up(struct partition_log *log, int64_t now_ms, bool raises_start)
 {
     struct log_content *content = log->content;
     if (log->producers != NULL) {
-        size_t gone = producer_state_expire(log->producers, now_ms,
-            log->settings->producer_expire_ms);
+        size_t gone = producer_state_expire(log->producers, log->settings->producer_expire_ms,
+            recent_offset(log, now_ms));
         if (gone > 0 && content != NULL) {
             content->producers_changed = true;
         }
@@ -279,6 +317,7 @@ static int64_t clean_up(struct partition_log *log, int64_t now_ms, bool raises_s
         roll(log, now_ms); /* every record is deleted */
     }
     log_drop_below_start(log, now_ms);
+    segment_summaries_save(log);
     return log->start_offset;
 }
 
@@ -479,6 +518,7 @@ struct deletion_batch {
 
 static enum status run_renames(struct log_job *job)
 {
+    work_watch_name("renaming deleted partitions");
     struct deletion_batch *batch = container_of(job, struct deletion_batch, job);
     bool has_renamed = false;
     for (size_t i = 0; i < batch->count; i++) {
@@ -498,8 +538,10 @@ static enum status run_renames(struct log_job *job)
 
 static enum status run_remove_doomed(struct log_job *job)
 {
+    work_watch_name("removing a deleted partition");
     struct log_deletion *deletion = container_of(job, struct log_deletion, job);
-    return paced_removal_remove_log(log_writer_pacer(deletion->writer), deletion->doomed);
+    struct write_pacer *pacer = log_writer_pacer(deletion->writer);
+    return paced_removal_step(pacer, deletion->doomed, &job->has_more);
 }
 
 static void free_deletion(struct log_job *job, enum status status)
@@ -523,6 +565,7 @@ static void doomed(struct log_deletion *deletion, enum status status)
     }
     deletion->job.run = run_remove_doomed;
     deletion->job.even_offline = true;
+    deletion->job.is_background = true;
     deletion->job.done = free_deletion;
     deletion->job.not_before_ms = removal_time(deletion->shard->now_ms, deletion->delay_ms);
     log_writer_submit(deletion->writer, deletion->shard, &deletion->job);

@@ -49,6 +49,7 @@ struct log_segment {
     int64_t last_index_offset; /* relative, of the last offset entry; -1 without one */
     int64_t first_timestamp;   /* of its first batch, for segment.ms; negative: none */
     int64_t created_ms;        /* or opened; segment.ms counts from here without first_timestamp */
+    int64_t first_append_ms;   /* 0 if an earlier process or the cleaner wrote its first batch */
     int64_t jitter_random;     /* drawn once for segment.jitter.ms; -1: not yet */
     int64_t max_timestamp;     /* -1 when no record has one */
     int64_t max_timestamp_offset; /* last offset of the first batch that has it */
@@ -57,6 +58,7 @@ struct log_segment {
     bool on_disk;              /* its files exist */
     bool is_in_move;           /* a move has seen it, and no repair has changed it since */
     bool is_linked;            /* it had another hard link at the open, so it takes no more */
+    bool is_summarized;        /* storage/segment_summaries.h */
     bool finished;             /* it takes no more, and is written and synced */
 };
 
@@ -86,6 +88,7 @@ struct log_content {
     struct log_segment **segments; /* by rising base offset; the last one is active */
     size_t segment_count;
     size_t segment_capacity;
+    size_t summary_entries;    /* in the file of storage/segment_summaries.h */
     struct log_tail tail;
     struct log_epochs epochs;
     bool epochs_changed;       /* the file does not have them yet */
@@ -105,6 +108,7 @@ struct log_content {
     struct partition_log *log; /* the owner, found from the lists */
     struct list_link dirty;
     int64_t dirty_since_ms;
+    struct list_link dropping; /* while segments below its start wait for their turn */
     struct list_link tail_use;
     int64_t last_append_ms;
     int64_t last_read_ms;      /* -1: never */
@@ -117,6 +121,7 @@ struct log_content {
     bool sync_wanted;          /* the next job must sync */
     bool names_unsynced;       /* files or the directory were made since the last sync */
     bool producers_changed;    /* since the last snapshot */
+    int64_t snapshot_due_bytes; /* of appends until a large table is saved again */
     struct buffer roll_snapshot; /* producers as they were when a segment was begun */
     int64_t roll_snapshot_offset; /* -1: none waits */
     int64_t snapshots[LOG_SNAPSHOTS_KEPT]; /* offsets of those on the disk, newest first; -1 none */
@@ -182,6 +187,9 @@ struct log_segment *log_segment_new(int64_t base_offset, int64_t now_ms);
 
 /* Closes and releases it; its files stay. */
 void log_segment_free(struct log_shard *shard, struct log_segment *segment);
+
+/* The time by which retention.ms deletes it: its newest timestamp, or else its last append. */
+int64_t log_segment_newest_ms(const struct log_segment *segment);
 
 /* The index of that kind. */
 struct log_index *log_segment_index(struct log_segment *segment, enum log_file_kind kind);
@@ -265,7 +273,8 @@ void log_end_waiters(struct partition_log *log, enum status status);
 /* Drops batches in memory that are in the file, oldest first, until `bytes` are gone. */
 void log_drop_tail(struct partition_log *log, size_t bytes);
 
-/* Removes segments that lie wholly below the start offset, if the writer is through with them. */
+/* Removes segments that lie wholly below the start offset, if the writer is through with them.
+ * Of many, the rest follow as their files are renamed. */
 void log_drop_below_start(struct partition_log *log, int64_t now_ms);
 
 /* Removes the files of a segment: renamed now, deleted after file.delete.delay.ms. */

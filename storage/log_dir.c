@@ -619,23 +619,25 @@ static bool is_deleted_partition(const char *name)
     return is_unique_id(dot + 1, (size_t)(suffix - dot - 1)) && split_name(stem, topic, &partition);
 }
 
+struct leftovers {
+    struct log_dir *dir;
+    struct buffer *paths;
+};
+
 static bool visit_leftover(void *context, const char *name, bool is_directory)
 {
-    struct visit *visit = context;
+    struct leftovers *leftovers = context;
     if (is_directory && is_deleted_partition(name)) {
         char path[FILE_PATH_MAX];
-        inside(visit->dir->path, name, path);
-        enum status status = file_remove_tree(path);
-        visit->status = visit->status == STATUS_OK ? status : visit->status;
+        inside(leftovers->dir->path, name, path);
+        buffer_append(leftovers->paths, path, strlen(path) + 1);
     }
     return true;
 }
 
-enum status log_dir_remove_leftovers(struct log_dir *dir)
+enum status log_dir_list_leftovers(struct log_dir *dir, struct buffer *paths)
 {
-    struct visit visit = {.dir = dir};
-    enum status status = file_list(dir->path, visit_leftover, &visit);
-    return status == STATUS_OK ? visit.status : status;
+    return file_list(dir->path, visit_leftover, &(struct leftovers){dir, paths});
 }
 
 enum status log_dir_rename_discarded(struct log_dir *dir, const char *topic, int32_t partition)

@@ -20,6 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/status.h"
 #include "base/uuid.h"
 
@@ -134,9 +135,9 @@ MUST_USE enum status log_dir_topic_id(const char *directory, struct uuid *topic_
 MUST_USE enum status log_dir_each_partition(struct log_dir *dir,
     void (*each)(void *context, const struct log_dir_partition *partition), void *context);
 
-/* Removes what deletions left behind (directories TOPIC-PARTITION.ID-delete). Blocks: run it as a
- * job of the log writer some time after the start. */
-MUST_USE enum status log_dir_remove_leftovers(struct log_dir *dir);
+/* Appends the path of each directory that a deletion has left (TOPIC-PARTITION.ID-delete), with a
+ * final zero byte. Blocks. */
+MUST_USE enum status log_dir_list_leftovers(struct log_dir *dir, struct buffer *paths);
 
 /* Marks a partition directory that belongs to no topic any more as deleted (renames it). */
 MUST_USE enum status log_dir_discard_partition(struct log_dir *dir, const char *topic,

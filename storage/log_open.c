@@ -17,6 +17,7 @@
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
 #include "storage/log_recover.h"
+#include "storage/segment_summaries.h"
 #include "storage/verify/log_checksums.h"
 #include "storage/verify/open_check.h"
 #include "storage/verify/small_files.h"
@@ -46,6 +47,7 @@ struct listing {
     bool has_cleaner_checkpoint;
     bool has_purge_offset;
     bool has_subdirectories;
+    bool has_summaries;
 };
 
 static void add_offset(struct offsets *offsets, int64_t value)
@@ -119,6 +121,8 @@ static bool list_entry(void *context, const char *name, bool is_directory)
         listing->has_cleaner_checkpoint = true;
     } else if (strcmp(name, PURGE_OFFSET_NAME) == 0) {
         listing->has_purge_offset = true;
+    } else if (strcmp(name, SEGMENT_SUMMARIES_NAME) == 0) {
+        listing->has_summaries = true;
     } else if (ends_with(name, ".swap")) {
         listing->has_swap = true;
     }
@@ -250,20 +254,6 @@ static void keep_snapshots(struct partition_log *log, const struct listing *list
 
 /* Segments ---------------------------------------------------------------------------------- */
 
-static enum status stat_segment(const char *path, struct log_segment *segment)
-{
-    struct file *file;
-    enum status status = file_open(path, FILE_READ, &file);
-    if (status == STATUS_OK) {
-        uint64_t size_bytes = 0;
-        status = file_size(file, &size_bytes);
-        status = status == STATUS_OK ? file_modified_ms(file, &segment->touched_ms) : status;
-        segment->size_bytes = status == STATUS_OK ? size_bytes : 0; /* as the log counts it */
-        file_unref(file);
-    }
-    return status;
-}
-
 /* Makes the segments, with their sizes. */
 static enum status load_segments(struct partition_log *log, const struct listing *listing,
     int64_t now_ms)
@@ -273,10 +263,13 @@ static enum status load_segments(struct partition_log *log, const struct listing
         log_file_path(listing->directory, listing->segments.values[i], LOG_FILE_LOG, path);
         struct log_segment *segment = log_content_add(log->content,
             listing->segments.values[i], now_ms);
-        enum status status = stat_segment(path, segment);
+        struct file_facts facts;
+        enum status status = file_stat(path, &facts);
         if (status != STATUS_OK) {
             return status;
         }
+        segment->size_bytes = facts.size_bytes;
+        segment->touched_ms = facts.modified_ms;
         segment->written_bytes = segment->size_bytes;
         segment->unverified_bytes = segment->size_bytes;
         segment->has_aborted_file = has_offset(&listing->txn_indexes, segment->base_offset);
@@ -320,6 +313,10 @@ static enum status trust_segment(struct log_recover *recover, size_t number, boo
     uint64_t interval = (uint64_t)recover->log->settings->index_interval_bytes;
     bool is_consistent = false;
     enum status status = log_recover_trust(recover, segment);
+    if (segment->is_summarized) {
+        recover->expected = recover->log->content->segments[number + 1]->base_offset;
+        return status;
+    }
     if (status == STATUS_OK) {
         status = open_check_end(recover->log, segment, &recover->expected, &is_consistent);
     }
@@ -339,10 +336,14 @@ static enum status trust_segment(struct log_recover *recover, size_t number, boo
     return status;
 }
 
-static enum status recover_segments(struct log_recover *recover)
+static enum status recover_segments(struct log_recover *recover, bool has_summaries)
 {
     struct log_content *content = recover->log->content;
     size_t first_read = log_segment_at(content, recover->scan_from);
+    if (has_summaries) {
+        /* The replay goes on from the exact end of the segment before it, so that one is read. */
+        segment_summaries_load(recover->log, first_read > 0 ? first_read - 1 : 0);
+    }
     for (size_t i = 0; i < content->segment_count; i++) {
         struct log_segment *segment = content->segments[i];
         enum log_recover_case result = LOG_RECOVER_WHOLE;
@@ -587,7 +588,7 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     }
     status = status == STATUS_OK ? plan(&recover, listing) : status;
     if (status == STATUS_OK) {
-        status = recover_segments(&recover);
+        status = recover_segments(&recover, listing->has_summaries);
     }
     status = status == STATUS_OK ? note_hard_link(log) : status;
     log_epochs_free(&recover.listed_epochs);
@@ -669,6 +670,9 @@ static enum status list_and_load(struct partition_log *log, const struct log_rec
     while (status == STATUS_OUT_OF_RANGE) {
         unload(log);
         status = try_load(log, given, true);
+    }
+    if (status == STATUS_OK && log->producers != NULL) {
+        producer_state_recovered(log->producers, clock_wall_ms());
     }
     return status;
 }

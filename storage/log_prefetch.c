@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "io/work_watch.h"
 #include "storage/log_shard.h"
 
 /* Readahead starts at the min, doubles with each load of one read, and is at least as long as the
@@ -28,6 +29,7 @@ struct log_load {
 /* On a reader thread. */
 static enum status run_load(struct log_job *job)
 {
+    work_watch_name("reading a log");
     struct log_load *load = container_of(job, struct log_load, job);
     struct file *file = load->file == NULL ? NULL : file_ref(load->file);
     enum status status = file != NULL ? STATUS_OK : file_open(load->path, FILE_READ, &file);

@@ -12,6 +12,7 @@
 #include "io/file.h"
 #include "storage/log_prefetch.h"
 #include "storage/log_writer.h"
+#include "storage/producer_state.h"
 #include "storage/space/log_space.h"
 
 struct log_shard {
@@ -27,12 +28,15 @@ struct log_shard {
     struct list gathering;     /* likewise: logs without readers that wait for longer */
     struct list tails;         /* log_content.tail_use, longest silent first */
     struct list paused_cleanings; /* see cleaner_state_resume */
+    struct list dropping;      /* log_content.dropping */
+    size_t renames;            /* jobs that rename a removed segment */
     size_t placed_bytes;       /* of all places */
     size_t tail_bytes;
     size_t unwritten_bytes;    /* of those, not in files yet */
     int64_t now_ms;            /* of the last tick or append */
     struct log_shard_stats stats;
     struct log_space space;
+    struct producer_pool producers;
     struct log_prefetch *prefetch; /* of the non-blocking read in progress; null: reads block */
 };
 

@@ -25,6 +25,10 @@
 enum { TRIM_AT_ONCE = 64, JOB_BATCHES_MAX = 4096, JOB_BYTES_MAX = 8 * 1024 * 1024,
     UNREAD_PATIENCE = 16, PLACED_PATIENCE = 4, GATHERED_PART = 4 };
 
+/* A snapshot costs as much as its table is large. A large table is therefore saved only after so
+ * many appended bytes for each producer; recovery replays those. A batch counts with a min size. */
+enum { LARGE_TABLE_PRODUCERS = 256, SNAPSHOT_SPACING_BYTES = 3072, REPLAYED_BATCH_BYTES = 512 };
+
 /* Back on the shard ------------------------------------------------------------------------- */
 
 static void free_write(struct log_write *write)
@@ -359,18 +363,23 @@ static void add_snapshot(struct partition_log *log, struct log_write *write)
 {
     struct log_content *content = log->content;
     write->old_snapshot = -1;
-    /* A flush is what a checkpoint waits for: it never vouches for offsets without a snapshot of
-     * the producers as of them, although under load the table is ahead of what the job writes. */
+    size_t count = log->producers != NULL ? producer_state_count(log->producers) : 0;
+    content->snapshot_due_bytes -=
+        (int64_t)(write->bytes + write->batch_count * REPLAYED_BATCH_BYTES);
+    bool is_due = count < LARGE_TABLE_PRODUCERS || content->snapshot_due_bytes <= 0;
+    /* A checkpoint waits for a flush, so a snapshot there spares recovery the replay, although
+     * under load the table is ahead of what the job writes. */
     bool whole = write->end_offset == log->next_offset;
     /* Recovery takes a log without snapshots to have no producers below its checkpoint, and the
      * segments before a snapshot may be deleted. */
-    bool wanted = whole || !list_is_empty(&content->waiters) || content->snapshots[0] < 0
-        || write->finishes;
+    bool wanted = (is_due && (whole || !list_is_empty(&content->waiters)))
+        || content->snapshots[0] < 0 || write->finishes;
     bool has_roll = content->roll_snapshot_offset == write->end_offset;
     if (write->sync && wanted && content->producers_changed && !has_roll) {
         producer_state_save(partition_log_producers(log), write->end_offset, &write->snapshot);
         write->snapshot_offset = write->end_offset;
         content->producers_changed = !whole;
+        content->snapshot_due_bytes = (int64_t)count * SNAPSHOT_SPACING_BYTES;
     } else if (content->roll_snapshot_offset >= 0
         && content->roll_snapshot_offset <= write->end_offset) {
         write->snapshot = content->roll_snapshot;

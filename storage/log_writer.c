@@ -26,6 +26,7 @@ struct log_writer {
     pthread_mutex_t lock; /* guards the lanes' array and counts */
     struct writer_lane *lanes[MAX_LANES];
     size_t lane_count;
+    struct writer_lane *background; /* null until it has a job */
     size_t lane_users; /* shards that have taken a lane */
     size_t next_lane;  /* of log_writer_run_once */
     struct thread_pool *readers; /* null when not threaded */
@@ -96,9 +97,12 @@ void log_writer_fail(struct log_writer *writer, enum status status)
 
 bool log_writer_run_once(struct log_writer *writer, int64_t now_ms)
 {
-    assert(writer->lane_count > 0);
-    for (size_t i = 0; i < writer->lane_count; i++) {
-        if (writer_lane_run_once(writer->lanes[writer->next_lane++ % writer->lane_count], now_ms)) {
+    size_t count = writer->lane_count + (writer->background != NULL);
+    for (size_t i = 0; i < count; i++) {
+        size_t number = writer->next_lane++ % count;
+        struct writer_lane *lane =
+            number < writer->lane_count ? writer->lanes[number] : writer->background;
+        if (writer_lane_run_once(lane, now_ms)) {
             return true;
         }
     }
@@ -125,7 +129,7 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
         writer->placers = thread_pool_new(
             (struct thread_pool_settings){"log-placer", log_job_run, finish_pooled});
     }
-    writer->lanes[writer->lane_count++] = writer_lane_new(&writer->shared);
+    writer->lanes[writer->lane_count++] = writer_lane_new(&writer->shared, "log-writer");
     assert(writer->lanes[0] != NULL);
     return writer;
 }
@@ -142,12 +146,18 @@ void log_writer_stop(struct log_writer *writer)
     for (size_t i = 0; i < writer->lane_count; i++) {
         writer_lane_stop(writer->lanes[i]);
     }
+    if (writer->background != NULL) {
+        writer_lane_stop(writer->background);
+    }
 }
 
 void log_writer_free(struct log_writer *writer)
 {
     for (size_t i = 0; i < writer->lane_count; i++) {
         writer_lane_free(writer->lanes[i]);
+    }
+    if (writer->background != NULL) {
+        writer_lane_free(writer->background);
     }
     pthread_mutex_destroy(&writer->lock);
     thread_pool_free(writer->readers);
@@ -163,12 +173,24 @@ static struct writer_lane *take_lane(struct log_writer *writer)
     size_t number = writer->lane_users++;
     if (number == writer->lane_count && number < MAX_LANES
         && atomic_load(&writer->shared.stop_deadline_ms) == 0) {
-        writer->lanes[number] = writer_lane_new(&writer->shared);
+        writer->lanes[number] = writer_lane_new(&writer->shared, "log-writer");
         writer->lane_count += writer->lanes[number] != NULL;
     }
     struct writer_lane *lane = writer->lanes[number % writer->lane_count];
     pthread_mutex_unlock(&writer->lock);
     assert(lane != NULL);
+    return lane;
+}
+
+/* The shard's own lane serves if no thread can be started. */
+static struct writer_lane *take_background_lane(struct log_writer *writer, struct log_shard *shard)
+{
+    pthread_mutex_lock(&writer->lock);
+    if (writer->background == NULL && atomic_load(&writer->shared.stop_deadline_ms) == 0) {
+        writer->background = writer_lane_new(&writer->shared, "log-background");
+    }
+    struct writer_lane *lane = writer->background != NULL ? writer->background : shard->lane;
+    pthread_mutex_unlock(&writer->lock);
     return lane;
 }
 
@@ -180,7 +202,8 @@ void log_writer_submit(struct log_writer *writer, struct log_shard *shard, struc
     }
     job->shard = shard;
     shard->job_count += job->not_before_ms == 0 ? 1 : 0;
-    writer_lane_submit(shard->lane, job);
+    writer_lane_submit(job->is_background ? take_background_lane(writer, shard) : shard->lane,
+        job);
 }
 
 size_t log_writer_pool_threads(struct log_writer *writer)
@@ -295,8 +318,16 @@ struct log_shard *log_shard_new(struct log_writer *writer,
     list_init(&shard->gathering);
     list_init(&shard->tails);
     list_init(&shard->paused_cleanings);
+    list_init(&shard->dropping);
     list_init(&shard->space.waiting);
+    list_init(&shard->producers.tables);
+    shard->producers.now_ms = (int64_t)clock_monotonic_ms();
     return shard;
+}
+
+struct producer_pool *log_shard_producers(struct log_shard *shard)
+{
+    return &shard->producers;
 }
 
 void log_shard_free(struct log_shard *shard)

@@ -56,6 +56,8 @@ struct log_job {
     bool wants_pages; /* for direct writes */
     uint8_t *pages;   /* then during run: LOG_DIRECT_BYTES, aligned */
     bool even_offline; /* run also when the writer is offline (probing, cleaning up) */
+    bool is_background; /* it runs on a thread that no write waits for, in order with its like */
+    bool has_more;     /* set by the run of a delayed job: it runs again, unless the writer stops */
     int64_t not_before_ms; /* waits in the writer until then; 0 means now (delayed deletion) */
 };
 
@@ -169,6 +171,9 @@ size_t log_shard_drain(struct log_shard *shard);
 
 /* Hands dirty logs that are due to the writer and trims memory. Call it every 50 ms or so. */
 void log_shard_tick(struct log_shard *shard, int64_t now_ms);
+
+/* The producer state of the shard's logs (storage/producer_state.h). */
+struct producer_pool *log_shard_producers(struct log_shard *shard);
 
 /* How many jobs of the shard are not done yet (not counting delayed ones). */
 size_t log_shard_jobs(const struct log_shard *shard);

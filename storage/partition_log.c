@@ -20,9 +20,8 @@
 #include "storage/log_aborted.h"
 #include "storage/log_content.h"
 #include "storage/bypass/log_places.h"
+#include "storage/verify/gap_entries.h"
 #include "storage/verify/segment_check.h"
-
-enum { DEFAULT_PRODUCER_LIMIT = 100000 };
 
 struct log_settings log_settings_default(void)
 {
@@ -30,7 +29,7 @@ struct log_settings log_settings_default(void)
         .segment_bytes = 1073741824, .segment_ms = 604800000, .segment_index_bytes = 10485760,
         .index_interval_bytes = 4096, .retention_ms = 604800000, .retention_bytes = -1,
         .file_delete_delay_ms = 60000, .flush_messages = INT64_MAX, .flush_ms = INT64_MAX,
-        .producer_expire_ms = 86400000, .producer_limit = DEFAULT_PRODUCER_LIMIT,
+        .producer_expire_ms = 86400000, .producer_limit = PRODUCER_TABLE_MAX,
         .delete_retention_ms = 86400000, .max_compaction_lag_ms = INT64_MAX,
         .min_cleanable_ratio = 0.5, .delete_old = true};
 }
@@ -238,6 +237,9 @@ void log_content_free(struct partition_log *log)
     if (list_contains(&content->tail_use)) {
         list_remove(&content->tail_use);
     }
+    if (list_contains(&content->dropping)) {
+        list_remove(&content->dropping);
+    }
     log_epochs_free(&content->epochs);
     buffer_free(&content->roll_snapshot);
     free(content->segments);
@@ -325,7 +327,11 @@ void log_note_batch(struct partition_log *log, struct log_segment *segment, uint
     const struct batch_header *header)
 {
     struct log_content *content = log->content;
-    log_segment_index_batch(segment, log->settings->index_interval_bytes, position, header);
+    if (log_may_have_gaps(log)) {
+        gap_entries_index(segment, log->settings->index_interval_bytes, position, header);
+    } else {
+        log_segment_index_batch(segment, log->settings->index_interval_bytes, position, header);
+    }
     if (log_epochs_note(&content->epochs, header->leader_epoch, header->base_offset)) {
         content->epochs_changed = true;
     }
@@ -436,6 +442,7 @@ static void snapshot_for_roll(struct partition_log *log, int64_t offset)
 struct log_segment *log_roll(struct partition_log *log, int64_t base_offset, int64_t now_ms)
 {
     assert(base_offset >= log->next_offset && !log_places_are_planned(log->content->places));
+    gap_entries_end(log_active(log->content), base_offset);
     log_segment_end_times(log_active(log->content));
     snapshot_for_roll(log, base_offset);
     return log_content_add(log->content, base_offset, now_ms);
@@ -509,6 +516,7 @@ enum status partition_log_append(struct partition_log *log, struct slice batch, 
     log->shard->tail_bytes += batch.length;
     log_note_batch(log, segment, position, &header);
     log_note_producer(log, segment, &header, slice_view(batch));
+    segment->first_append_ms = position == 0 ? now_ms : segment->first_append_ms;
     segment->size_bytes += batch.length;
     segment->touched_ms = now_ms;
     content->size_bytes += batch.length;
@@ -629,7 +637,10 @@ struct producer_state *partition_log_producers(struct partition_log *log)
 {
     if (log->producers == NULL) {
         size_t limit = log->settings->producer_limit;
-        log->producers = producer_state_new(limit == 0 ? DEFAULT_PRODUCER_LIMIT : limit);
+        log->producers = producer_state_new(limit == 0 ? PRODUCER_TABLE_MAX : limit);
+        if (log->shard != NULL) {
+            producer_state_set_pool(log->producers, &log->shard->producers);
+        }
     }
     return log->producers;
 }

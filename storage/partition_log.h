@@ -61,7 +61,7 @@ struct log_settings {
     int64_t max_compaction_lag_ms;
     double min_cleanable_ratio;
     int64_t merged_segment_bytes; /* the max size of a cleaned segment; 0 means segment_bytes */
-    size_t producer_limit;      /* producer ids kept; 0 means 100000 */
+    size_t producer_limit;      /* producer ids kept; 0 means PRODUCER_TABLE_MAX */
     bool delete_old;            /* cleanup.policy contains delete */
     bool compact;               /* cleanup.policy contains compact */
 };

@@ -7,6 +7,7 @@
 #include <assert.h>
 
 #include "base/memory.h"
+#include "io/work_watch.h"
 #include "storage/bypass/log_places.h"
 #include "storage/log_content.h"
 #include "storage/log_direct.h"
@@ -30,6 +31,7 @@ struct place_job {
 
 static enum status run(struct log_job *log_job)
 {
+    work_watch_name("writing large batches");
     struct place_job *job = container_of(log_job, struct place_job, job);
     enum status status = job->direct != NULL
                              ? log_direct_write_to(job->direct, job->file, job->position,

@@ -17,6 +17,7 @@ struct source_segment {
     int64_t base_offset;
     uint64_t size_bytes;
     uint64_t aborted_bytes; /* of its .txnindex */
+    int64_t period;         /* only segments of the same period are merged */
 };
 
 /* Set the first three fields and zero the rest. */

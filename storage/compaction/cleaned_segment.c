@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "storage/flush/paced_removal.h"
+#include "storage/verify/gap_entries.h"
 
 /* Syncing along the way keeps the last sync, and the journal's writes behind it, short. */
 enum { SYNC_AFTER_BYTES = 16 * 1024 * 1024 };
@@ -61,7 +62,7 @@ void cleaned_segment_note(struct cleaned_segment *cleaned, const struct batch_he
     struct log_segment *segment = cleaned->segment;
     assert(header->base_offset >= cleaned->base_offset && !segment->finished);
     assert(batch_last_offset(header) - cleaned->base_offset <= INT32_MAX);
-    log_segment_index_batch(segment, cleaned->index_interval_bytes, segment->size_bytes, header);
+    gap_entries_index(segment, cleaned->index_interval_bytes, segment->size_bytes, header);
     segment->size_bytes += batch_size_bytes(header);
     assert(segment->size_bytes == segment->written_bytes + cleaned->batches.length);
 }
@@ -117,6 +118,7 @@ enum status cleaned_segment_end(struct cleaned_segment *cleaned, int64_t end_off
     struct log_segment *segment = cleaned->segment;
     assert(end_offset > cleaned->base_offset);
     cleaned->end_offset = end_offset;
+    gap_entries_end(segment, end_offset);
     log_segment_end_times(segment);
     enum status status = cleaned_segment_write(cleaned);
     for (int kind = 0; kind < LOG_SEGMENT_FILES && status == STATUS_OK; kind++) {

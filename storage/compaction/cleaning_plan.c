@@ -99,8 +99,13 @@ enum status log_cleaner_failure(const struct partition_log *log)
     return state_of(log)->failure;
 }
 
+/* Since the first batch arrived. No file has that time, so after a restart its timestamp counts: a
+ * restart must not postpone max.compaction.lag.ms. */
 static int64_t age_ms(const struct log_segment *segment, int64_t now_ms)
 {
+    if (segment->first_append_ms != 0) {
+        return now_ms - segment->first_append_ms;
+    }
     return now_ms - (segment->first_timestamp < 0 ? segment->created_ms : segment->first_timestamp);
 }
 
@@ -123,9 +128,8 @@ static bool must_roll(const struct partition_log *log, int64_t now_ms)
 static bool is_too_new(const struct log_settings *settings, const struct log_segment *segment,
                        int64_t now_ms)
 {
-    int64_t newest_ms = segment->max_timestamp >= 0 ? segment->max_timestamp : segment->touched_ms;
     return settings->min_compaction_lag_ms > 0 &&
-           now_ms - newest_ms < settings->min_compaction_lag_ms;
+           now_ms - segment->touched_ms < settings->min_compaction_lag_ms;
 }
 
 /* The cleanable part of a log. */

@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "io/work_watch.h"
 #include "storage/cache/log_cache.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_rewrite.h"
@@ -206,6 +207,7 @@ static void replace_segments(struct partition_log *log, struct cleaned_segment *
 
 static enum status run_swap(struct log_job *job)
 {
+    work_watch_name("replacing compacted segments");
     return cleaned_segment_swap(&cleaning_of(job)->rewrite.output);
 }
 
@@ -234,6 +236,7 @@ static void swapped(struct log_job *job, enum status status)
 
 static enum status run_step(struct log_job *job)
 {
+    work_watch_name("compaction");
     return log_rewrite_step(&cleaning_of(job)->rewrite);
 }
 
@@ -295,6 +298,16 @@ static void add_producer(void *context, const struct producer_info *info)
     buffer_append(context, info, sizeof *info);
 }
 
+/* Retention deletes a segment by its newest record. So merged segments must be of about one age. */
+static int64_t period_of(const struct log_settings *settings, const struct log_segment *segment)
+{
+    enum { PERIODS_PER_RETENTION = 4 };
+    if (!settings->delete_old || settings->retention_ms < 0) {
+        return 0;
+    }
+    return log_segment_newest_ms(segment) / (settings->retention_ms / PERIODS_PER_RETENTION + 1);
+}
+
 static void flushed(void *context, enum status status, int64_t synced_offset)
 {
     struct cleaning *cleaning = context;
@@ -309,8 +322,9 @@ static void flushed(void *context, enum status status, int64_t synced_offset)
     cleaning->segments = memory_new(content->segment_count * sizeof *cleaning->segments);
     for (size_t i = 0; i < content->segment_count; i++) {
         const struct log_segment *segment = content->segments[i];
-        cleaning->segments[i] = (struct source_segment){segment->base_offset, segment->size_bytes,
-                                                        segment->aborted.written_bytes};
+        cleaning->segments[i] = (struct source_segment){
+            segment->base_offset, segment->size_bytes, segment->aborted.written_bytes,
+            period_of(cleaning->log->settings, segment)};
     }
     struct batch_place first = cleaner_state_first_place(cleaning->log);
     content->cleaner->first_offset = first.offset;

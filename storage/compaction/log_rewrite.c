@@ -18,6 +18,7 @@ static bool has_source(const struct log_rewrite *rewrite)
 static void close_source(struct log_rewrite *rewrite)
 {
     log_scan_free(&rewrite->scan);
+    gap_reader_close(&rewrite->pairs);
     file_unref(rewrite->file);
     rewrite->file = NULL;
 }
@@ -38,12 +39,20 @@ static enum status read_batch(struct log_rewrite *rewrite, struct batch_header *
                        rewrite->number == 0 ? rewrite->first_position : 0, source->size_bytes);
         log_scan_reserve(&rewrite->scan, rewrite->step_bytes);
         rewrite->next_offset = source->base_offset;
+        log_file_path(rewrite->output.directory, source->base_offset, LOG_FILE_INDEX,
+                      rewrite->index_path);
+        rewrite->pairs =
+            (struct gap_reader){.path = rewrite->index_path, .segment = source->base_offset};
     }
     enum status status = log_scan_header(&rewrite->scan, header);
     status = status == STATUS_OK ? log_scan_batch(&rewrite->scan, header, batch) : status;
     status = status == STATUS_OK ? batch_validate(*batch, header) : status;
     if (status != STATUS_OK) {
         return status == STATUS_NOT_FOUND || status == STATUS_IO ? status : STATUS_CORRUPT;
+    }
+    bool is_moved = gap_reader_is_moved(&rewrite->pairs, rewrite->scan.position, header);
+    if (is_moved || rewrite->pairs.failure != STATUS_OK) {
+        return is_moved ? STATUS_CORRUPT : rewrite->pairs.failure;
     }
     log_scan_skip(&rewrite->scan, header);
     rewrite->read_bytes += batch->length;
@@ -171,7 +180,8 @@ static bool has_room_for_source(const struct log_rewrite *rewrite)
 {
     const struct source_segment *source = source_of(rewrite);
     const struct log_segment *segment = rewrite->output.segment;
-    return segment->size_bytes + source->size_bytes <= rewrite->max_segment_bytes &&
+    return (segment->size_bytes == 0 || source->period == source[-1].period) &&
+           segment->size_bytes + source->size_bytes <= rewrite->max_segment_bytes &&
            log_index_count(&segment->offsets) * LOG_TIME_ENTRY_BYTES < rewrite->max_index_bytes &&
            source[1].base_offset - segment->base_offset <= INT32_MAX;
 }

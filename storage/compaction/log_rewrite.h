@@ -14,6 +14,7 @@
 #include "storage/compaction/batch_filter.h"
 #include "storage/compaction/cleaned_segment.h"
 #include "storage/log_scan.h"
+#include "storage/verify/gap_entries.h"
 
 enum rewrite_phase {
     REWRITE_INDEXING,
@@ -38,6 +39,8 @@ struct log_rewrite {
     size_t number;     /* of the segment being read */
     struct file *file; /* of that segment; null before it is opened */
     struct log_scan scan;
+    struct gap_reader pairs;
+    char index_path[FILE_PATH_MAX];
     int64_t next_offset;     /* behind the last batch read */
     uint64_t clean_position; /* in the last cleaned segment: where the end offset is */
     uint64_t read_bytes;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/planted.h"
+#include "io/work_watch.h"
 #include "storage/log_direct.h"
 #include "storage/bypass/log_places.h"
 #include "storage/flush/write_pacer.h"
@@ -224,6 +225,7 @@ enum status log_write_job_sync(struct log_job *job)
 
 enum status log_write_job_run(struct log_job *job)
 {
+    work_watch_name("writing a log");
     struct log_write *write = container_of(job, struct log_write, job);
     enum status status = STATUS_OK;
     if (atomic_load(&write->is_cancelled)) {

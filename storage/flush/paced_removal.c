@@ -47,28 +47,40 @@ enum status paced_removal_remove(struct write_pacer *pacer, const char *director
     return status;
 }
 
+enum { FILES_PER_STEP = 64, SEGMENT_WEIGHT = 16 };
+
 struct log_removal {
     struct write_pacer *pacer;
     const char *directory;
+    int work;
+    enum status status;
 };
 
-static bool remove_segment(void *context, const char *name, bool is_directory)
+static bool remove_entry(void *context, const char *name, bool is_directory)
 {
-    const struct log_removal *removal = context;
+    struct log_removal *removal = context;
     char path[FILE_PATH_MAX];
-    if (is_directory || strstr(name, ".log") == NULL) {
-        return true;
-    }
+    bool is_segment = strstr(name, ".log") != NULL;
+    bool has_more = false;
     snprintf(path, sizeof path, "%.3800s/%.255s", removal->directory, name);
-    return paced_removal_remove(removal->pacer, removal->directory, path) == STATUS_OK;
+    if (is_directory) {
+        removal->status = paced_removal_step(removal->pacer, path, &has_more);
+        removal->work = FILES_PER_STEP;
+    } else {
+        removal->status =
+            paced_removal_remove(is_segment ? removal->pacer : NULL, removal->directory, path);
+        removal->work += is_segment ? SEGMENT_WEIGHT : 1;
+    }
+    return removal->status == STATUS_OK && removal->work < FILES_PER_STEP;
 }
 
-enum status paced_removal_remove_log(struct write_pacer *pacer, const char *directory)
+enum status paced_removal_step(struct write_pacer *pacer, const char *directory, bool *has_more)
 {
-    if (write_pacer_is_pacing(pacer) && strlen(directory) <= 3800) {
-        enum status status =
-            file_list(directory, remove_segment, &(struct log_removal){pacer, directory});
-        (void)status; /* the removal of the tree meets the same failure */
-    }
-    return file_remove_tree(directory);
+    struct log_removal removal = {pacer, directory};
+    enum status status = strlen(directory) <= 3800
+                             ? file_list_if_present(directory, remove_entry, &removal)
+                             : STATUS_OK;
+    *has_more =
+        status == STATUS_OK && removal.status == STATUS_OK && removal.work >= FILES_PER_STEP;
+    return *has_more ? STATUS_OK : file_remove_tree(directory); /* it meets any failure again */
 }

@@ -23,7 +23,8 @@ void paced_removal_release(struct write_pacer *pacer, struct file *held);
 MUST_USE enum status paced_removal_remove(struct write_pacer *pacer, const char *directory,
                                           const char *path);
 
-/* Like file_remove_tree, for the directory of a partition. */
-MUST_USE enum status paced_removal_remove_log(struct write_pacer *pacer, const char *directory);
+/* Removes a few files of a partition's directory, and with the last ones the directory. */
+MUST_USE enum status paced_removal_step(struct write_pacer *pacer, const char *directory,
+                                        bool *has_more);
 
 #endif

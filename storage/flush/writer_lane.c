@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/work_watch.h"
 #include "storage/log_direct.h"
 #include "storage/space/disk_space.h"
 
@@ -19,6 +20,7 @@ enum { RESERVE_STEP_BYTES = 256 * 1024 };
 
 struct writer_lane {
     struct writer_lane_context *context;
+    const char *thread_name;
     pthread_t thread;
     bool has_thread;
 
@@ -94,7 +96,11 @@ static void run_job(struct writer_lane *lane, struct log_job *job)
         status = job->sync(job);
         note_failure(lane, job, status);
     }
-    lane->context->finish(job, status);
+    if (status == STATUS_OK && job->has_more) {
+        writer_lane_submit(lane, job);
+    } else {
+        lane->context->finish(job, status);
+    }
 }
 
 /* Whether so many jobs that sync wait behind this one that one syncfs is cheaper. */
@@ -205,12 +211,11 @@ static struct timespec time_after(uint64_t wait_ms)
 static bool wait_for_job(struct writer_lane *lane)
 {
     const struct timespec until = time_after(DELAYED_POLL_MS);
-    int error = 0;
     pthread_mutex_lock(&lane->lock);
-    while (list_is_empty(&lane->jobs) && !lane->is_stopping && error != ETIMEDOUT) {
-        error = list_is_empty(&lane->delayed)
-                    ? pthread_cond_wait(&lane->wake, &lane->lock)
-                    : pthread_cond_timedwait(&lane->wake, &lane->lock, &until);
+    if (list_is_empty(&lane->jobs) && !lane->is_stopping) {
+        int error = list_is_empty(&lane->delayed)
+                        ? pthread_cond_wait(&lane->wake, &lane->lock)
+                        : pthread_cond_timedwait(&lane->wake, &lane->lock, &until);
         assert(error == 0 || error == ETIMEDOUT);
     }
     bool goes_on = !lane->is_stopping || !list_is_empty(&lane->jobs);
@@ -241,14 +246,16 @@ static bool wait_for_descriptor(void *context)
 static void *lane_main(void *context)
 {
     struct writer_lane *lane = context;
-    pthread_setname_np(pthread_self(), "log-writer");
+    pthread_setname_np(pthread_self(), lane->thread_name);
     file_on_no_descriptors(wait_for_descriptor, lane);
+    work_watch_start(lane->thread_name);
     while (writer_lane_run_once(lane, clock_wall_ms()) || wait_for_job(lane)) {
+        work_watch_end();
     }
     return NULL;
 }
 
-struct writer_lane *writer_lane_new(struct writer_lane_context *context)
+struct writer_lane *writer_lane_new(struct writer_lane_context *context, const char *thread_name)
 {
     struct writer_lane *lane = memory_new_zero(1, sizeof *lane);
     pthread_condattr_t attributes;
@@ -261,6 +268,7 @@ struct writer_lane *writer_lane_new(struct writer_lane_context *context)
     list_init(&lane->jobs);
     list_init(&lane->delayed);
     lane->context = context;
+    lane->thread_name = thread_name;
     if (context->settings.threaded && pthread_create(&lane->thread, NULL, lane_main, lane) != 0) {
         writer_lane_free(lane);
         return NULL;

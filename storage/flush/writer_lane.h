@@ -1,4 +1,5 @@
-/* A lane of the log writer: the ordered job queue of one shard, and the thread that runs it. */
+/* A lane of the log writer: the ordered job queue of one shard, or that of all background jobs, and
+ * the thread that runs it. */
 #ifndef OTTLA_STORAGE_FLUSH_WRITER_LANE_H
 #define OTTLA_STORAGE_FLUSH_WRITER_LANE_H
 
@@ -20,7 +21,7 @@ struct writer_lane_context {
 };
 
 /* Null if its thread cannot be started. */
-struct writer_lane *writer_lane_new(struct writer_lane_context *context);
+struct writer_lane *writer_lane_new(struct writer_lane_context *context, const char *thread_name);
 
 /* Queues a job, or finishes it with STATUS_CLOSED if the lane is stopping. From any thread. */
 void writer_lane_submit(struct writer_lane *lane, struct log_job *job);

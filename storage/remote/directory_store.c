@@ -15,11 +15,6 @@ struct directory_store {
     char *path;
 };
 
-struct listing {
-    struct buffer *names;
-    const char *before;
-};
-
 static void path_of(struct object_store *store, const char *name, char path[FILE_PATH_MAX])
 {
     int length = snprintf(path, FILE_PATH_MAX, "%s/%s",
@@ -84,18 +79,17 @@ static enum status get(struct object_store *store, const char *name, struct obje
 
 static bool add_entry(void *context, const char *name, bool is_directory)
 {
-    struct listing *listing = context;
-    object_listing_add(listing->names, object_name("%s%s", name, is_directory ? "/" : "").text,
-                       listing->before);
+    struct object_listing *listing = context;
+    object_listing_add(listing, object_name("%s%s", name, is_directory ? "/" : "").text);
     return listing->names->length <= OBJECT_LISTING_MAX_BYTES;
 }
 
-static enum status list(struct object_store *store, const char *folder, const char *before,
-                        struct buffer *names, struct store_error *error)
+static enum status list(struct object_store *store, const char *folder,
+                        struct object_listing *listing, struct store_error *error)
 {
     char path[FILE_PATH_MAX];
     path_of(store, folder, path);
-    return result(file_list_if_present(path, add_entry, &(struct listing){names, before}), error);
+    return result(file_list_if_present(path, add_entry, listing), error);
 }
 
 /* The sync keeps removals in order: a manifest must not return after its objects are gone. */

@@ -75,7 +75,7 @@ enum status inventory_read(struct object_store *store, const char *folder,
                            struct inventory *inventory, struct store_error *error)
 {
     struct buffer names = {0};
-    enum status status = object_list(store, folder, NULL, &names, error);
+    enum status status = object_list(store, folder, &names, error);
     inventory_parse(inventory, &names);
     buffer_free(&names);
     return status;
@@ -124,7 +124,7 @@ bool object_is_lost(struct object_store *store, const char *folder, enum status 
     struct buffer names = {0};
     struct store_error error;
     bool is_lost =
-        object_list(store, cluster.text, NULL, &names, &error) == STATUS_OK && names.length > 0;
+        object_list(store, cluster.text, &names, &error) == STATUS_OK && names.length > 0;
     buffer_free(&names);
     return is_lost;
 }

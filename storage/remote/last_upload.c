@@ -37,7 +37,7 @@ static enum status exclude_delay_logs(struct object_store *store, const char *fo
 {
     struct buffer names = {0};
     enum status status =
-        object_list(store, object_name("%s" LAYOUT_BACKUPS, folder).text, NULL, &names, error);
+        object_list(store, object_name("%s" LAYOUT_BACKUPS, folder).text, &names, error);
     EACH_OBJECT(name, &names) {
         struct partition_manifest manifest = {0};
         struct backup_name backup;

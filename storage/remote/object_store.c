@@ -4,7 +4,10 @@
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+
+#include "base/memory.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
@@ -91,22 +94,66 @@ enum status object_get(struct object_store *store, const char *name, struct obje
     return explain(status, "read", name, error);
 }
 
-enum status object_list(struct object_store *store, const char *folder, const char *before,
-                        struct buffer *names, struct store_error *error)
+static int by_name(const void *left, const void *right)
 {
+    return strcmp(*(const char *const *)left, *(const char *const *)right);
+}
+
+static void keep_lowest(struct object_listing *listing)
+{
+    const char **sorted = memory_new((listing->count + 1) * sizeof *sorted);
+    struct buffer kept = {0};
+    size_t count = 0;
+    EACH_OBJECT(name, listing->names) {
+        sorted[count++] = name;
+    }
+    qsort((void *)sorted, count, sizeof *sorted, by_name);
+    if (count > listing->max_names) {
+        count = listing->max_names;
+        listing->cut = object_name("%s", sorted[count]);
+        listing->is_partial = true;
+    }
+    for (size_t i = 0; i < count; i++) {
+        buffer_append(&kept, sorted[i], strlen(sorted[i]) + 1);
+    }
+    free((void *)sorted);
+    buffer_free(listing->names);
+    *listing->names = kept;
+    listing->count = count;
+}
+
+enum status object_list_part(struct object_store *store, const char *folder,
+                             struct object_listing *listing, struct store_error *error)
+{
+    assert(listing->max_names == 0 || listing->names->length == 0);
     enum status status = admit(store, folder, error);
-    status = status == STATUS_OK ? store->list(store, folder, before, names, error) : status;
-    if (status == STATUS_OK && names->length > OBJECT_LISTING_MAX_BYTES) {
+    status = status == STATUS_OK ? store->list(store, folder, listing, error) : status;
+    if (status == STATUS_OK && listing->names->length > OBJECT_LISTING_MAX_BYTES) {
         status = store_fail(error, STATUS_LIMIT, "its names take more than 256 MiB");
+    }
+    if (listing->max_names > 0) {
+        keep_lowest(listing);
     }
     return explain(status, "list", folder, error);
 }
 
-void object_listing_add(struct buffer *names, const char *name, const char *before)
+enum status object_list(struct object_store *store, const char *folder, struct buffer *names,
+                        struct store_error *error)
 {
-    if (name[0] != '\0' && object_name_is_valid(name) &&
-        (before == NULL || strcmp(name, before) < 0)) {
-        buffer_append(names, name, strlen(name) + 1);
+    return object_list_part(store, folder, &(struct object_listing){names}, error);
+}
+
+void object_listing_add(struct object_listing *listing, const char *name)
+{
+    if (name[0] == '\0' || !object_name_is_valid(name) ||
+        (listing->after != NULL && strcmp(name, listing->after) <= 0) ||
+        (listing->before != NULL && strcmp(name, listing->before) >= 0) ||
+        (listing->cut.text[0] != '\0' && strcmp(name, listing->cut.text) >= 0)) {
+        return;
+    }
+    buffer_append(listing->names, name, strlen(name) + 1);
+    if (++listing->count == 2 * listing->max_names) {
+        keep_lowest(listing);
     }
 }
 

@@ -29,14 +29,26 @@ struct object_range {
     bool is_whole; /* the whole object, which has at most `length` bytes */
 };
 
+/* A request for a folder's objects and subfolders, relative to it. Set the first four fields. */
+struct object_listing {
+    struct buffer *names; /* gets them in no order, each with a final zero byte */
+    const char *after;    /* only names above this one; null: all */
+    const char *before;   /* likewise, below */
+    size_t max_names;     /* the lowest so many; 0: all. The buffer must be empty, and is sorted */
+
+    bool is_partial; /* there may be higher ones */
+    size_t count;
+    struct object_name cut; /* the lowest name that was left out for max_names */
+};
+
 /* Implementations embed it. Callers use the functions below. */
 struct object_store {
     enum status (*put)(struct object_store *store, const char *name, struct view bytes,
                        struct store_error *error);
     enum status (*get)(struct object_store *store, const char *name, struct object_range range,
                        struct buffer *out, struct store_error *error);
-    enum status (*list)(struct object_store *store, const char *folder, const char *before,
-                        struct buffer *names, struct store_error *error);
+    enum status (*list)(struct object_store *store, const char *folder,
+                        struct object_listing *listing, struct store_error *error);
     enum status (*remove)(struct object_store *store, const char *name, struct store_error *error);
     void (*close)(struct object_store *store);
     atomic_bool is_cancelled; /* running and later calls fail soon */
@@ -63,13 +75,17 @@ MUST_USE enum status object_get(struct object_store *store, const char *name,
                                 struct object_range range, struct buffer *out,
                                 struct store_error *error);
 
-/* Appends the folder's objects and subfolders, relative to it, in no order, each with a final zero
- * byte. Those that do not sort below `before`, which may be null, are left out. */
-MUST_USE enum status object_list(struct object_store *store, const char *folder, const char *before,
+/* Fills the listing. */
+MUST_USE enum status object_list_part(struct object_store *store, const char *folder,
+                                      struct object_listing *listing, struct store_error *error);
+
+/* Appends all names of the folder. */
+MUST_USE enum status object_list(struct object_store *store, const char *folder,
                                  struct buffer *names, struct store_error *error);
 
-/* For implementations: adds an entry to a listing, unless its name is not valid. */
-void object_listing_add(struct buffer *names, const char *name, const char *before);
+/* For implementations: offers an entry, in any order. One that lists in order may set is_partial
+ * and stop when the listing has max_names. */
+void object_listing_add(struct object_listing *listing, const char *name);
 
 /* The entry after `previous`, or the first for null. Null at the end. */
 const char *object_listing_next(const struct buffer *names, const char *previous);

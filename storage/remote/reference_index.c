@@ -207,7 +207,7 @@ enum status reference_index_load(struct object_store *store, const char *folder,
     struct buffer names = {0};
     struct buffer listing = {0};
     enum status status =
-        object_list(store, object_name("%s" LAYOUT_BACKUPS, folder).text, NULL, &names, error);
+        object_list(store, object_name("%s" LAYOUT_BACKUPS, folder).text, &names, error);
     EACH_OBJECT(name, &names) {
         struct backup_name backup;
         if (backup_name_parse(view_text(name), &backup)) {

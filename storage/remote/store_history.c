@@ -55,7 +55,7 @@ enum status store_history_sync(struct object_store *store, const char *folder,
                             object_name("%s%s", history.text, history_token_name(added).text).text,
                             LAYOUT_NO_CONTENT, error);
     }
-    status = status == STATUS_OK ? object_list(store, history.text, NULL, &names, error) : status;
+    status = status == STATUS_OK ? object_list(store, history.text, &names, error) : status;
     bool removes = status == STATUS_OK; /* old tokens do no harm, so a failure is no error */
     *newest = added;
     EACH_OBJECT(name, &names) {

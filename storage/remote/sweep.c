@@ -12,7 +12,7 @@
 
 #define MARKER LAYOUT_UNUSED
 
-enum { STEM_BYTES = 49, TIME_MAX_DIGITS = 18 };
+enum { STEM_BYTES = 49, TIME_MAX_DIGITS = 18, PAGE_NAMES = 4000 };
 
 struct entry {
     const char *name;
@@ -25,11 +25,6 @@ static int by_id(const void *left, const void *right)
     uint64_t a = *(const uint64_t *)left;
     uint64_t b = *(const uint64_t *)right;
     return (a > b) - (a < b);
-}
-
-static int by_name(const void *left, const void *right)
-{
-    return strcmp(((const struct entry *)left)->name, ((const struct entry *)right)->name);
 }
 
 int64_t sweep_grace_left_ms(const char *name, const char *prefix, int64_t now_ms, int64_t grace_ms)
@@ -51,16 +46,18 @@ static int64_t grace_left_ms(const struct sweep *sweep, const char *name)
 }
 
 /* Collects the objects that this sweep may remove unless a manifest needs them, by name. */
-static void find_candidates(struct sweep *sweep, const struct buffer *names, struct buffer *entries)
+static void find_candidates(struct sweep *sweep, struct buffer *entries)
 {
+    const struct object_name below = object_name("%020" PRId64, sweep->below);
     size_t count = sweep->live.length / sizeof(uint64_t);
     if (count > 0) {
         qsort(sweep->live.data, count, sizeof(uint64_t), by_id);
     }
-    EACH_OBJECT(name, names) {
+    EACH_OBJECT(name, &sweep->page) {
         struct entry entry = {name};
         int64_t epoch;
-        if (!remote_segment_parse_name(name, &entry.id, &epoch) || epoch > sweep->epoch) {
+        if (!remote_segment_parse_name(name, &entry.id, &epoch) || epoch > sweep->epoch ||
+            strcmp(name, below.text) >= 0) {
             continue;
         }
         entry.is_live = count > 0 &&
@@ -68,9 +65,6 @@ static void find_candidates(struct sweep *sweep, const struct buffer *names, str
         if (!entry.is_live || grace_left_ms(sweep, name) >= 0) {
             buffer_append(entries, &entry, sizeof entry);
         }
-    }
-    if (entries->length > 0) {
-        qsort(entries->data, entries->length / sizeof(struct entry), sizeof(struct entry), by_name);
     }
 }
 
@@ -94,7 +88,8 @@ static enum status sweep_segment(struct object_store *store, struct sweep *sweep
         left_ms = sweep->grace_ms;
     }
     if (!is_used && left_ms > 0) {
-        sweep->wait_ms = sweep->wait_ms == 0 || left_ms < sweep->wait_ms ? left_ms : sweep->wait_ms;
+        int64_t due_ms = left_ms < INT64_MAX - sweep->now_ms ? sweep->now_ms + left_ms : INT64_MAX;
+        sweep->due_ms = sweep->due_ms == 0 || due_ms < sweep->due_ms ? due_ms : sweep->due_ms;
         return status;
     }
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
@@ -108,17 +103,52 @@ static enum status sweep_segment(struct object_store *store, struct sweep *sweep
     return status;
 }
 
+/* A page ends with a whole segment, because its marker decides about the other objects. */
+static enum status list_page(struct object_store *store, struct sweep *sweep,
+                             struct store_error *error)
+{
+    const struct object_name after = sweep->last;
+    const struct object_name before = object_name("%020" PRId64, sweep->below);
+    struct object_listing listing = {&sweep->page, after.text[0] != '\0' ? after.text : NULL,
+                                     before.text, PAGE_NAMES};
+    enum status status = object_list_part(store, sweep->folder.text, &listing, error);
+    const char *previous = NULL;
+    const char *last = NULL; /* before the last stem */
+    EACH_OBJECT(name, &sweep->page) {
+        last = previous != NULL && strncmp(previous, name, STEM_BYTES) != 0 ? previous : last;
+        previous = name;
+    }
+    last = last != NULL ? last : previous;
+    sweep->last.text[0] = '\0';
+    if (listing.is_partial && last != NULL) {
+        sweep->last = object_name("%s", last);
+        sweep->page.length = (size_t)(last - (const char *)sweep->page.data) + strlen(last) + 1;
+    }
+    return status;
+}
+
+static void keep_page_from(struct sweep *sweep, const char *name)
+{
+    size_t handled =
+        name != NULL ? (size_t)(name - (const char *)sweep->page.data) : sweep->page.length;
+    sweep->page.length -= handled;
+    if (name != NULL) {
+        memmove(sweep->page.data, name, sweep->page.length);
+    }
+    sweep->is_complete = sweep->page.length == 0 && sweep->last.text[0] == '\0';
+}
+
 enum status sweep_run(struct object_store *store, struct sweep *sweep, struct store_error *error)
 {
     const char *folder = sweep->folder.text;
     struct reference_index references = {0};
-    struct buffer names = {0};
     struct buffer candidates = {0};
     struct buffer ids = {0};
-    assert(sweep->writes == 0 && sweep->max_writes > 0);
-    enum status status =
-        object_list(store, folder, object_name("%020" PRId64, sweep->below).text, &names, error);
-    find_candidates(sweep, &names, &candidates);
+    assert(!sweep->is_complete && sweep->max_writes > 0);
+    sweep->writes = 0;
+    sweep->removals = 0;
+    enum status status = sweep->page.length == 0 ? list_page(store, sweep, error) : STATUS_OK;
+    find_candidates(sweep, &candidates);
     const struct entry *entries = (const void *)candidates.data;
     size_t count = candidates.length / sizeof *entries;
     for (size_t i = 0; i < count; i++) {
@@ -127,7 +157,8 @@ enum status sweep_run(struct object_store *store, struct sweep *sweep, struct st
     if (status == STATUS_OK && count > 0) {
         status = reference_index_load(store, folder, &ids, &references, error);
     }
-    for (size_t end = 0; end < count && status == STATUS_OK && sweep->writes < sweep->max_writes;) {
+    size_t end = 0;
+    while (end < count && status == STATUS_OK && sweep->writes < sweep->max_writes) {
         const struct entry *first = &entries[end];
         while (end < count && memcmp(entries[end].name, first->name, STEM_BYTES) == 0) {
             end++;
@@ -136,9 +167,15 @@ enum status sweep_run(struct object_store *store, struct sweep *sweep, struct st
             sweep_segment(store, sweep, first, (size_t)(entries + end - first),
                           first->is_live || reference_index_has(&references, first->id), error);
     }
+    keep_page_from(sweep, end < count ? entries[end].name : NULL);
     reference_index_free(&references);
     buffer_free(&ids);
     buffer_free(&candidates);
-    buffer_free(&names);
     return status;
+}
+
+void sweep_free(struct sweep *sweep)
+{
+    buffer_free(&sweep->live);
+    buffer_free(&sweep->page);
 }

@@ -10,8 +10,8 @@ foreach name : ['checkpoint', 'file', 'kept_records', 'log_dir', 'log_recovery',
 endforeach
 # These run on the simulated disk.
 foreach name : ['delay_schedule', 'journal', 'journal_move', 'journal_scripts', 'journal_sizes',
-    'log_cleaner', 'log_crash', 'log_flips', 'log_gathering',
-    'log_transactions', 'log_unread', 'sim_disk', 'sim_image']
+    'log_cleaner', 'log_crash', 'log_flips', 'log_gaps', 'log_gathering',
+    'log_transactions', 'log_unread', 'many_producers', 'sim_disk', 'sim_image']
   test(name, executable('test_' + name, 'test_' + name + '.c', '../../sim/sim_disk.c',
     '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
     dependencies: [storage_dep, check]),

@@ -18,6 +18,16 @@ static struct log_dir_state state_of(const char *path)
     return state;
 }
 
+static void remove_leftovers(struct log_dir *of)
+{
+    struct buffer paths = {0};
+    ck_assert_int_eq(log_dir_list_leftovers(of, &paths), STATUS_OK);
+    for (size_t at = 0; at < paths.length; at += strlen((const char *)paths.data + at) + 1) {
+        ck_assert_int_eq(file_remove_tree((const char *)paths.data + at), STATUS_OK);
+    }
+    buffer_free(&paths);
+}
+
 START_TEST(identity_is_made_once_in_kafkas_format)
 {
     const char *directory = support_directory();
@@ -177,7 +187,7 @@ START_TEST(partitions_are_found_and_leftovers_removed)
     ck_assert_int_eq(found.count, 2);
     ck_assert_int_eq(found.partitions, 12);
     ck_assert(found.dashed);
-    ck_assert_int_eq(log_dir_remove_leftovers(dir), STATUS_OK);
+    remove_leftovers(dir);
     ck_assert(path_exists(support_path(directory, "t-0")));
     ck_assert_int_eq(log_dir_probe(dir, 1), STATUS_OK);
     ck_assert_int_eq(log_dir_probe(dir, UINT64_MAX), STATUS_NO_SPACE);
@@ -232,7 +242,7 @@ START_TEST(only_deleted_partitions_are_removed)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const char *path = support_path(directory, cases[i].name);
         ck_assert_int_eq(file_make_directory(path), STATUS_OK);
-        ck_assert_int_eq(log_dir_remove_leftovers(dir), STATUS_OK);
+        remove_leftovers(dir);
         ck_assert_msg(path_exists(path) != cases[i].is_removed, "%s", cases[i].name);
     }
     log_dir_close(dir);

@@ -1,4 +1,7 @@
 /* The order in which the log writer runs its jobs, without its thread. */
+#include <sched.h>
+#include <semaphore.h>
+
 #include "storage/log_writer.h"
 
 #include "base/list.h"
@@ -81,6 +84,41 @@ START_TEST(what_was_put_off_has_its_turn_while_there_is_other_work)
 }
 END_TEST
 
+static sem_t written;
+
+static enum status await_write(struct log_job *job)
+{
+    job->has_more = ++ran < 3;
+    return ran > 1 || sem_wait(&written) == 0 ? STATUS_OK : STATUS_IO;
+}
+
+static enum status post_write(struct log_job *job)
+{
+    (void)job;
+    return sem_post(&written) == 0 ? STATUS_OK : STATUS_IO;
+}
+
+START_TEST(a_write_does_not_wait_for_a_background_job)
+{
+    struct log_job removal = {
+        .run = await_write, .done = nothing, .is_background = true, .not_before_ms = 1};
+    struct log_job write = {.run = post_write, .done = nothing};
+    ck_assert_int_eq(sem_init(&written, 0, 0), 0);
+    writer = log_writer_new(&(struct log_writer_settings){.threaded = true});
+    shard = log_shard_new(writer, &(struct log_shard_settings){0});
+    ran = 0;
+    log_writer_submit(writer, shard, &removal);
+    log_writer_submit(writer, shard, &write);
+    for (size_t done = 0; done < 2; done += log_shard_drain(shard)) {
+        sched_yield();
+    }
+    ck_assert_int_eq(ran, 3);
+    log_writer_stop(writer);
+    log_shard_free(shard);
+    log_writer_free(writer);
+}
+END_TEST
+
 static enum status run_without_space_once(struct log_job *job)
 {
     (void)job;
@@ -121,6 +159,7 @@ int main(void)
     TCase *tests = tcase_create("log_writer");
     tcase_add_test(tests, what_was_put_off_has_its_turn_while_there_is_other_work);
     tcase_add_test(tests, a_write_that_finds_no_space_is_repeated);
+    tcase_add_test(tests, a_write_does_not_wait_for_a_background_job);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }

@@ -1,4 +1,5 @@
 /* A removed file is shrunk in steps, unless it has another name or reader; on a real disk. */
+#include "io/file_whole.h"
 #include "storage/flush/paced_removal.h"
 
 #include <stdio.h>
@@ -64,7 +65,18 @@ END_TEST
 
 START_TEST(a_deleted_partition_shrinks_in_steps)
 {
-    ck_assert_int_eq(paced_removal_remove_log(&pacer, directory), STATUS_OK);
+    enum { SEGMENTS = 40 };
+    int steps = 0;
+    for (int i = 0; i < SEGMENTS; i++) {
+        char name[32];
+        snprintf(name, sizeof name, "%d.log", 100 + i);
+        ck_assert_int_eq(file_replace(support_path(directory, name), VIEW_LITERAL("x"), false),
+                         STATUS_OK);
+    }
+    for (bool has_more = true; has_more; steps++) {
+        ck_assert_int_eq(paced_removal_step(&pacer, directory, &has_more), STATUS_OK);
+    }
+    ck_assert_int_ge(steps, SEGMENTS / 4);
     ck_assert_uint_eq(truncations, 3);
     ck_assert(!path_exists(directory));
     ck_assert_int_eq(file_make_directory(directory), STATUS_OK);

@@ -60,13 +60,13 @@ static enum status get(struct object_store *store, const char *name, struct obje
     return STATUS_OK;
 }
 
-static enum status list(struct object_store *store, const char *folder, const char *before,
-                        struct buffer *names, struct store_error *error)
+static enum status list(struct object_store *store, const char *folder,
+                        struct object_listing *listing, struct store_error *error)
 {
     (void)store, (void)error;
     for (int i = 0; i < MAX_OBJECTS; i++) {
         if (strncmp(objects[i].name.text, folder, strlen(folder)) == 0) {
-            object_listing_add(names, objects[i].name.text + strlen(folder), before);
+            object_listing_add(listing, objects[i].name.text + strlen(folder));
         }
     }
     return STATUS_OK;
@@ -131,6 +131,8 @@ START_TEST(a_segment_stays_while_used_and_for_the_grace_period_with_two_reads_a_
                               .grace_ms = GRACE_MS};
         max_reads += is_rebuilt ? 1 + MANIFESTS : 2;
         ck_assert_int_eq(sweep_run(&memory, &sweep, &error), STATUS_OK);
+        ck_assert(sweep.is_complete);
+        sweep_free(&sweep);
         ck_assert_int_le(reads, max_reads);
         for (int i = 0; i < SEGMENTS; i++) {
             const struct remote_segment segment = segment_of(i);
