@@ -1,10 +1,9 @@
 /* A partition group: one Raft group joined to the shared journal and the logs of its partitions
  * (architecture: partition groups).
  *
- * Happy path: group_propose hands a payload to Raft, its entry goes to the journal, the durable
- * notice comes back to Raft, committed entries are applied: batches go to their partition's log,
- * whoever waits for the proposal is told. Failures: the journal or a log cannot be written; then
- * the group withdraws from Raft, acknowledges nothing more and says so to everybody who asks.
+ * group_propose hands a payload to Raft, its entry goes to the journal, the durable notice comes
+ * back to Raft, committed entries are applied: batches go to their partition's log, whoever waits
+ * for the proposal is told. group_state.h says what happens after an error.
  *
  * A group lives on one shard; only the journal's and log writer's notices come from elsewhere, as
  * mail.
@@ -34,12 +33,16 @@
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/group_members.h"
 #include "broker/replica/core/group_role.h"
+#include "broker/replica/core/group_state.h"
 #include "broker/replica/core/proposals.h"
 #include "broker/replica/machine.h"
+#include "broker/replica/reassignment/catch_up_slots.h"
 #include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/reassignment/move_epoch.h"
+#include "broker/replica/reassignment/unassigned.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/recovery/lost_tail.h"
-#include "broker/replica/recovery/unread.h"
+#include "broker/replica/recovery/offline.h"
 #include "broker/replica/replicas.h"
 #include "raft/raft.h"
 #include "storage/checkpoint.h"
@@ -53,6 +56,8 @@ struct group_backlog {
     bool is_waiting;      /* for room */
     bool awaits_catch_up; /* backlog_begin_catch_up has rejected the latest one */
     uint64_t waiting_since_ms;
+    int64_t lacking;       /* offsets, at the start of its latest catch-up */
+    struct list_link link; /* while that runs */
 };
 
 struct group_ticks {
@@ -83,24 +88,24 @@ struct group {
     int64_t replay_bytes;             /* applied since its last checkpoint began (replay_limit.h) */
     uint64_t applied_index;
     uint64_t applied_term;
-    uint64_t written_bytes;           /* appended to its logs since it was opened */
-    enum status storage;              /* STATUS_OK, or why the group is offline */
-    struct list installs;             /* of replicas, asked for by this leader (install.h) */
+    uint64_t written_bytes;  /* appended to its logs since it was opened */
+    uint64_t read_failed_ms; /* when unread_log last moved its leadership; 0: never */
+    struct list installs;    /* of replicas, asked for by this leader (install.h) */
+    struct catch_up_wait catch_up_wait;
     struct placing placing;
     struct write_cache *cache;        /* caching/write_cache.h; null unless it has cached */
     unsigned io_pending;              /* journal and writer operations under way */
-    bool takes_no_part;               /* it could not be opened: its Raft is never stepped */
     bool leads;                       /* leader, and all that came before is applied */
     struct claims claims;             /* on its files */
     struct divergence divergence;
     struct group_grants grants;
     struct group_lost_tail lost_tail;
     bool is_restoring;                /* serves no client (broker/store/restore_source.h) */
-    struct remote_leader *remote;     /* tiering/remote_leader.h; null as a rule */
+    struct remote_leader *remote;     /* jobs/tiering/remote_leader.h; null as a rule */
     struct full_members *full;        /* space/full_disk.h; null: none */
-    bool closed;                      /* deleted; freed when io_pending is 0 */
 
     /* Each of these is written only by the file of its type. */
+    struct group_state state;
     struct group_proposals proposals;
     struct group_confirms confirms;
     struct group_admission admission;
@@ -110,8 +115,10 @@ struct group {
     struct group_checkpoint checkpoint;
     struct group_journal journal;
     struct group_move move;
+    struct move_epoch move_epoch;
+    struct unassigned *unassigned; /* reassignment/unassigned.h; null as a rule */
     struct group_recovery recovery;
-    struct group_unread unread;
+    struct group_offline offline;
 };
 
 /* The group's topic and partitions as a string, valid within the calling statement. */
@@ -121,10 +128,9 @@ struct group {
  * up the others. */
 enum { GROUP_START_MS = 2000 };
 
-/* Opens the group's logs, replays its journal entries into Raft and starts it. STATUS_OK also when
- * its storage is damaged: the group then exists, offline. */
-MUST_USE enum status group_open(struct shard *shard, const struct group_start *start,
-                                struct group **group);
+/* Opens the group's logs, replays its journal entries into Raft and starts it. After an error the
+ * replica exists too, OFFLINE. `*group` is set before the machine's callbacks run. */
+void group_open(struct shard *shard, const struct group_start *start, struct group **group);
 
 /* Proposes a payload; the group takes its own reference on the block. `proposal` is told later,
  * unless the result is not RAFT_OK. Only the leader takes proposals. */
@@ -137,7 +143,7 @@ void group_update_topic(struct group *group, struct topic_image *topic);
 /* Ends the group; its data is removed when `deleted`. Memory goes when nothing is under way. */
 void group_close(struct group *group, bool deleted);
 
-/* Releases a closed group when nothing of it is under way. */
-void group_free(struct group *group);
+/* Starts or stops Raft's ticks. */
+void group_keep_time(struct group *group, bool on);
 
 #endif
