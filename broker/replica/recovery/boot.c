@@ -165,7 +165,7 @@ static void release_records(struct journal_boot *part)
     part->capacity = 0;
 }
 
-void boot_release(struct journal_boot *part)
+static void release(struct journal_boot *part)
 {
     const struct journal_record *cached = (const void *)part->cached.data;
     for (size_t i = 0; i < part->cached.length / sizeof *cached; i++) {
@@ -175,11 +175,22 @@ void boot_release(struct journal_boot *part)
     release_records(part);
 }
 
+void boot_release(struct journal_boot *part)
+{
+    if (part == NULL) {
+        return;
+    }
+    release(part);
+    if (part->is_captured) {
+        free(part);
+    }
+}
+
 void boot_forget(struct boot *boot, uint64_t group)
 {
     struct journal_boot *part = boot_find(boot, group);
     if (part != NULL) {
-        boot_release(part);
+        release(part);
         HASH_DEL(boot->groups, part);
         free(part);
     }
@@ -196,6 +207,28 @@ static void apply_vote(struct journal_boot *part, const struct journal_record *r
         part->cache_token = part->loss == BOOT_CACHES ? record->index : 0;
         part->loss = part->loss == BOOT_CACHES ? BOOT_NOTHING_LOST : part->loss;
     }
+}
+
+struct journal_boot *boot_capture(const struct raft *raft, struct journal_record vote,
+                                  uint64_t mark)
+{
+    struct journal_boot *part = memory_new(sizeof *part);
+    assert(raft_start_index(raft) <= mark);
+    *part = (struct journal_boot){
+        .group = vote.group, .mark = mark, .is_complete = true, .is_captured = true};
+    vote.term = raft_term(raft);
+    vote.voted_for = raft_voted_for(raft);
+    apply_vote(part, &vote);
+    for (uint64_t index = mark + 1; index <= raft_last_index(raft); index++) {
+        const struct raft_entry *entry = raft_entry_at(raft, index);
+        keep(part, &(struct journal_record){.kind = JOURNAL_ENTRY,
+                                            .entry_kind = entry->kind,
+                                            .group = vote.group,
+                                            .term = entry->term,
+                                            .index = index,
+                                            .payload = entry->payload});
+    }
+    return part;
 }
 
 void boot_replay(void *context, const struct journal_record *record)
@@ -294,7 +327,7 @@ enum status boot_read_kept(struct journal_boot *part, const char *groups_path)
         part->damaged = true;
         status = STATUS_OK;
     }
-    part->is_unread = status != STATUS_OK;
+    part->is_complete = part->is_complete || status == STATUS_OK;
     return status;
 }
 
@@ -374,7 +407,7 @@ void boot_free(struct boot *boot)
     struct journal_boot *next;
     HASH_ITER(hh, boot->groups, part, next) {
         HASH_DEL(boot->groups, part);
-        boot_release(part);
+        release(part);
         free(part);
     }
 }

@@ -23,7 +23,13 @@
 /* Appends an entry to the part's records, with a reference of its own. */
 void boot_add(struct journal_boot *part, const struct journal_record *record);
 
-/* Lets go of a part's entries; the part itself stays until boot_free. */
+/* The part that a replay would give for a replica whose checkpoint is at `mark`. `vote` has the
+ * group, the tag and the index; the rest is Raft's. The caller owns the result. */
+struct journal_boot *boot_capture(const struct raft *raft, struct journal_record vote,
+                                  uint64_t mark);
+
+/* Releases a part's entries. A captured part is freed, and another stays until boot_free. Null is
+ * allowed. */
 void boot_release(struct journal_boot *part);
 
 /* Drops the group's part, if there is one. While no group but that of the metadata is open. */

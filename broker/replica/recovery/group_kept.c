@@ -86,7 +86,7 @@ static void removed(struct log_job *job, enum status status)
 static void returned(void *context, enum status status)
 {
     struct group *group = context;
-    if (status != STATUS_OK || group->closed) {
+    if (status != STATUS_OK || group_is_closed(group)) {
         return; /* with the group's folder, or at the next start */
     }
     struct removal *removal = memory_new_zero(1, sizeof *removal);
@@ -102,7 +102,7 @@ void group_kept_return(struct group *group, struct journal_boot *boot, bool is_v
         return;
     }
     group_journal_set_turn(group, boot->turn + (boot->is_kept && is_void ? 1 : 0));
-    if (group->takes_no_part) {
+    if (group_is_offline(group)) {
         return;
     }
     if (boot->is_kept && !is_void) {
@@ -146,12 +146,11 @@ static void file_written(struct log_job *job, enum status status)
 {
     struct aside *aside = container_of(job, struct aside, job);
     struct group *group = aside->group;
-    assert(group->takes_no_part);
     group_checkpoint_unlock(group);
     if (status == STATUS_OK) {
         log_info("replica", "Spilled %zu journal records of the offline replica of %s to a file, "
                  "so that the journal can advance.", aside->kept.count, GROUP_LABEL(group));
-        group->unread.boot->is_kept = true;
+        group->offline.boot->is_kept = true;
         let_go(group);
     } else if (status != STATUS_CLOSED) {
         log_warn("replica", "Cannot spill the journal records of the offline replica of %s: %s. "
@@ -165,9 +164,9 @@ static void file_written(struct log_job *job, enum status status)
 
 void group_kept_write(struct group *group)
 {
-    const struct journal_boot *boot = group->unread.boot;
-    assert(group->takes_no_part && !group->closed);
-    if (boot == NULL || boot->is_unread || group->checkpoint.is_running) {
+    const struct journal_boot *boot = group->offline.boot;
+    assert(group_is_offline(group));
+    if (boot == NULL || !boot->is_complete || group->checkpoint.is_running) {
         return;
     }
     if (boot->is_kept || planted(PLANT_LET_GO_UNKEPT)) {

@@ -1,4 +1,4 @@
-/* The journal's ring goes on without a group that could not be opened.
+/* The journal's ring goes on without an offline replica.
  *
  * What the journal has of such a group is needed when its logs are put right or can be read again,
  * and until then no checkpoint covers it. So when it holds the ring's oldest files it is set aside:

@@ -148,6 +148,9 @@ static enum status apply_entry(struct stopped_log *log, enum log_role role, enum
     case PAYLOAD_GAP_BATCH:
     case PAYLOAD_LOG_START:
         return role == LOG_RECORDS ? apply(log, kind, body) : STATUS_OK;
+    case PAYLOAD_LOST_TAIL:
+    case PAYLOAD_MOVE_EPOCH:
+        return STATUS_OK;
     case PAYLOAD_TIER:
         return role == LOG_TIERS ? apply(log, PAYLOAD_BATCH, body) : STATUS_OK;
     case PAYLOAD_MULTI:

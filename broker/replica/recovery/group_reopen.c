@@ -1,12 +1,14 @@
-/* The checkpoint goes first, then the logs. The journal keeps the replica's vote until the reopened
- * group records that it is recovering, so a crash in between looks like a lost checkpoint. */
-#include "broker/replica/recovery/group_discard.h"
+/* When nothing is kept, the checkpoint goes first, then the logs. The journal keeps the replica's
+ * vote until the reopened group records that it is recovering, so a crash in between looks like a
+ * lost checkpoint. */
+#include "broker/replica/recovery/group_reopen.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/core/group_journal.h"
@@ -104,27 +106,20 @@ static void checkpoint_removed(struct log_job *job, enum status status)
     }
 }
 
-void group_discard(struct group *group)
-{
-    group_discard_to(group, NULL);
-}
-
-void group_discard_to(struct group *group, const char *folder)
+/* Holds the replica's metadata changes, and the directory's completion, until it is open again. */
+static void discard_files(struct group *group, const struct group_start *start, const char *folder)
 {
     struct replicas *replicas = group->shard->replicas;
     size_t count = (size_t)group->partition_count;
-    assert(!group->leads && group->topic != NULL && count > 0);
+    assert(count > 0 && start->dir == group->dir);
     struct discard *discard =
         memory_new_zero(1, sizeof *discard + count * sizeof(struct log_deletion *));
     discard->job =
         (struct log_job){.run = remove_checkpoint, .done = checkpoint_removed, .fatal = true};
     discard->replicas = replicas;
     discard->groups_path = log_dir_groups_path(group->dir->data->log_dir);
-    discard->start = (struct group_start){.id = group->id,
-                                          .dir = group->dir,
-                                          .topic = topic_image_ref(group->topic),
-                                          .existed = true,
-                                          .is_discarded = true};
+    discard->start = *start;
+    topic_image_ref(start->topic);
     discard->folder = folder != NULL ? memory_copy_text(folder) : NULL;
     discard->partitions = memory_new_zero(count, sizeof *discard->partitions);
     discard->pending = count;
@@ -132,12 +127,60 @@ void group_discard_to(struct group *group, const char *folder)
     disk_waits_hold(&discard->hold, group, group->dir);
     discard->hold.dir_failed = reopen;
     atomic_fetch_add(&group->shard->broker->groups_catching_up, 1);
-    group_io_begin(group);
-    group_close(group, false);
     for (size_t i = 0; i < count; i++) {
         discard->partitions[i] = group->partitions[i]->number;
         discard->logs[i] = partition_remove(group->partitions[i], renamed, discard);
     }
     log_writer_submit(group->dir->writer, group->dir->logs, &discard->job);
+}
+
+/* The node serves nothing yet, so this may block. */
+static void reopen_metadata(const struct group *group, void *machine_state, bool keeps_logs)
+{
+    struct log_dir *dir = group->dir->data->log_dir;
+    enum status status = STATUS_OK;
+    if (!keeps_logs) {
+        status = checkpoint_remove(log_dir_groups_path(dir), METADATA_GROUP_ID);
+    }
+    if (!keeps_logs && status == STATUS_OK) {
+        status = log_dir_discard_partition(dir, TOPIC_CLUSTER_METADATA, 0);
+    }
+    if (status == STATUS_OK) {
+        group->machine->reopen(machine_state);
+    } else {
+        log_writer_fail(group->dir->writer, status);
+    }
+}
+
+void group_reopen(struct group *group, struct reopening how)
+{
+    struct broker *broker = group->shard->broker;
+    void *machine_state = group->machine_state;
+    struct group_start start = {.id = group->id,
+                                .dir = how.dir != NULL ? how.dir : group->dir,
+                                .topic = group->topic,
+                                .boot = how.moved,
+                                .existed = true,
+                                .is_discarded = how.keeps != REOPEN_KEEP_ALL};
+    assert(!group->leads);
+    if (start.dir == group->dir && !group->dir->is_detached && group->topic != NULL &&
+        how.keeps != REOPEN_KEEP_NOTHING) {
+        assert(group_is_offline(group) && group->io_pending == 0);
+        start.boot = group->offline.boot;
+        start.existed = !group->offline.is_new;
+        start.is_discarded = start.is_discarded || group->offline.is_discarded;
+        group->offline.boot = NULL;
+    }
+    atomic_fetch_add(&broker->groups_catching_up, 1); /* the close releases the replica's hold */
+    group_io_begin(group);
+    group_close(group, how.moved != NULL);
+    if (group->topic == NULL) {
+        reopen_metadata(group, machine_state, how.keeps == REOPEN_KEEP_LOGS);
+    } else if (how.keeps == REOPEN_KEEP_NOTHING) {
+        discard_files(group, &start, how.folder);
+    } else {
+        replicas_open_group(group->shard->replicas, &start);
+    }
     group_io_done(group);
+    atomic_fetch_sub(&broker->groups_catching_up, 1);
 }

@@ -1,0 +1,26 @@
+/* Keeps stray data that may be the only copy: the metadata may have lost its end, or a replica's
+ * rebuild is not finished. It goes to DATA_DIR/diverged/stray.ID/, which only an operator removes.
+ *
+ * On shard 0, during the start; the functions block. A failure takes the node offline, so that its
+ * next start repeats the step. */
+#ifndef OTTLA_BROKER_REPLICA_RECOVERY_ORPHANS_H
+#define OTTLA_BROKER_REPLICA_RECOVERY_ORPHANS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/status.h"
+
+struct data_dir;
+struct journal_boot;
+
+/* Moves a partition's log there. */
+MUST_USE enum status orphans_keep_log(struct data_dir *dir, const char *topic, int32_t partition);
+
+/* Writes the batches of a partition group's journal records there. `part` may be null. */
+MUST_USE enum status orphans_keep_batches(struct data_dir *dir, const struct journal_boot *part);
+
+/* Logs the failure to find or keep the stray data of a directory, and takes the node offline. */
+void orphans_fail(const struct data_dir *dir, enum status status);
+
+#endif
