@@ -30,7 +30,7 @@ void group_move_note(struct group *group)
 {
     struct replicas *replicas = group->shard->replicas;
     const struct partition_group *place = group_place(group);
-    assert(!group->closed && replicas != NULL);
+    assert(!group_is_closed(group) && replicas != NULL);
     bool moves = place != NULL && partition_group_moves(place);
     /* One that stays is looked at once more: a leader whose image was old may have begun something
      * else with it meanwhile. */
@@ -156,6 +156,10 @@ static void take_step(struct group *group)
     int32_t target_count;
     assert(place != NULL);
     const int32_t *target = partition_group_target(place, &target_count);
+    if (group->leads && !move_epoch_is_current(group)) {
+        move_epoch_propose(group);
+        return;
+    }
     if (group->leads && !group_is_changing(group) && voters_adjust(group, place)) {
         return;
     }
@@ -163,7 +167,7 @@ static void take_step(struct group *group)
         group_move_end(group);
         return;
     }
-    if (!group->leads || group->storage != STATUS_OK || group_is_changing(group) ||
+    if (!group->leads || !group_is_online(group) || group_is_changing(group) ||
         target_count > RAFT_MEMBERS_MAX || is_there(group, place) ||
         !has_learners(group, target, target_count)) {
         return;
@@ -173,14 +177,15 @@ static void take_step(struct group *group)
         voters[i] = (struct raft_member){.id = target[i], .flags = RAFT_VOTER};
         all_near = all_near && voters_admit(group, target[i]);
     }
-    if (all_near) {
+    if (all_near && move_epoch_allows_target(group)) {
         change(group, voters, (size_t)target_count);
     }
 }
 
-void group_moves_tick(struct replicas *replicas)
+void group_moves_tick(struct replicas *replicas, uint64_t now_ms)
 {
     struct list_link *link = list_first(&replicas->moving);
+    move_epoch_tick(replicas, now_ms);
     while (link != NULL) {
         struct list_link *next = list_next(&replicas->moving, link);
         take_step(container_of(link, struct group, move.link));
@@ -195,9 +200,17 @@ void replicas_completed_moves(struct replicas *replicas, uint64_t now_ms, struct
         struct group *group = container_of(link, struct group, move.link);
         const struct partition_group *place = group_place(group);
         assert(place != NULL);
-        if (partition_group_moves(place) && group->leads &&
-            now_ms - group->move.told_ms >= TELL_EVERY_MS &&
-            (is_there(group, place) || planted(PLANT_MOVE_ENDED_EARLY))) {
+        if (!group->leads || now_ms - group->move.told_ms < TELL_EVERY_MS) {
+            continue;
+        }
+        if (group->move_epoch.applied > place->move_epoch) {
+            group->move.told_ms = now_ms;
+            const struct peer_moved_request_move ahead = {.topic_id = group->topic->id,
+                                                          .group = (int64_t)group->id,
+                                                          .log_epoch = group->move_epoch.applied};
+            buffer_append(moves, &ahead, sizeof ahead);
+        } else if (partition_group_moves(place) && move_epoch_is_current(group) &&
+                   (is_there(group, place) || planted(PLANT_MOVE_ENDED_EARLY))) {
             group->move.told_ms = now_ms;
             const struct peer_moved_request_move done = {.topic_id = group->topic->id,
                                                          .group = (int64_t)group->id,

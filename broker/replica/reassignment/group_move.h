@@ -3,8 +3,8 @@
  *
  * Happy path: the topic's image says where to; the nodes that are new open the group, empty; the
  * leader takes them in as learners, waits until they have caught up, makes the target the voters,
- * and has the metadata's leader told; what the image says then closes the group on the others. All
- * of the state is the image and Raft's members, so that whoever leads takes the next step.
+ * and has the metadata's leader told; the others then leave (unassigned.h). All of the state is the
+ * image, Raft's members and move_epoch.h, so that whoever leads takes the next step.
  * Failures: a step that Raft refuses, or whose answer is lost, is taken again with the next tick.
  */
 #ifndef OTTLA_BROKER_REPLICA_REASSIGNMENT_GROUP_MOVE_H
@@ -43,7 +43,7 @@ void group_move_end(struct group *group);
 bool group_move_is_unknown(const struct group *group, const struct raft_message *message);
 
 /* Takes the next step of the groups of the shard that move. */
-void group_moves_tick(struct replicas *replicas);
+void group_moves_tick(struct replicas *replicas, uint64_t now_ms);
 
 /* With auto.leader.rebalance.enable, every leader.imbalance.check.interval.seconds: groups are
  * handed to their first replica. */

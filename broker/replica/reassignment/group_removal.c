@@ -3,10 +3,9 @@
  * - The journal forgets it. What is left is a group that was stopped at its checkpoint.
  * - The checkpoint goes. What is left are logs that hold a beginning of what was committed.
  * - The logs go. Nothing claims any more to have what they held.
- * A step that fails is the last one: what is left goes at the next start (leftovers.h). When the
- * directory takes no writes then, it is offline as after every other write that fails, and that
- * start comes by itself. When it does, these files alone are bad: to try again and again would hold
- * up the topic, or let the group that comes back lose what it has by then. */
+ * If the directory takes no writes, it fails, and the next start removes what is left. Otherwise
+ * the removal of a running node's checkpoint is retried; until then no replica of that topic name
+ * opens in the directory, or a retry could remove its checkpoint. */
 #include "broker/replica/reassignment/group_removal.h"
 
 #include <assert.h>
@@ -21,6 +20,7 @@
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "io/clock.h"
 #include "storage/checkpoint.h"
 #include "storage/log_dir.h"
 #include "storage/pending_deletions.h"
@@ -30,6 +30,7 @@ struct steps {
     struct shard_dir *dir;
     void (*ended)(void *context, enum status status);
     void *context;
+    bool retries;
     size_t count;
     uint64_t ids[];
 };
@@ -37,9 +38,16 @@ struct steps {
 static void steps_ended(struct steps *steps, enum status status)
 {
     if (status != STATUS_OK && status != STATUS_CLOSED) {
+        bool retries = steps->retries && steps->job.run != NULL &&
+                       log_writer_status(steps->dir->writer) == STATUS_OK;
         log_warn("replica", "Cannot remove the files of deleted or reassigned partitions, such as "
-                 "partition group %" PRIu64 " (topic no longer known): %s. Retrying at the next "
-                 "start.", steps->ids[0], status_text(status));
+                 "partition group %" PRIu64 " (topic no longer known): %s. Retrying%s.",
+                 steps->ids[0], status_text(status), retries ? "" : " at the next start");
+        if (retries) {
+            steps->job.not_before_ms = clock_wall_ms() + OFFLINE_RETRY_MS;
+            log_writer_submit(steps->dir->writer, steps->dir->logs, &steps->job);
+            return;
+        }
     }
     steps->ended(steps->context, status);
     free(steps);
@@ -83,6 +91,7 @@ void group_removal_steps(struct group *carrier, struct shard_dir *dir, const uin
     steps->dir = dir;
     steps->ended = ended;
     steps->context = context;
+    steps->retries = carrier->topic != NULL; /* a start does not wait for its strays */
     steps->count = count;
     memcpy(steps->ids, ids, count * sizeof ids[0]);
     group_journal_forget(carrier, dir, steps->ids, count, forgotten, steps);
@@ -148,7 +157,7 @@ static void remove_logs(void *context, enum status status)
 void group_removal_begin(struct group *group)
 {
     size_t count = (size_t)group->partition_count;
-    assert(group->closed && replicas_group(group->shard->replicas, group->id) != group);
+    assert(group_is_closed(group) && replicas_group(group->shard->replicas, group->id) != group);
     struct removal *removal =
         memory_new_zero(1, sizeof *removal + count * sizeof removal->logs[0]);
     removal->deletions = log_writer_deletions(group->dir->writer);

@@ -1,6 +1,6 @@
 /* The leader's side: tells a replica what to install, and reads logs for it. A call that fails is
- * reported to Raft, which asks again when the replica shows itself; only a few run at a time, the
- * others have their turn in the same way. */
+ * reported to Raft, which asks again when the replica shows itself; one that has no slot
+ * (catch_up_slots.h) has its turn in the same way. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -27,7 +27,6 @@
 #include "storage/verify/log_repair.h"
 
 enum {
-    SENDINGS_MAX = 16,           /* of a shard, at a time */
     ANSWER_BYTES = 4096,         /* of structs, when the answer is decoded */
     SENDING_MS = 10 * 60 * 1000, /* the replica itself notices when it gets nothing more */
     PRODUCER_BYTES_MAX = 64 * 1024 * 1024, /* of the snapshots in one request */
@@ -35,7 +34,8 @@ enum {
 
 struct install_sending {
     struct peer_call call;
-    struct list_link link;       /* in the group's */
+    struct list_link link; /* in the group's */
+    struct catch_up_slot slot;
     struct group *group;
     uint64_t index;
 };
@@ -50,9 +50,7 @@ static void tell_raft(struct group *group, int32_t node, uint64_t index)
 
 static void drop(struct install_sending *sending)
 {
-    struct replicas *replicas = sending->group->shard->replicas;
-    assert(replicas->installs_sent > 0);
-    replicas->installs_sent--;
+    list_remove(&sending->slot.link);
     list_remove(&sending->link);
     free(sending);
 }
@@ -146,6 +144,7 @@ static int16_t encode(const struct group *group, struct buffer *body)
         .term = (int64_t)raft_term(group->raft),
         .index = (int64_t)group->applied_index + (planted(PLANT_INSTALL_OFF_BY_ONE) ? 1 : 0),
         .index_term = (int64_t)group->applied_term,
+        .move_epoch = group->move_epoch.applied,
     };
     arena_init(&arena, SIZE_MAX / 2);
     fill_members(group, &arena, &request);
@@ -163,11 +162,16 @@ static int16_t encode(const struct group *group, struct buffer *body)
         }
     }
     int16_t version = room < PRODUCER_BYTES_MAX ? 1 : 0;
+    if (request.move_epoch > 0) {
+        version = 2;
+    }
     enum status status = message_encode_to(&peer_install_request_type, version, &request, body);
     assert(status == STATUS_OK);
     (void)status;
     arena_free(&arena);
     append_past_producers(group, body);
+    buffer_append_be32(body, (uint32_t)group->lost_tail.event.length);
+    lost_tail_save(group, body);
     return version;
 }
 
@@ -184,23 +188,22 @@ static bool is_under_way(const struct group *group, int32_t node)
 
 void install_send(struct group *group, int32_t node)
 {
-    struct replicas *replicas = group->shard->replicas;
     struct buffer body = {0};
     if (is_under_way(group, node)) {
         return; /* its end is told to Raft */
     }
-    if (group->storage != STATUS_OK || group->applied_index == 0 ||
-        replicas->installs_sent >= SENDINGS_MAX) {
+    struct install_sending *sending = memory_new_zero(1, sizeof *sending);
+    if (!group_is_online(group) || group->applied_index == 0 ||
+        !catch_up_slots_take(group, node, &sending->slot)) {
+        free(sending);
         tell_raft(group, node, 0);
         return;
     }
-    struct install_sending *sending = memory_new_zero(1, sizeof *sending);
     sending->group = group;
     sending->index = group->applied_index;
     sending->call = (struct peer_call){
         .node = node, .api_key = API_PEER_INSTALL, .timeout_ms = SENDING_MS, .done = answered};
     list_push_back(&group->installs, &sending->link);
-    replicas->installs_sent++;
     sending->call.api_version = encode(group, &body);
     sending->call.is_metadata = group->id == METADATA_GROUP_ID;
     peers_call(group->shard, &sending->call, buffer_view(&body));
@@ -210,6 +213,7 @@ void install_send(struct group *group, int32_t node)
 void install_cancel(struct group *group)
 {
     struct list_link *link;
+    catch_up_slots_end_wait(group);
     while ((link = list_first(&group->installs)) != NULL) {
         struct install_sending *sending = container_of(link, struct install_sending, link);
         if (list_contains(&sending->call.link)) {
@@ -248,7 +252,7 @@ int16_t install_read(struct group *group, int32_t number, int64_t offset, size_t
     if (partition == NULL || partition->log == NULL) {
         return KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }
-    if (group->storage != STATUS_OK || partition->damaged || divergence_witness(group) >= 0) {
+    if (!group_is_online(group) || partition->damaged || divergence_witness(group) >= 0) {
         return KAFKA_KAFKA_STORAGE_ERROR;
     }
     int64_t held_from = log_cache_held_from(partition->log);

@@ -15,7 +15,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/core/group_journal.h"
-#include "broker/replica/recovery/group_discard.h"
+#include "broker/replica/recovery/group_reopen.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/core/group_members.h"
 #include "broker/replica/reassignment/install.h"
@@ -77,7 +77,7 @@ static void end(struct install *install, int16_t error)
                  GROUP_LABEL(group), order->leader, kafka_error_name(error));
     }
     order->done(order, error);
-    if (!group->closed) {
+    if (!group_is_closed(group)) {
         group_resume(group);
     }
     group_io_done(group);
@@ -103,6 +103,7 @@ static void restored(struct install *install)
         group->applied_index = order->index;
         group->applied_term = order->index_term;
         group_members_set(group, order->members, order->member_count, order->index);
+        move_epoch_raise(group, order->move_epoch);
     }
     log_info("replica", "Finished the catch-up of %s from node %d, at Raft index %" PRIu64 ".",
              GROUP_LABEL(group), order->leader, order->index);
@@ -123,19 +124,19 @@ static void checkpoint_written(struct log_job *job, enum status status)
     struct install *install = container_of(job, struct install, job);
     struct group *group = install->group;
     bool again = group_checkpoint_unlock(group);
-    if (status != STATUS_OK || group->closed) {
+    if (status != STATUS_OK || group_is_closed(group)) {
         end(install, KAFKA_KAFKA_STORAGE_ERROR);
         return;
     }
     restored(install);
-    if (again && !group->closed) {
+    if (again && !group_is_closed(group)) {
         group_checkpoint(group);
     }
 }
 
 static bool is_checkpoint_needed(struct log_job *job)
 {
-    return !container_of(job, struct install, job)->group->closed;
+    return !group_is_closed(container_of(job, struct install, job)->group);
 }
 
 static void fill_checkpoint(struct install *install)
@@ -148,11 +149,14 @@ static void fill_checkpoint(struct install *install)
         .unclean_term = install->unclean_term, .has_unclean_term = true};
     checkpoint->members = memory_new(order->member_count * sizeof *checkpoint->members);
     checkpoint->members_index = order->index;
+    checkpoint->move_epoch = order->move_epoch;
     for (; checkpoint->member_count < order->member_count; checkpoint->member_count++) {
         const struct raft_member *member = &order->members[checkpoint->member_count];
         checkpoint->members[checkpoint->member_count] =
             (struct checkpoint_member){.id = member->id, .flags = member->flags};
     }
+    lost_tail_adopt(group, order->lost_tail);
+    lost_tail_save(group, &checkpoint->lost_tail);
     checkpoint->partition_count =
         topic_log_checkpoint_partitions(group, &checkpoint->partitions);
 }
@@ -178,7 +182,7 @@ static bool adopt_producers(struct install *install)
 static void all_flushed(struct install *install)
 {
     struct group *group = install->group;
-    if (install->status != STATUS_OK || group->closed || group->storage != STATUS_OK) {
+    if (install->status != STATUS_OK || !group_is_online(group)) {
         end(install, KAFKA_KAFKA_STORAGE_ERROR);
         return;
     }
@@ -234,7 +238,7 @@ static void written(void *context, enum status status, int64_t synced_offset)
     assert(install->flushes == 1);
     install->flushes = 0;
     install->unwritten_bytes = 0;
-    if (status != STATUS_OK || install->group->closed) {
+    if (status != STATUS_OK || group_is_closed(install->group)) {
         end(install, KAFKA_KAFKA_STORAGE_ERROR);
     } else {
         advance(install);
@@ -306,7 +310,7 @@ static bool take_batches(struct install *install, struct partition *partition, s
 static void pause_over(struct shard_timer *timer)
 {
     struct install *install = container_of(timer, struct install, pause);
-    assert(claims_is_held(&install->group->claims, CLAIM_CATCH_UP) && !install->group->closed);
+    assert(claims_is_held(&install->group->claims, CLAIM_CATCH_UP));
     list_remove(&install->paused);
     advance(install);
 }
@@ -332,11 +336,11 @@ static void discard(struct install *install, const struct partition *partition,
              GROUP_LABEL(group));
     group_io_begin(group);
     end(install, KAFKA_OFFSET_OUT_OF_RANGE);
-    bool is_still_behind = !group->closed && group->storage == STATUS_OK &&
+    bool is_still_behind = group_is_online(group) &&
                            raft_role(group->raft) != RAFT_LEADER &&
                            !log_cleaner_can_copy_from(partition->log, allowed_offset);
     if (is_still_behind) {
-        group_discard(group);
+        group_reopen(group, (struct reopening){REOPEN_KEEP_NOTHING});
     }
     group_io_done(group);
 }
@@ -384,7 +388,7 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
         error = response.error_code;
     }
     arena_free(&arena);
-    if (error == KAFKA_NONE && (group->closed || partition == NULL)) {
+    if (error == KAFKA_NONE && (!group_is_online(group) || partition == NULL)) {
         error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (error != KAFKA_NONE) {
@@ -409,7 +413,7 @@ void install_end_pause(struct group *group)
         struct list_link *next = list_next(paused, link);
         struct install *install = container_of(link, struct install, paused);
         if (install->group == group) {
-            assert(group->closed);
+            assert(!group_is_online(group));
             list_remove(link);
             shard_timer_stop(&install->pause);
             end(install, KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
@@ -450,7 +454,7 @@ static void read_more(struct install *install, const struct partition *partition
 static void advance(struct install *install)
 {
     const struct install_order *order = install->order;
-    if (full_disk_stops_catch_up(install->group, order)) {
+    if (!group_is_online(install->group) || full_disk_stops_catch_up(install->group, order)) {
         end(install, KAFKA_KAFKA_STORAGE_ERROR);
         return;
     }
@@ -488,7 +492,7 @@ static void advance(struct install *install)
 
 static int16_t objection(struct group *group, const struct install_order *order)
 {
-    if (group->storage != STATUS_OK) {
+    if (!group_is_online(group)) {
         return KAFKA_KAFKA_STORAGE_ERROR;
     }
     if (order->term < raft_term(group->raft) || raft_role(group->raft) == RAFT_LEADER ||
@@ -506,10 +510,25 @@ static int16_t objection(struct group *group, const struct install_order *order)
     return full_disk_stops_catch_up(group, order) ? KAFKA_KAFKA_STORAGE_ERROR : KAFKA_NONE;
 }
 
+static int64_t lacking_offsets(struct group *group, const struct install_order *order)
+{
+    int64_t lacking = 0;
+    for (size_t i = 0; i < order->partition_count; i++) {
+        const struct install_partition *wanted = &order->partitions[i];
+        const struct partition *partition = group_log(group, wanted->number, false);
+        int64_t end =
+            partition != NULL && partition->log != NULL ? partition_log_end(partition->log) : 0;
+        end = end > wanted->log_start ? end : wanted->log_start;
+        int64_t count = wanted->end_offset > end ? wanted->end_offset - end : 0;
+        lacking = count < INT64_MAX - lacking ? lacking + count : INT64_MAX;
+    }
+    return lacking;
+}
+
 void install_take(struct group *group, struct install_order *order)
 {
     int16_t error = objection(group, order);
-    assert(!group->closed && order->done != NULL);
+    assert(!group_is_closed(group) && order->done != NULL);
     if (error == KAFKA_NONE && placing_exists(group, 0)) {
         /* The copy would overwrite or remove batches that the journal refers to. */
         group_make_room(group);
@@ -519,7 +538,7 @@ void install_take(struct group *group, struct install_order *order)
         write_cache_drain(group);
         error = KAFKA_OPERATION_NOT_ATTEMPTED;
     }
-    if (error == KAFKA_NONE && !backlog_begin_catch_up(group)) {
+    if (error == KAFKA_NONE && !backlog_begin_catch_up(group, lacking_offsets(group, order))) {
         error = KAFKA_OPERATION_NOT_ATTEMPTED;
     }
     if (error != KAFKA_NONE) {

@@ -9,6 +9,7 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/reassignment/group_move.h"
@@ -91,6 +92,24 @@ static uint64_t rate_of(const struct group *group, int32_t partition, enum throt
     own = own > 0 ? own : config_long(broker->config, CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND);
     assert(own > 0);
     return rate > 0 && rate < (uint64_t)own ? rate : (uint64_t)own;
+}
+
+bool throttle_applies(const struct group *group, int32_t node)
+{
+    const struct topic_image *topic = group->topic;
+    const struct cluster_broker *target = cluster_image_find(group->shard->metadata->cluster, node);
+    const struct topic_override *listed =
+        topic_override_find(topic->overrides, topic->override_count,
+                            TOPIC_CONFIG_FOLLOWER_REPLICATION_THROTTLED_REPLICAS);
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        int32_t number = group->partitions[i]->number;
+        if (rate_of(group, number, THROTTLE_LEADER) > 0 ||
+            (listed != NULL && target != NULL && target->follower_rate > 0 &&
+             throttle_lists(listed->value, number, node))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A higher rate pays off the remaining debt sooner. */

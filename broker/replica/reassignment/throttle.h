@@ -41,6 +41,9 @@ struct throttle {
 /* Whether a list (PARTITION:BROKER,... or *) names the replica. What is malformed names nobody. */
 bool throttle_lists(struct view list, int32_t partition, int32_t broker);
 
+/* On the leader: whether any throttle applies to a copy to the node. */
+bool throttle_applies(const struct group *group, int32_t node);
+
 /* How long this node has to wait before it reads (follower) or serves (leader) the partition; 0: it
  * may at once. */
 uint64_t throttle_wait_ms(const struct group *group, int32_t partition, enum throttle_side side);

@@ -8,29 +8,24 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/arena.h"
-#include "base/buffer.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/recovery/ask_leader.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/group_members.h"
-#include "broker/replica/core/topic_logs.h"
 #include "broker/replica/reassignment/group_move.h"
-#include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
-#include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer.h"
-#include "protocol/codec.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 
-enum { ASK_MS = 1000, ANSWER_BYTES = 4096 };
+enum { ASK_MS = 1000 };
 
 /* While what was lost is not made up for. */
 struct group_loss {
@@ -56,11 +51,8 @@ static bool has_several_voters(const struct group *group, const struct group_sta
     if (group->id == METADATA_GROUP_ID) {
         return count > 1 || (start->latest != NULL ? start->latest_count : start->member_count) > 1;
     }
-    int32_t replica_count = 0;
-    if (group_place(group) != NULL) {
-        partition_group_original(group_place(group), &replica_count);
-    }
-    return count > 1 || replica_count > 1;
+    /* The target of a reassignment may be voters already. */
+    return count > 1 || (group_place(group) != NULL && group_place(group)->replica_count > 1);
 }
 
 static bool is_rebuilt(const struct group *group)
@@ -78,6 +70,14 @@ static bool has_lost(const struct group *group)
     const struct data_dir *dir = group->dir->data;
     return log_dir_is_incomplete(broker->log_dir) || first->groups == NULL || first->all_damaged ||
            dir->has_lost_journal || dir->boot->all_damaged || is_rebuilt(group);
+}
+
+/* Checkpoints without a journal are a lost journal, unless a takeover has written them. */
+static bool is_taken_over(const struct group *group, const struct checkpoint *checkpoint)
+{
+    const struct data_dir *first = &group->shard->broker->dirs[METADATA_DIR];
+    return checkpoint->index > 0 && first->boot->groups == NULL && !first->boot->all_damaged &&
+           !first->has_lost_journal && !group->dir->data->has_lost_journal;
 }
 
 bool group_loss_is_total(struct group *group, const struct group_start *start)
@@ -136,13 +136,13 @@ static enum status begin_with_latest(struct group *group, const struct group_sta
 }
 
 bool group_loss_of_checkpoint(struct group *group, const struct group_start *start,
-                              enum status status)
+                              enum status status, enum status *failure)
 {
     struct journal_boot *boot = start->boot;
     assert(group->raft == NULL && group->recovery.loss == NULL);
     if (start->is_discarded) {
         if (status == STATUS_NOT_FOUND && start->begin_with_latest != NULL) {
-            group->storage = begin_with_latest(group, start);
+            *failure = begin_with_latest(group, start);
         }
         return true;
     }
@@ -157,22 +157,13 @@ bool group_loss_of_checkpoint(struct group *group, const struct group_start *sta
                  GROUP_LABEL(group), status_text(status));
         return false;
     }
-    group->storage = begin_with_latest(group, start);
-    if (group->storage != STATUS_OK) {
+    *failure = begin_with_latest(group, start);
+    if (*failure != STATUS_OK) {
         return false;
     }
     log_warn("replica", "The checkpoint of %s is unusable (%s); recovering from the leader.",
              GROUP_LABEL(group), status_text(status));
     return true;
-}
-
-/* What the journal has of it is void with the checkpoint. Not before the group really begins: one
- * whose logs could not be read is opened again, and decides once more (unread.h). */
-static void leave_boot(const struct group *group, struct journal_boot *boot)
-{
-    assert(boot->group == group->id && !boot->used);
-    boot->used = true;
-    boot_release(boot);
 }
 
 /* Whether the group moves here from others. It may have been here before. */
@@ -214,12 +205,10 @@ static void hold_again(struct group *group, const struct journal_boot *boot)
 }
 
 void group_loss_begin(struct group *group, const struct group_start *start,
-                      const struct journal_boot *boot, bool checkpoint_is_lost)
+                      const struct checkpoint *checkpoint, const struct journal_boot *boot,
+                      bool checkpoint_is_lost)
 {
     group->recovery.catch_up_to = UINT64_MAX;
-    if (checkpoint_is_lost && start->boot != NULL) {
-        leave_boot(group, start->boot);
-    }
     if (boot != NULL && boot->loss != BOOT_NOTHING_LOST) {
         hold_again(group, boot);
         return;
@@ -234,6 +223,9 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         if (checkpoint_is_lost) {
             journal_forget(group->dir->journal, group->id);
         }
+        if (checkpoint_is_lost || (has_nothing && !is_taken_over(group, checkpoint))) {
+            lost_tail_suspect(group);
+        }
         return;
     }
     hold(group);
@@ -245,26 +237,6 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         log_warn("replica", "No local data for %s, and possibly other partitions; recovering from "
                  "the leader, not voting until caught up.", GROUP_LABEL(group));
     }
-}
-
-bool group_loss_has_unlisted_records(const struct group *group, const struct journal_boot *boot,
-                                     const struct checkpoint *checkpoint)
-{
-    const struct data_dir *dir = group->dir->data;
-    bool may_have_lost = dir->has_lost_journal || (dir->link != NULL && boot == NULL);
-    if (!may_have_lost || group->recovery.loss != NULL || group->storage != STATUS_OK) {
-        return false;
-    }
-    for (int32_t i = 0; i < group->partition_count; i++) {
-        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
-            const struct checkpoint_partition *known =
-                checkpoint_find(checkpoint, topic_log_id(group), at->number);
-            if (partition_log_end(at->log) > (known == NULL ? 0 : known->next_offset)) {
-                return true;
-            }
-        }
-    }
-    return false;
 }
 
 static void marked(void *context, enum status status)
@@ -290,6 +262,10 @@ void group_loss_checkpointed(struct group *group)
         assert(group->recovery.loss->is_marked);
         group->recovery.loss->lacks_checkpoint = false;
     }
+    if (group->recovery.awaits_checkpoint) {
+        group->recovery.awaits_checkpoint = false;
+        group_lead_when_ready(group);
+    }
 }
 
 void group_loss_record(struct group *group)
@@ -313,24 +289,14 @@ void group_loss_fill(struct group *group, struct journal_record *vote)
     vote->index = is_told ? group->recovery.catch_up_to : 0;
 }
 
-static bool read_answer(struct view body, struct peer_confirm_response *response)
-{
-    struct arena arena;
-    arena_init(&arena, ANSWER_BYTES);
-    enum status status =
-        message_decode_whole(&peer_confirm_response_type, 0, body, &arena, response);
-    arena_free(&arena);
-    return status == STATUS_OK && response->error_code == KAFKA_NONE && response->term > 0 &&
-           response->last_index >= 0;
-}
-
 static void answered(struct peer_call *call, enum status status, struct slice body)
 {
     struct group_loss *loss = container_of(call, struct group_loss, call);
     struct peer_confirm_response response;
     assert(loss->is_asking && loss->is_marked);
     loss->is_asking = false;
-    if (status != STATUS_OK || !read_answer(slice_view(body), &response) ||
+    if (!ask_leader_response(call, status, body, &response) || response.error_code != KAFKA_NONE ||
+        response.term <= 0 || response.last_index < 0 ||
         (uint64_t)response.term <= loss->term || response.term < grants_latest(loss->group).term) {
         return;
     }
@@ -343,18 +309,10 @@ static void answered(struct peer_call *call, enum status status, struct slice bo
 
 static void ask(struct group_loss *loss, int32_t leader)
 {
-    struct peer_confirm_request request = {.group = (int64_t)loss->group->id};
-    struct buffer body = {0};
     assert(!loss->is_asking && leader != loss->group->shard->broker->node_id);
     loss->is_asking = true;
-    loss->call = (struct peer_call){
-        .node = leader, .api_key = API_PEER_CONFIRM, .timeout_ms = ASK_MS, .done = answered};
-    enum status status = message_encode_to(&peer_confirm_request_type, 0, &request, &body);
-    assert(status == STATUS_OK);
-    (void)status;
-    loss->call.is_metadata = loss->group->id == METADATA_GROUP_ID;
-    peers_call(loss->group->shard, &loss->call, buffer_view(&body));
-    buffer_free(&body);
+    loss->call = (struct peer_call){.node = leader, .timeout_ms = ASK_MS, .done = answered};
+    ask_leader(loss->group, &loss->call);
 }
 
 static bool may_ask(const struct group_loss *loss)
@@ -368,12 +326,10 @@ void group_loss_tick(struct group *group, uint64_t now_ms)
     if (loss == NULL || loss->term > 0 || now_ms < loss->next_ask_ms) {
         return;
     }
-    const struct broker *broker = group->shard->broker;
-    int32_t leader = directory_get(broker->directory, group->id).leader;
+    int32_t leader = group_other_leader(group);
     bool has_waited = loss->next_ask_ms > 0;
     loss->next_ask_ms = now_ms + ASK_MS;
-    if (has_waited && may_ask(loss) && group->topic != NULL && group->storage == STATUS_OK &&
-        leader >= 0 && leader != broker->node_id && peers_is_alive(broker, leader)) {
+    if (has_waited && may_ask(loss) && group->topic != NULL && leader >= 0) {
         ask(loss, leader);
     }
 }
@@ -452,7 +408,7 @@ bool group_loss_is_over(struct group *group)
         (raft_is_saved(group->raft) || planted(PLANT_COMPLETE_UNSYNCED))) {
         uncount(group);
     }
-    if (group->recovery.loss == NULL || group->storage != STATUS_OK || !has_caught_up(group)) {
+    if (group->recovery.loss == NULL || !group_is_online(group) || !has_caught_up(group)) {
         return false;
     }
     leave(group);
@@ -463,7 +419,7 @@ bool group_loss_is_over(struct group *group)
 
 void group_loss_rejoined(struct group *group)
 {
-    if (group->recovery.is_recorded && group->recovery.loss == NULL && !group->closed) {
+    if (group->recovery.is_recorded && group->recovery.loss == NULL && !group_is_closed(group)) {
         group_journal_save_loss(group, false, NULL, NULL);
     }
 }

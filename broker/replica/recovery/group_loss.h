@@ -41,6 +41,7 @@ struct group_recovery {
     uint64_t catch_up_to;
     bool is_rejoining; /* it has caught up, and its vote is not synced yet */
     bool is_recorded; /* its latest vote in the journal says that it is recovering */
+    bool awaits_checkpoint; /* and does not lead before it (lost_journal.h) */
 };
 
 /* Whether the replica was lost with its directory, and has become the only one before its rebuild
@@ -51,19 +52,15 @@ bool group_loss_is_total(struct group *group, const struct group_start *start);
  * none that can be used), and who would be the members without one. Whether the group's part is
  * lost: up to where it had got, and with which members, nothing else says, unless the journal has
  * all of it. Then nothing of the journal's part is used; the logs stay, as the beginning of a copy.
- * Otherwise nothing is done, or the group is offline. */
+ * An error that keeps the group from opening is stored in `failure`. */
 bool group_loss_of_checkpoint(struct group *group, const struct group_start *start,
-                              enum status status);
+                              enum status status, enum status *failure);
 
 /* At the opening, when the members are known and Raft is not made yet. `boot` is what the journal
  * has of the group and is used; null: nothing. */
 void group_loss_begin(struct group *group, const struct group_start *start,
-                      const struct journal_boot *boot, bool checkpoint_is_lost);
-
-/* Whether a sole replica has kept records of a lost journal. It needs a checkpoint at once, because
- * the next recovery expects the journal to have all that is above the last one. */
-bool group_loss_has_unlisted_records(const struct group *group, const struct journal_boot *boot,
-                                     const struct checkpoint *checkpoint);
+                      const struct checkpoint *checkpoint, const struct journal_boot *boot,
+                      bool checkpoint_is_lost);
 
 /* When Raft is made and has not started: writes down what begins. */
 void group_loss_record(struct group *group);

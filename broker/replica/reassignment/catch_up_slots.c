@@ -1,0 +1,123 @@
+/* Ranks catch-ups. The bytes that a replica lacks are estimated from its Raft index. */
+#include "broker/replica/reassignment/catch_up_slots.h"
+
+#include "base/log.h"
+#include "broker/config/topic_name.h"
+#include "broker/replica/core/in_sync.h"
+#include "broker/replica/core/partition.h"
+#include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/reassignment/throttle.h"
+#include "io/clock.h"
+
+enum { SLOTS = 16, WAIT_ENDS_MS = 2000 };
+enum { SIZE_CLASSES = 5, SMALL_BYTES = 1024 * 1024, SIZE_FACTOR = 32 };
+
+enum need {
+    NEED_WRITES,
+    NEED_INTERNAL,
+    NEED_VOTER,
+    NEED_LEARNER,
+    NEED_THROTTLED_VOTER,
+    NEED_THROTTLED_LEARNER
+};
+
+static double lacking_bytes(const struct group *group, const struct raft_peer_info *peer)
+{
+    double entries = (double)group->applied_index;
+    double part = 1 - (double)(peer->next_index - 1) / entries;
+    double bytes = 0;
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        const struct partition_log *log = group->partitions[i]->log;
+        double kept = (double)(partition_log_end(log) - partition_log_start(log));
+        double lacking = part * (double)partition_log_end(log);
+        bytes += (double)partition_log_size_bytes(log) * (lacking < kept ? lacking / kept : 1);
+    }
+    return bytes;
+}
+
+static enum need need_of(const struct group *group, const struct raft_peer_info *peer)
+{
+    if (group->topic == NULL) {
+        return NEED_WRITES;
+    }
+    bool is_throttled = throttle_applies(group, peer->id);
+    if ((peer->flags & RAFT_VOTER) == 0) {
+        return is_throttled ? NEED_THROTTLED_LEARNER : NEED_LEARNER;
+    }
+    if (is_throttled) {
+        return NEED_THROTTLED_VOTER;
+    }
+    int32_t voters = 0;
+    for (size_t i = 0; i < group->members.count; i++) {
+        voters += (group->members.items[i].flags & RAFT_VOTER) != 0;
+    }
+    if (!group->leads || !in_sync_has(group, voters / 2 + 1) ||
+        !in_sync_has(group, topic_image_settings(group->topic)->min_insync_replicas)) {
+        return NEED_WRITES;
+    }
+    return topic_is_internal(group->topic->name) ? NEED_INTERNAL : NEED_VOTER;
+}
+
+/* Whether a running catch-up counts against a new one: it is as needed, and no larger. */
+static bool precedes(int running, int wanted)
+{
+    return running / SIZE_CLASSES <= wanted / SIZE_CLASSES &&
+           running % SIZE_CLASSES <= wanted % SIZE_CLASSES;
+}
+
+static int rank_of(const struct group *group, int32_t node)
+{
+    struct raft_peer_info peer = {.id = node, .next_index = 1};
+    (void)raft_peer_info(group->raft, node, &peer);
+    double bytes = lacking_bytes(group, &peer);
+    int size = 0;
+    for (; bytes > SMALL_BYTES && size < SIZE_CLASSES - 1; size++) {
+        bytes /= SIZE_FACTOR;
+    }
+    return (int)need_of(group, &peer) * SIZE_CLASSES + size;
+}
+
+bool catch_up_slots_take(struct group *group, int32_t node, struct catch_up_slot *slot)
+{
+    struct replicas *replicas = group->shard->replicas;
+    struct list *taken = &replicas->catch_ups.taken;
+    int ahead = 0;
+    *slot = (struct catch_up_slot){.node = node, .rank = rank_of(group, node)};
+    for (struct list_link *at = list_first(taken); at != NULL; at = list_next(taken, at)) {
+        const struct catch_up_slot *other = container_of(at, struct catch_up_slot, link);
+        ahead += other->node == node && precedes(other->rank, slot->rank);
+    }
+    bool was_waiting = list_contains(&group->catch_up_wait.link);
+    catch_up_slots_end_wait(group);
+    if (ahead < SLOTS) {
+        list_push_back(taken, &slot->link);
+        return true;
+    }
+    group->catch_up_wait.refused_ms = clock_monotonic_ms();
+    list_push_back(&replicas->catch_ups.waiting, &group->catch_up_wait.link);
+    if (!was_waiting && replicas_may_log(replicas, REPLICAS_LOG_CATCH_UP)) {
+        log_info("replica",
+                 "The catch-up of %s on node %d waits for %d others to that node, which are as "
+                 "urgent and no larger.",
+                 GROUP_LABEL(group), node, ahead);
+    }
+    return false;
+}
+
+void catch_up_slots_end_wait(struct group *group)
+{
+    if (list_contains(&group->catch_up_wait.link)) {
+        list_remove(&group->catch_up_wait.link);
+    }
+}
+
+uint64_t catch_up_slots_count_waiting(const struct replicas *replicas)
+{
+    const struct list *waiting = &replicas->catch_ups.waiting;
+    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t count = 0;
+    for (struct list_link *at = list_first(waiting); at != NULL; at = list_next(waiting, at)) {
+        count += now_ms - container_of(at, struct catch_up_wait, link)->refused_ms < WAIT_ENDS_MS;
+    }
+    return count;
+}

@@ -1,0 +1,45 @@
+/* Decides which catch-ups a leader's shard starts.
+ *
+ * A catch-up has a rank: by who needs the replica, and then by the bytes that it lacks. It waits
+ * only while 16 others to the same node have its rank or a more urgent one. So it never waits for a
+ * copy that is much larger, throttled, or for a node that is slow. There is no queue: Raft asks
+ * again at each heartbeat. */
+#ifndef OTTLA_BROKER_REPLICA_REASSIGNMENT_CATCH_UP_SLOTS_H
+#define OTTLA_BROKER_REPLICA_REASSIGNMENT_CATCH_UP_SLOTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/list.h"
+
+struct group;
+struct replicas;
+
+struct catch_up_slots {
+    struct list taken;   /* struct catch_up_slot */
+    struct list waiting; /* struct catch_up_wait, the latest refusal last */
+};
+
+struct catch_up_slot {
+    struct list_link link;
+    int32_t node;
+    int rank;
+};
+
+/* A part of each partition group. */
+struct catch_up_wait {
+    struct list_link link;
+    uint64_t refused_ms;
+};
+
+/* Takes a slot for the replica on the node, or notes that it waits. To release it, take the slot
+ * off its list. */
+bool catch_up_slots_take(struct group *group, int32_t node, struct catch_up_slot *slot);
+
+/* The group leads no more. */
+void catch_up_slots_end_wait(struct group *group);
+
+/* The partition groups that have a replica which waits for a slot. */
+uint64_t catch_up_slots_count_waiting(const struct replicas *replicas);
+
+#endif
