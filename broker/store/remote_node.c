@@ -16,7 +16,7 @@
 #include "io/threads.h"
 #include "storage/remote/layout.h"
 
-enum { LOG_INTERVAL_MS = 10000, CONTROL_THREADS = 6 };
+enum { LOG_INTERVAL_MS = 10000, CONTROL_THREADS = 6, SWEEP_THREADS = 10 };
 enum { SECOND_NS = 1000000000, BURST_NS = SECOND_NS / 4 };
 
 static void job_returned(struct shard *shard, struct mail *mail)
@@ -113,6 +113,7 @@ void remote_node_configure(struct remote_node *node, const struct config *config
     fit_copy_threads(node);
     node->threads[REMOTE_READ] = config_int(config, CONFIG_REMOTE_LOG_READER_THREADS);
     node->threads[REMOTE_CONTROL] = CONTROL_THREADS;
+    node->threads[REMOTE_SWEEP] = SWEEP_THREADS;
     set_rate(&node->rates[REMOTE_COPY],
              config_long(config, CONFIG_REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND));
     set_rate(&node->rates[REMOTE_READ],
@@ -138,7 +139,8 @@ static enum status check_without_store(const struct config *config, bool restore
 
 enum status remote_node_open(struct broker *broker, struct service_memory *memory)
 {
-    static const char *const names[REMOTE_LANES] = {"remote-read", "remote-copy", "remote-control"};
+    static const char *const names[REMOTE_LANES] = {"remote-read", "remote-copy", "remote-control",
+                                                    "remote-sweep"};
     const struct config *config = broker->config;
     const char *url = remote_url(config, &broker->arena);
     const char *source = remote_key(config, CONFIG_OTTLA_RESTORE_URL, &broker->arena);

@@ -10,7 +10,7 @@
 struct service_memory;
 
 /* Each has its own threads, so that none waits behind another. */
-enum remote_lane { REMOTE_READ, REMOTE_COPY, REMOTE_CONTROL, REMOTE_LANES };
+enum remote_lane { REMOTE_READ, REMOTE_COPY, REMOTE_CONTROL, REMOTE_SWEEP, REMOTE_LANES };
 
 struct remote_rate {
     _Atomic int64_t bytes_per_second;

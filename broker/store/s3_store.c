@@ -36,8 +36,7 @@ struct s3_store {
 
 struct page {
     const char *prefix;
-    const char *before;
-    struct buffer *names;
+    struct object_listing *listing;
     bool is_listing;
     bool is_truncated;
     bool has_passed; /* a key was at or above `before` */
@@ -162,9 +161,9 @@ static void read_element(void *context, const char *path, const char *text)
         page->is_truncated = strcmp(text, "false") != 0;
     } else if ((is_key || strcmp(path, "/ListBucketResult/CommonPrefixes/Prefix") == 0) &&
                strncmp(text, page->prefix, length) == 0) {
-        object_listing_add(page->names, text + length, page->before);
-        page->has_passed |=
-            is_key && page->before != NULL && strcmp(text + length, page->before) >= 0;
+        const char *before = page->listing->before;
+        object_listing_add(page->listing, text + length);
+        page->has_passed |= is_key && before != NULL && strcmp(text + length, before) >= 0;
     }
 }
 
@@ -182,6 +181,10 @@ static enum status list_page(struct s3_store *s3, const char *folder, struct pag
     if (token[0] != '\0') {
         query = ARENA_TEXT(&arena, "continuation-token=%s&%s",
                            aws_http_encode(&arena, view_text(token)), query);
+    } else if (page.listing->after != NULL) {
+        const char *key = ARENA_TEXT(&arena, "%s%s", page.prefix, page.listing->after);
+        query =
+            ARENA_TEXT(&arena, "%s&start-after=%s", query, aws_http_encode(&arena, view_text(key)));
     }
     const struct http_client_call call = {"GET", .max_bytes = PAGE_BYTES, .response = &xml};
     enum status status = request(s3, call, NULL, query, error);
@@ -197,15 +200,20 @@ static enum status list_page(struct s3_store *s3, const char *folder, struct pag
     return status;
 }
 
-static enum status list(struct object_store *store, const char *folder, const char *before,
-                        struct buffer *names, struct store_error *error)
+static enum status list(struct object_store *store, const char *folder,
+                        struct object_listing *listing, struct store_error *error)
 {
     char token[TOKEN_BYTES] = "";
     for (int i = 0; i < MAX_PAGES; i++) {
         enum status status =
-            list_page(s3_of(store), folder, (struct page){NULL, before, names}, token, error);
-        if (status != STATUS_OK || token[0] == '\0' || names->length > OBJECT_LISTING_MAX_BYTES) {
+            list_page(s3_of(store), folder, (struct page){NULL, listing}, token, error);
+        if (status != STATUS_OK || token[0] == '\0' ||
+            listing->names->length > OBJECT_LISTING_MAX_BYTES) {
             return status;
+        }
+        if (listing->max_names > 0 && listing->count >= listing->max_names) {
+            listing->is_partial = true;
+            return STATUS_OK;
         }
     }
     return store_fail(error, STATUS_LIMIT, "it has more than %d pages", MAX_PAGES);

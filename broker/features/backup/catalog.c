@@ -125,9 +125,8 @@ static enum status list_cluster(struct object_store *store, struct catalog_cache
                                 struct store_error *error)
 {
     struct buffer names = {0};
-    enum status status =
-        object_list(store, object_name("%s" LAYOUT_BACKUPS, layout_cluster(store_id).text).text,
-                    NULL, &names, error);
+    enum status status = object_list(
+        store, object_name("%s" LAYOUT_BACKUPS, layout_cluster(store_id).text).text, &names, error);
     EACH_OBJECT(name, &names) {
         struct backup_summary summary = {.store_id = store_id};
         if (status != STATUS_OK || !backup_name_of_object(name, ".json", &summary.name)) {
@@ -152,7 +151,7 @@ enum status catalog_list(struct object_store *store, struct catalog_cache *cache
 {
     struct buffer names = {0};
     assert(found->count == 0);
-    enum status status = object_list(store, LAYOUT_ROOT, NULL, &names, error);
+    enum status status = object_list(store, LAYOUT_ROOT, &names, error);
     EACH_OBJECT(name, &names) {
         struct uuid id;
         if (status == STATUS_OK &&

@@ -88,7 +88,7 @@ static enum status apply_retention(struct remote_job *job)
     return status != STATUS_OK
                ? status
                : object_list(job->node->store,
-                             object_name("%s" LAYOUT_TOPICS, job->node->folder.text).text, NULL,
+                             object_name("%s" LAYOUT_TOPICS, job->node->folder.text).text,
                              &operation->live_folders, &job->error);
 }
 
@@ -106,9 +106,9 @@ static void sort_folders(struct metadata_command *command, struct image *image,
             continue;
         }
         if (image_topic_by_id(image, id) == NULL && is_image_whole) {
-            object_listing_add(&operation->dead_folders, name, NULL);
+            buffer_append(&operation->dead_folders, name, strlen(name) + 1);
         } else if (operation->is_full) {
-            object_listing_add(&operation->live_folders, name, NULL);
+            buffer_append(&operation->live_folders, name, strlen(name) + 1);
         }
     }
     buffer_free(&all);
@@ -131,10 +131,10 @@ static enum status list_kept(struct remote_job *job, struct buffer *kept)
     const struct backup_name settled = backup_name_new(clock_wall_ms() - IN_DOUBT_MS, 0);
     struct buffer names = {0};
     struct backup_name backup;
-    enum status status = object_list(job->node->store, folder.text, NULL, &names, &job->error);
+    enum status status = object_list(job->node->store, folder.text, &names, &job->error);
     EACH_OBJECT(name, &names) {
         if (backup_name_of_object(name, ".json", &backup)) {
-            object_listing_add(kept, backup.text, NULL);
+            object_listing_add(&(struct object_listing){kept}, backup.text);
         }
     }
     EACH_OBJECT(name, &names) {
@@ -144,7 +144,7 @@ static enum status list_kept(struct remote_job *job, struct buffer *kept)
         }
         if (strcmp(backup.text, settled.text) > 0 ||
             backup_name_epoch(&backup) > container_of(job, struct operation, job)->epoch) {
-            object_listing_add(kept, backup.text, NULL);
+            object_listing_add(&(struct object_listing){kept}, backup.text);
         } else {
             status = object_remove(job->node->store, object_name("%s%s", folder.text, name).text,
                                    &job->error);
@@ -159,7 +159,7 @@ static void remove_if_empty(struct object_store *store, const char *folder)
 {
     struct buffer names = {0};
     struct store_error error;
-    if (object_list(store, folder, NULL, &names, &error) == STATUS_OK && names.length == 0 &&
+    if (object_list(store, folder, &names, &error) == STATUS_OK && names.length == 0 &&
         object_remove(store, folder, &error) != STATUS_OK) {
         log_debug("backup", "Keeping an empty folder: %s.", error.text);
     }
@@ -174,7 +174,7 @@ static enum status clean_partition(struct operation *operation, struct object_na
     const struct object_name manifests = object_name("%s" LAYOUT_BACKUPS, folder.text);
     struct buffer names = {0};
     size_t left = 0;
-    enum status status = object_list(store, manifests.text, NULL, &names, &job->error);
+    enum status status = object_list(store, manifests.text, &names, &job->error);
     EACH_OBJECT(name, &names) {
         struct backup_name backup;
         if (status == STATUS_OK &&
@@ -196,8 +196,11 @@ static enum status clean_partition(struct operation *operation, struct object_na
     if (status == STATUS_OK && is_dead) {
         struct sweep sweep = {folder, .epoch = INT32_MAX, .below = INT64_MAX,
                               .max_writes = SIZE_MAX};
-        status = sweep_run(store, &sweep, &job->error);
-        job->node->removed_objects += sweep.removals;
+        while (status == STATUS_OK && !sweep.is_complete) {
+            status = sweep_run(store, &sweep, &job->error);
+            job->node->removed_objects += sweep.removals;
+        }
+        sweep_free(&sweep);
         remove_if_empty(store, manifests.text);
         remove_if_empty(store, folder.text);
     }
@@ -236,7 +239,7 @@ static bool is_partition_folder(const char *name)
 static enum status remove_topic_folder(struct remote_job *job, const char *folder)
 {
     struct buffer names = {0};
-    enum status status = object_list(job->node->store, folder, NULL, &names, &job->error);
+    enum status status = object_list(job->node->store, folder, &names, &job->error);
     bool is_used = false;
     EACH_OBJECT(name, &names) {
         is_used |= is_partition_folder(name);
@@ -263,7 +266,7 @@ static enum status clean_topic(struct operation *operation, const char *name,
         object_name("%s" LAYOUT_TOPICS "%s", job->node->folder.text, name);
     struct buffer names = {0};
     int64_t wait_ms = 0;
-    enum status status = object_list(job->node->store, folder.text, NULL, &names, &job->error);
+    enum status status = object_list(job->node->store, folder.text, &names, &job->error);
     if (status == STATUS_OK && is_dead) {
         status = find_grace(operation, folder.text, &names, &wait_ms);
     }

@@ -87,7 +87,7 @@ static enum status add_uploads(struct search *search, struct uuid store_id)
     const struct object_name topics =
         object_name("%s" LAYOUT_TOPICS, layout_cluster(store_id).text);
     struct buffer names = {0};
-    enum status status = object_list(search->store, topics.text, NULL, &names, search->error);
+    enum status status = object_list(search->store, topics.text, &names, search->error);
     EACH_OBJECT(name, &names) {
         const struct object_name folder = object_name("%s%s", topics.text, name);
         struct candidate candidate = {.summary.store_id = store_id};
@@ -112,7 +112,7 @@ static enum status add_uploads(struct search *search, struct uuid store_id)
 static enum status add_all_uploads(struct search *search)
 {
     struct buffer names = {0};
-    enum status status = object_list(search->store, LAYOUT_ROOT, NULL, &names, search->error);
+    enum status status = object_list(search->store, LAYOUT_ROOT, &names, search->error);
     search->is_forked = true;
     EACH_OBJECT(name, &names) {
         struct uuid id;

@@ -88,7 +88,7 @@ static enum status write_peers(struct publisher *publisher)
 {
     const struct remote_node *node = publisher->job.node;
     struct buffer names = {0};
-    enum status status = object_list(node->store, LAYOUT_ROOT, NULL, &names, &publisher->job.error);
+    enum status status = object_list(node->store, LAYOUT_ROOT, &names, &publisher->job.error);
     EACH_OBJECT(name, &names) {
         struct view known = buffer_view(&publisher->peers);
         if (status == STATUS_OK && strlen(name) == UUID_TEXT_LENGTH + 1 &&

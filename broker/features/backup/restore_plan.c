@@ -92,7 +92,7 @@ static enum status note_other_tiered_topics(struct operation *operation)
     const struct object_name topics =
         object_name("%s" LAYOUT_TOPICS, layout_cluster(operation->summary.store_id).text);
     struct buffer names = {0};
-    enum status status = object_list(store, topics.text, NULL, &names, &operation->job.error);
+    enum status status = object_list(store, topics.text, &names, &operation->job.error);
     EACH_OBJECT(name, &names) {
         const struct object_name folder = object_name("%s%s", topics.text, name);
         struct backup_metadata description;

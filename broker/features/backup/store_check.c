@@ -53,7 +53,7 @@ static enum status run_check(struct remote_job *job)
     struct buffer names = {0};
     enum status status =
         check->has_folder ? store_marker_read(job, backups->broker->cluster_id, &check->has_marker)
-                          : object_list(job->node->store, LAYOUT_ROOT, NULL, &names, &job->error);
+                          : object_list(job->node->store, LAYOUT_ROOT, &names, &job->error);
     buffer_free(&names);
     return status == STATUS_OK && check->has_marker
                ? store_history_sync(job->node->store, job->node->folder.text, check->added,

@@ -186,8 +186,8 @@ static bool start(struct move_queue *queue, const struct image *image, struct qu
         memcmp(current, move->from, (size_t)count * sizeof *current) != 0) {
         return false;
     }
-    enum status status = controller_balance_move(topic, place, move->target, move->target_count,
-                                                 &queue->arena, records);
+    enum status status = controller_balance_move(image, topic, place, move->target,
+                                                 move->target_count, &queue->arena, records);
     assert(status == STATUS_OK);
     (void)status;
     struct view from = list_text(&queue->arena, move->from, move->from_count);

@@ -52,4 +52,7 @@ enum repair_action {
 /* The action for the metadata group's owner; this module reopens only the groups of topics. */
 enum repair_action repair_action_of(const struct group *group);
 
+/* Reopens the replica by that action, which is not REPAIR_WAIT. */
+void repair_reset(struct group *group);
+
 #endif

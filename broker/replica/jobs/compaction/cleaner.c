@@ -5,9 +5,11 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
@@ -18,6 +20,7 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/topic_logs.h"
 #include "io/clock.h"
+#include "io/work_watch.h"
 #include "storage/compaction/log_cleaner.h"
 
 enum {
@@ -39,14 +42,15 @@ struct run {
 };
 
 struct candidate {
-    struct partition *partition;
-    struct cleaning_plan plan;
+    uint64_t group_id;
+    int32_t partition;
+    struct cleaning_plan plan; /* at the scan */
 };
 
 /* The topics of a scan, and whether it sends purge polls. */
 enum scan_scope { SCAN_INTERNAL = 1, SCAN_OTHERS = 2, SCAN_POLLS = 4 };
 
-static void scan(struct replicas *replicas, unsigned scope);
+static void start_due(struct replicas *replicas, bool is_internal);
 
 struct cleaner *cleaner_new(void)
 {
@@ -55,6 +59,15 @@ struct cleaner *cleaner_new(void)
     list_init(&cleaner->polls);
     list_init(&cleaner->runs);
     return cleaner;
+}
+
+void cleaner_free(struct cleaner *cleaner)
+{
+    for (int i = 0; i < 2; i++) {
+        buffer_free(&cleaner->queues[i].due);
+        buffer_free(&cleaner->queues[i].found);
+    }
+    free(cleaner);
 }
 
 void cleaner_wake(struct cleaner *cleaner)
@@ -124,14 +137,15 @@ static void cleaned(void *context, const struct cleaning_result *result)
     if (list_contains(&run->link)) {
         release_slot(replicas, run);
     }
+    cleaner->queues[is_internal].has_cleaned = true;
     claims_release(&run->group->claims, CLAIM_COMPACTION);
     group_io_done(run->group);
     free(run);
     if (result->status != STATUS_OK || (!is_internal && now_ms >= cleaner->turn_end_ms)) {
         cleaner->turn_end_ms = 0;
-        cleaner->next_scan_ms = now_ms + YIELD_MS;
+        cleaner->resume_ms = now_ms + YIELD_MS;
     } else {
-        scan(replicas, is_internal ? SCAN_INTERNAL : SCAN_OTHERS);
+        start_due(replicas, is_internal);
     }
 }
 
@@ -157,9 +171,9 @@ static struct cleaner_limits limits_of(const struct topic_settings *settings, bo
     };
 }
 
-static void start(const struct candidate *candidate, bool is_internal)
+/* False if no slot is free. */
+static bool start(struct partition *partition, const struct cleaning_plan *plan, bool is_internal)
 {
-    struct partition *partition = candidate->partition;
     struct group *group = partition->group;
     struct replicas *replicas = group->shard->replicas;
     struct cleaner *cleaner = replicas->cleaner;
@@ -169,13 +183,9 @@ static void start(const struct candidate *candidate, bool is_internal)
         assert(!cleaner->is_cleaning_internal);
         cleaner->is_cleaning_internal = true;
     } else if (!log_writer_claim_cleaning(slot_keeper(replicas), slot_count(settings))) {
-        scan_after(cleaner, SHARD_IDLE_MS);
-        return;
+        return false;
     } else if (cleaner->turn_end_ms <= now_ms) {
         cleaner->turn_end_ms = now_ms + TURN_MS;
-    }
-    if (!is_internal && slot_count(settings) > 1) {
-        scan_after(cleaner, SHARD_IDLE_MS); /* for the other slots */
     }
     struct run *run = memory_new(sizeof *run);
     *run = (struct run){group, partition->number, is_internal, now_ms,
@@ -184,79 +194,138 @@ static void start(const struct candidate *candidate, bool is_internal)
     struct cleaner_limits limits = limits_of(settings, is_internal);
     claims_take(&group->claims, CLAIM_COMPACTION);
     group_io_begin(group);
-    log_cleaner_start(partition->log, &candidate->plan, &limits, cleaned, run);
+    log_cleaner_start(partition->log, plan, &limits, cleaned, run);
+    return true;
 }
 
 /* A breach of max.compaction.lag.ms comes first, then a cleaning that is due for its tombstones,
  * then the dirtiest log. */
-static bool is_more_urgent(const struct cleaning_plan *plan, const struct candidate *best)
+static int by_urgency(const void *left, const void *right)
 {
-    if (best->partition == NULL || plan->overdue_ms != best->plan.overdue_ms) {
-        return best->partition == NULL || plan->overdue_ms > best->plan.overdue_ms;
+    const struct cleaning_plan *a = &((const struct candidate *)left)->plan;
+    const struct cleaning_plan *b = &((const struct candidate *)right)->plan;
+    if (a->overdue_ms != b->overdue_ms) {
+        return a->overdue_ms > b->overdue_ms ? 1 : -1;
     }
-    if (plan->is_for_purge != best->plan.is_for_purge) {
-        return plan->is_for_purge;
+    if (a->is_for_purge != b->is_for_purge) {
+        return a->is_for_purge ? 1 : -1;
     }
-    return plan->dirty_ratio > best->plan.dirty_ratio;
+    return (a->dirty_ratio > b->dirty_ratio) - (a->dirty_ratio < b->dirty_ratio);
 }
 
-static void visit(struct partition *partition, bool polls, struct candidate *best,
-                  struct cleaner_stats *stats)
+static bool may_clean(const struct replicas *replicas, const struct group *group)
 {
+    return group->log_settings.compact && group_is_online(group) &&
+           (topic_is_internal(group->topic->name) ||
+            topic_image_settings(group->topic)->cleaner_threads > 0) &&
+           !metadata_lags(&replicas->lag) && !claims_must_wait(&group->claims, CLAIM_COMPACTION);
+}
+
+static struct cleaning_plan plan_of(struct partition *partition)
+{
+    struct cleaning_plan plan =
+        log_cleaner_plan(partition->log, leader_clock_expiry_ms(partition->group));
+    plan.min_horizon_ms = leader_clock_ms(partition->group);
+    return plan;
+}
+
+static void visit(struct cleaner *cleaner, struct partition *partition, struct buffer *found)
+{
+    struct cleaner_stats *stats = &cleaner->scanned;
     int64_t now_ms = leader_clock_expiry_ms(partition->group);
-    if (polls) {
+    if ((cleaner->scope & SCAN_POLLS) != 0) {
         purge_poll_start(partition);
     }
-    struct cleaning_plan plan = log_cleaner_plan(partition->log, now_ms);
-    plan.min_horizon_ms = leader_clock_ms(partition->group);
-    uint64_t permille = (uint64_t)(plan.dirty_ratio * 1000);
+    const struct candidate candidate = {partition->group->id, partition->number,
+                                        plan_of(partition)};
     stats->max_dirty_permille =
-        permille > stats->max_dirty_permille ? permille : stats->max_dirty_permille;
-    stats->max_overdue_ms = (uint64_t)plan.overdue_ms > stats->max_overdue_ms
-                                ? (uint64_t)plan.overdue_ms
-                                : stats->max_overdue_ms;
+        max_u64(stats->max_dirty_permille, (uint64_t)(candidate.plan.dirty_ratio * 1000));
+    stats->max_overdue_ms = max_u64(stats->max_overdue_ms, (uint64_t)candidate.plan.overdue_ms);
     stats->uncleanable_partitions += log_cleaner_failure(partition->log) != STATUS_OK;
     stats->purge_waiting_partitions += log_cleaner_expired_offset(partition->log, now_ms) >
                                        log_cleaner_allowed_offset(partition->log);
-    if (plan.is_due && is_more_urgent(&plan, best)) {
-        *best = (struct candidate){partition, plan};
+    if (candidate.plan.is_due) {
+        buffer_append(found, &candidate, sizeof candidate);
     }
+}
+
+static void scan_group(struct replicas *replicas, struct group *group)
+{
+    work_watch_name("planning compaction");
+    struct cleaner *cleaner = replicas->cleaner;
+    if (!group->log_settings.compact) {
+        return;
+    }
+    bool is_internal = topic_is_internal(group->topic->name);
+    scan_after(cleaner, (uint64_t)topic_image_settings(group->topic)->cleaner_backoff_ms);
+    if ((cleaner->scope & (is_internal ? SCAN_INTERNAL : SCAN_OTHERS)) == 0) {
+        return;
+    }
+    for (int32_t i = 0; i < group->partition_count && may_clean(replicas, group); i++) {
+        visit(cleaner, group->partitions[i], &cleaner->queues[is_internal].found);
+    }
+}
+
+static void scan_done(struct replicas *replicas)
+{
+    struct cleaner *cleaner = replicas->cleaner;
+    if ((cleaner->scope & SCAN_INTERNAL) != 0 && (cleaner->scope & SCAN_OTHERS) != 0) {
+        cleaner->scanned.cleanings = cleaner->stats.cleanings;
+        cleaner->scanned.failures = cleaner->stats.failures;
+        cleaner->scanned.cleaning_ms = cleaner->stats.cleaning_ms;
+        cleaner->stats = cleaner->scanned;
+    }
+    for (int i = 0; i < 2; i++) {
+        struct cleaning_queue *queue = &cleaner->queues[i];
+        if (queue->due.length == 0 && queue->found.length > 0) {
+            qsort(queue->found.data, queue->found.length / sizeof(struct candidate),
+                  sizeof(struct candidate), by_urgency);
+            buffer_append(&queue->due, queue->found.data, queue->found.length);
+        }
+        buffer_free(&queue->found);
+    }
+    start_due(replicas, true);
+    start_due(replicas, false);
 }
 
 static void scan(struct replicas *replicas, unsigned scope)
 {
     struct cleaner *cleaner = replicas->cleaner;
-    struct candidate best[2] = {{0}}; /* by is_internal */
-    struct cleaner_stats stats = {.cleanings = cleaner->stats.cleanings,
-                                  .failures = cleaner->stats.failures,
-                                  .cleaning_ms = cleaner->stats.cleaning_ms};
-    bool polls = (scope & SCAN_POLLS) != 0 && list_is_empty(&cleaner->polls);
     assert(replicas->shard->metadata->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS);
-    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        if (!group->log_settings.compact) {
-            continue;
+    if (group_pass_is_running(replicas, PASS_CLEANER)) {
+        return;
+    }
+    cleaner->scope = list_is_empty(&cleaner->polls) ? scope : scope & ~(unsigned)SCAN_POLLS;
+    cleaner->scanned = (struct cleaner_stats){0};
+    cleaner->queues[true].has_cleaned &= (scope & SCAN_INTERNAL) == 0;
+    cleaner->queues[false].has_cleaned &= (scope & SCAN_OTHERS) == 0;
+    group_pass_start(replicas, PASS_CLEANER, scan_group, scan_done);
+}
+
+/* Starts as many of the queue as there are slots, each with a new plan. */
+static void start_due(struct replicas *replicas, bool is_internal)
+{
+    struct cleaner *cleaner = replicas->cleaner;
+    struct cleaning_queue *queue = &cleaner->queues[is_internal];
+    while (queue->due.length > 0) {
+        if (is_internal ? cleaner->is_cleaning_internal
+                        : clock_monotonic_ms() < cleaner->resume_ms) {
+            return;
         }
-        const struct topic_settings *settings = topic_image_settings(group->topic);
-        bool is_internal = topic_is_internal(group->topic->name);
-        scan_after(cleaner, (uint64_t)settings->cleaner_backoff_ms);
-        bool is_covered = (scope & (is_internal ? SCAN_INTERNAL : SCAN_OTHERS)) != 0;
-        bool is_enabled = (is_internal || settings->cleaner_threads > 0) &&
-                          !metadata_lags(&replicas->lag) &&
-                          !claims_must_wait(&group->claims, CLAIM_COMPACTION);
-        for (int32_t i = 0;
-             i < group->partition_count && is_covered && is_enabled && group->storage == STATUS_OK;
-             i++) {
-            visit(group->partitions[i], polls, &best[is_internal], &stats);
+        struct candidate next;
+        memcpy(&next, queue->due.data + queue->due.length - sizeof next, sizeof next);
+        struct partition *partition = replicas_partition(replicas, next.group_id, next.partition);
+        next.plan = partition != NULL && may_clean(replicas, partition->group)
+                        ? plan_of(partition)
+                        : (struct cleaning_plan){0};
+        queue->due.length -= sizeof next;
+        if (next.plan.is_due && !start(partition, &next.plan, is_internal)) {
+            queue->due.length += sizeof next;
+            return;
         }
     }
-    if ((scope & SCAN_INTERNAL) != 0 && (scope & SCAN_OTHERS) != 0) {
-        cleaner->stats = stats;
-    }
-    if (best[true].partition != NULL && !cleaner->is_cleaning_internal) {
-        start(&best[true], true);
-    }
-    if (best[false].partition != NULL) {
-        start(&best[false], false);
+    if (queue->has_cleaned) {
+        scan(replicas, is_internal ? SCAN_INTERNAL : SCAN_OTHERS);
     }
 }
 
@@ -279,11 +348,14 @@ void cleaner_tick(struct replicas *replicas, uint64_t now_ms)
         return;
     }
     replicas_read_log_stats(replicas, &logs);
-    if (now_ms >= cleaner->next_scan_ms) {
-        cleaner->next_scan_ms = UINT64_MAX;
-        scan(replicas, SCAN_INTERNAL | SCAN_OTHERS | SCAN_POLLS);
-    } else if (logs.compacted_rolls != cleaner->seen_rolls) {
-        scan(replicas, SCAN_INTERNAL | SCAN_POLLS);
+    bool is_due = now_ms >= cleaner->next_scan_ms;
+    if ((is_due || logs.compacted_rolls != cleaner->seen_rolls) &&
+        !group_pass_is_running(replicas, PASS_CLEANER)) {
+        cleaner->next_scan_ms = is_due ? UINT64_MAX : cleaner->next_scan_ms;
+        cleaner->seen_rolls = logs.compacted_rolls;
+        scan(replicas, SCAN_INTERNAL | SCAN_POLLS | (is_due ? SCAN_OTHERS : 0));
+    } else {
+        start_due(replicas, true);
+        start_due(replicas, false);
     }
-    cleaner->seen_rolls = logs.compacted_rolls;
 }

@@ -161,7 +161,7 @@ void purge_poll_start(struct partition *partition)
     int64_t expired = log_cleaner_expired_offset(log, leader_clock_expiry_ms(group));
     int64_t allowed = log_cleaner_allowed_offset(log);
     struct raft_member leader = {.id = raft_leader(group->raft)};
-    assert(group->storage == STATUS_OK && !group->closed);
+    assert(group_is_online(group));
     log_cleaner_want(log, expired);
     if (group->leads && log_cleaner_wanted_offset(log) > allowed) {
         poll_members(partition);
@@ -183,7 +183,7 @@ struct peer_clean_response replicas_serve_clean(struct replicas *replicas, int32
     if (!group_has_member(group, sender)) {
         return (struct peer_clean_response){.error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED};
     }
-    if (group->storage != STATUS_OK || partition->log == NULL) {
+    if (!group_is_online(group) || partition->log == NULL) {
         return (struct peer_clean_response){.error_code = KAFKA_KAFKA_STORAGE_ERROR};
     }
     if ((uint64_t)request->term != raft_term(group->raft)) {

@@ -10,7 +10,7 @@
  * request also makes a replica clean up to the offset that the sender wants to purge.
  *
  * A replica that was not a member at the time is found out by its catch-up
- * (recovery/group_discard.h). */
+ * (recovery/group_reopen.h). */
 #ifndef OTTLA_BROKER_REPLICA_JOBS_COMPACTION_PURGE_POLL_H
 #define OTTLA_BROKER_REPLICA_JOBS_COMPACTION_PURGE_POLL_H
 

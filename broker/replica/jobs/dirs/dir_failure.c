@@ -1,5 +1,5 @@
-/* A placeholder sends PeerConfirm to its leader. That wakes a quiesced leader, which then notices
- * the missing replica, and a positive response shows that a quorum exists without it. */
+/* A placeholder sends PeerConfirm to its leader. A positive response shows that a quorum exists
+ * without it. */
 #include "broker/replica/jobs/dirs/dir_failure.h"
 
 #include <assert.h>
@@ -12,6 +12,8 @@
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/jobs/repair/peer_read.h"
+#include "broker/replica/recovery/ask_leader.h"
+#include "broker/replica/recovery/group_reopen.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
@@ -20,13 +22,11 @@
 #include "broker/peer/lag.h"
 #include "broker/peer/peers.h"
 #include "io/clock.h"
-#include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer.h"
-#include "protocol/codec.h"
 #include "storage/dirs/dir_table.h"
 
-enum { PROBE_EVERY_MS = 1000, RESPONSE_BYTES = 4096 };
+enum { PROBE_EVERY_MS = 1000 };
 
 /* Counts in the io_pending of its placeholder, which therefore has one at a time. */
 struct probe {
@@ -34,18 +34,6 @@ struct probe {
     struct peer_read read;
     struct group *group;
 };
-
-/* Closes the replica, and opens it in `dir` without journal records. */
-static void reopen(struct group *group, struct shard_dir *dir)
-{
-    struct replicas *replicas = group->shard->replicas;
-    assert(group->topic != NULL && !group->leads);
-    struct group_start start = {
-        .id = group->id, .dir = dir, .topic = topic_image_ref(group->topic), .existed = true};
-    group_close(group, false);
-    replicas_open_group(replicas, &start);
-    topic_image_unref(start.topic);
-}
 
 void dir_failure_begin(struct replicas *replicas, struct shard_dir *dir)
 {
@@ -62,7 +50,7 @@ void dir_failure_begin(struct replicas *replicas, struct shard_dir *dir)
         if (group->dir == dir) {
             group_fail(group, status);
             if (!atomic_load(&replicas->shard->broker->closing)) {
-                reopen(group, dir);
+                group_reopen(group, (struct reopening){REOPEN_KEEP_ALL});
             }
         }
         group = next;
@@ -78,13 +66,13 @@ static void reassigned(void *context, enum status status)
 {
     struct group *group = context;
     struct replicas *replicas = group->shard->replicas;
-    if (status == STATUS_OK && !group->closed) {
+    if (status == STATUS_OK && !group_is_closed(group)) {
         struct shard_dir *dir = dir_assign_find(replicas, group->id);
         log_warn("replica",
                  "Rebuilding the replica of %s in %s from the other replicas, because "
                  "%s is offline.",
                  GROUP_LABEL(group), dir->data->path, group->dir->data->path);
-        reopen(group, dir);
+        group_reopen(group, (struct reopening){REOPEN_KEEP_ALL, dir});
     }
     group_io_done(group);
 }
@@ -111,7 +99,7 @@ static void rebuild_if_due(struct group *group)
 
 static void end_probe(struct probe *probe, bool has_source)
 {
-    if (has_source && !probe->group->closed) {
+    if (has_source && !group_is_closed(probe->group)) {
         rebuild_if_due(probe->group);
     }
     group_io_done(probe->group);
@@ -131,17 +119,11 @@ static bool others_can_elect(const struct group *group)
 
 static void confirmed(struct peer_call *call, enum status status, struct slice body)
 {
-    struct peer_confirm_response response = {0};
-    struct arena arena;
-    arena_init(&arena, RESPONSE_BYTES);
-    if (status == STATUS_OK) {
-        status = message_decode_whole(&peer_confirm_response_type, 0, slice_view(body), &arena,
-                                      &response);
-    }
-    arena_free(&arena);
+    struct peer_confirm_response response;
     struct probe *probe = container_of(call, struct probe, call);
-    end_probe(probe, status == STATUS_OK && response.error_code == KAFKA_NONE &&
-                         !probe->group->closed && others_can_elect(probe->group));
+    end_probe(probe, ask_leader_response(call, status, body, &response) &&
+                         response.error_code == KAFKA_NONE && !group_is_closed(probe->group) &&
+                         others_can_elect(probe->group));
 }
 
 static struct probe *new_probe(struct group *group)
@@ -151,21 +133,6 @@ static struct probe *new_probe(struct group *group)
     probe->group = group;
     group_io_begin(group);
     return probe;
-}
-
-static void ask_leader(struct group *group, int32_t leader)
-{
-    struct probe *probe = new_probe(group);
-    struct peer_confirm_request request = {.group = (int64_t)group->id};
-    struct buffer body = {0};
-    probe->call = (struct peer_call){.node = leader,
-                                     .api_key = API_PEER_CONFIRM,
-                                     .timeout_ms = PROBE_EVERY_MS,
-                                     .done = confirmed};
-    enum status status = message_encode_to(&peer_confirm_request_type, 0, &request, &body);
-    assert(status == STATUS_OK);
-    peers_call(group->shard, &probe->call, buffer_view(&body));
-    buffer_free(&body);
 }
 
 static void partner_read(struct peer_read *read, int16_t error, struct view batches)
@@ -193,10 +160,12 @@ static void ask_partner(struct group *group)
 
 static void probe_others(struct group *group)
 {
-    const struct broker *broker = group->shard->broker;
-    int32_t leader = directory_get(broker->directory, group->id).leader;
-    if (leader >= 0 && leader != broker->node_id && peers_is_alive(broker, leader)) {
-        ask_leader(group, leader);
+    int32_t leader = group_other_leader(group);
+    if (leader >= 0) {
+        struct probe *probe = new_probe(group);
+        probe->call =
+            (struct peer_call){.node = leader, .timeout_ms = PROBE_EVERY_MS, .done = confirmed};
+        ask_leader(group, &probe->call);
     } else if (group->members.count == 2 && !group->dir->data->is_listed) {
         /* The partner may be recovering from this replica, so the operator must have given up the
          * directory. */

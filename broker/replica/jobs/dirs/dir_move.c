@@ -14,6 +14,7 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/replica/recovery/boot.h"
+#include "broker/replica/recovery/group_reopen.h"
 #include "broker/replica/core/topic_logs.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -22,6 +23,7 @@
 #include "broker/peer/node_level.h"
 #include "broker/replica/status.h"
 #include "io/clock.h"
+#include "io/work_watch.h"
 #include "messages/errors.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/dirs/replica_copy.h"
@@ -53,6 +55,7 @@ struct move {
     uint64_t id;
     struct shard_dir *target;
     struct replica_copy *copy;
+    struct journal_boot *state; /* of Raft, from PHASE_COMMIT until the replica takes it */
     enum phase phase;
     enum claim claim;  /* the one that it holds */
     uint64_t since_ms; /* the start of the phase or pass */
@@ -74,7 +77,6 @@ struct move {
 struct dir_mover {
     struct move *move;
     uint64_t next_scan_ms;
-    struct boot boot; /* the Raft state of moved replicas, until they are open */
 };
 
 static void advance(struct move *move);
@@ -126,6 +128,7 @@ static void free_move(struct move *move)
     move->replicas->mover->next_scan_ms = 0;
     shard_timer_stop(&move->timer);
     replica_copy_free(move->copy);
+    boot_release(move->state);
     free(move);
 }
 
@@ -167,7 +170,7 @@ static void resume_replica(struct move *move, enum status status)
             dir_assign_save(move->replicas, NULL, NULL);
         }
         claims_release(&group->claims, move->claim);
-        if (move->phase >= PHASE_CHECKPOINT && group->storage == STATUS_OK) {
+        if (move->phase >= PHASE_CHECKPOINT && group_is_online(group)) {
             group_step(group, &(struct raft_event){.kind = RAFT_EVENT_REJOIN});
         }
     }
@@ -188,19 +191,10 @@ static void committed(void *context, enum status status)
     if (status == STATUS_OK) {
         struct group *group = replicas_group(replicas, move->id);
         assert(group != NULL && group->dir != move->target);
-        struct group_start start = {.id = move->id,
-                                    .dir = move->target,
-                                    .topic = topic_image_ref(group->topic),
-                                    .boot = boot_find(&replicas->mover->boot, move->id),
-                                    .existed = true};
         log_info("replica", "Moved the replica of %s from %s to %s.", GROUP_LABEL(group),
                  group->dir->data->path, move->target->data->path);
-        group_close(group, true);
-        replicas_open_group(replicas, &start);
-        topic_image_unref(start.topic);
-        if (replicas_group(replicas, move->id)->unread.boot == NULL) {
-            boot_forget(&replicas->mover->boot, move->id);
-        }
+        group_reopen(group, (struct reopening){REOPEN_KEEP_ALL, move->target, move->state});
+        move->state = NULL;
     }
     end(move);
 }
@@ -211,7 +205,6 @@ static void handed_over(void *context, enum status status)
     const struct data_dir *target = move->target->data;
     if (status != STATUS_OK || data_dir_is_offline(target) ||
         atomic_load(&target->broker->closing)) {
-        boot_forget(&move->replicas->mover->boot, move->id);
         abandon(move, status != STATUS_OK ? status : STATUS_IO);
         return;
     }
@@ -236,8 +229,7 @@ static void installed(struct log_job *job, enum status status)
         handed_over(move, status != STATUS_OK ? status : STATUS_IO);
         return;
     }
-    raft_handover_write(move->replicas->shard, move->target,
-                        boot_find(&move->replicas->mover->boot, move->id), handed_over, move);
+    raft_handover_write(move->replicas->shard, move->target, move->state, handed_over, move);
 }
 
 static void begin_commit(struct move *move)
@@ -246,7 +238,8 @@ static void begin_commit(struct move *move)
         abandon(move, STATUS_CLOSED);
         return;
     }
-    if (!raft_handover_capture(move->group, &move->replicas->mover->boot)) {
+    move->state = raft_handover_capture(move->group);
+    if (move->state == NULL) {
         abandon(move, STATUS_LIMIT);
         return;
     }
@@ -257,6 +250,7 @@ static void begin_commit(struct move *move)
 
 static enum status run_step(struct log_job *job)
 {
+    work_watch_name("moving a replica");
     struct move *move = container_of(job, struct move, job);
     return replica_copy_step(move->copy, move->step_bytes, &move->step_bytes);
 }
@@ -327,7 +321,7 @@ static void begin_pass(struct move *move)
 
 static bool is_settled(const struct group *group)
 {
-    return group->storage == STATUS_OK && group->recovery.loss == NULL &&
+    return group_is_online(group) && group->recovery.loss == NULL &&
            !group->recovery.is_rejoining && !raft_may_lack_tail(group->raft);
 }
 
@@ -390,7 +384,7 @@ static void await_checkpoint(struct move *move)
 static enum status obstacle(const struct move *move)
 {
     const struct data_dir *target = move->target->data;
-    if (move->group == NULL || move->group->storage != STATUS_OK ||
+    if (move->group == NULL || !group_is_online(move->group) ||
         atomic_load(&target->broker->closing) ||
         entry_of(move->replicas, move->id).target != target->index) {
         return STATUS_CLOSED;
@@ -480,7 +474,7 @@ int16_t dir_move_request(struct group *group, struct shard_dir *target)
         return KAFKA_KAFKA_STORAGE_ERROR;
     }
     if (target != group->dir) {
-        if (group->storage != STATUS_OK || disk_space_is_full(target->data->disk_space)) {
+        if (!group_is_online(group) || disk_space_is_full(target->data->disk_space)) {
             return KAFKA_KAFKA_STORAGE_ERROR;
         }
         if (!node_level_allows_dirs(broker)) {
@@ -556,7 +550,6 @@ void dir_move_free(struct replicas *replicas)
     if (replicas->mover->move != NULL) {
         free_move(replicas->mover->move);
     }
-    boot_free(&replicas->mover->boot);
     free(replicas->mover);
     replicas->mover = NULL;
 }

@@ -18,33 +18,18 @@ struct handover {
     struct journal_record records[];
 };
 
-bool raft_handover_capture(const struct group *group, struct boot *boot)
+struct journal_boot *raft_handover_capture(const struct group *group)
 {
     const struct raft *raft = group->raft;
     assert(claims_is_held(&group->claims, CLAIM_FROZEN) && group->recovery.loss == NULL);
     assert(group->checkpoint.marked_index == group->applied_index);
-    assert(raft_start_index(raft) <= group->applied_index);
     if (raft_bytes_behind(raft, group->applied_index) >
         journal_max_payload_bytes(group->dir->journal)) {
-        return false;
+        return NULL;
     }
-    boot_replay(boot, &(struct journal_record){.kind = JOURNAL_ANEW,
-                                               .group = group->id,
-                                               .term = raft_term(raft),
-                                               .voted_for = raft_voted_for(raft),
-                                               .tag = group->journal.turn << BOOT_TURN_SHIFT});
-    boot_replay(boot, &(struct journal_record){
-                          .kind = JOURNAL_MARK, .group = group->id, .index = group->applied_index});
-    for (uint64_t index = group->applied_index + 1; index <= raft_last_index(raft); index++) {
-        const struct raft_entry *entry = raft_entry_at(raft, index);
-        boot_replay(boot, &(struct journal_record){.kind = JOURNAL_ENTRY,
-                                                   .entry_kind = entry->kind,
-                                                   .group = group->id,
-                                                   .term = entry->term,
-                                                   .index = index,
-                                                   .payload = entry->payload});
-    }
-    return true;
+    const struct journal_record vote = {.group = group->id,
+                                        .tag = group->journal.turn << BOOT_TURN_SHIFT};
+    return boot_capture(raft, vote, group->applied_index);
 }
 
 static void ended(struct shard *shard, struct mail *mail)

@@ -8,9 +8,9 @@
 #include "broker/replica/core/group.h"
 #include "broker/replica/recovery/boot.h"
 
-/* Puts the state of a paused and checkpointed replica into `boot`, as a replay would. False if its
- * entries are too large to be written at once. */
-bool raft_handover_capture(const struct group *group, struct boot *boot);
+/* boot_capture for a paused and checkpointed replica. Null if its entries are too large to be
+ * written at once. */
+struct journal_boot *raft_handover_capture(const struct group *group);
 
 /* Writes captured state to the directory's journal. `state` must stay until `done`, which runs on
  * the shard. */

@@ -92,7 +92,7 @@ static void advance(struct patch *patch)
     assert(patch->handle != NULL && *patch->handle == patch);
     assert(!patch->is_writing);
     struct group *group = group_of(patch);
-    while (group != NULL && group->storage == STATUS_OK) {
+    while (group != NULL && group_is_online(group)) {
         if (ask_next_member(patch, group)) {
             return;
         }

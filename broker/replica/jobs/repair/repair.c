@@ -10,8 +10,7 @@
 #include "broker/node.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
-#include "broker/replica/recovery/boot.h"
-#include "broker/replica/recovery/group_discard.h"
+#include "broker/replica/recovery/group_reopen.h"
 #include "broker/replica/jobs/repair/patch.h"
 #include "broker/replica/jobs/repair/source_check.h"
 #include "io/clock.h"
@@ -64,7 +63,7 @@ static struct repairs *repairs_of(struct replicas *replicas)
 
 static void add_repair(struct group *group)
 {
-    assert(!group->closed);
+    assert(!group_is_closed(group));
     struct repairs *repairs = repairs_of(group->shard->replicas);
     if (find_repair(group) == NULL) {
         struct repair *repair = memory_new_zero(1, sizeof *repair);
@@ -76,7 +75,7 @@ static void add_repair(struct group *group)
 
 void repair_offline_group(struct group *group)
 {
-    assert(group->storage != STATUS_OK);
+    assert(!group_is_online(group));
     add_repair(group);
 }
 
@@ -131,7 +130,7 @@ bool repair_has_corruption(const struct group *group)
 /* Corrupt ranges in the logs of an offline replica are patched once it is online again. */
 static bool keeps_logs(const struct group *group)
 {
-    bool keeps = group->storage == STATUS_CORRUPT;
+    bool keeps = group_is_offline(group) && group_failure(group) == STATUS_CORRUPT;
     for (int32_t i = 0; i < group->partition_count; i++) {
         keeps = keeps && !group->partitions[i]->damaged;
     }
@@ -186,7 +185,7 @@ static void patched(void *context, struct patch_result result)
 {
     struct repair *repair = context;
     struct group *group = repair->group;
-    if (result.has_repaired || group->storage != STATUS_OK) {
+    if (result.has_repaired || !group_is_online(group)) {
         repair->backoff_ms = 0;
     } else if (result.has_misfit) {
         unread_log(group, STATUS_CORRUPT);
@@ -196,61 +195,33 @@ static void patched(void *context, struct patch_result result)
     }
 }
 
-static void reset_raft(struct group *group)
+void repair_reset(struct group *group)
 {
-    assert(group->topic != NULL && group->storage == STATUS_CORRUPT);
-    struct replicas *replicas = group->shard->replicas;
-    struct group_start start = {.id = group->id,
-                                .dir = group->dir,
-                                .topic = topic_image_ref(group->topic),
-                                .boot = group->unread.boot,
-                                .existed = true,
-                                .is_discarded = true};
-    group_close(group, false);
-    if (start.boot != NULL) {
-        start.boot->used = false;
-    }
-    replicas_open_group(replicas, &start);
-    topic_image_unref(start.topic);
-}
-
-static void reset(struct repair *repair)
-{
-    assert(repair->action != REPAIR_WAIT && !repair->group->leads);
-    struct group *group = repair->group;
-    if (group->takes_no_part && group->io_pending > 0) {
-        return; /* its journal records are being spilled */
-    }
-    if (repair->action == REPAIR_RESET_RAFT) {
-        reset_raft(group);
-        return;
-    }
-    if (group->unread.boot != NULL) {
-        boot_release(group->unread.boot);
-    }
-    group_discard(group);
+    bool keeps = repair_action_of(group) == REPAIR_RESET_RAFT;
+    group_reopen(group, (struct reopening){keeps ? REOPEN_KEEP_LOGS : REOPEN_KEEP_NOTHING});
 }
 
 static bool is_offline(const struct group *group)
 {
-    return group->storage == STATUS_CORRUPT || group->storage == STATUS_UNSUPPORTED;
+    return group_is_offline_for(group, OFFLINE_CORRUPT);
 }
 
 static bool needs_repair(const struct group *group)
 {
-    return is_offline(group) || (group->storage == STATUS_OK && repair_has_corruption(group));
+    return is_offline(group) || (group_is_online(group) && repair_has_corruption(group));
 }
 
 static void advance(struct repair *repair, uint64_t now_ms)
 {
-    assert(!repair->group->closed);
+    assert(!group_is_closed(repair->group));
     assert(repair->patch == NULL && repair->check == NULL);
     struct group *group = repair->group;
     if (repair->action != REPAIR_WAIT && raft_role(group->raft) == RAFT_LEADER) {
         repair->action = REPAIR_WAIT;
     } else if (repair->action != REPAIR_WAIT) {
-        if (group->topic != NULL) {
-            reset(repair);
+        /* An offline replica may be spilling its journal records. */
+        if (group->topic != NULL && (group_is_online(group) || group->io_pending == 0)) {
+            repair_reset(group);
         }
     } else if (now_ms < repair->next_ms || group->members.count == 0) {
         return;

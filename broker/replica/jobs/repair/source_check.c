@@ -13,6 +13,7 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/jobs/repair/peer_read.h"
+#include "broker/replica/recovery/ask_leader.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
 #include "storage/log_dir.h"
@@ -53,7 +54,7 @@ static size_t list_voters(const struct group *group, int32_t voters[RAFT_MEMBERS
 {
     const struct partition_group *place = group_place(group);
     size_t count = 0;
-    if (place != NULL && group->storage != STATUS_OK) {
+    if (place != NULL && !group_is_online(group)) {
         int32_t replica_count;
         const int32_t *replicas = partition_group_original(place, &replica_count);
         for (; count < (size_t)replica_count && count < RAFT_MEMBERS_MAX; count++) {
@@ -69,13 +70,6 @@ static size_t list_voters(const struct group *group, int32_t voters[RAFT_MEMBERS
     return count;
 }
 
-static int32_t other_leader(const struct group *group)
-{
-    const struct broker *broker = group->shard->broker;
-    int32_t leader = directory_get(broker->directory, group->id).leader;
-    return leader >= 0 && leader != broker->node_id && peers_is_alive(broker, leader) ? leader : -1;
-}
-
 /* The other of two replicas has every commit, unless this one may have continued alone. */
 bool source_check_is_possible(const struct group *group)
 {
@@ -84,8 +78,8 @@ bool source_check_is_possible(const struct group *group)
         (!group->shard->metadata->cluster->has_pair_failover && grants_latest(group).term == 0);
     int32_t voters[RAFT_MEMBERS_MAX];
     return raft_role(group->raft) != RAFT_LEADER &&
-           (other_leader(group) >= 0 ||
-            (commits_on_both && list_voters(group, voters) == 2 && group->storage != STATUS_OK));
+           (group_other_leader(group) >= 0 ||
+            (commits_on_both && list_voters(group, voters) == 2 && !group_is_online(group)));
 }
 
 void source_check_cancel(struct source_check *check)
@@ -216,7 +210,7 @@ static void list_logs(struct source_check *check, const struct group *group, boo
 {
     struct checkpoint checkpoint;
     const char *groups_path = log_dir_groups_path(group->dir->data->log_dir);
-    enum status status = group->storage != STATUS_OK
+    enum status status = !group_is_online(group)
                              ? checkpoint_read(groups_path, group->id, &checkpoint)
                              : STATUS_NOT_FOUND;
     if (status == STATUS_IO || status == STATUS_NO_FILES) {
@@ -250,7 +244,7 @@ void source_check_start(struct group *group, bool keeps_logs, struct source_chec
     assert(source_check_is_possible(group));
     const struct broker *broker = group->shard->broker;
     struct source_check *check = memory_new_zero(1, sizeof *check);
-    int32_t leader = other_leader(group);
+    int32_t leader = group_other_leader(group);
     check->read =
         (struct peer_read){.shard = group->shard, .group = group->id, .done = batches_read};
     check->handle = handle;

@@ -264,7 +264,7 @@ enum status group_scrub_step(struct group_scrub *scrub)
     const struct group *group = replicas_group(scrub->shard->replicas, scrub->group_id);
     assert(scrub->partition >= 0);
     for (; group != NULL && scrub->partition < group->partition_count; scrub->partition++) {
-        if (group->storage != STATUS_OK) {
+        if (!group_is_online(group)) {
             return skip_group(scrub, group, "the replica is offline");
         }
         const struct partition *partition = group->partitions[scrub->partition];

@@ -69,8 +69,8 @@ static enum status read_previous(struct remote_job *job)
     enum status status =
         backup->is_full
             ? STATUS_OK
-            : object_list(job->node->store, object_name("%s" LAYOUT_BACKUPS, folder).text, NULL,
-                          &names, &job->error);
+            : object_list(job->node->store, object_name("%s" LAYOUT_BACKUPS, folder).text, &names,
+                          &job->error);
     status = status == STATUS_OK ? STATUS_NOT_FOUND : status;
     while (status == STATUS_NOT_FOUND && (name = newest_below(&names, name.text)).text[0] != '\0') {
         status = remote_node_trusts(job->node, name.text) ? check_trust(backup, &name) : status;

@@ -13,6 +13,7 @@
 #include "broker/replica/jobs/tiering/tier_retention.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "io/work_watch.h"
 
 enum { RETRY_MS = 500 };
 
@@ -22,13 +23,33 @@ bool remote_tiers_are_enabled(const struct broker *broker)
            config_bool(broker->config, CONFIG_REMOTE_LOG_STORAGE_SYSTEM_ENABLE);
 }
 
+static bool has_sweep_thread(const struct remote_shard *remote)
+{
+    const struct broker *broker = remote->shard->broker;
+    return remote->sweeping * broker->shard_count < broker->remote->threads[REMOTE_SWEEP];
+}
+
+static bool start_sweep(struct remote_leader *leader)
+{
+    leader->is_sweeping = has_sweep_thread(leader->remote) && tier_sweep_start(leader);
+    return leader->is_sweeping;
+}
+
 static bool start_task(struct remote_leader *leader)
 {
-    static bool (*const starts[])(struct remote_leader *) = {tier_upload_start, group_backup_start,
-                                                             tier_sweep_start};
+    static bool (*const starts[])(struct remote_leader *) = {tier_upload_start, group_backup_start};
     enum { KINDS = sizeof starts / sizeof *starts };
-    for (int i = 0; i < KINDS && leader->remote->shard->broker->remote->is_verified; i++) {
-        if (starts[leader->turn++ % KINDS](leader)) {
+    if (leader->remote->shard->broker->remote->is_verified) {
+        /* A full store takes no upload until a sweep has made room. */
+        if (leader->has_failed && start_sweep(leader)) {
+            return true;
+        }
+        for (int i = 0; i < KINDS; i++) {
+            if (starts[leader->turn++ % KINDS](leader)) {
+                return true;
+            }
+        }
+        if (start_sweep(leader)) {
             return true;
         }
     }
@@ -36,21 +57,36 @@ static bool start_task(struct remote_leader *leader)
     return group_restore_start(leader);
 }
 
+static struct remote_leader *take_leader(struct remote_shard *remote)
+{
+    struct list_link *link = has_sweep_thread(remote) ? list_pop_front(&remote->sweepers) : NULL;
+    link = link != NULL ? link : list_pop_front(&remote->ready);
+    return link != NULL ? container_of(link, struct remote_leader, link) : NULL;
+}
+
 static void start_tasks(struct shard_task *task)
 {
     struct remote_shard *remote = container_of(task, struct remote_shard, task);
     const struct broker *broker = remote->shard->broker;
-    while (!list_is_empty(&remote->ready) && !broker->closing &&
+    struct remote_leader *leader;
+    while (!broker->closing &&
            remote->running * broker->shard_count < broker->remote->threads[REMOTE_COPY] &&
-           remote_rate_admits(&broker->remote->rates[REMOTE_COPY])) {
-        struct remote_leader *leader =
-            container_of(list_pop_front(&remote->ready), struct remote_leader, link);
+           remote_rate_admits(&broker->remote->rates[REMOTE_COPY]) &&
+           (leader = take_leader(remote)) != NULL) {
         assert(leader->group != NULL && !leader->is_busy);
         leader->is_busy = true;
+        leader->awaits_sweep = false;
         remote->running++;
         if (!remote_leader_is_active(leader) || !start_task(leader)) {
             leader->is_busy = false;
             remote->running--;
+            leader->awaits_sweep = !has_sweep_thread(remote);
+            if (leader->awaits_sweep) {
+                list_push_back(&remote->sweepers, &leader->link);
+            }
+        } else if (leader->is_sweeping) {
+            remote->running--;
+            remote->sweeping++;
         }
     }
 }
@@ -71,6 +107,10 @@ struct remote_leader *remote_leader_wake(struct group *group)
                                                 .sweep_ms = clock_monotonic_ms() +
                                                             random_below(sweep_interval_ms(group))};
     }
+    if (group->remote->awaits_sweep) {
+        group->remote->awaits_sweep = false;
+        list_remove(&group->remote->link);
+    }
     if (!group->remote->is_busy && !list_contains(&group->remote->link)) {
         list_push_back(&remote->ready, &group->remote->link);
         shard_defer(group->shard, &remote->task);
@@ -82,13 +122,14 @@ bool remote_leader_is_active(const struct remote_leader *leader)
 {
     const struct group *group = leader->group;
     assert(leader->is_busy && (group == NULL || group->leads));
-    return group != NULL && group->storage == STATUS_OK &&
+    return group != NULL && group_is_online(group) &&
            !claims_must_wait(&group->claims, CLAIM_PROPOSE) && !group->shard->broker->closing;
 }
 
 static void free_leader(struct remote_leader *leader)
 {
     assert(!leader->is_busy && leader->backup == NULL);
+    tier_sweep_end(leader);
     group_restore_free(leader->restore);
     free(leader->manifests);
     free(leader);
@@ -98,9 +139,12 @@ void remote_leader_done(struct remote_leader *leader, enum status status,
                         const struct store_error *error)
 {
     struct remote_shard *remote = leader->remote;
-    assert(leader->is_busy && remote->running > 0);
+    int *count = leader->is_sweeping ? &remote->sweeping : &remote->running;
+    assert(leader->is_busy && *count > 0);
+    (*count)--;
     leader->is_busy = false;
-    remote->running--;
+    leader->is_sweeping = false;
+    leader->has_failed = status != STATUS_OK;
     if (status != STATUS_OK && error != NULL && error->text[0] != '\0') {
         remote->error_ms = clock_monotonic_ms();
         remote->error = *error;
@@ -132,10 +176,16 @@ void remote_shard_stop_leading(struct group *group)
     }
 }
 
-static void scan(struct group *group, uint64_t now_ms)
+static void scan(struct replicas *replicas, struct group *group)
 {
-    for (int32_t i = 0; i < group->partition_count && group->storage == STATUS_OK; i++) {
-        tier_retention_trim(group->partitions[i], leader_clock_expiry_ms(group));
+    work_watch_name("planning uploads");
+    uint64_t now_ms = clock_monotonic_ms();
+    if (group->topic == NULL || claims_must_wait(&group->claims, CLAIM_PROPOSE) ||
+        metadata_lags(&replicas->lag)) {
+        return;
+    }
+    for (int32_t i = 0; i < group->partition_count && group_is_online(group); i++) {
+        tier_retention_trim(group->partitions[i], leader_clock_retention_ms(group));
         if (partition_is_tiered(group->partitions[i])) {
             tier_retention_expire(group->partitions[i], clock_wall_ms());
         }
@@ -164,11 +214,7 @@ void remote_shard_tick(struct replicas *replicas, uint64_t now_ms)
         !metadata_lags(&replicas->lag)) {
         remote->scan_ms = now_ms + (uint64_t)config_long(
                                        broker->config, CONFIG_REMOTE_LOG_MANAGER_TASK_INTERVAL_MS);
-        for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-            if (group->topic != NULL && !claims_must_wait(&group->claims, CLAIM_PROPOSE)) {
-                scan(group, now_ms);
-            }
-        }
+        group_pass_start(replicas, PASS_TIERS, scan, NULL);
     }
     if (now_ms >= remote->retry_ms) {
         remote->retry_ms = now_ms + RETRY_MS;
@@ -195,6 +241,7 @@ void remote_shard_open(struct replicas *replicas)
     chunk_cache_init(&remote->cache, replicas->shard);
     list_init(&remote->ready);
     list_init(&remote->backoff);
+    list_init(&remote->sweepers);
     list_init(&remote->backups);
     replicas->remote = remote;
     replicas->chunks = &remote->cache;
@@ -212,7 +259,8 @@ void remote_shard_close(struct replicas *replicas)
 {
     struct remote_shard *remote = replicas->remote;
     remote_shard_stop(replicas);
-    assert(remote == NULL || (remote->running == 0 && remote->cache.entries == NULL));
+    assert(remote == NULL ||
+           (remote->running + remote->sweeping == 0 && remote->cache.entries == NULL));
     free(remote);
     replicas->remote = NULL;
     replicas->chunks = NULL;

@@ -8,6 +8,7 @@
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "io/work_watch.h"
 #include "storage/log_aborted.h"
 #include "storage/remote/chunk_index.h"
 #include "storage/remote/last_upload.h"
@@ -51,6 +52,7 @@ static enum status store_batches(struct segment_copy *copy, struct view batches)
 
 static enum status run_upload(struct remote_job *job)
 {
+    work_watch_name("uploading a segment");
     struct segment_copy *copy = container_of(job, struct segment_copy, job);
     struct buffer bytes = {0};
     enum status status = STATUS_OK;

@@ -31,7 +31,7 @@ void tier_retention_trim(struct partition *partition, int64_t now_ms)
     const struct topic_settings *settings = topic_image_settings(partition->group->topic);
     const struct remote_node *node = partition->group->shard->broker->remote;
     struct tier_log *tiers = partition->tiers;
-    assert(partition->group->storage == STATUS_OK &&
+    assert(group_is_online(partition->group) &&
            !claims_must_wait(&partition->group->claims, CLAIM_TRIM));
     if (tiers == NULL || node == NULL ||
         claims_is_held(&partition->group->claims, CLAIM_CATCH_UP)) {
