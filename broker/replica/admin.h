@@ -158,8 +158,11 @@ MUST_USE bool delay_export(struct partition *partition, struct view cursor,
 
 /* ---- Lost tails ----------------------------------------------------------------------------- */
 
-/* Reports every partition that the shard leads to the listener's tail_lost. */
+/* Records a lost tail in every partition that the shard leads. */
 void lost_tail_declare(struct replicas *replicas);
+
+/* Whether a partition has yet to record one, and to report it to the listener's tail_lost. */
+bool lost_tail_is_pending(const struct replicas *replicas);
 
 /* Lets producers go on in the partitions of the reports up to this number. */
 void lost_tail_release(struct replicas *replicas, uint64_t report);

@@ -105,9 +105,11 @@ enum payload_kind {
     PAYLOAD_BATCH = 0,
     PAYLOAD_LOG_START = 1,
     PAYLOAD_MULTI = 2,
-    PAYLOAD_GAP_BATCH = 3, /* an imported batch that starts beyond the log end offset */
-    PAYLOAD_TIER = 4,      /* a batch of the tier log */
-    PAYLOAD_RESTORE = 5,   /* batches of a backup */
+    PAYLOAD_GAP_BATCH = 3,  /* an imported batch that starts beyond the log end offset */
+    PAYLOAD_TIER = 4,       /* a batch of the tier log */
+    PAYLOAD_RESTORE = 5,    /* batches of a backup */
+    PAYLOAD_LOST_TAIL = 6,  /* recovery/lost_tail.h */
+    PAYLOAD_MOVE_EPOCH = 7, /* the partition group's latest reassignment epoch */
 };
 
 /* One batch. The caller zeroes it, sets the first part, and may set the proposal's deadline_ms and
@@ -124,6 +126,7 @@ struct append {
     int64_t expected_end;  /* of the log, before an imported batch, which keeps its offsets */
     struct view delayed;   /* a batch of delayed records for the intake log, or empty */
     bool is_all_delayed;   /* that is the payload's batch, and the partition's log gets none */
+    const struct client_origin *origin; /* answers for a new producer's memory; may be null */
     void (*done)(struct append *append);
 
     /* The result, in `done`. */
@@ -131,6 +134,7 @@ struct append {
     struct append_outcome outcome;
     int64_t base_offset;    /* -1 also if all records are delayed */
     int64_t append_time_ms; /* -1 unless the topic uses LogAppendTime */
+    bool is_over_memory;    /* CAUSE_BUSY is for the memory of a new producer */
 
     /* Private. */
     struct confirm confirm;

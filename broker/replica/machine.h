@@ -37,6 +37,8 @@ struct group_machine {
     void (*restarted)(struct group *group, struct partition *partition);
     /* The last event. The owner frees its state. */
     void (*close)(struct group *group);
+    /* Only for the metadata log, after `close`: the owner opens it with `is_discarded`. */
+    void (*reopen)(void *machine_state);
 };
 
 /* The input of a group's open. The listener's `prepare` sets the machine and its state. */
@@ -73,12 +75,13 @@ void partition_prefetch_begin(const struct partition *partition, struct log_pref
                               void (*loaded)(struct log_prefetch *prefetch));
 
 /* An unreadable replica is opened again at this interval, and its machine should retry as often. */
-enum { UNREAD_EVERY_MS = 5000 };
+enum { OFFLINE_RETRY_MS = 5000 };
 
 /* A read of one of the group's logs has failed. A leader transfers its leadership. */
 void unread_log(struct group *group, enum status status);
 
-/* Takes the replica offline: it withdraws from Raft, and its pending operations fail. */
+/* Takes an online replica out of service: it withdraws from Raft, and its pending operations fail.
+ * core/group_state.h says how it returns. */
 void group_fail(struct group *group, enum status status);
 
 /* ---- Raft ----------------------------------------------------------------------------------- */
@@ -156,11 +159,9 @@ void unread_metadata(struct group *group, enum status status);
 /* Whether a log of the group has a known corrupt range. It is repaired from other replicas. */
 bool repair_has_corruption(const struct group *group);
 
-/* Whether the repair needs the group to start again as a recovering replica now. */
-bool metadata_group_needs_reset(const struct group *group);
-
-/* Closes it for that, and removes the files that are unusable; this blocks. The caller opens it
- * again with `is_discarded`. False: the directory has failed. */
+/* If the repair needs the group to start again as a recovering replica: closes it, removes the
+ * unusable files and calls the machine's `reopen`, unless the directory fails. This blocks. Returns
+ * whether it has closed the group. */
 bool metadata_group_reset(struct group *group);
 
 /* The arguments of log_writer_submit, for a job that writes to the metadata directory. */

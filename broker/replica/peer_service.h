@@ -51,7 +51,7 @@ void replicas_leader_ended(struct replicas *replicas, uint64_t group_id, int32_t
 int16_t group_hand_to(struct group *group, int32_t node);
 
 /* PeerConfirm, after group_confirm with an asker: the leader's term, and the index that the asker
- * must reach before it votes. */
+ * must reach before it votes, or that the asker is no member. */
 struct peer_confirm_response group_confirmed_position(const struct group *group, int32_t asker);
 
 /* ---- Catch-up ------------------------------------------------------------------------------- */
@@ -73,8 +73,10 @@ struct install_order {
     uint64_t index_term;
     const struct raft_member *members; /* as of index */
     size_t member_count;
+    int32_t move_epoch; /* likewise */
     const struct install_partition *partitions;
     size_t partition_count;
+    struct view lost_tail; /* the latest such event in the log; empty: none */
     /* May run inside the call. No error means that the state is synced here. */
     void (*done)(struct install_order *order, int16_t error);
 };
@@ -111,7 +113,7 @@ struct peer_clean_response replicas_serve_clean(struct replicas *replicas, int32
 /* ---- Requests to the controller ------------------------------------------------------------- */
 
 /* Appends a struct peer_moved_request_move for each reassignment that a leader here has completed,
- * at most once a second for each. */
+ * and for each leader whose metadata is older than its log, at most once a second for each. */
 void replicas_completed_moves(struct replicas *replicas, uint64_t now_ms, struct buffer *moves);
 
 /* Appends a struct peer_grant_request_grant for up to `max` replicas that should continue alone,

@@ -21,6 +21,7 @@
 #include "broker/replica/jobs/compaction/purge_poll.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/dirs/journal_stamps.h"
+#include "broker/replica/recovery/lost_journal.h"
 #include "broker/replica/jobs/dirs/dir_failure.h"
 #include "broker/replica/jobs/dirs/dir_move.h"
 #include "broker/replica/divergence/aside.h"
@@ -37,10 +38,10 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/jobs/tiering/remote_shard.h"
 #include "broker/replica/jobs/tiering/tier_retention.h"
-#include "broker/replica/recovery/unread.h"
 #include "broker/replica/jobs/repair/repair.h"
 #include "broker/replica/startup.h"
 #include "io/clock.h"
+#include "io/work_watch.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/space/disk_space.h"
 
@@ -65,6 +66,7 @@ static void drain_dirs(struct replicas *replicas)
 
 static void drain_jobs(struct shard *shard, struct mail *mail)
 {
+    work_watch_name("the results of disk jobs");
     memory_free(container_of(mail, struct drain_mail, mail));
     drain_dirs(shard->replicas);
     admission_wake(shard->replicas);
@@ -175,6 +177,7 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
         cache_queue_init(&dir->cache, replicas->shard, max_cached_bytes(&settings));
         list_init(&dir->writes);
         list_init(&dir->dirty);
+        list_init(&dir->catch_ups);
     }
 }
 
@@ -209,8 +212,11 @@ void replicas_open(struct shard *shard, const struct replicas_parts *parts)
     replicas->metadata_limits = metadata_limits(config);
     list_init(&replicas->ticking);
     list_init(&replicas->moving);
-    list_init(&replicas->unread);
+    list_init(&replicas->offline.failing);
+    list_init(&replicas->offline.offline);
     list_init(&replicas->paused);
+    list_init(&replicas->catch_ups.taken);
+    list_init(&replicas->catch_ups.waiting);
     early_init(&replicas->early);
     admission_init(replicas);
     replicas->cleaner = cleaner_new();
@@ -241,6 +247,7 @@ void replicas_close_groups(struct replicas *replicas)
     replicas->is_closing = true;
     disk_waits_retry(replicas);
     awaited_end_all(replicas);
+    group_pass_cancel_all(replicas);
     purge_poll_cancel_all(replicas);
     struct group *group;
     struct group *next;
@@ -265,7 +272,7 @@ void replicas_close(struct replicas *replicas)
         cache_queue_free(&replicas->dirs[i].cache);
         log_shard_free(replicas->dirs[i].logs);
     }
-    free(replicas->cleaner);
+    cleaner_free(replicas->cleaner);
     free(replicas->dirs);
     free(replicas->leadership.guards);
     early_free(&replicas->early);
@@ -324,6 +331,7 @@ void replicas_add_group(struct replicas *replicas, struct group *group)
 
 void replicas_drop_group(struct replicas *replicas, struct group *group)
 {
+    group_pass_skip(replicas, group);
     HASH_DELETE(by_id, replicas->groups, group);
     group_mark_clean(group);
 }
@@ -360,29 +368,30 @@ static void remove_group(struct group *group)
     group_close(group, true);
 }
 
-/* The group has moved away: who asks for it here is told who leads it there. */
-static void leave_group(struct replicas *replicas, struct group *group, struct topic_image *topic)
+void replicas_remove_unassigned(struct replicas *replicas, struct group *group)
 {
-    if (superseded_keep(group, topic)) {
+    if (replicas->is_closing || replicas_journals_closed(replicas) ||
+        atomic_load(&replicas->shard->broker->closing) || disk_waits_is_held(replicas, group->id) ||
+        superseded_keep(group)) {
         return;
     }
     log_info("replica", "The replica of %s was reassigned to other brokers; removing its local "
              "data.", GROUP_LABEL(group));
     assert(replicas_group(replicas, group->id) == group);
     remove_group(group);
+    if (replicas->shard->broker->dir_table != NULL) {
+        dir_assign_save(replicas, NULL, NULL);
+    }
 }
 
 void replicas_open_group(struct replicas *replicas, const struct group_start *from)
 {
+    work_watch_name("opening a partition");
     struct group_start start = *from;
     replicas->listener->prepare(replicas->shard, &start);
     struct group *group;
-    enum status status = group_open(replicas->shard, &start, &group);
-    assert(status == STATUS_OK);
-    (void)status;
-    if (!partition_group_has(group_place(group), replicas->shard->broker->node_id)) {
-        leave_group(replicas, group, group->topic);
-    }
+    group_open(replicas->shard, &start, &group);
+    unassigned_update(group, true);
 }
 
 void replicas_open_assigned(struct replicas *replicas, struct topic_image *topic, uint64_t id,
@@ -404,11 +413,10 @@ static void put_group(struct replicas *replicas, struct topic_image *topic,
                       const struct partition_group *place)
 {
     struct group *group = replicas_group(replicas, place->id);
-    if (group != NULL && partition_group_has(place, replicas->shard->broker->node_id)) {
+    if (group != NULL) {
         group_update_topic(group, topic);
-    } else if (group != NULL) {
-        leave_group(replicas, group, topic);
-    } else if (superseded_or_assigned(replicas, place)) {
+        unassigned_update(group, false);
+    } else if (dir_assign_has_replica(replicas, topic, place)) {
         if (!disk_waits_defer_open(replicas, topic, place->id)) {
             replicas_open_assigned(replicas, topic, place->id, !replicas->has_image);
         }
@@ -517,6 +525,19 @@ static bool is_full(const struct shard_dir *dir)
     return !dir->is_detached && disk_space_is_full(dir->data->disk_space);
 }
 
+static void apply_retention(struct replicas *replicas, struct group *group)
+{
+    work_watch_name("retention");
+    int64_t wall_ms = leader_clock_retention_ms(group);
+    bool may_delete = group_is_online(group) && !metadata_lags(&replicas->lag) &&
+                      !claims_must_wait(&group->claims, CLAIM_TRIM);
+    for (int32_t i = 0; i < group->partition_count && may_delete; i++) {
+        for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            tier_retention_run(at, wall_ms);
+        }
+    }
+}
+
 /* A full disk does not wait for the interval. Its checkpoints release the segments that have placed
  * batches, and keep the journal from growing. */
 static void run_retention(struct replicas *replicas, uint64_t now_ms)
@@ -540,16 +561,7 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
     const struct config *config = replicas->shard->broker->config;
     int64_t every_ms = config_long(config, CONFIG_LOG_RETENTION_CHECK_INTERVAL_MS);
     replicas->next_retention_ms = now_ms + (uint64_t)every_ms;
-    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-        int64_t wall_ms = leader_clock_expiry_ms(group);
-        bool may_delete = group->storage == STATUS_OK && !metadata_lags(&replicas->lag) &&
-                          !claims_must_wait(&group->claims, CLAIM_TRIM);
-        for (int32_t i = 0; i < group->partition_count && may_delete; i++) {
-            for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
-                tier_retention_run(at, wall_ms);
-            }
-        }
-    }
+    group_pass_start(replicas, PASS_RETENTION, apply_retention, NULL);
 }
 
 /* While the journal fills, the groups that were dirty for longest are checkpointed a few at a time,
@@ -625,12 +637,21 @@ struct replicas_stats replicas_stats(const struct replicas *replicas)
     struct replicas_stats stats = {replicas->window_bytes, repair_count(replicas),
                                    cleaner_read_stats(replicas)};
     replicas_read_log_stats(replicas, &stats.logs);
+    stats.waiting_catch_ups = catch_up_slots_count_waiting(replicas);
+    for (int i = 0; i < replicas->dir_count; i++) {
+        const struct producer_pool *pool = log_shard_producers(replicas->dirs[i].logs);
+        stats.producers.entries += pool->count;
+        stats.producers.idle_evictions += pool->idle_evictions;
+        stats.producers.early_evictions += pool->early_evictions;
+    }
     return stats;
 }
 
 void replicas_tick(struct replicas *replicas, uint64_t now_ms)
 {
+    work_watch_name("Raft's tick");
     replicas_raft_tick(replicas, now_ms);
+    work_watch_name("periodic checks");
     disk_waits_tick(replicas, now_ms);
     metadata_lag_tick(replicas, now_ms);
     admission_tick(replicas, now_ms);
@@ -646,14 +667,17 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
         checkpoint_ahead(replicas, &replicas->dirs[i]);
     }
     shorten_replay(&replicas->shorten_replay); /* other shards may have filled the share */
+    producer_memory_tick(replicas, now_ms);
     run_retention(replicas, now_ms);
     cleaner_tick(replicas, now_ms);
     remote_shard_tick(replicas, now_ms);
-    unread_tick(replicas, now_ms, replicas_open_group);
+    offline_tick(replicas, now_ms);
     repair_end_finished(replicas);
     repair_tick(replicas, now_ms);
     aside_tick(replicas->shard, now_ms);
     journal_stamps_tick(replicas, now_ms);
+    journal_watch_tick(replicas, now_ms);
+    lost_journal_tick(replicas, now_ms);
     dir_failure_tick(replicas, now_ms);
     dir_move_tick(replicas, now_ms);
 }

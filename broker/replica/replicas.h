@@ -18,6 +18,7 @@
  *   startup.h       the journal's replay, stray logs, and the journal's signals
  *   admin.h         directories, scrubs, backups, retention, delayed records and lost tails
  *   import.h        appends that keep their offsets, for mirrors
+ *   stopped.h       the replicas of a stopped node, for offline tools
  *
  * Threads. Call every function on the shard that owns its argument, unless its comment says
  * otherwise. Callbacks run there too. No function waits for the disk unless it says that it blocks.
@@ -35,6 +36,8 @@
 #include <stdint.h>
 
 #include "base/status.h"
+
+#include "broker/metadata/lost_tails.h"
 
 struct broker;
 struct cluster_image;
@@ -76,8 +79,10 @@ struct replicas_listener {
     /* Any topic was deleted. */
     void (*topic_deleted)(struct shard *shard, const struct topic_image *topic);
     /* A partition that is led here may have lost its tail. Returns the number of the report, for
-     * lost_tail_release (admin.h). Producers wait until then. */
-    uint64_t (*tail_lost)(struct shard *shard, const struct partition *partition, bool is_likely);
+     * lost_tail_release (admin.h). Producers wait until then. `is_stored`: the event is in the log,
+     * and belongs into the metadata. */
+    uint64_t (*tail_lost)(struct shard *shard, const struct partition *partition,
+                          struct lost_tail event, bool is_stored);
     /* The round has ended, and no partition group of the shard is starting any more. */
     void (*groups_started)(struct shard *shard);
 };

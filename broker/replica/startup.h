@@ -18,6 +18,7 @@
 #include "storage/checkpoint.h"
 #include "storage/journal/journal.h"
 
+struct data_dir;
 struct image;
 
 /* ---- Replay --------------------------------------------------------------------------------- */
@@ -45,7 +46,8 @@ struct journal_boot {
     uint64_t catch_up_to; /* BOOT_TOLD only */
     uint32_t turn;
     bool is_kept;                   /* the records are from a spill file, not from the journal */
-    bool is_unread;                 /* there may be such records, and they could not be read */
+    bool is_complete;               /* no spill file has records that these lack */
+    bool is_captured;               /* it is from boot_capture, and in no struct boot */
     bool damaged;                   /* records of this group are lost */
     bool used;                      /* its group was opened */
     struct journal_record *records; /* entries and truncations above the mark, in order */
@@ -123,10 +125,21 @@ void leftovers_forget_groups(struct broker *broker);
 /* The node serves, so its journals may preallocate. */
 void replicas_journals_running(const struct replicas *replicas);
 
+/* Whether the metadata directory has lost its journal, and no other voter may have had the end of
+ * the metadata log: this node is the only one, or `ottla recover` has rebuilt the quorum. */
+bool lost_journal_may_shorten_metadata(const struct broker *broker);
+
+/* Releases one hold on the mark of the directory's lost journal (recovery/lost_journal.h). */
+void lost_journal_release(struct replicas *replicas, int index);
+
 /* A journal needs these groups to release its oldest file. They checkpoint, or write their
  * uncommitted entries again. */
 void replicas_make_room(struct replicas *replicas, const uint64_t *group_ids, size_t count,
                         bool is_stalled);
+
+/* The device of the directory's separate journal has failed. The replicas save their committed
+ * records to the directory, which then fails (dirs/journal_watch.h). Any thread. */
+void journal_device_fail(struct data_dir *dir, enum status status);
 
 /* A directory has failed. With the metadata directory every replica goes offline. The replicas of
  * another one become placeholders, and are rebuilt elsewhere. */

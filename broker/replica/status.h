@@ -82,6 +82,9 @@ struct shard_progress {
     uint64_t released_report; /* the highest argument of lost_tail_release */
 };
 
+/* The node's replicas that are not online. Any thread, while the node serves. */
+int replicas_count_offline(const struct broker *broker);
+
 /* For each tick. */
 struct shard_progress replicas_progress(const struct replicas *replicas);
 
@@ -98,11 +101,20 @@ struct cleaner_stats {
     uint64_t purge_waiting_partitions; /* their expired tombstones wait for another replica */
 };
 
+/* Entries of producer state, one for each producer and partition. */
+struct producer_counts {
+    uint64_t entries;
+    uint64_t idle_evictions;
+    uint64_t early_evictions;
+};
+
 struct replicas_stats {
     uint64_t raft_log_bytes; /* of entries that are kept in memory for followers */
     size_t corrupt_groups;
     struct cleaner_stats cleaner;
     struct log_shard_stats logs; /* summed over the data directories */
+    struct producer_counts producers;
+    uint64_t waiting_catch_ups;
 };
 
 /* For a scrape. */

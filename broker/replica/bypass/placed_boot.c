@@ -16,6 +16,7 @@
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/topic_logs.h"
 #include "io/file_whole.h"
+#include "storage/log_epochs.h"
 
 struct boot_place {
     uint64_t index;
@@ -81,8 +82,12 @@ void placed_boot_keep(const struct group *group, const struct journal_boot *boot
     size_t count;
     const struct boot_place *places = places_of(boot, &count);
     assert(recovery->placed_bytes == 0);
+    /* A new journal has a vote before the checkpoint that covers the records of the lost one. */
+    bool lacks_records =
+        group->dir->data->has_lost_journal && count == 0 && recovery->journal_epochs->count == 0;
     recovery->is_only_copy =
-        group->members.count == 0 && (recovery->next_offset < 0 || boot == NULL || boot->damaged);
+        group->members.count == 0 &&
+        (recovery->next_offset < 0 || boot == NULL || boot->damaged || lacks_records);
     for (size_t i = 0; i < count; i++) {
         const struct run_reference *reference = &places[i].reference;
         int64_t segment = reference->location.segment;
@@ -153,12 +158,12 @@ static enum status truncate_torn(struct group *group, const struct journal_boot 
     return STATUS_OK;
 }
 
-enum status placed_boot_restore(struct group *group, const struct journal_boot *boot)
+enum status placed_boot_restore(struct group *group, const struct journal_boot *boot, bool has_logs)
 {
     size_t count;
     const struct boot_place *places = places_of(boot, &count);
     enum status status = truncate_torn(group, boot);
-    if (group->storage != STATUS_OK) {
+    if (!has_logs) {
         return status;
     }
     for (size_t i = 0; i < count && status == STATUS_OK; i++) {
@@ -201,7 +206,7 @@ void placed_boot_settle(struct group *group, const struct journal_boot *boot)
     size_t count;
     const struct boot_place *places = places_of(boot, &count);
     assert(group->placing.truncations == 0);
-    if (group->storage != STATUS_OK) {
+    if (!group_is_online(group)) {
         return;
     }
     if (count > 0) {

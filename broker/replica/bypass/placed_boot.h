@@ -19,9 +19,10 @@ MUST_USE enum status placed_boot_read(struct group *group, struct journal_boot *
 void placed_boot_keep(const struct group *group, const struct journal_boot *boot, int32_t partition,
                       struct log_recovery *recovery);
 
-/* After Raft's log is restored: truncates it at a torn run, and gives the logs their places back.
- * STATUS_CORRUPT, logged, if a batch that was durable is lost. */
-MUST_USE enum status placed_boot_restore(struct group *group, const struct journal_boot *boot);
+/* After Raft's log is restored: truncates it at a torn run, and gives the logs their places back if
+ * all have opened. STATUS_CORRUPT, logged, if a batch that was durable is lost. */
+MUST_USE enum status placed_boot_restore(struct group *group, const struct journal_boot *boot,
+                                         bool has_logs);
 
 /* Stores the reference of a restored entry. False if it has no place. */
 bool placed_boot_reference(const struct journal_boot *boot, const struct journal_record *entry,

@@ -33,7 +33,7 @@ static void written(struct log_place_owner *owner, enum status status)
 void placing_close(struct group *group)
 {
     struct placing *placing = &group->placing;
-    assert(group->closed && group->io_pending > 0);
+    assert(!group_may_write(group));
     group_journal_dispatch(group, SIZE_MAX);
     if (list_contains(&placing->unsealed)) {
         list_remove(&placing->unsealed);
@@ -103,7 +103,7 @@ bool placing_locate(const struct partition *partition, const struct raft_entry *
 bool placing_is_possible(const struct group *group)
 {
     return group->machine == NULL && group->topic != NULL && group->partition_count > 0 &&
-           !group->log_settings.compact && group->storage == STATUS_OK && !group->closed &&
+           !group->log_settings.compact && group_is_online(group) &&
            !claims_is_held(&group->claims, CLAIM_CATCH_UP) && !group->journal.is_copying &&
            group->recovery.loss == NULL && group->placing.truncations == 0 &&
            group->placing.failure == STATUS_OK &&

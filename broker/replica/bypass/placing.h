@@ -41,7 +41,7 @@ struct placing {
 /* For a new group. */
 void placing_init(struct group *group);
 
-/* The group is closed: ends its queued entries and its wait for runs. */
+/* The group is offline or closed: ends its queued entries and its wait for runs. */
 void placing_close(struct group *group);
 
 /* Whether the group's state allows new places. */

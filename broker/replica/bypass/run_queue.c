@@ -138,7 +138,7 @@ void run_queue_add(struct group *group)
 {
     struct run_queue *queue = &group->dir->runs;
     struct placing *placing = &group->placing;
-    assert(placing->queued != NULL && !group->closed);
+    assert(placing->queued != NULL && !group_is_closed(group));
     placing->last_queued_us = now_us();
     if (!list_contains(&placing->waiting)) {
         placing->first_queued_us = placing->last_queued_us;
@@ -170,7 +170,7 @@ void run_queue_complete(struct group *group, uint64_t cost)
 void run_queue_seal(struct group *group)
 {
     struct run_queue *queue = &group->dir->runs;
-    assert(!group->closed && group->placing.runs == 0);
+    assert(!group_is_closed(group) && group->placing.runs == 0);
     list_push_back(&queue->unsealed, &group->placing.unsealed);
     wake(queue);
 }

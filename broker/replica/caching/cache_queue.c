@@ -7,6 +7,7 @@
 #include "broker/replica/caching/cache_state.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/startup.h"
 #include "io/clock.h"
 #include "io/file.h"
 #include "storage/cache/cache_file.h"
@@ -172,9 +173,14 @@ static void files_written(struct log_job *job, enum status status)
         struct log_job *run = container_of(link, struct log_job, link);
         run->done(run, status);
     }
+    struct data_dir *data = dir_of(queue)->data;
+    bool is_of_journal_device = status == STATUS_OK && data->link != NULL;
     status = status == STATUS_OK ? queue->file_status : status;
-    if (status == STATUS_IO || status == STATUS_READ_ONLY) {
-        log_writer_fail(dir_of(queue)->writer, status);
+    bool is_lasting = status == STATUS_IO || status == STATUS_READ_ONLY;
+    if (is_lasting && is_of_journal_device) {
+        journal_device_fail(data, status);
+    } else if (is_lasting) {
+        log_writer_fail(data->writer, status);
     }
     queue->position += status == STATUS_OK ? queue->records.length : 0;
     queue->records.length = 0;

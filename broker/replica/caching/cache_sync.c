@@ -44,7 +44,7 @@ static void journaled(void *context, enum status status)
     }
     memory_free(part);
     cache_queue_schedule(cache);
-    if (status == STATUS_OK && !group->closed &&
+    if (status == STATUS_OK && !group_is_closed(group) &&
         raft_commit_index(group->raft) > group->applied_index) {
         group_resume(group);
     }

@@ -79,7 +79,7 @@ void held_batches_synced(struct group *group, const struct journal_record *recor
     size_t count;
     size_t released = 0;
     const struct held_batch *held = held_of(cache, &count);
-    assert(cache != NULL && !group->closed);
+    assert(cache != NULL && !group_is_closed(group));
     if (record->kind == JOURNAL_ENTRY) {
         cache->durable_index = record->index;
         cache->durable_term = record->term;

@@ -82,9 +82,8 @@ void write_cache_fill_vote(struct group *group, struct journal_record *vote)
 
 static bool can_save(const struct group *group)
 {
-    return group->cache != NULL && group->storage == STATUS_OK && !group->closed &&
-           group->recovery.loss == NULL && raft_term(group->raft) > 0 &&
-           !claims_is_held(&group->claims, CLAIM_FROZEN);
+    return group->cache != NULL && group_may_write(group) && group->recovery.loss == NULL &&
+           raft_term(group->raft) > 0 && !claims_is_held(&group->claims, CLAIM_FROZEN);
 }
 
 void write_cache_update(struct group *group)
@@ -99,7 +98,7 @@ void write_cache_configure(struct group *group)
     if (group->cache != NULL) {
         group->cache->is_enabled = is_enabled(group);
         cache_queue_schedule(group->cache);
-    } else if (is_enabled(group) && !group->takes_no_part) {
+    } else if (is_enabled(group) && group_is_online(group)) {
         create(group, raft_durable_index(group->raft));
     }
     write_cache_update(group);
@@ -171,7 +170,7 @@ struct raft_event cache_persisted_event(const struct write_cache *cache, uint64_
 void write_cache_open(struct group *group, const struct journal_boot *boot)
 {
     uint64_t last = raft_last_index(group->raft);
-    if (group->takes_no_part || !(is_enabled(group) || raft_may_lack_tail(group->raft))) {
+    if (group_is_offline(group) || !(is_enabled(group) || raft_may_lack_tail(group->raft))) {
         return;
     }
     bool has_cached = boot != NULL && boot->cached_from > raft_start_index(group->raft) &&
@@ -256,8 +255,7 @@ void write_cache_abstain(const struct group *group, const struct raft_message *m
         group->shard->metadata->cluster->format_level < FORMAT_LEVEL_CACHING) {
         return;
     }
-    if (group->storage == STATUS_CORRUPT || group->storage == STATUS_UNSUPPORTED ||
-        (group->takes_no_part && group->dir->is_detached)) {
+    if (group_is_offline_for(group, OFFLINE_CORRUPT) || group->dir->is_detached) {
         const struct raft_message reply = raft_abstention(message);
         peers_send(group->shard, group->id, &reply, (struct payload_place){0});
     }
@@ -279,7 +277,7 @@ void write_cache_tick(struct group *group, uint64_t now_ms)
 static void stopped(void *context, enum status status)
 {
     struct group *group = context;
-    if (status == STATUS_OK && !group->closed && list_contains(&group->checkpoint.dirty)) {
+    if (status == STATUS_OK && !group_is_closed(group) && list_contains(&group->checkpoint.dirty)) {
         group_checkpoint(group);
     }
     group->shard->replicas->checkpoints_pending--;

@@ -52,7 +52,7 @@ void write_cache_abstain(const struct group *group, const struct raft_message *m
 /* Warns if lost tails have kept the group without a leader for some time. */
 void write_cache_tick(struct group *group, uint64_t now_ms);
 
-/* At a shutdown: syncs everything, removes the token, and then writes a checkpoint. */
+/* At a shutdown or a failure: syncs everything, removes the token, and then writes a checkpoint. */
 void write_cache_stop(struct group *group);
 
 /* With the group. */

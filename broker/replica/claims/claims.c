@@ -54,6 +54,15 @@ bool claims_is_held(const struct claims *claims, enum claim claim)
     return claims->holders[claim] > 0;
 }
 
+bool claims_are_held(const struct claims *claims)
+{
+    int held = 0;
+    while (held < CLAIM_HELD_COUNT && claims->holders[held] == 0) {
+        held++;
+    }
+    return held < CLAIM_HELD_COUNT;
+}
+
 bool claims_renew(struct claims *claims, enum claim claim)
 {
     assert(claims_is_held(claims, claim));

@@ -43,6 +43,9 @@ void claims_release(struct claims *claims, enum claim claim);
 /* Whether the claim has a holder. */
 bool claims_is_held(const struct claims *claims, enum claim claim);
 
+/* Whether any claim has a holder. */
+bool claims_are_held(const struct claims *claims);
+
 /* Makes a revoked claim valid again, and returns whether it was revoked. Its holder must then look
  * at the files again. Meanwhile the claim has still kept out those who wait for it. */
 bool claims_renew(struct claims *claims, enum claim claim);

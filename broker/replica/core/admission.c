@@ -50,7 +50,7 @@ bool admission_holds(struct append *append)
         (list_is_empty(&group->admission.held) && !is_full(group))) {
         return false;
     }
-    assert(!group->closed);
+    assert(!group_is_closed(group));
     if (list_is_empty(&group->admission.held)) {
         list_push_back(&group->shard->replicas->admissions.waiting, &group->admission.link);
     }
@@ -127,7 +127,7 @@ void admission_count(struct group *group)
 {
     struct admissions *here = &group->shard->replicas->admissions;
     bool counts = raft_role(group->raft) == RAFT_LEADER && group_is_replicated(group) &&
-                  !group->closed;
+                  !group_is_closed(group);
     uint64_t before = group->admission.bytes;
     /* Followers can commit an entry without the leader, which holds it until its own sync. */
     uint64_t durable = raft_durable_index(group->raft);

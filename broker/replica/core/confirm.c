@@ -7,6 +7,7 @@
 #include <assert.h>
 
 #include "broker/replica/core/group.h"
+#include "broker/replica/core/in_sync.h"
 #include "broker/replica/core/partition.h"
 #include "raft/raft.h"
 
@@ -79,9 +80,12 @@ static bool leads_for(const struct group *group, const struct confirm *confirm)
 void group_confirm(struct group *group, struct confirm *confirm)
 {
     assert(confirm->done != NULL);
-    if (!leads_for(group, confirm) || group->closed || !group_is_replicated(group)) {
-        confirm->done(confirm, leads_for(group, confirm) && !group->closed);
+    if (!leads_for(group, confirm) || group_is_closed(group) || !group_is_replicated(group)) {
+        confirm->done(confirm, leads_for(group, confirm) && !group_is_closed(group));
         return;
+    }
+    if (confirm->has_asker) {
+        in_sync_note_absent(group, confirm->asker);
     }
     confirm->round = group->confirms.round + 1;
     confirm->is_answered = false;

@@ -91,7 +91,7 @@ void elections_stepped(struct group *group)
     struct elections *elections = elections_of(group);
     enum raft_role role = raft_role(group->raft);
     bool is_electing = role == RAFT_PRE_CANDIDATE || role == RAFT_CANDIDATE;
-    if (group->closed) {
+    if (group_is_closed(group)) {
         return;
     }
     if (is_electing && !group->election.is_electing) {

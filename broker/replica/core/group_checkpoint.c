@@ -27,6 +27,7 @@
 #include "broker/replica/core/topic_logs.h"
 #include "broker/replica/startup.h"
 #include "io/clock.h"
+#include "io/work_watch.h"
 #include "storage/checkpoint.h"
 #include "storage/log_dir.h"
 
@@ -70,18 +71,27 @@ bool group_checkpoint_unlock(struct group *group)
     return is_due;
 }
 
+/* A replica without its last checkpoint would pin the journal. */
+static void fail(struct group *group, enum status status)
+{
+    if (group_is_failing(group)) {
+        log_writer_fail(group->dir->writer, status);
+    }
+    group_fail(group, status);
+}
+
 static void run_ended(struct checkpoint_run *run)
 {
     struct group *group = run->group;
     struct replicas *replicas = group->shard->replicas;
-    if (run->status == STATUS_OK && !group->closed && group->dir->journal != NULL) {
+    if (run->status == STATUS_OK && !group_is_closed(group) && group->dir->journal != NULL) {
         journal_mark(group->dir->journal, group->id, run->checkpoint.index);
         group->checkpoint.marked_index = run->checkpoint.index;
         placing_release(group, run->checkpoint.index);
         group_loss_checkpointed(group);
     } else if (run->status != STATUS_OK &&
                (run->status != STATUS_CLOSED || group->dir->journal != NULL)) {
-        group_fail(group, run->status); /* a checkpoint cut short by shutdown is no failure */
+        fail(group, run->status); /* a checkpoint cut short by shutdown is no failure */
     }
     bool again = group_checkpoint_unlock(group) && run->status == STATUS_OK;
     replicas->checkpoints_pending--;
@@ -89,7 +99,7 @@ static void run_ended(struct checkpoint_run *run)
     placing_checkpoint_ended(group);
     checkpoint_free(&run->checkpoint);
     free(run);
-    if (again && !group->closed) {
+    if (again && !group_is_closed(group)) {
         group_checkpoint(group);
     }
     group_io_done(group);
@@ -98,6 +108,7 @@ static void run_ended(struct checkpoint_run *run)
 /* On the log writer's thread. */
 static enum status write_file(struct log_job *job)
 {
+    work_watch_name("writing a checkpoint");
     struct checkpoint_run *run = container_of(job, struct checkpoint_run, job);
     return checkpoint_write(run->groups_path, &run->checkpoint);
 }
@@ -111,13 +122,13 @@ static void file_written(struct log_job *job, enum status status)
 
 static bool is_still_needed(struct log_job *job)
 {
-    return !container_of(job, struct checkpoint_run, job)->group->closed;
+    return !group_is_closed(container_of(job, struct checkpoint_run, job)->group);
 }
 
 static void all_flushed(struct checkpoint_run *run)
 {
     struct group *group = run->group;
-    if (run->status != STATUS_OK || group->closed) {
+    if (run->status != STATUS_OK || group_is_closed(group)) {
         run_ended(run);
         return;
     }
@@ -145,11 +156,11 @@ void group_checkpoint(struct group *group)
 {
     struct replicas *replicas = group->shard->replicas;
     group_mark_clean(group);
-    if (group->takes_no_part && group->topic != NULL) {
+    if (group_is_offline(group) && group->topic != NULL) {
         group_kept_write(group);
         return;
     }
-    if (group->checkpoint.is_running || group->storage != STATUS_OK || group->closed ||
+    if (group->checkpoint.is_running || !group_may_write(group) ||
         !group_loss_lets_checkpoint(group)) {
         group->checkpoint.is_due_again = group->checkpoint.is_running;
         if (!group->checkpoint.is_running) {
@@ -175,13 +186,15 @@ void group_checkpoint(struct group *group)
     run->checkpoint.unclean_term = raft_log_unclean_term(group->raft, run->checkpoint.term);
     run->checkpoint.has_unclean_term = true;
     group_members_save(group, &run->checkpoint);
+    lost_tail_save(group, &run->checkpoint.lost_tail);
     group_checkpoint_lock(group);
     group_io_begin(group);
     replicas->checkpoints_pending++;
     run->waiting = 1; /* held until every flush is asked for */
     for (int32_t i = 0; i < group->partition_count && !planted(PLANT_CHECKPOINT_WITHOUT_FLUSH);
          i++) {
-        for (struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+        for (struct partition *at = group->partitions[i]; at != NULL && at->log != NULL;
+             at = at->next_log) {
             run->waiting++;
             partition_log_flush(at->log, flushed, run);
         }
@@ -195,7 +208,7 @@ void group_make_room(struct group *group)
         group->applied_index == group->checkpoint.marked_index && !group->checkpoint.is_running;
     bool is_more = raft_last_index(group->raft) > group->applied_index &&
                    raft_start_index(group->raft) <= group->applied_index;
-    if (group->takes_no_part || group->storage != STATUS_OK || !is_covered || !is_more) {
+    if (!group_may_write(group) || !is_covered || !is_more) {
         group_checkpoint(group);
     } else if (!group->journal.is_copying) {
         group_journal_copy(group);

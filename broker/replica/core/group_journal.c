@@ -75,7 +75,7 @@ static void write_free(struct group_write *write)
 static void end_queued(const struct group_write *write)
 {
     struct group *group = write->group;
-    bool is_durable = write->status == STATUS_OK && !group->closed;
+    bool is_durable = write->status == STATUS_OK && !group_is_closed(group);
     run_queue_complete(group, write->cost);
     group->placing.is_writing = group->placing.is_writing && !write->has_runs;
     if (is_durable && write->has_runs) {
@@ -91,7 +91,7 @@ static void end_ordered(const struct group_write *write)
     struct group *group = write->group;
     const struct journal_record *last = &write->records[write->count - 1];
     group->journal.awaited_writes -= write->is_background ? 0 : 1;
-    if (group->cache == NULL || group->closed) {
+    if (group->cache == NULL || group_is_closed(group)) {
         return;
     }
     if (write->status == STATUS_OK) {
@@ -120,7 +120,7 @@ static void complete(struct group_write *write)
     if (write->cost > 0) {
         end_queued(write);
     }
-    if (write->status == STATUS_OK && write->after.kind != 0 && !group->closed) {
+    if (write->status == STATUS_OK && write->after.kind != 0 && !group_is_closed(group)) {
         group_step(group, &write->after);
     }
     if (write->done != NULL) {
@@ -210,7 +210,8 @@ static struct operation *operation_new(struct shard *shard, struct list *writes)
         operation->op.record_count += write->count;
         operation->op.is_background = operation->op.is_background && write->is_background;
         list_push_back(&operation->writes, &write->link);
-        if (planted(PLANT_ACK_BEFORE_SYNC) && write->after.kind != 0 && !write->group->closed) {
+        if (planted(PLANT_ACK_BEFORE_SYNC) && write->after.kind != 0 &&
+            !group_is_closed(write->group)) {
             group_step(write->group, &write->after);
         }
     }
@@ -293,7 +294,7 @@ void group_journal_dispatch(struct group *group, size_t min_run_bytes)
 
 void group_journal_seal(struct group *group)
 {
-    assert((!group->placing.is_writing || group->placing.is_cached) && !group->closed);
+    assert((!group->placing.is_writing || group->placing.is_cached) && !group_is_closed(group));
     struct group_write *write = write_new(group, 1);
     write->records[0] =
         (struct journal_record){.kind = JOURNAL_ENTRY, .tag = RUN_TAG_UNSEALED, .group = group->id};
@@ -418,7 +419,7 @@ static void copied(void *context, enum status status)
     struct group *group = context;
     assert(group->journal.is_copying);
     group->journal.is_copying = false;
-    if (status == STATUS_OK && !group->closed) { /* a failure has taken the group offline */
+    if (status == STATUS_OK && !group_is_closed(group)) { /* a failure has failed the group */
         placing_drop(group, 0);
         placing_release(group, UINT64_MAX); /* a recovered log is ahead of the applied index */
     }
@@ -503,7 +504,7 @@ static void places_truncated(void *context, enum status status)
 {
     struct group *group = context;
     assert(group->placing.truncations > 0);
-    if (status == STATUS_OK && --group->placing.truncations == 0 && !group->closed) {
+    if (status == STATUS_OK && --group->placing.truncations == 0 && !group_is_closed(group)) {
         placing_drop(group, group->placing.truncated_from);
         group_resume(group);
     }

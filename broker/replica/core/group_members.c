@@ -59,6 +59,7 @@ static void take_replicas(struct group *group, const struct partition_group *rep
 void group_members_begin(struct group *group, const struct group_start *start,
                          const struct checkpoint *checkpoint)
 {
+    move_epoch_raise(group, checkpoint->move_epoch);
     if (checkpoint->member_count > 0) {
         take_checkpoint(group, checkpoint);
         return;
@@ -90,6 +91,7 @@ void group_members_apply(struct group *group, const struct raft_entry *entry)
 void group_members_save(const struct group *group, struct checkpoint *checkpoint)
 {
     assert(checkpoint->members == NULL);
+    checkpoint->move_epoch = group->move_epoch.applied;
     bool is_first = group->members.count == 0 && group->members.index == 0;
     if (is_first || planted(PLANT_MEMBERS_NOT_SAVED)) {
         return;

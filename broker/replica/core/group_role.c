@@ -35,6 +35,9 @@ void group_tell_role(struct group *group)
         return; /* a later leader has told itself, and this node is no member any more */
     }
     bool is_other = known.leader >= 0 && known.leader != broker->node_id;
+    if (leader < 0 && known.leader != broker->node_id && !group_is_assigned(group)) {
+        return; /* a removed replica's term may be above every leader's */
+    }
     if (leader < 0 && known.epoch == epoch && is_other) {
         return; /* that this replica does not hear it, as one that has left, changes nothing */
     }
@@ -115,11 +118,12 @@ static void begin_leading(struct group *group)
 
 void group_lead_when_ready(struct group *group)
 {
-    bool is_leader = raft_role(group->raft) == RAFT_LEADER && group->storage == STATUS_OK;
-    if (is_leader && !group->leads && !group->closed &&
+    bool is_leader = raft_role(group->raft) == RAFT_LEADER && group_is_online(group);
+    if (is_leader && !group->leads && !group->recovery.awaits_checkpoint &&
         group->applied_index >= group->role.lead_index) {
         begin_leading(group);
     }
+    lost_tail_record(group);
 }
 
 /* A later epoch will tell who leads itself; without one, as when no majority is there, nobody
@@ -148,8 +152,8 @@ void group_stop_leading(struct group *group)
     remote_shard_stop_leading(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];
-        for (struct partition *at = partition; at != NULL && !planted(PLANT_PROPOSED_KEPT);
-             at = at->next_log) {
+        for (struct partition *at = partition;
+             at != NULL && at->log != NULL && !planted(PLANT_PROPOSED_KEPT); at = at->next_log) {
             producer_state_drop_proposed(partition_log_producers(at->log), 0);
         }
         if (partition->delay != NULL) {
@@ -161,7 +165,7 @@ void group_stop_leading(struct group *group)
     if (group->machine != NULL) {
         group->machine->led(group, false);
     }
-    proposals_fail(group, group->storage == STATUS_OK ? STATUS_CLOSED : group->storage);
+    proposals_fail(group, group_is_online(group) ? STATUS_CLOSED : group_failure(group));
     admission_end(group);
     confirms_end(group);
 }

@@ -24,6 +24,7 @@ struct replica_sync {
     int32_t node;
     bool lags;
     bool is_awaited;             /* keeps up by the word of the leader before, not shown yet */
+    bool is_absent;              /* it has sent PeerConfirm, and no Raft response since */
     uint64_t goal;               /* index that it has to reach */
     uint64_t had_ms;             /* when it had everything; of those that keep up */
 };
@@ -64,6 +65,15 @@ static void take_over(const struct group *group, const struct in_sync *before,
     assert(group->in_sync == before);
 }
 
+/* A deposed leader may have heard of its successor's ISR before it steps down. */
+static void cache_lag(const struct group *group, uint64_t lag)
+{
+    struct directory *directory = group->shard->broker->directory;
+    if (directory_get(directory, group->id).epoch <= (int64_t)raft_term(group->raft)) {
+        directory_set_lag(directory, group->id, lag);
+    }
+}
+
 /* For the replicas that the image names; what is known of those that stay is kept. */
 static void make(struct group *group, const struct partition_group *place)
 {
@@ -94,7 +104,7 @@ static void make(struct group *group, const struct partition_group *place)
     free(before);
     group->in_sync = made;
     made->lag = lag_now(group, place);
-    directory_set_lag(broker->directory, group->id, made->lag);
+    cache_lag(group, made->lag);
 }
 
 /* The replicas that `lag` does not mark. */
@@ -167,7 +177,8 @@ static void look_at_awaited(const struct group *group, struct replica_sync *repl
 static void look_at_lagging(const struct group *group, struct replica_sync *replica,
                             const struct raft_peer_info *peer, uint64_t now_ms)
 {
-    bool is_back = peer->state == RAFT_PEER_REPLICATE && peer->match_index >= replica->goal &&
+    bool is_back = !replica->is_absent && peer->state == RAFT_PEER_REPLICATE &&
+                   peer->match_index >= replica->goal &&
                    peers_is_alive(group->shard->broker, replica->node) && !group_is_changing(group);
     if (is_back && !planted(PLANT_LAG_KEPT)) {
         replica->lags = false;
@@ -210,7 +221,7 @@ static void changed(struct group *group, const char *reason)
         counters->isr_shrinks += (lag & ~in_sync->lag) != 0 ? (uint64_t)group->partition_count : 0;
         counters->isr_expands += (in_sync->lag & ~lag) != 0 ? (uint64_t)group->partition_count : 0;
         in_sync->lag = lag;
-        directory_set_lag(group->shard->broker->directory, group->id, lag);
+        cache_lag(group, lag);
         tell(group);
     }
 }
@@ -263,6 +274,37 @@ void in_sync_remove(struct group *group, int32_t node, const char *reason)
             replica->goal = raft_commit_index(group->raft);
             changed(group, reason);
         }
+    }
+}
+
+static struct replica_sync *find_follower(const struct group *group, int32_t node)
+{
+    struct in_sync *in_sync = node != raft_id(group->raft) ? group->in_sync : NULL;
+    for (int32_t i = 0; in_sync != NULL && i < in_sync->count; i++) {
+        if (in_sync->replicas[i].node == node) {
+            return &in_sync->replicas[i];
+        }
+    }
+    return NULL;
+}
+
+void in_sync_note_absent(struct group *group, int32_t node)
+{
+    struct replica_sync *replica = find_follower(group, node);
+    if (replica != NULL) {
+        replica->is_absent = true;
+        in_sync_remove(group, node, "a follower is offline or recovering");
+    }
+}
+
+/* The response may have let the group quiesce, and then no tick follows. */
+void in_sync_note_response(struct group *group, const struct raft_message *message)
+{
+    bool is_response = message->kind == RAFT_APPEND_REPLY || message->kind == RAFT_HEARTBEAT_REPLY;
+    struct replica_sync *replica = is_response ? find_follower(group, message->from) : NULL;
+    if (replica != NULL && replica->is_absent) {
+        replica->is_absent = false;
+        in_sync_tick(group, clock_monotonic_ms());
     }
 }
 

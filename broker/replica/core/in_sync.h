@@ -2,7 +2,7 @@
  * min.insync.replicas counts them.
  *
  * A replica is in sync when it votes, its node is online, and it keeps up. It ceases to keep up
- * when its node is lost, when it has to be brought up from the logs, or when it lacked for
+ * when it or its node is offline, when it has to be brought up from the logs, or when it lacked for
  * replica.lag.time.max.ms something that the leader had; it does again when it answers and has what
  * was committed a tick ago. A new leader goes on from what the one before told; who has not
  * answered it with everything soon after that lags.
@@ -36,6 +36,12 @@ void in_sync_tick(struct group *group, uint64_t now_ms);
 
 /* Removes the follower from the ISR until it has caught up again. `reason` is for the log. */
 void in_sync_remove(struct group *group, int32_t node, const char *reason);
+
+/* Removes a follower that has sent PeerConfirm, at least until it responds to Raft again. */
+void in_sync_note_absent(struct group *group, int32_t node);
+
+/* A Raft message has been stepped. */
+void in_sync_note_response(struct group *group, const struct raft_message *message);
 
 /* What is told of a group that is led here (lag.h); 0 of one that has no other replica. */
 uint64_t in_sync_lag(const struct group *group);

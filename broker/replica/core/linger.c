@@ -15,7 +15,7 @@ static void lingered(struct shard_timer *timer)
     struct list_link *link;
     while ((link = list_first(&linger->groups)) != NULL) {
         struct group *group = container_of(link, struct group, lingering);
-        assert(!group->closed);
+        assert(!group_is_closed(group));
         if (linger->is_busy && now_ms < group->lingering_since_ms + linger->wait_ms) {
             shard_timer_set(group->shard, timer,
                             group->lingering_since_ms + linger->wait_ms - now_ms);
@@ -60,7 +60,7 @@ void linger_begin(struct group *group)
 {
     struct lingering *linger = &group->shard->replicas->linger;
     assert(linger->wait_ms > 0);
-    if (group->closed || list_contains(&group->lingering)) {
+    if (group_is_closed(group) || list_contains(&group->lingering)) {
         return;
     }
     group->lingering_since_ms = clock_monotonic_ms();

@@ -1,12 +1,10 @@
 /* The operations of machine.h that no other part of a replica has, mostly for the metadata log. */
 #include "base/min_max.h"
-#include "broker/config/topic_name.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/jobs/jobs.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/startup.h"
-#include "storage/log_dir.h"
 
 void *group_machine_state(const struct group *group, const struct group_machine *machine)
 {
@@ -41,9 +39,7 @@ void metadata_group_open(struct shard *shard, struct group_start *start, struct 
     start->dir = &shard->replicas->dirs[METADATA_DIR];
     start->boot = start->is_discarded ? NULL : boot_find(start->dir->data->boot, start->id);
     start->existed = true; /* until group_loss_none */
-    enum status status = group_open(shard, start, group);
-    assert(status == STATUS_OK);
-    (void)status;
+    group_open(shard, start, group);
 }
 
 bool metadata_group_is_current(const struct group *group)
@@ -88,26 +84,11 @@ void metadata_group_note_progress(const struct group *group, bool has_advanced, 
     atomic_fetch_add(&lag->catch_ups, is_current);
 }
 
-bool metadata_group_needs_reset(const struct group *group)
-{
-    return repair_action_of(group) != REPAIR_WAIT && group->io_pending == 0;
-}
-
 bool metadata_group_reset(struct group *group)
 {
-    struct log_writer *writer = group->dir->writer;
-    struct log_dir *dir = group->shard->broker->log_dir;
-    bool removes_files = repair_action_of(group) == REPAIR_RESET_ALL;
-    enum status status = STATUS_OK;
-    group_close(group, false);
-    if (removes_files) {
-        status = checkpoint_remove(log_dir_groups_path(dir), METADATA_GROUP_ID);
+    bool is_due = repair_action_of(group) != REPAIR_WAIT && group->io_pending == 0;
+    if (is_due) {
+        repair_reset(group);
     }
-    if (removes_files && status == STATUS_OK) {
-        status = log_dir_discard_partition(dir, TOPIC_CLUSTER_METADATA, 0);
-    }
-    if (status != STATUS_OK) {
-        log_writer_fail(writer, status);
-    }
-    return status == STATUS_OK;
+    return is_due;
 }

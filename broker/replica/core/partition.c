@@ -151,7 +151,7 @@ struct log_epoch_end partition_epoch_end(const struct partition *partition, int3
 int16_t partition_error(const struct partition *partition)
 {
     if (partition->log == NULL || partition->damaged) {
-        return partition->group->closed ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION
+        return group_is_closed(partition->group) ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION
                                         : KAFKA_KAFKA_STORAGE_ERROR;
     }
     return partition->group->is_restoring ? KAFKA_NOT_LEADER_OR_FOLLOWER
@@ -162,7 +162,7 @@ int16_t partition_follower_error(const struct partition *partition)
 {
     int16_t error = partition_error(partition);
     const struct group *group = partition->group;
-    if (error != KAFKA_NOT_LEADER_OR_FOLLOWER || group->closed || group->is_restoring) {
+    if (error != KAFKA_NOT_LEADER_OR_FOLLOWER || group_is_closed(group) || group->is_restoring) {
         return error;
     }
     const struct broker *broker = group->shard->broker;
@@ -258,7 +258,7 @@ static void expect_again(struct append *append, enum append_cause cause)
 {
     struct partition *partition = append->partition;
     if (!append->is_client || append->is_imported || partition->log == NULL ||
-        partition->group->closed) {
+        group_is_closed(partition->group)) {
         return;
     }
     struct batch_header header = header_of(append);
@@ -279,7 +279,7 @@ static void append_ended(struct proposal *proposal, enum status status)
     struct append *append = container_of(proposal, struct append, proposal);
     const struct group *group = append->partition->group;
     append->outcome = proposal_outcome(status);
-    if (status == STATUS_CLOSED && group->closed) {
+    if (status == STATUS_CLOSED && group_is_closed(group)) {
         append->outcome.cause = CAUSE_CLOSED;
     }
     bool is_applied = proposal->index <= group->applied_index; /* and lacked copies */
@@ -397,6 +397,12 @@ static bool check_producer(struct append *append, const struct producer_batch *b
     if ((skips_first && !past_producers_is_foreign(partition, batch->producer_id)) ||
         answer.verdict == PRODUCER_OUT_OF_ORDER) {
         refuse_producer(append, CAUSE_SEQUENCE);
+        return false;
+    }
+    if (answer.is_new && append->origin != NULL &&
+        !producer_memory_admits(partition, append->origin)) {
+        append->is_over_memory = true;
+        partition_refuse(append, CAUSE_BUSY);
         return false;
     }
     return true;
@@ -563,6 +569,7 @@ static enum status append_to_log(struct partition *partition, struct slice batch
     if (status != STATUS_OK) {
         return status;
     }
+    producer_memory_update(group->shard->replicas);
     if (log_role_of(partition->number) == LOG_TIERS) {
         return tier_log_appended(partition->tiers, slice_view(batch));
     }
@@ -647,6 +654,10 @@ enum status partition_apply(struct partition *partition, enum payload_kind kind,
         return tier_log_apply(partition, body, now_ms);
     case PAYLOAD_RESTORE:
         return group_restore_apply(partition, body, now_ms);
+    case PAYLOAD_LOST_TAIL:
+        return lost_tail_apply(partition->group, slice_view(body));
+    case PAYLOAD_MOVE_EPOCH:
+        return move_epoch_apply(partition->group, slice_view(body));
     case PAYLOAD_LOG_START: {
         if (body.length != sizeof(uint64_t)) {
             return STATUS_CORRUPT;

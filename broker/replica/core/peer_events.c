@@ -69,7 +69,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         early_add(&replicas->early, group_id, message, clock_monotonic_ms());
         return;
     }
-    assert(group->raft != NULL && !group->closed);
+    assert(group->raft != NULL && !group_is_closed(group));
     if (!replicas_knows_sender(replicas, group, message->from)) {
         replicas_log_invalid(replicas, group, message, "the sender is not a member of the cluster");
         return;
@@ -82,7 +82,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
     }
     full_disk_note(group, message);
     write_cache_abstain(group, message);
-    if (group->takes_no_part || claims_is_held(&group->claims, CLAIM_FROZEN) ||
+    if (!group_is_online(group) || claims_is_held(&group->claims, CLAIM_FROZEN) ||
         (group->topic != NULL && message->unclean_term != raft_unclean_term(group->raft)) ||
         !group_loss_lets_pass(group, message) || !divergence_admits(group, message)) {
         return;
@@ -100,6 +100,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
         message = &answer;
     }
     backlog_receive(group, message);
+    in_sync_note_response(group, message);
     if (message->kind == RAFT_APPEND && raft_needs_ticks(group->raft)) {
         group->ticks.quiesced_ms = 0;
     }
@@ -287,6 +288,6 @@ void replicas_raft_tick(struct replicas *replicas, uint64_t now_ms)
         list_push_back(&replicas->ticking, link);
         tick_group(container_of(link, struct group, ticks.link), is_watched, now_ms);
     }
-    group_moves_tick(replicas);
+    group_moves_tick(replicas, now_ms);
     replicas_keep_time(replicas);
 }

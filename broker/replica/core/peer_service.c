@@ -43,8 +43,10 @@ static uint64_t last_for(const struct group *group, int32_t asker)
 
 struct peer_confirm_response group_confirmed_position(const struct group *group, int32_t asker)
 {
+    bool is_removed = group->leads && !group_is_changing(group) && !group_has_member(group, asker);
     return (struct peer_confirm_response){.term = (int64_t)raft_term(group->raft),
-                                          .last_index = (int64_t)last_for(group, asker)};
+                                          .last_index = (int64_t)last_for(group, asker),
+                                          .is_removed = is_removed};
 }
 
 void replicas_install(struct replicas *replicas, uint64_t group_id, struct install_order *order)

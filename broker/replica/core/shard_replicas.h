@@ -12,6 +12,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/image.h"
 #include "broker/replica/core/admission.h"
+#include "broker/replica/core/group_pass.h"
 #include "broker/replica/delay/delay_leader.h"
 #include "broker/replica/dirs/disk_waits.h"
 #include "broker/replica/core/early.h"
@@ -21,7 +22,9 @@
 #include "broker/replica/core/linger.h"
 #include "broker/replica/leadership/metadata_lag.h"
 #include "broker/net/shard.h"
+#include "broker/replica/memory/producer_memory.h"
 #include "broker/replica/peer_service.h"
+#include "broker/replica/reassignment/catch_up_slots.h"
 #include "broker/replica/replicas.h"
 #include "raft/raft.h"
 #include "storage/journal/journal.h"
@@ -44,6 +47,8 @@ enum replicas_log {
     REPLICAS_LOG_DELAY,
     REPLICAS_LOG_REMOTE,
     REPLICAS_LOG_RETENTION,
+    REPLICAS_LOG_UNASSIGNED,
+    REPLICAS_LOG_CATCH_UP,
     REPLICAS_LOGS
 };
 
@@ -55,25 +60,28 @@ struct replicas {
     int dir_count;
     struct shard_task submit;         /* hands their writes over (group_journal.h) */
     struct shard_task shorten_replay; /* starts checkpoints (memory/replay_limit.h) */
-    struct dir_mover *mover;          /* dirs/dir_move.h; null with one directory */
-    uint64_t next_rebuild_ms;         /* dirs/dir_failure.h */
+    struct dir_mover *mover;          /* jobs/dirs/dir_move.h; null with one directory */
+    uint64_t next_rebuild_ms;         /* jobs/dirs/dir_failure.h */
+    struct group_pass passes[PASS_KINDS];
     struct disk_waits waits;
     struct metadata_lag lag;
+    struct controller_contact controller_contact;
     struct list ticking; /* groups that need Raft's ticks */
     struct elections elections;
     struct leadership leadership;
     struct lingering linger;
-    struct list unread;       /* groups that are to be opened again (unread.h) */
-    struct repairs *repairs;  /* repair/repair.h; null until something is corrupt */
+    struct offline_replicas offline;
+    struct repairs *repairs;  /* jobs/repair/repair.h; null until something is corrupt */
     struct list moving;       /* groups that move to other replicas (group_move.h) */
     uint64_t next_balance_ms; /* of leaders; 0: the time has not begun */
     uint64_t next_leave_ms;   /* with is_struck_off: the next transfer of leaderships */
     struct early early;       /* messages for groups that are not here yet */
     struct list paused;       /* installs here that wait, held to a rate (install.h) */
     struct admissions admissions;
+    struct producer_memory producers;
     struct cleaner *cleaner; /* jobs/compaction/cleaner.h */
     struct delay_queue delay_queue;
-    struct remote_shard *remote; /* tiering/remote_shard.h; null without a remote store */
+    struct remote_shard *remote; /* jobs/tiering/remote_shard.h; null without a remote store */
     struct chunk_cache *chunks;  /* read/chunk_cache.h; likewise */
     uint64_t window_bytes;       /* of entries that all groups keep for peers */
     uint64_t window_max_bytes;   /* their share of the memory budget */
@@ -91,8 +99,8 @@ struct replicas {
     unsigned groups_starting;                     /* not open yet, or without a leader */
     unsigned checkpoints_pending;
     uint64_t released_report;        /* recovery/lost_tail.h */
-    uint64_t current_metadata_index; /* see replicas_metadata_is_current; one more, 0: unknown */
-    unsigned installs_sent;          /* replicas that groups led here bring up to date */
+    uint64_t current_metadata_index; /* see metadata_group_is_current; one more, 0: unknown */
+    struct catch_up_slots catch_ups; /* of the groups led here */
     int depth;                       /* of group_step, into `actions` */
     bool is_struck_off;              /* was registered, and is not any more (UnregisterBroker) */
     bool has_image;                  /* the first changes, all that there was, have come */
@@ -102,6 +110,10 @@ struct replicas {
 
 /* Opens, updates or removes a partition group that has missed changes of its topic. */
 void replicas_update_group(struct replicas *replicas, struct uuid topic_id, uint64_t id);
+
+/* Deletes a replica that its partition group has removed (reassignment/unassigned.h). It stays open
+ * if its files are in use, or must be moved aside. */
+void replicas_remove_unassigned(struct replicas *replicas, struct group *group);
 
 /* Opens a partition group in its directory. In the first round it gets its journal records. */
 void replicas_open_assigned(struct replicas *replicas, struct topic_image *topic, uint64_t id,

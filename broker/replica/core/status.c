@@ -15,7 +15,7 @@ struct group_status group_status(const struct group *group)
                                  .topic = group->topic,
                                  .leads = group->leads,
                                  .has_peers = group->members.count > 0,
-                                 .is_offline = group->storage != STATUS_OK,
+                                 .is_offline = !group_is_online(group),
                                  .is_recovering = is_recovering,
                                  .is_unconfirmed =
                                      is_recovering && group->recovery.catch_up_to == UINT64_MAX,
@@ -31,12 +31,12 @@ struct partition_place partition_place(const struct partition *partition)
 
 bool group_is_quiesced(const struct group *group)
 {
-    return group->storage == STATUS_OK && !raft_needs_ticks(group->raft);
+    return group_is_online(group) && !raft_needs_ticks(group->raft);
 }
 
 struct partition_stats partition_stats(const struct partition *partition)
 {
-    if (partition == NULL || partition->log == NULL || partition->group->storage != STATUS_OK) {
+    if (partition == NULL || partition->log == NULL || !group_is_online(partition->group)) {
         return (struct partition_stats){0};
     }
     struct partition_log *log = partition->log;
@@ -115,7 +115,7 @@ void replicas_sample_loads(const struct replicas *replicas, struct buffer *sampl
 {
     for (const struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         const struct partition_group *place = group_place(group);
-        if (place != NULL) {
+        if (place != NULL && group_is_assigned(group)) {
             const struct sample_replicas_response_group report = {
                 .group_id = (int64_t)group->id,
                 .size_bytes = size_of(group),

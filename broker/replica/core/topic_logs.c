@@ -15,6 +15,8 @@
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "protocol/records.h"
+#include "storage/bypass/log_place.h"
+#include "storage/log_content.h"
 #include "storage/log_dir.h"
 #include "storage/log_epochs.h"
 #include "storage/verify/log_checksums.h"
@@ -153,6 +155,22 @@ static struct log_epochs journal_epochs(const struct journal_boot *boot, int32_t
     return epochs;
 }
 
+/* After a lost journal, nothing confirms the last batch's epoch, and all replicas may drop it. A
+ * log that never had placed batches has only committed ones, so it keeps every valid batch. */
+static enum status keep_unconfirmed(const struct group *group, const struct log_identity *identity,
+                                    struct log_recovery *recovery)
+{
+    char directory[FILE_PATH_MAX];
+    bool has_placed;
+    if (!group->dir->data->has_lost_journal || recovery->journal_epochs->count > 0) {
+        return STATUS_OK;
+    }
+    log_directory_path(identity, directory);
+    enum status status = file_exists_in(directory, LOG_PLACED_NAME, &has_placed);
+    recovery->is_only_copy = recovery->is_only_copy || (status == STATUS_OK && !has_placed);
+    return status;
+}
+
 enum status topic_log_open(struct partition *partition, const struct checkpoint *checkpoint,
                            const struct journal_boot *boot, bool comes_again,
                            struct log_damage *damage)
@@ -180,8 +198,10 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         !is_nested                 ? &group->log_settings
         : partition->tiers != NULL ? &partition->tiers->settings
                                    : &partition->delay->settings;
-    enum status status =
-        partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
+    enum status status = keep_unconfirmed(group, &identity, &recovery);
+    if (status == STATUS_OK) {
+        status = partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
+    }
     if (status == STATUS_INVALID && known != NULL) {
         status = STATUS_CORRUPT; /* the checkpoint says that this topic has written to it */
     }
@@ -198,6 +218,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     log_epochs_free(&epochs);
     if (status == STATUS_OK && partition->log != NULL) {
         past_producers_open(partition, known, unlisted == 0);
+        producer_memory_opened(group->shard->replicas);
     }
     return status;
 }
@@ -248,7 +269,8 @@ size_t topic_log_checkpoint_partitions(const struct group *group,
     struct checkpoint_partition *made = memory_new_zero(topic_log_count(group), sizeof *made);
     for (int32_t i = 0; i < group->partition_count; i++) {
         for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
-            if (partition_log_segment_count(at->log) > 0) { /* else it was never written */
+            /* The others could not be created, or were never written. */
+            if (at->log != NULL && partition_log_segment_count(at->log) > 0) {
                 made[count++] = checkpoint_of(at);
             }
         }

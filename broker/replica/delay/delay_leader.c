@@ -296,7 +296,8 @@ static struct delay_store *first_writable(const struct delay_queue *queue)
          link = list_next(&queue->ready, link)) {
         struct delay_store *store = container_of(link, struct delay_store, leader.link);
         const struct shard_dir *dir = group_of(store)->dir;
-        if (!log_shard_is_behind(dir->logs) && !disk_space_is_full(dir->data->disk_space)) {
+        if (!log_shard_is_behind(dir->logs) && !disk_space_is_full(dir->data->disk_space) &&
+            !lost_tail_holds(group_of(store))) {
             return store;
         }
     }

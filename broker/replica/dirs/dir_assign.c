@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "broker/replica/core/shard_replicas.h"
-#include "broker/replica/grants/superseded.h"
 #include "base/memory.h"
 #include "broker/config/cordon.h"
 #include "broker/metadata/topic_image.h"
@@ -93,7 +92,6 @@ static bool may_have_data(const struct data_dir *dir, const struct topic_image *
                           uint64_t group)
 {
     char path[FILE_PATH_MAX];
-    assert(dir->index == METADATA_DIR);
     checkpoint_path(log_dir_groups_path(dir->log_dir), group, "", path);
     bool found = boot_find(dir->boot, group) != NULL;
     enum status status = found ? STATUS_OK : file_exists(path, &found);
@@ -104,6 +102,26 @@ static bool may_have_data(const struct data_dir *dir, const struct topic_image *
         }
     }
     return found || status != STATUS_OK;
+}
+
+/* A removal starts in the journal. So a replica that an intact journal does not know was removed
+ * already, or has promised nothing. */
+bool dir_assign_has_replica(const struct replicas *replicas, const struct topic_image *topic,
+                            const struct partition_group *place)
+{
+    if (partition_group_has(place, replicas->shard->broker->node_id)) {
+        return true;
+    }
+    if (replicas->has_image) {
+        return false;
+    }
+    const struct shard_dir *dir = dir_assign_find(replicas, place->id);
+    if (dir->is_detached || boot_find(dir->data->boot, place->id) != NULL) {
+        return true;
+    }
+    const struct data_dir *data = dir->data;
+    bool is_lost = data->has_lost_journal || data->boot->all_damaged || data->boot->groups == NULL;
+    return is_lost && !log_dir_is_new(data->log_dir) && may_have_data(data, topic, place->id);
 }
 
 /* A preferred directory of any partition of the group wins, if it accepts new replicas. */
@@ -146,7 +164,7 @@ bool dir_assign_new(struct replicas *replicas, const struct image_changes *chang
             uint64_t id = topic->groups[k].id;
             if (broker_shard_of(broker, id) == replicas->shard &&
                 replicas_group(replicas, id) == NULL &&
-                superseded_or_assigned(replicas, &topic->groups[k])) {
+                dir_assign_has_replica(replicas, topic, &topic->groups[k])) {
                 is_durable = assign(replicas, topic, id) && is_durable;
             }
         }

@@ -10,8 +10,10 @@
 #include "broker/replica/admin.h"
 
 struct image_changes;
+struct partition_group;
 struct replicas;
 struct shard_dir;
+struct topic_image;
 
 /* The directory of a partition group. */
 struct shard_dir *dir_assign_find(const struct replicas *replicas, uint64_t group);
@@ -25,6 +27,11 @@ bool dir_assign_accepts(const struct replicas *replicas, const struct shard_dir 
 /* The directory for a new replica: the one with the most free space for each partition group. It
  * is cordoned or full only if all are. */
 struct shard_dir *dir_assign_choose(const struct replicas *replicas);
+
+/* Whether this node opens a replica of the partition group: the metadata assigns it one, or the
+ * node starts with one that is unassigned (reassignment/unassigned.h). */
+bool dir_assign_has_replica(const struct replicas *replicas, const struct topic_image *topic,
+                            const struct partition_group *place);
 
 /* Assigns the shard's new replicas in these changes. False: the table must be saved before they are
  * opened. */

@@ -5,7 +5,9 @@
 
 #include "base/memory.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/startup.h"
 #include "storage/dirs/journal_link.h"
+#include "storage/log_dir.h"
 
 enum { INTERVAL_MS = 1000 };
 
@@ -15,13 +17,18 @@ struct stamp_job {
     uint64_t sequence;
 };
 
-/* A full disk fails no directory; the next tick tries again. */
+/* A stamp is written to both devices. A full one fails nothing; the next tick tries again. */
 static enum status write_stamp(struct log_job *job)
 {
     const struct stamp_job *stamp = container_of(job, struct stamp_job, job);
     enum status status = journal_link_advance(stamp->dir->link, stamp->sequence);
     write_pacer_note_replace(&stamp->dir->pacer, stamp->dir->link->fastest_write_ns);
-    job->fatal = status != STATUS_NO_SPACE;
+    if (status != STATUS_OK && status != STATUS_NO_SPACE) {
+        job->fatal = log_dir_probe(stamp->dir->log_dir, 0) != STATUS_OK;
+        if (!job->fatal) {
+            journal_device_fail(stamp->dir, status);
+        }
+    }
     return status;
 }
 
@@ -42,7 +49,7 @@ void journal_stamps_tick(struct replicas *replicas, uint64_t now_ms)
         struct journal_stamps *stamps = &dir->data->stamps;
         struct journal_stats stats;
         if (dir->data->link == NULL || dir->journal == NULL || stamps->is_writing ||
-            now_ms < stamps->next_ms) {
+            now_ms < stamps->next_ms || data_dir_is_saving(dir->data)) {
             continue;
         }
         journal_read_stats(dir->journal, &stats);

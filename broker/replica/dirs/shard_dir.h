@@ -6,6 +6,7 @@
 #include "broker/data_dir.h"
 #include "broker/replica/bypass/run_queue.h"
 #include "broker/replica/caching/cache_queue.h"
+#include "broker/replica/dirs/journal_watch.h"
 #include "broker/replica/leadership/write_latency.h"
 #include "broker/replica/memory/usage.h"
 
@@ -24,9 +25,12 @@ struct shard_dir {
     uint64_t round_bytes; /* that the journal had written when all groups were last checkpointed */
     bool is_detached;     /* an offline secondary directory: its replicas are placeholders */
 
+    struct journal_watch watch;
+    uint64_t loss_check_ms; /* of lost_journal_tick; UINT64_MAX: its hold is released */
+
     struct memory_usage backlog; /* memory/backlog.h */
     int64_t excess_bytes;        /* of that: unwritten batches */
-    int catch_ups;               /* in progress */
+    struct list catch_ups;       /* struct group_backlog, of those in progress */
     struct memory_usage replay;  /* memory/replay_limit.h */
     int64_t covered_bytes;       /* of that: entries whose checkpoint is in flight */
 };

@@ -15,7 +15,7 @@
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
-#include "broker/replica/recovery/group_discard.h"
+#include "broker/replica/recovery/group_reopen.h"
 #include "io/file_whole.h"
 
 enum { COUNT_INTERVAL_MS = 1000 };
@@ -97,13 +97,18 @@ static enum status write_batches(const char *folder, const struct slice *payload
     return status;
 }
 
-/* On the log writer's thread. */
-static enum status prepare(struct log_job *job)
+bool aside_is_batch(uint8_t entry_kind, struct slice payload)
 {
-    struct aside *aside = container_of(job, struct aside, job);
-    struct slice *payloads = (void *)aside->payloads.data;
-    size_t count = aside->payloads.length / sizeof *payloads;
-    enum status status = make_folder(aside);
+    return entry_kind == RAFT_ENTRY_DATA &&
+           payload.length > GROUP_PAYLOAD_PREFIX + sizeof(int64_t) &&
+           (payload.data[0] == PAYLOAD_BATCH || payload.data[0] == PAYLOAD_GAP_BATCH);
+}
+
+enum status aside_write_batches(const char *folder, struct buffer *slices)
+{
+    struct slice *payloads = (void *)slices->data;
+    size_t count = slices->length / sizeof *payloads;
+    enum status status = STATUS_OK;
     if (count > 0) {
         qsort(payloads, count, sizeof *payloads, by_position);
     }
@@ -111,9 +116,17 @@ static enum status prepare(struct log_job *job)
         while (end < count && partition_of(payloads[end]) == partition_of(payloads[first])) {
             end++;
         }
-        status = write_batches(aside->path, payloads + first, end - first);
+        status = write_batches(folder, payloads + first, end - first);
     }
-    return status == STATUS_OK ? file_sync_directory(aside->path) : status;
+    return status == STATUS_OK ? file_sync_directory(folder) : status;
+}
+
+/* On the log writer's thread. */
+static enum status prepare(struct log_job *job)
+{
+    struct aside *aside = container_of(job, struct aside, job);
+    enum status status = make_folder(aside);
+    return status == STATUS_OK ? aside_write_batches(aside->path, &aside->payloads) : status;
 }
 
 static void prepared(struct log_job *job, enum status status)
@@ -127,7 +140,7 @@ static void prepared(struct log_job *job, enum status status)
     if (status == STATUS_OK && claims_must_wait(&group->claims, CLAIM_REPAIR)) {
         status = STATUS_BUSY;
     }
-    bool is_open = !group->closed && !replicas_journals_closed(group->shard->replicas);
+    bool is_open = !group_is_closed(group) && !replicas_journals_closed(group->shard->replicas);
     if (is_open && status != STATUS_OK) {
         aside->failed(group, status);
     } else if (is_open) {
@@ -136,7 +149,7 @@ static void prepared(struct log_job *job, enum status status)
                   "directory when its records are not needed.",
                   GROUP_LABEL(group), aside->path);
         atomic_fetch_add(&group->dir->data->diverged.copies, 1);
-        group_discard_to(group, aside->path);
+        group_reopen(group, (struct reopening){REOPEN_KEEP_NOTHING, .folder = aside->path});
     }
     buffer_free(&aside->payloads);
     free(aside);
@@ -151,7 +164,7 @@ static void flushed(void *context, enum status status, int64_t synced_offset)
     if (--aside->flushes > 0) {
         return;
     }
-    if (aside->status != STATUS_OK || aside->group->closed) {
+    if (aside->status != STATUS_OK || group_is_closed(aside->group)) {
         prepared(&aside->job, aside->status);
     } else {
         log_writer_submit(aside->group->dir->writer, aside->group->dir->logs, &aside->job);
@@ -170,9 +183,7 @@ void aside_start(struct group *group, void (*failed)(struct group *group, enum s
          index > group->applied_index && index > raft_start_index(group->raft); index--) {
         const struct raft_entry *entry = raft_entry_at(group->raft, index);
         const struct slice payload = entry->payload;
-        if (entry->kind == RAFT_ENTRY_DATA &&
-            payload.length > GROUP_PAYLOAD_PREFIX + sizeof(int64_t) &&
-            (payload.data[0] == PAYLOAD_BATCH || payload.data[0] == PAYLOAD_GAP_BATCH)) {
+        if (aside_is_batch(entry->kind, payload)) {
             block_ref(payload.block);
             buffer_append(&aside->payloads, &payload, sizeof payload);
         }
@@ -223,7 +234,7 @@ void aside_tick(struct shard *shard, uint64_t now_ms)
         const struct shard_dir *dir = &shard->replicas->dirs[i];
         struct diverged_copies *state = &dir->data->diverged;
         if ((!state->is_counted || atomic_load(&state->copies) > 0) && !state->is_counting &&
-            now_ms >= state->count_ms && dir->journal != NULL && shard->broker->in_cluster) {
+            now_ms >= state->count_ms && dir->journal != NULL) {
             struct count *count = memory_new(sizeof *count);
             *count = (struct count){{.run = run_count, .done = counted}, dir->data};
             state->is_counting = true;

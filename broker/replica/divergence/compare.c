@@ -381,7 +381,7 @@ struct peer_compare_response compare_respond(struct group *group, int32_t sender
     }
     bool leads =
         raft_role(group->raft) == RAFT_LEADER && raft_term(group->raft) == (uint64_t)request->term;
-    if (group->storage != STATUS_OK || (request->kind != COMPARE_RANGE && !leads)) {
+    if (!group_is_online(group) || (request->kind != COMPARE_RANGE && !leads)) {
         return (struct peer_compare_response){.error_code = KAFKA_NOT_LEADER_OR_FOLLOWER};
     }
     if (request->kind == COMPARE_CONFIRM) {

@@ -8,6 +8,24 @@
 #include "broker/replica/core/group.h"
 #include "io/clock.h"
 
+enum { MAX_LEAD_MS = 60 * 1000 };
+
+/* A leader that is far ahead of all reachable members takes the latest of their clocks. */
+static int64_t confirmed_ms(const struct group *group, int64_t own_ms)
+{
+    const struct broker *broker = group->shard->broker;
+    int64_t latest_ms = 0;
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        int32_t id = group->members.items[i].id;
+        const struct liveness_node *node = liveness_find(broker->liveness, id);
+        if (id != broker->node_id && node != NULL && peers_is_alive(broker, id)) {
+            int64_t wall_ms = atomic_load(&node->wall_ms);
+            latest_ms = wall_ms > latest_ms ? wall_ms : latest_ms;
+        }
+    }
+    return latest_ms > 0 && own_ms - latest_ms > MAX_LEAD_MS ? latest_ms : own_ms;
+}
+
 int64_t leader_clock_ms(const struct group *group)
 {
     int32_t leader = raft_leader(group->raft);
@@ -29,4 +47,10 @@ int64_t leader_clock_expiry_ms(const struct group *group)
     int64_t leader_ms = leader_clock_ms(group);
     int64_t own_ms = clock_wall_ms();
     return leader_ms < own_ms ? leader_ms : own_ms;
+}
+
+int64_t leader_clock_retention_ms(const struct group *group)
+{
+    return raft_role(group->raft) == RAFT_LEADER ? confirmed_ms(group, clock_wall_ms())
+                                                 : leader_clock_expiry_ms(group);
 }

@@ -1,5 +1,5 @@
-/* The time by which a replica expires data. A follower's clock alone must not delete records, since
- * that follower may be the next leader. */
+/* The time by which a replica expires data. One wrong clock must not delete records, so a second
+ * replica confirms it. */
 #ifndef OTTLA_BROKER_REPLICA_DIVERGENCE_LEADER_CLOCK_H
 #define OTTLA_BROKER_REPLICA_DIVERGENCE_LEADER_CLOCK_H
 
@@ -13,5 +13,9 @@ int64_t leader_clock_ms(const struct group *group);
 
 /* The earlier of that and the local clock. */
 int64_t leader_clock_expiry_ms(const struct group *group);
+
+/* The same, but a leader that is more than a minute ahead of every reachable member takes the
+ * latest of their clocks. The cleaner does not, because it measures from its own timestamps. */
+int64_t leader_clock_retention_ms(const struct group *group);
 
 #endif

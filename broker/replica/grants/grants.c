@@ -53,7 +53,7 @@ void grants_pass_epoch(struct group *group)
  * disk has since returned to an older state. */
 static bool can_lead_now(const struct group *group)
 {
-    return atomic_load(&group->shard->broker->serving) && group->storage == STATUS_OK &&
+    return atomic_load(&group->shard->broker->serving) && group_is_online(group) &&
            !claims_must_wait(&group->claims, CLAIM_CATCH_UP);
 }
 

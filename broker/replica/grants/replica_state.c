@@ -14,7 +14,7 @@ struct peer_survey_response_replica replica_state_of(const struct group *group)
     if (group == NULL || group->topic == NULL || !atomic_load(&group->shard->broker->serving)) {
         return (struct peer_survey_response_replica){KAFKA_REPLICA_NOT_AVAILABLE};
     }
-    if (group->storage != STATUS_OK || divergence_witness(group) >= 0) {
+    if (!group_is_online(group) || divergence_witness(group) >= 0) {
         return (struct peer_survey_response_replica){KAFKA_KAFKA_STORAGE_ERROR};
     }
     size_t count;

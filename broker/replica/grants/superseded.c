@@ -3,17 +3,8 @@
 
 #include "base/log.h"
 #include "broker/node.h"
-#include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/divergence/aside.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/startup.h"
-
-bool superseded_or_assigned(struct replicas *replicas, const struct partition_group *place)
-{
-    return partition_group_has(place, replicas->shard->broker->node_id) ||
-           (place->grant.unclean_term > 0 && !replicas->has_image &&
-            boot_find(dir_assign_find(replicas, place->id)->data->boot, place->id) != NULL);
-}
 
 static void failed(struct group *group, enum status status)
 {
@@ -26,7 +17,8 @@ static void failed(struct group *group, enum status status)
 /* Without a checkpoint, the Raft log is empty and the partition logs are not. */
 static bool may_have_records(const struct group *group)
 {
-    bool has_records = raft_last_index(group->raft) > 0 || group->storage == STATUS_CORRUPT;
+    bool has_records =
+        raft_last_index(group->raft) > 0 || group_is_offline_for(group, OFFLINE_CORRUPT);
     for (int32_t i = 0; i < group->partition_count && !has_records; i++) {
         const struct partition_log *log = group->partitions[i]->log;
         has_records = log != NULL && partition_log_end(log) > 0;
@@ -34,17 +26,14 @@ static bool may_have_records(const struct group *group)
     return has_records;
 }
 
-bool superseded_keep(struct group *group, struct topic_image *topic)
+bool superseded_keep(struct group *group)
 {
-    const struct raft_grant grant = topic_image_find_group(topic, group->id)->grant;
+    const struct raft_grant grant = grants_latest(group);
     bool has_entry = raft_log_unclean_term(group->raft, UINT64_MAX) >= grant.unclean_term;
     if (!may_have_records(group) || has_entry || group->dir->is_detached) {
         return false;
     }
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW});
-    if (topic != group->topic) {
-        group_update_topic(group, topic);
-    }
     if (grants_begin_leaving(group)) {
         aside_start(group, failed);
     }

@@ -5,15 +5,10 @@
 #ifndef OTTLA_BROKER_REPLICA_GRANTS_SUPERSEDED_H
 #define OTTLA_BROKER_REPLICA_GRANTS_SUPERSEDED_H
 
-#include "broker/metadata/topic_image.h"
 #include "broker/replica/core/shard_replicas.h"
 
-/* Whether this node opens a replica of the partition group: it is assigned one, or it starts with
- * one that may be superseded. */
-bool superseded_or_assigned(struct replicas *replicas, const struct partition_group *place);
-
-/* `topic` does not assign the replica to this node. True if its data must stay: the replica then
- * moves it aside, and opens again empty. */
-bool superseded_keep(struct group *group, struct topic_image *topic);
+/* The metadata does not assign the replica to this node. True if its data must stay: the replica
+ * then moves it aside, and opens again empty. */
+bool superseded_keep(struct group *group);
 
 #endif

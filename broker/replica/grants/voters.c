@@ -97,6 +97,20 @@ bool voters_adjust(struct group *group, const struct partition_group *place)
     return awaits_checkpoint(group, place) || demote(group) || promote(group, place);
 }
 
+bool voters_may_be_outdated(const struct group *group)
+{
+    size_t count;
+    const struct raft_member *members = raft_members(group->raft, &count);
+    for (size_t i = 0; i < count; i++) {
+        const struct cluster_broker *other =
+            cluster_image_find(group->shard->metadata->cluster, members[i].id);
+        if (other != NULL && other->id != raft_id(group->raft) && !other->is_fenced) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void voters_demote_stopping(struct replicas *replicas)
 {
     bool has_stopping = false;

@@ -18,4 +18,8 @@ bool voters_admit(const struct group *group, int32_t node);
 /* The brokers have changed: demotes the followers that are stopping. */
 void voters_demote_stopping(struct replicas *replicas);
 
+/* At the node's start: whether another member may be running. If this replica is the sole voter
+ * only by an old copy of its disk, that member has the newer log, and must get its turn first. */
+bool voters_may_be_outdated(const struct group *group);
+
 #endif

@@ -9,6 +9,7 @@
 #include "broker/replica/leadership/slow_disk.h"
 #include "broker/replica/space/full_disk.h"
 #include "io/clock.h"
+#include "messages/errors.h"
 
 enum { TICK_MS = 1000 };
 
@@ -76,4 +77,19 @@ bool leadership_may_return(const struct group *group, int32_t node)
     const struct liveness_node *peer = liveness_find(group->shard->broker->liveness, node);
     return leadership_is_eligible(group, node) &&
            !flap_guard_holds(guard_of(replicas, peer), unit_ms(replicas), clock_monotonic_ms());
+}
+
+/* The cluster image may be stale, so only Raft and the links choose the successor. */
+void leadership_give_up(struct group *group)
+{
+    size_t count;
+    const struct raft_member *members = raft_members(group->raft, &count);
+    for (size_t i = 0; i < count; i++) {
+        int32_t node = members[(group->id + i) % count].id;
+        const struct liveness_node *peer = liveness_find(group->shard->broker->liveness, node);
+        if (node != raft_id(group->raft) && peer != NULL && !atomic_load(&peer->is_disk_slow) &&
+            group_hand_to(group, node) == KAFKA_NONE) {
+            return;
+        }
+    }
 }

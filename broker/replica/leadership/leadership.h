@@ -29,4 +29,7 @@ bool leadership_is_eligible(const struct group *group, int32_t node);
 /* Whether it is eligible, and has been healthy for long enough (flap_guard.h). */
 bool leadership_may_return(const struct group *group, int32_t node);
 
+/* Transfers the leadership to a voter that has caught up and whose disk is not slow, if any. */
+void leadership_give_up(struct group *group);
+
 #endif

@@ -6,24 +6,8 @@
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/replica/core/shard_replicas.h"
-#include "messages/errors.h"
 
 enum { MAX_TICK_MS = 2 * SHARD_IDLE_MS, TRANSFER_INTERVAL_MS = 1000, ADVERTISED_MS = 3000 };
-
-/* The cluster image is stale, so only Raft and the links choose the successor. */
-static void transfer(struct group *group)
-{
-    size_t count;
-    const struct raft_member *members = raft_members(group->raft, &count);
-    for (size_t i = 0; i < count; i++) {
-        int32_t node = members[(group->id + i) % count].id;
-        const struct liveness_node *peer = liveness_find(group->shard->broker->liveness, node);
-        if (node != raft_id(group->raft) && peer != NULL && !atomic_load(&peer->is_disk_slow) &&
-            group_hand_to(group, node) == KAFKA_NONE) {
-            return;
-        }
-    }
-}
 
 static void transfer_all(struct replicas *replicas, uint64_t now_ms)
 {
@@ -33,7 +17,7 @@ static void transfer_all(struct replicas *replicas, uint64_t now_ms)
     }
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         if (group->leads) {
-            transfer(group);
+            leadership_give_up(group);
         }
     }
 }

@@ -10,13 +10,11 @@
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/leadership/leadership.h"
 #include "broker/replica/leadership/write_latency.h"
-#include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "messages/errors.h"
 
 enum {
     STALLED_MS = 1500,
-    DATA_STALLED_MS = 10 * 1000, /* a hard disk's sync of many logs takes seconds */
     SLOW_FACTOR = 4,
     VERDICT_MS = 10 * 1000, /* outlasts the samples, so that one fast second does not end it */
 };
@@ -107,12 +105,12 @@ static void relieve(struct replicas *replicas, const struct shard_dir *dir, uint
     }
 }
 
-/* A journal on another device goes on while the data disk hangs, until memory is full. */
+/* No journal write needs to be pending: only consumers may wait, or the journal may be on another
+ * device. */
 static void check_data_stall(struct replicas *replicas, const struct shard_dir *dir,
                              uint64_t now_ms)
 {
-    if (dir->data->link == NULL || atomic_load(&dir->data->stalled_ms) < DATA_STALLED_MS ||
-        !(log_shard_is_behind(dir->logs) || replay_limit_is_reached(dir))) {
+    if (!data_dir_is_stuck(dir->data)) {
         return;
     }
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
@@ -122,13 +120,11 @@ static void check_data_stall(struct replicas *replicas, const struct shard_dir *
         advertise_slow(group, now_ms);
         if (group->leads && replicas_may_log(replicas, REPLICAS_LOG_STALL)) {
             log_warn("replica",
-                     "Producers wait for %s, which makes no progress; transferring its "
-                     "leaderships. Check the disk.",
+                     "%s makes no progress; transferring its leaderships. Check the disk.",
                      dir->data->path);
         }
         if (group->leads) {
-            group_step(group,
-                       &(struct raft_event){.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE});
+            leadership_give_up(group);
         }
     }
 }

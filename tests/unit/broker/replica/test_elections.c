@@ -34,6 +34,7 @@ static struct world *world_new(void)
         world->benches[i] = bench_new(3);
         struct group *group = &world->benches[i]->group;
         group->id = i;
+        group_set_online(group);
         group->topic = &world->topic;
         group->shard = &world->benches[0]->shard;
         list_init(&group->installs);
