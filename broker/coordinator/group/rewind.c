@@ -1,15 +1,71 @@
-/* PeerRewind: finds the groups that are beyond the end of a log. It changes nothing; the caller
- * moves each with a SeekGroup. The request is a pointer to a struct rewind. */
-#include "broker/coordinator/common/rewind.h"
+/* A pass begins when the batches before it have ended, so that it sees their offsets. It is
+ * repeated until it finds nothing, which also covers a batch that has failed. */
+#include "broker/coordinator/group/rewind.h"
 
+#include <inttypes.h>
+
+#include "base/log.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/group.h"
+#include "broker/coordinator/group/seek.h"
+#include "messages/rewind.h"
 
-static bool is_beyond(const struct peer_rewind_request_tail *tail,
-                      const struct coordinator_offset *offset)
+enum { OFFSETS_PER_STEP = 4096, GROUPS_PER_STEP = 64, STEP_MS = 1, POLL_MS = 10, REPEAT_MS = 50 };
+
+enum finding { FINDING_NONE, FINDING_UNAWARE, FINDING_LOST };
+
+/* sarama commits the epoch 0 without tracking any. */
+static bool has_epoch(const struct coordinator_offset *offset)
 {
-    return tail != NULL && offset->offset > tail->end_offset &&
-           (offset->leader_epoch < tail->first_epoch || offset->leader_epoch > tail->last_epoch);
+    return offset->leader_epoch > 0;
+}
+
+static struct coordinator_offset cut(const struct coordinator *coordinator, struct view topic,
+                                     int32_t partition, struct coordinator_offset offset,
+                                     int32_t valid_epoch)
+{
+    const struct coordinator_host *host = &coordinator->host;
+    if (host->lost_tail == NULL) {
+        return offset;
+    }
+    const struct lost_tail tail = host->lost_tail(host->owner, topic, partition, valid_epoch);
+    if (offset.offset > tail.end_offset) {
+        offset.offset = tail.end_offset;
+        offset.leader_epoch = -1;
+    }
+    if (tail.epoch > offset.lost_tail_epoch) {
+        offset.lost_tail_epoch = tail.epoch;
+    }
+    return offset;
+}
+
+struct coordinator_offset rewind_check(const struct coordinator *coordinator, struct view topic,
+                                       int32_t partition, struct coordinator_offset offset)
+{
+    bool is_read_later = offset.leader_epoch > offset.lost_tail_epoch;
+    return cut(coordinator, topic, partition, offset,
+               is_read_later ? offset.leader_epoch : offset.lost_tail_epoch);
+}
+
+/* An earlier coordinator may have known a later tail than this one does yet. */
+void rewind_check_commit(const struct coordinator *coordinator, struct view group,
+                         struct view topic, int32_t partition, struct coordinator_offset *offset)
+{
+    struct coordinator_offset stored;
+    int64_t wanted = offset->offset;
+    if (offset_store_find(offset_store_group(&coordinator->store, group), topic, partition,
+                          &stored) &&
+        uuid_equal(stored.topic_id, offset->topic_id)) {
+        offset->lost_tail_epoch = stored.lost_tail_epoch;
+    }
+    *offset = cut(coordinator, topic, partition, *offset,
+                  has_epoch(offset) ? offset->leader_epoch : INT32_MAX);
+    if (offset->offset < wanted && log_event_admit(LOG_EVENT_REBALANCE)) {
+        log_warn("rewind",
+                 "Consumer group %.*s has committed offset %" PRId64 " of a lost tail of %.*s-%d; "
+                 "storing %" PRId64 " instead.",
+                 VIEW_PRINT(group), wanted, VIEW_PRINT(topic), partition, offset->offset);
+    }
 }
 
 static bool has_members(const struct coordinator *coordinator, struct view id)
@@ -19,49 +75,166 @@ static bool has_members(const struct coordinator *coordinator, struct view id)
     return modern != NULL ? modern->members != NULL : classic != NULL && classic->member_count > 0;
 }
 
-/* A member may have read further than it has committed. If it tracks leader epochs it finds the
- * truncation itself. sarama commits the epoch 0 without tracking any. */
-static void search_group(const struct coordinator *coordinator, const struct stored_group *group,
-                         struct rewind *rewind)
+/* A member may have read further than it has committed. If it tracks leader epochs, it finds the
+ * truncation itself; else it is unaware of it. */
+static enum finding examine(const struct coordinator *coordinator, struct view group,
+                            const struct stored_topic *topic, size_t index,
+                            struct coordinator_offset *checked)
 {
-    const struct peer_rewind_request_tail *unaware = NULL;
-    int32_t before = rewind->response.moves_count;
-    for (const struct stored_topic *topic = group->topics; topic != NULL; topic = topic->hh.next) {
+    const struct coordinator_offset stored = offset_store_value(topic, index);
+    *checked = rewind_check(coordinator, topic->name, topic->offsets[index].partition, stored);
+    if (checked->offset < stored.offset) {
+        return FINDING_LOST;
+    }
+    bool is_unaware = coordinator->rewind.is_first_pass && !has_epoch(checked) &&
+                      checked->lost_tail_epoch > stored.lost_tail_epoch &&
+                      has_members(coordinator, group);
+    return is_unaware ? FINDING_UNAWARE : FINDING_NONE;
+}
+
+bool rewind_is_due(const struct coordinator *coordinator, struct view id)
+{
+    if (coordinator->rewind.phase == REWIND_IDLE) {
+        return false;
+    }
+    const struct stored_group *group = offset_store_group(&coordinator->store, id);
+    const struct stored_topic *topic = group != NULL ? group->topics : NULL;
+    for (; topic != NULL; topic = topic->hh.next) {
         for (size_t i = 0; i < topic->count; i++) {
-            const struct stored_offset *offset = &topic->offsets[i];
-            const struct peer_rewind_request_tail *tail =
-                rewind_find(rewind, topic->name, (struct uuid){0}, offset->partition);
-            if (is_beyond(tail, &offset->value)) {
-                rewind_add(rewind, group->id, tail, offset->value.offset);
-            } else if (tail != NULL && tail->restarts_members && offset->value.leader_epoch <= 0) {
-                unaware = tail;
+            struct coordinator_offset checked;
+            if (examine(coordinator, id, topic, i, &checked) != FINDING_NONE) {
+                return true;
             }
         }
     }
-    if (unaware != NULL && rewind->response.moves_count == before &&
-        has_members(coordinator, group->id)) {
-        rewind_add(rewind, group->id, unaware, -1);
-    }
+    return false;
 }
 
-/* Such an offset can be moved only when its transaction has committed. */
+/* A rewrite would replace an offset that is newer, and not visible yet. */
+static bool may_rewrite(const struct coordinator *coordinator, struct view group, struct view topic,
+                        int32_t partition)
+{
+    return !coordinator_has_open_batch(coordinator, group) &&
+           !offset_store_is_open(&coordinator->store, group, topic, partition);
+}
+
+static bool has_room(const struct coordinator_host *host, const struct batch *batch)
+{
+    size_t max_bytes = host->max_batch_bytes != NULL ? host->max_batch_bytes(host->owner)
+                                                     : COORDINATOR_BATCH_MOST_BYTES;
+    return batch->bytes.length + batch->count * COORDINATOR_RECORD_OVERHEAD_BYTES < max_bytes / 2;
+}
+
+/* Returns the work done, in offsets. */
+static size_t rewind_group(struct coordinator *coordinator, const struct stored_group *group)
+{
+    const struct coordinator_host *host = &coordinator->host;
+    struct batch *batch = NULL;
+    struct offset_move removal = {0};
+    bool is_moved = false;
+    size_t count = 1;
+    for (const struct stored_topic *topic = group->topics; topic != NULL; topic = topic->hh.next) {
+        count += topic->count;
+        for (size_t i = 0; i < topic->count && (batch == NULL || has_room(host, batch)); i++) {
+            struct coordinator_offset checked;
+            enum finding finding = examine(coordinator, group->id, topic, i, &checked);
+            if (finding == FINDING_NONE) {
+                continue;
+            }
+            const struct offset_move move = {group->id, topic->name, topic->offsets[i].partition,
+                                             topic->offsets[i].offset, checked.offset};
+            batch = batch != NULL ? batch : coordinator_batch_new(BATCH_OFFSETS, group->id);
+            if (finding == FINDING_LOST) {
+                is_moved = true;
+                host->rewound(host->owner, &move);
+            } else {
+                removal = (struct offset_move){move.group, move.topic, move.partition, -1};
+            }
+            if (finding == FINDING_LOST ||
+                may_rewrite(coordinator, move.group, move.topic, move.partition)) {
+                coordinator_batch_put_offset(batch, move.group, move.topic, move.partition,
+                                             &checked);
+            }
+        }
+    }
+    if (batch == NULL) {
+        return count;
+    }
+    coordinator->rewind.needs_repeat = true;
+    if (seek_remove_members(coordinator, batch) && !is_moved) {
+        host->rewound(host->owner, &removal);
+    }
+    return count + OFFSETS_PER_STEP / GROUPS_PER_STEP;
+}
+
 static void search_open(void *context, const struct coordinator_key *key,
                         const struct coordinator_offset *offset)
 {
-    struct rewind *rewind = context;
-    if (is_beyond(rewind_find(rewind, key->topic, (struct uuid){0}, key->partition), offset)) {
-        rewind->response.has_more = true;
+    struct coordinator *coordinator = context;
+    if (rewind_check(coordinator, key->topic, key->partition, *offset).offset < offset->offset) {
+        coordinator->rewind.awaits_marker = true;
+    }
+}
+
+static void continue_in(struct coordinator *coordinator, enum rewind_phase phase, int64_t wait_ms)
+{
+    coordinator->rewind.phase = phase;
+    coordinator_timer_start(&coordinator->timers, &coordinator->rewind.timer, TIMER_REWIND,
+                            coordinator->now_ms + wait_ms);
+}
+
+/* A marker must not delay a pass for ever, so a running one is only repeated. */
+void rewind_start(struct coordinator *coordinator, bool has_new_tail)
+{
+    struct rewind *rewind = &coordinator->rewind;
+    rewind->is_first_pass = rewind->is_first_pass || has_new_tail;
+    if (has_new_tail || rewind->phase == REWIND_IDLE) {
+        continue_in(coordinator, REWIND_DUE, 0);
+    } else {
+        rewind->needs_repeat = true;
+    }
+}
+
+void rewind_step(struct coordinator *coordinator)
+{
+    struct rewind *rewind = &coordinator->rewind;
+    struct offset_store *store = &coordinator->store;
+    struct list_link *oldest = list_first(&coordinator->batches);
+    if (rewind->phase == REWIND_DUE) {
+        rewind->last_batch_id = coordinator->batch_id;
+    }
+    if (rewind->phase != REWIND_RUNS) {
+        if (oldest != NULL &&
+            container_of(oldest, struct batch, link)->id <= rewind->last_batch_id) {
+            continue_in(coordinator, REWIND_AWAITS_BATCHES, POLL_MS);
+            return;
+        }
+        store->next_rewound = store->groups;
+        rewind->needs_repeat = false;
+        rewind->awaits_marker = false;
+        offset_store_each_open_offset(store, search_open, coordinator);
+    }
+    for (size_t work = 0; store->next_rewound != NULL && work < OFFSETS_PER_STEP;) {
+        const struct stored_group *group = store->next_rewound;
+        store->next_rewound = group->hh.next;
+        work += rewind_group(coordinator, group);
+    }
+    if (store->next_rewound != NULL) {
+        continue_in(coordinator, REWIND_RUNS, STEP_MS);
+        return;
+    }
+    rewind->is_first_pass = false;
+    rewind->phase = REWIND_IDLE;
+    if (rewind->needs_repeat) {
+        continue_in(coordinator, REWIND_DUE, REPEAT_MS);
     }
 }
 
 void coordinator_handle_rewind(const struct request_context *request, const void *message)
 {
-    struct coordinator *coordinator = request->coordinator;
-    struct rewind *rewind = *(struct rewind *const *)message;
-    for (const struct stored_group *group = coordinator->store.groups; group != NULL;
-         group = group->hh.next) {
-        search_group(coordinator, group, rewind);
-    }
-    offset_store_each_open_offset(&coordinator->store, search_open, rewind);
-    coordinator_answer(coordinator, request->context->token, request->api, &rewind->response);
+    const struct rewind *rewind = &request->coordinator->rewind;
+    const struct peer_rewind_response response = {.has_more = rewind->phase != REWIND_IDLE ||
+                                                              rewind->awaits_marker};
+    (void)message;
+    coordinator_answer(request->coordinator, request->context->token, request->api, &response);
 }

@@ -14,6 +14,7 @@
 
 #define FENCE_PREFIX "seek-fence-ms:"
 #define REASON "an administrator moved its offsets"
+#define REWIND_REASON "a log may have lost its tail"
 #define STREAMS_PROTOCOL "stream"
 
 enum {
@@ -77,18 +78,19 @@ static bool put_topic(const struct request_context *request,
     batch->origin = topic.origin.data != NULL ? topic.origin : batch->origin;
     for (int32_t i = 0; i < wanted->partitions_count; i++) {
         int32_t index = wanted->partitions[i].partition_index;
-        const struct coordinator_offset offset = {.offset = wanted->partitions[i].offset,
-                                                  .commit_timestamp_ms = coordinator->now_ms,
-                                                  .expire_timestamp_ms = -1,
-                                                  .leader_epoch = -1,
-                                                  .topic_id = topic.id,
-                                                  .metadata = VIEW_EMPTY};
+        struct coordinator_offset offset = {.offset = wanted->partitions[i].offset,
+                                            .commit_timestamp_ms = coordinator->now_ms,
+                                            .expire_timestamp_ms = -1,
+                                            .leader_epoch = -1,
+                                            .topic_id = topic.id,
+                                            .metadata = VIEW_EMPTY};
         if (index < 0 || index >= topic.partition_count) {
             return reject(response, KAFKA_UNKNOWN_TOPIC_OR_PARTITION, NULL);
         }
         if (offset.offset < 0) {
             return reject(response, KAFKA_INVALID_REQUEST, "An offset is negative.");
         }
+        rewind_check_commit(coordinator, batch->group, topic.name, index, &offset);
         coordinator_batch_put_offset(batch, batch->group, topic.name, index, &offset);
     }
     return true;
@@ -114,7 +116,7 @@ static struct batch *prepare(const struct request_context *request,
     for (int32_t t = 0; t < seek->topics_count && is_valid; t++) {
         is_valid = put_topic(request, &seek->topics[t], batch, response);
     }
-    if (is_valid && batch->count == 0 && !request->context->is_rewind) {
+    if (is_valid && batch->count == 0) {
         is_valid = reject(response, KAFKA_INVALID_REQUEST, "The request has no offsets.");
     }
     if (!is_valid) {
@@ -147,7 +149,8 @@ static void set_fence(struct consumer_group *group, int32_t duration_ms)
         (struct last_seek){group->generation, duration_ms, group->state_timestamp_ms};
 }
 
-static void empty_group(struct coordinator *coordinator, struct consumer_group *group)
+static void empty_group(struct coordinator *coordinator, struct consumer_group *group,
+                        const char *reason)
 {
     int32_t fence_ms = group->seek_fence_ms; /* members of an earlier seek may still be out */
     coordinator_stop_sync(coordinator, group);
@@ -165,7 +168,7 @@ static void empty_group(struct coordinator *coordinator, struct consumer_group *
     }
     consumer_group_next_generation(group, coordinator->now_ms);
     set_fence(group, fence_ms);
-    last_rebalance_set(&group->last_rebalance, coordinator->now_ms, VIEW_NULL, REASON);
+    last_rebalance_set(&group->last_rebalance, coordinator->now_ms, VIEW_NULL, reason);
 }
 
 static void put_group(struct batch *batch, const struct consumer_group *group)
@@ -205,7 +208,7 @@ void coordinator_handle_seek(const struct request_context *request, const void *
         reject(&rejection, KAFKA_UNKNOWN_SERVER_ERROR, NULL);
     } else if (group == NULL) {
         reject(&rejection, KAFKA_GROUP_ID_NOT_FOUND, NULL);
-    } else if (!has_only_consumers(group) && !request->context->is_rewind) {
+    } else if (!has_only_consumers(group)) {
         reject_type(&rejection);
     } else {
         batch = prepare(request, seek, group->protocol_type.length, &rejection);
@@ -214,7 +217,7 @@ void coordinator_handle_seek(const struct request_context *request, const void *
         coordinator_answer(coordinator, request->context->token, request->api, &rejection);
         return;
     }
-    empty_group(coordinator, group);
+    empty_group(coordinator, group, REASON);
     put_group(batch, group);
     coordinator_answer_with(request, coordinator_emit(coordinator, batch), response);
 }
@@ -235,11 +238,28 @@ static size_t removal_bytes(const struct modern_group *group)
     return bytes;
 }
 
+/* Takes the batch. */
+static void empty_modern_group(struct modern_group *group, struct batch *offsets,
+                               const char *reason)
+{
+    const struct coordinator_record *records =
+        offsets->count > 0 ? coordinator_batch_views(offsets) : NULL;
+    for (size_t i = 0; i < offsets->count; i++) {
+        record_map_put(&group->pending, records[i].key, records[i].value);
+    }
+    coordinator_batch_free(offsets);
+    while (group->members != NULL) {
+        modern_remove(group->members);
+    }
+    modern_members_left(group, reason, VIEW_NULL);
+    modern_set_assignment_epoch(group, group->epoch, modern_now(group));
+}
+
 void seek_modern_group(struct modern_call *call, struct modern_group *group)
 {
     const struct request_context request = {call->all->coordinator, &call->context, call->api};
     struct batch *offsets = NULL;
-    if (group->type != &consumer_group_type && (group->share != NULL || !call->context.is_rewind)) {
+    if (group->type != &consumer_group_type) {
         reject_type(call->response);
     } else {
         offsets = prepare(&request, call->request, removal_bytes(group), call->response);
@@ -248,20 +268,30 @@ void seek_modern_group(struct modern_call *call, struct modern_group *group)
         modern_respond(call, NULL);
         return;
     }
-    const struct coordinator_record *records =
-        offsets->count > 0 ? coordinator_batch_views(offsets) : NULL;
-    bool needs_fence = group->members != NULL || !call->context.is_rewind;
-    for (size_t i = 0; i < offsets->count; i++) {
-        record_map_put(&group->pending, records[i].key, records[i].value);
-    }
     call->origin = offsets->origin;
-    coordinator_batch_free(offsets);
-    while (group->members != NULL) {
-        modern_remove(group->members);
-    }
-    modern_members_left(group, REASON, VIEW_NULL);
-    modern_set_assignment_epoch(group, group->epoch, needs_fence ? modern_now(group) : 0);
+    empty_modern_group(group, offsets, REASON);
     modern_respond(call, group);
+}
+
+bool seek_remove_members(struct coordinator *coordinator, struct batch *offsets)
+{
+    struct modern_group *modern = modern_find(coordinator->modern, offsets->group);
+    struct consumer_group *classic = coordinator_group(coordinator, offsets->group);
+    if (modern != NULL && (modern->has_failed || modern->is_ending)) {
+        coordinator_batch_free(offsets);
+        return false;
+    }
+    if (modern != NULL && modern->members != NULL) {
+        empty_modern_group(modern, offsets, REWIND_REASON);
+        return true;
+    }
+    if (modern == NULL && classic != NULL && classic->member_count > 0) {
+        offsets->kind = BATCH_EMPTY_GROUP;
+        empty_group(coordinator, classic, REWIND_REASON);
+        put_group(offsets, classic);
+    }
+    coordinator_emit(coordinator, offsets);
+    return true;
 }
 
 struct view seek_modern_origin(const struct coordinator *coordinator, struct view group_id)

@@ -17,6 +17,10 @@ struct modern_group;
 void coordinator_handle_seek(const struct request_context *request, const void *message);
 void seek_modern_group(struct modern_call *call, struct modern_group *group);
 
+/* The seek after a lost tail, for a group of any type. It takes the batch, which may be empty if
+ * the group has members. False: the group cannot be changed now. */
+bool seek_remove_members(struct coordinator *coordinator, struct batch *offsets);
+
 /* The client of the seek that waits for the group's batch (struct coordinator_topic), or null. */
 struct view seek_modern_origin(const struct coordinator *coordinator, struct view group_id);
 

@@ -7,7 +7,7 @@
 #include <uthash.h>
 
 #include "base/memory.h"
-#include "broker/coordinator/common/rewind.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "protocol/records.h"
 
@@ -17,7 +17,8 @@ struct entry {
     struct uuid topic_id;
     int32_t partition;
     struct share_snapshot_value value;
-    bool is_deleted; /* until its tombstone is appended */
+    size_t batch_bytes; /* as counted */
+    bool is_deleted;    /* until its tombstone is appended */
     struct list_link dirty;
 };
 
@@ -25,6 +26,7 @@ struct share_coordinator {
     struct share_host host;
     struct entry *entries;
     struct entry *next_sampled;
+    struct entry *next_rewound;
     struct list dirty;     /* entries with a change that is not appended */
     struct list unflushed; /* operations that wait for the next flush */
     struct list waiting;   /* operations that wait for a commit, in order */
@@ -35,7 +37,7 @@ struct share_coordinator {
 
 struct share_coordinator *share_coordinator_new(const struct share_host *host)
 {
-    struct share_coordinator *coordinator = memory_new_zero(1, sizeof *coordinator);
+    struct share_coordinator *coordinator = state_new(1, sizeof *coordinator);
     coordinator->host = *host;
     list_init(&coordinator->dirty);
     list_init(&coordinator->unflushed);
@@ -54,7 +56,7 @@ static struct entry *add(struct share_coordinator *coordinator, struct view key,
                          struct uuid topic_id, int32_t partition)
 {
     assert(find(coordinator, key) == NULL);
-    struct entry *entry = memory_new_zero(1, sizeof *entry);
+    struct entry *entry = state_new(1, sizeof *entry);
     entry->key = coordinator_text_copy(key);
     entry->topic_id = topic_id;
     entry->partition = partition;
@@ -70,10 +72,14 @@ static void drop(struct share_coordinator *coordinator, struct entry *entry)
     if (coordinator->next_sampled == entry) {
         coordinator->next_sampled = entry->hh.next;
     }
+    if (coordinator->next_rewound == entry) {
+        coordinator->next_rewound = entry->hh.next;
+    }
     HASH_DEL(coordinator->entries, entry);
     coordinator_text_free(&entry->key);
     memory_free(entry->value.state_batches);
-    free(entry);
+    state_recount(STATE_GROUPS, &entry->batch_bytes, 0);
+    state_free(entry);
 }
 
 void share_coordinator_free(struct share_coordinator *coordinator)
@@ -91,7 +97,13 @@ void share_coordinator_free(struct share_coordinator *coordinator)
         drop(coordinator, entry);
     }
     buffer_free(&coordinator->scratch);
-    free(coordinator);
+    state_free(coordinator);
+}
+
+static void count_batches(struct entry *entry)
+{
+    state_recount(STATE_GROUPS, &entry->batch_bytes,
+                  (size_t)entry->value.state_batches_count * sizeof *entry->value.state_batches);
 }
 
 void share_coordinator_replay(struct share_coordinator *coordinator, struct view key,
@@ -110,11 +122,13 @@ void share_coordinator_replay(struct share_coordinator *coordinator, struct view
         entry = entry != NULL ? entry : add(coordinator, key, fields.topic_id, fields.partition);
         memory_free(entry->value.state_batches);
         entry->value = state;
+        count_batches(entry);
     }
 }
 
 static void mark_dirty(struct share_coordinator *coordinator, struct entry *entry)
 {
+    count_batches(entry);
     if (!list_contains(&entry->dirty)) {
         list_push_back(&coordinator->dirty, &entry->dirty);
     }
@@ -152,7 +166,8 @@ static void check(const struct share_coordinator *coordinator, const struct entr
         fail(operation, KAFKA_INVALID_REQUEST, "The state epoch is negative.");
     } else if (is_from_leader && value == NULL) {
         fail(operation, KAFKA_INVALID_REQUEST, "The share partition is not initialized.");
-    } else if (is_from_leader && operation->leader_epoch < value->leader_epoch) {
+    } else if (is_from_leader && (operation->leader_epoch < value->leader_epoch ||
+                                  operation->leader_epoch < value->lost_tail_epoch)) {
         fail(operation, KAFKA_FENCED_LEADER_EPOCH, "A newer leader has read the state.");
     } else if ((has_epoch && value != NULL && operation->state_epoch < value->state_epoch) ||
                (writes && operation->is_strict &&
@@ -217,6 +232,77 @@ static void read_state(const struct entry *entry, struct share_operation *operat
     }
 }
 
+/* Drops the state from `end` on. Leader epoch 0 fences a share partition that has loaded it. */
+static void truncate_state(struct share_snapshot_value *value, int64_t end)
+{
+    int32_t kept = 0;
+    int64_t complete = 0;
+    for (; kept < value->state_batches_count && value->state_batches[kept].first_offset < end;
+         kept++) {
+        struct SHARE_STATE_BATCH *batch = &value->state_batches[kept];
+        batch->last_offset = batch->last_offset < end ? batch->last_offset : end - 1;
+        if (batch->delivery_state == SHARE_ACKNOWLEDGED ||
+            batch->delivery_state == SHARE_ARCHIVED) {
+            complete += batch->last_offset - batch->first_offset + 1;
+        }
+    }
+    value->state_batches_count = kept;
+    value->start_offset = value->start_offset < end ? value->start_offset : end;
+    value->delivery_complete_count = complete < INT32_MAX ? (int32_t)complete : INT32_MAX;
+    value->leader_epoch = 0;
+}
+
+static struct lost_tail lost_tail_of(const struct share_coordinator *coordinator,
+                                     const struct entry *entry)
+{
+    const struct share_host *host = &coordinator->host;
+    if (host->lost_tail == NULL) {
+        return (struct lost_tail){0, INT64_MAX};
+    }
+    return host->lost_tail(host->owner, entry->topic_id, entry->partition,
+                           entry->value.lost_tail_epoch);
+}
+
+/* The state carries the latest lost tail that it was checked against, so it is moved once. */
+static void check_lost_tails(struct share_coordinator *coordinator, struct entry *entry,
+                             int64_t now_ms)
+{
+    struct share_snapshot_value *value = &entry->value;
+    const struct lost_tail tail = lost_tail_of(coordinator, entry);
+    if (entry->is_deleted || tail.epoch <= value->lost_tail_epoch) {
+        return;
+    }
+    int32_t count = value->state_batches_count;
+    int64_t end = count > 0 ? value->state_batches[count - 1].last_offset + 1 : -1;
+    end = end > value->start_offset ? end : value->start_offset;
+    struct share_snapshot_key key;
+    if (end > tail.end_offset && share_key_read(entry->key, &key)) {
+        truncate_state(value, tail.end_offset);
+        coordinator->host.rewound(coordinator->host.owner, &key, end, tail.end_offset);
+    }
+    value->lost_tail_epoch = tail.epoch;
+    stamp(coordinator, entry, now_ms);
+}
+
+void share_coordinator_tails_changed(struct share_coordinator *coordinator)
+{
+    coordinator->next_rewound = coordinator->entries;
+}
+
+bool share_coordinator_is_rewinding(const struct share_coordinator *coordinator)
+{
+    return coordinator->next_rewound != NULL;
+}
+
+void share_coordinator_rewind(struct share_coordinator *coordinator, int64_t now_ms)
+{
+    enum { STATES_PER_STEP = 1024 };
+    for (int i = 0; i < STATES_PER_STEP && coordinator->next_rewound != NULL; i++) {
+        check_lost_tails(coordinator, coordinator->next_rewound, now_ms);
+        coordinator->next_rewound = coordinator->next_rewound->hh.next;
+    }
+}
+
 static void run(struct share_coordinator *coordinator, struct share_operation *operation,
                 int64_t now_ms)
 {
@@ -226,6 +312,9 @@ static void run(struct share_coordinator *coordinator, struct share_operation *o
     struct view key = buffer_view(&coordinator->scratch);
     struct entry *known = find(coordinator, key);
     struct entry *entry = known != NULL && !known->is_deleted ? known : NULL;
+    if (entry != NULL) {
+        check_lost_tails(coordinator, entry, now_ms);
+    }
     check(coordinator, entry, operation);
     if (operation->error != KAFKA_NONE) {
         return;
@@ -234,6 +323,7 @@ static void run(struct share_coordinator *coordinator, struct share_operation *o
         entry = known != NULL ? known
                               : add(coordinator, key, operation->topic_id, operation->partition);
         initialize(entry, operation);
+        entry->value.lost_tail_epoch = lost_tail_of(coordinator, entry).epoch;
         stamp(coordinator, entry, now_ms);
     } else if (operation->api == API_READ_SHARE_GROUP_STATE_SUMMARY) {
         read_state(entry, operation);
@@ -256,51 +346,12 @@ static void run(struct share_coordinator *coordinator, struct share_operation *o
     }
 }
 
-/* Drops the state from `end` on. Leader epoch 0 fences a share partition that has loaded it. */
-static void truncate_state(struct share_snapshot_value *value, int64_t end)
-{
-    int32_t kept = 0;
-    int64_t complete = 0;
-    for (; kept < value->state_batches_count && value->state_batches[kept].first_offset < end;
-         kept++) {
-        struct SHARE_STATE_BATCH *batch = &value->state_batches[kept];
-        batch->last_offset = batch->last_offset < end ? batch->last_offset : end - 1;
-        if (batch->delivery_state == SHARE_ACKNOWLEDGED ||
-            batch->delivery_state == SHARE_ARCHIVED) {
-            complete += batch->last_offset - batch->first_offset + 1;
-        }
-    }
-    value->state_batches_count = kept;
-    value->start_offset = value->start_offset < end ? value->start_offset : end;
-    value->delivery_complete_count = complete < INT32_MAX ? (int32_t)complete : INT32_MAX;
-    value->leader_epoch = 0;
-}
-
-static void run_rewind(struct share_coordinator *coordinator, struct rewind *rewind, int64_t now_ms)
-{
-    for (struct entry *entry = coordinator->entries; entry != NULL; entry = entry->hh.next) {
-        struct share_snapshot_value *value = &entry->value;
-        const struct peer_rewind_request_tail *tail =
-            rewind_find(rewind, VIEW_NULL, entry->topic_id, entry->partition);
-        int32_t count = value->state_batches_count;
-        int64_t end = count > 0 ? value->state_batches[count - 1].last_offset : -1;
-        end = end < INT64_MAX ? end + 1 : end;
-        end = end > value->start_offset ? end : value->start_offset;
-        struct share_snapshot_key key;
-        if (tail != NULL && !entry->is_deleted && end > tail->end_offset &&
-            share_key_read(entry->key, &key) && rewind_add(rewind, key.group_id, tail, end)) {
-            truncate_state(value, tail->end_offset);
-            stamp(coordinator, entry, now_ms);
-        }
-    }
-}
-
 void share_coordinator_request(struct share_coordinator *coordinator,
                                struct share_operation *operation, int64_t now_ms)
 {
     assert(operation->error == KAFKA_NONE);
     if (operation->api == API_PEER_REWIND) {
-        run_rewind(coordinator, operation->rewind, now_ms);
+        operation->has_more = share_coordinator_is_rewinding(coordinator);
     } else {
         assert(operation->group.data != NULL);
         run(coordinator, operation, now_ms);

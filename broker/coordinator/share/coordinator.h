@@ -9,10 +9,10 @@
 #include "base/list.h"
 #include "broker/coordinator/common/exchange.h"
 #include "broker/coordinator/share/state.h"
+#include "broker/metadata/lost_tails.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
-struct rewind;
 struct share_coordinator;
 
 /* One partition of a request of the APIs 83 to 87. The result replaces the request's values. */
@@ -30,8 +30,8 @@ struct share_operation {
     /* A write needs exactly the stored epochs. That also fences a leader that read the state before
      * it was deleted and initialized again with the same state epoch. */
     bool is_strict;
-    struct arena *arena;   /* for the batches of a result */
-    struct rewind *rewind; /* PeerRewind, which uses no other field; it gets the moves */
+    struct arena *arena; /* for the batches of a result */
+    bool has_more;       /* the result of PeerRewind, which uses no other field */
 
     int16_t error;
     struct view message;
@@ -49,6 +49,11 @@ struct share_host {
     size_t (*max_batch_bytes)(void *owner);
     void (*respond)(void *owner, struct share_operation *operation);
     bool (*has_partition)(void *owner, struct uuid topic_id, int32_t partition);
+    /* As lost_tails_find. Null: no log loses its tail. */
+    struct lost_tail (*lost_tail)(void *owner, struct uuid topic_id, int32_t partition,
+                                  int32_t valid_epoch);
+    /* A lost tail has moved a share partition back. */
+    void (*rewound)(void *owner, const struct share_snapshot_key *key, int64_t from, int64_t to);
 };
 
 /* A coordinator without any state. */
@@ -64,6 +69,12 @@ void share_coordinator_replay(struct share_coordinator *coordinator, struct view
 /* Responds once, now or later. The operation lives until then. */
 void share_coordinator_request(struct share_coordinator *coordinator,
                                struct share_operation *operation, int64_t now_ms);
+
+/* The host's lost_tail has new results, or has had some before the load. Each operation checks its
+ * own state against them, and share_coordinator_rewind all states, in steps. */
+void share_coordinator_tails_changed(struct share_coordinator *coordinator);
+bool share_coordinator_is_rewinding(const struct share_coordinator *coordinator);
+void share_coordinator_rewind(struct share_coordinator *coordinator, int64_t now_ms);
 
 /* Appends the changes since the last flush. */
 void share_coordinator_flush(struct share_coordinator *coordinator);

@@ -1,5 +1,6 @@
 /* The reports are a queue, and each partition of the two coordinator topics has a position in it. A
- * report stays until all have passed it, also if the leadership has moved meanwhile. */
+ * report stays until all have passed it, also if the leadership has moved meanwhile: an event moves
+ * only the offsets from before it, however late it comes. */
 #include "broker/features/rewind/rewinds.h"
 
 #include <inttypes.h>
@@ -10,9 +11,11 @@
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/known_tails.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/hello.h"
+#include "broker/quorum/controller_call.h"
 #include "broker/replica/admin.h"
 #include "broker/replica/status.h"
 #include "broker/request/node_call.h"
@@ -24,7 +27,6 @@ enum {
     HOLD_MS = 10000,
     CALL_TIMEOUT_MS = 2000,
     RETRY_MS = 100,
-    TAILS_PER_CALL = 1000,
     MAX_TAILS = 1 << 18,
     MAX_MOVES = 1000,
 };
@@ -32,10 +34,10 @@ enum {
 struct tail {
     struct topic_image *topic; /* a reference */
     int64_t end_offset;
-    uint64_t held_until_ms; /* 0 until the broker serves */
+    uint64_t held_until_ms; /* 0 until it is published */
     int32_t partition;
     int32_t leader_epoch;
-    bool is_likely;
+    bool is_stored;
 };
 
 /* One partition of __consumer_offsets or __share_group_state. */
@@ -57,8 +59,12 @@ struct rewinds {
     struct shard *shard;
     struct buffer tails; /* struct tail; the first has the number `dropped` + 1 */
     uint64_t dropped;
-    struct buffer positions[2]; /* struct position *, by partition; [1]: of share groups */
-    struct move *moves;         /* a ring of MAX_MOVES, or null */
+    uint64_t published; /* the metadata has the reports up to this number, or needs none of them */
+    struct controller_call publishing;
+    struct buffer publishing_body; /* empty unless that call is in flight */
+    uint64_t publish_ms;           /* the earliest time for the next one */
+    struct buffer positions[2];    /* struct position *, by partition; [1]: of share groups */
+    struct move *moves;            /* a ring of MAX_MOVES, or null */
     uint64_t move_count;
     uint64_t warned; /* the last report that an older coordinator was logged to miss */
 };
@@ -80,6 +86,7 @@ static void drop_up_to(struct rewinds *rewinds, uint64_t number)
         topic_image_unref(tail_at(rewinds, at)->topic);
     }
     rewinds->dropped = number;
+    rewinds->published = rewinds->published > number ? rewinds->published : number;
     rewinds->tails.length -= bytes;
     if (rewinds->tails.length == 0) {
         buffer_free(&rewinds->tails);
@@ -88,7 +95,8 @@ static void drop_up_to(struct rewinds *rewinds, uint64_t number)
     }
 }
 
-uint64_t rewinds_add(struct shard *shard, const struct partition *partition, bool is_likely)
+uint64_t rewinds_add(struct shard *shard, const struct partition *partition, struct lost_tail event,
+                     bool is_stored)
 {
     if (shard->rewinds == NULL) {
         shard->rewinds = memory_new_zero(1, sizeof *shard->rewinds);
@@ -102,10 +110,10 @@ uint64_t rewinds_add(struct shard *shard, const struct partition *partition, boo
     }
     const struct partition_place place = partition_place(partition);
     const struct tail tail = {.topic = topic_image_ref(place.topic),
-                              .end_offset = partition_next_offset(partition),
+                              .end_offset = event.end_offset,
                               .partition = place.number,
-                              .leader_epoch = partition_epoch(partition),
-                              .is_likely = is_likely};
+                              .leader_epoch = event.epoch,
+                              .is_stored = is_stored};
     buffer_append(&rewinds->tails, &tail, sizeof tail);
     return last_number(rewinds);
 }
@@ -132,18 +140,15 @@ static void take_move(const struct position *position, const struct peer_rewind_
         return;
     }
     const struct tail *tail = tail_at(rewinds, (uint64_t)move->tail);
+    if (position->call.node != rewinds->shard->broker->node_id) { /* else it is in this log */
+        known_tails_log_move(rewinds->shard,
+                             &(struct rewound_group){position->is_share, move->group,
+                                                     tail->topic->id, tail->partition,
+                                                     move->from_offset, tail->end_offset});
+    }
     if (move->from_offset < 0) {
-        log_warn("rewind",
-                 "Removed the members of consumer group %.*s, because the log of %.*s-%d may have "
-                 "lost its tail. They rejoin, and continue from the committed offsets.",
-                 VIEW_PRINT(move->group), VIEW_PRINT(tail->topic->name), tail->partition);
         return;
     }
-    log_warn("rewind",
-             "Moved %s group %.*s back from offset %" PRId64 " to %" PRId64 " in %.*s-%d, because "
-             "the log has lost its tail.",
-             position->is_share ? "share" : "consumer", VIEW_PRINT(move->group), move->from_offset,
-             tail->end_offset, VIEW_PRINT(tail->topic->name), tail->partition);
     remember(rewinds, tail, move);
     if (position->is_share) {
         share_leader_reload(rewinds->shard, move->group, tail->topic->id, tail->partition);
@@ -168,36 +173,25 @@ static void responded(struct node_call *call, const void *message)
     }
 }
 
-/* A mirror copies the same records to the same offsets again. */
-static bool concerns_groups(const struct shard *shard, const struct tail *tail)
-{
-    return metadata_topic_by_id(shard->metadata, tail->topic->id) != NULL &&
-           mirror_image_topic(&shard->metadata->cluster->mirrors, tail->topic->id) == NULL;
-}
-
-/* While producers wait, every offset beyond the end is stale. Later only its epoch can show that an
- * offset is not, and a group without one reads the new records again. */
 static void send_tails(struct position *position, int32_t node, int32_t partition)
 {
     struct rewinds *rewinds = position->rewinds;
     struct buffer tails = {0};
     struct peer_rewind_request request = {position->is_share, partition};
-    while (position->sent < last_number(rewinds) && request.tails_count < TAILS_PER_CALL) {
+    while (position->sent < last_number(rewinds) && request.tails_count < REWIND_TAILS_PER_CALL) {
         const struct tail *tail = tail_at(rewinds, ++position->sent);
         bool is_held = position->sent > replicas_progress(rewinds->shard->replicas).released_report;
-        const struct peer_rewind_request_tail row = {
-            .number = (int64_t)position->sent,
-            .topic = tail->topic->name,
-            .topic_id = tail->topic->id,
-            .partition = tail->partition,
-            .end_offset = tail->end_offset,
-            .first_epoch = tail->leader_epoch,
-            .last_epoch = is_held ? tail->leader_epoch : INT32_MAX,
-            .restarts_members = is_held && tail->is_likely};
-        if (concerns_groups(rewinds->shard, tail)) {
-            buffer_append(&tails, &row, sizeof row);
-            request.tails_count++;
-        }
+        const struct peer_rewind_request_tail row = {.number = (int64_t)position->sent,
+                                                     .topic = tail->topic->name,
+                                                     .topic_id = tail->topic->id,
+                                                     .partition = tail->partition,
+                                                     .end_offset = tail->end_offset,
+                                                     .first_epoch = tail->leader_epoch,
+                                                     .last_epoch =
+                                                         is_held ? tail->leader_epoch : INT32_MAX,
+                                                     .restarts_members = is_held};
+        buffer_append(&tails, &row, sizeof row);
+        request.tails_count++;
     }
     request.tails = (void *)tails.data;
     position->call = (struct node_call){
@@ -252,15 +246,60 @@ static uint64_t advance_all(struct rewinds *rewinds, const struct topic_image *t
     return passed;
 }
 
+static bool is_published(const struct shard *shard, const struct tail *tail)
+{
+    const struct record_table *known = shard->metadata->cluster->lost_tails;
+    return !tail->is_stored || metadata_topic_by_id(shard->metadata, tail->topic->id) == NULL ||
+           lost_tails_find(known, tail->topic->id, tail->partition, 0).epoch >= tail->leader_epoch;
+}
+
+static void publishing_ended(struct controller_call *call, int16_t error, struct view body)
+{
+    struct rewinds *rewinds = container_of(call, struct rewinds, publishing);
+    (void)body;
+    buffer_free(&rewinds->publishing_body);
+    rewinds->publish_ms = clock_monotonic_ms() + (error == KAFKA_NONE ? 0 : RETRY_MS);
+    if (error == KAFKA_REQUEST_TIMED_OUT) {
+        log_warn("rewind", "A log may have lost its tail, and no active controller has recorded "
+                           "that yet. Its producers wait until one has.");
+    }
+}
+
+/* A coordinator that loads later has only the metadata, so producers wait for it in any case. */
+static void publish(struct rewinds *rewinds, uint64_t now_ms)
+{
+    struct shard *shard = rewinds->shard;
+    uint64_t last = last_number(rewinds);
+    while (rewinds->published < last &&
+           is_published(shard, tail_at(rewinds, rewinds->published + 1))) {
+        tail_at(rewinds, ++rewinds->published)->held_until_ms = now_ms + HOLD_MS;
+    }
+    if (rewinds->published == last || rewinds->publishing_body.length > 0 ||
+        now_ms < rewinds->publish_ms) {
+        return;
+    }
+    struct peer_lost_tails_request request = {
+        memory_new(REWIND_TAILS_PER_CALL * sizeof *request.tails)};
+    for (uint64_t at = rewinds->published + 1;
+         at <= last && request.tails_count < REWIND_TAILS_PER_CALL; at++) {
+        const struct tail *tail = tail_at(rewinds, at);
+        if (tail->is_stored) {
+            request.tails[request.tails_count++] = (struct peer_lost_tails_request_tail){
+                tail->topic->id, tail->partition, tail->leader_epoch, tail->end_offset};
+        }
+    }
+    rewinds->publishing = (struct controller_call){
+        .api_key = API_PEER_LOST_TAILS, .repeatable = true, .done = publishing_ended};
+    controller_call_message(shard, &rewinds->publishing, &peer_lost_tails_request_type, &request,
+                            &rewinds->publishing_body);
+    free(request.tails);
+}
+
 static void end_late_holds(struct rewinds *rewinds, uint64_t now_ms)
 {
     struct replicas *replicas = rewinds->shard->replicas;
     uint64_t late = replicas_progress(replicas).released_report;
-    for (uint64_t at = last_number(rewinds); at > late && tail_at(rewinds, at)->held_until_ms == 0;
-         at--) {
-        tail_at(rewinds, at)->held_until_ms = now_ms + HOLD_MS;
-    }
-    while (late < last_number(rewinds) && tail_at(rewinds, late + 1)->held_until_ms <= now_ms) {
+    while (late < rewinds->published && tail_at(rewinds, late + 1)->held_until_ms <= now_ms) {
         late++;
     }
     if (late > replicas_progress(replicas).released_report) {
@@ -268,7 +307,7 @@ static void end_late_holds(struct rewinds *rewinds, uint64_t now_ms)
         log_warn(
             "rewind",
             "The log of %.*s-%d may have lost its tail, and not all groups could be checked in "
-            "%d s. Producers go on, and this broker moves the other groups when it can.",
+            "%d s. Producers go on, and the others are moved when their coordinator is back.",
             VIEW_PRINT(tail->topic->name), tail->partition, HOLD_MS / 1000);
         lost_tail_release(replicas, late);
     }
@@ -277,6 +316,7 @@ static void end_late_holds(struct rewinds *rewinds, uint64_t now_ms)
 void rewinds_tick(struct shard *shard, uint64_t now_ms)
 {
     struct rewinds *rewinds = shard->rewinds;
+    known_tails_update(shard);
     if (rewinds == NULL || rewinds->tails.length == 0 || !atomic_load(&shard->broker->serving) ||
         atomic_load(&shard->broker->stopping)) {
         return;
@@ -285,7 +325,9 @@ void rewinds_tick(struct shard *shard, uint64_t now_ms)
         metadata_topic(shard->metadata, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     uint64_t passed = advance_all(rewinds, offsets, false, now_ms);
     uint64_t shares = advance_all(rewinds, share_state_topic(shard), true, now_ms);
+    publish(rewinds, now_ms);
     passed = shares < passed ? shares : passed;
+    passed = rewinds->published < passed ? rewinds->published : passed;
     if (passed > rewinds->dropped) {
         drop_up_to(rewinds, passed);
     }
@@ -297,11 +339,12 @@ void rewinds_describe(const struct shard *shard, int64_t max_age_ms, struct aren
                       struct rewind_groups_response *response)
 {
     const struct rewinds *rewinds = shard->rewinds;
+    response->is_pending = lost_tail_is_pending(shard->replicas);
     if (rewinds == NULL) {
         return;
     }
     uint64_t now_ms = clock_monotonic_ms();
-    response->is_pending = rewinds->tails.length > 0;
+    response->is_pending = response->is_pending || rewinds->tails.length > 0;
     response->moves = arena_take(arena, MAX_MOVES, sizeof *response->moves);
     for (uint64_t i = 0; i < rewinds->move_count && i < MAX_MOVES; i++) {
         struct rewind_groups_response_move row = rewinds->moves[i].row;

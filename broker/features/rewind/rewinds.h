@@ -1,5 +1,5 @@
-/* Moves groups back to the end of the logs that may have lost their tail while this shard led them
- * (broker/replica/recovery/lost_tail.h), and then lets their producers go on. */
+/* Takes the lost tails of the logs that this shard has led (broker/replica/recovery/lost_tail.h) to
+ * the metadata and to the coordinators, which move groups back, and then lets producers go on. */
 #ifndef OTTLA_BROKER_FEATURES_REWIND_REWINDS_H
 #define OTTLA_BROKER_FEATURES_REWIND_REWINDS_H
 
@@ -7,15 +7,19 @@
 #include <stdint.h>
 
 #include "base/arena.h"
+#include "broker/metadata/lost_tails.h"
 #include "messages/rewind.h"
 
 struct partition;
 struct shard;
 
-/* The replicas' tail_lost. */
-uint64_t rewinds_add(struct shard *shard, const struct partition *partition, bool is_likely);
+enum { REWIND_TAILS_PER_CALL = 1000 };
 
-/* Asks the coordinators that have yet to respond, and ends holds that last too long. */
+/* The replicas' tail_lost. */
+uint64_t rewinds_add(struct shard *shard, const struct partition *partition, struct lost_tail event,
+                     bool is_stored);
+
+/* Asks the controller and the coordinators that have yet to respond, and ends holds. */
 void rewinds_tick(struct shard *shard, uint64_t now_ms);
 
 /* Fills a zeroed response with this shard's part. The arena must have no limit. */

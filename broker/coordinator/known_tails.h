@@ -1,0 +1,44 @@
+/* The lost tails that a shard's coordinators know, and the groups that they have moved back
+ * (docs/internals/replication.md, "Lost tails"). The metadata has the tails from format level 9 on.
+ * A leader's report may bring one sooner, and is the only source below that level. */
+#ifndef OTTLA_BROKER_COORDINATOR_KNOWN_TAILS_H
+#define OTTLA_BROKER_COORDINATOR_KNOWN_TAILS_H
+
+#include "base/arena.h"
+#include "broker/metadata/lost_tails.h"
+#include "messages/rewind.h"
+
+struct shard;
+
+/* A group that a lost tail has moved. */
+struct rewound_group {
+    bool is_share;
+    struct view group;
+    struct uuid topic_id;
+    int32_t partition;
+    int64_t from_offset; /* -1: it has only lost its members */
+    int64_t to_offset;
+};
+
+/* Whether there is any. */
+bool known_tails_exist(const struct shard *shard);
+
+/* As lost_tails_find. */
+struct lost_tail known_tails_find(const struct shard *shard, struct uuid topic_id,
+                                  int32_t partition, int32_t valid_epoch);
+
+/* Each adopts new tails and notifies the machines: those of the metadata, or of a PeerRewind. */
+void known_tails_update(struct shard *shard);
+void known_tails_report(struct shard *shard, const struct peer_rewind_request *request);
+
+/* Logs the move, and keeps it for known_tails_take_moves. */
+void known_tails_add_move(struct shard *shard, const struct rewound_group *move);
+
+/* Only logs it. */
+void known_tails_log_move(const struct shard *shard, const struct rewound_group *move);
+
+/* Gives the response the moves in the request's partitions, each once. The arena has no limit. */
+void known_tails_take_moves(struct shard *shard, const struct peer_rewind_request *request,
+                            struct arena *arena, struct peer_rewind_response *response);
+
+#endif
