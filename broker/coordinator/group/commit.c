@@ -334,6 +334,8 @@ static enum kafka_error commit_partition(const struct committing *committing,
     };
     assert(batch != NULL && found->error == KAFKA_NONE);
     batch->origin = found->topic.origin.data != NULL ? found->topic.origin : batch->origin;
+    rewind_check_commit(coordinator, committing->group_id, found->topic.name, in->partition_index,
+                        &offset);
     coordinator_batch_put_offset(batch, committing->group_id, found->topic.name,
                                  in->partition_index, &offset);
     return KAFKA_NONE;
@@ -383,21 +385,87 @@ static bool is_too_large(const struct committing *committing)
                                                   : COORDINATOR_BATCH_MOST_BYTES);
 }
 
+/* The bytes that the topic's offsets add to the store. Those of a transaction are kept apart until
+ * its end, and count in `open_bytes` if it has committed them before. */
+static size_t added_bytes(const struct committing *committing, const struct stored_group *stored,
+                          const struct found_topic *found, size_t *open_bytes)
+{
+    const struct offset_store *store = &committing->request->coordinator->store;
+    struct view name = found->topic.name;
+    size_t bytes =
+        stored != NULL && offset_store_topic(stored, name) != NULL ? 0 : TOPIC_BYTES + name.length;
+    for (int32_t k = 0; k < found->in->partitions_count; k++) {
+        const struct IN_PARTITION in = partition_at(committing, found->in, k);
+        size_t metadata_bytes = in.committed_metadata.length;
+        struct coordinator_offset old;
+        if (partition_error(found, in.partition_index) != KAFKA_NONE) {
+            continue;
+        }
+        if (!offset_store_find(stored, name, in.partition_index, &old)) {
+            bytes += sizeof(struct stored_offset) + metadata_bytes;
+        } else if (metadata_bytes > old.metadata.length) {
+            bytes += metadata_bytes - old.metadata.length;
+        }
+        if (is_transactional(committing) &&
+            offset_store_is_open(store, committing->group_id, name, in.partition_index)) {
+            *open_bytes += TOPIC_BYTES + committing->group_id.length + metadata_bytes;
+        }
+    }
+    return bytes;
+}
+
+static bool has_memory(const struct committing *committing, const struct stored_group *stored)
+{
+    const struct request_context *request = committing->request;
+    size_t bytes = stored != NULL ? 0 : GROUP_BYTES + 2 * committing->group_id.length;
+    size_t open_bytes = 0;
+    for (size_t i = 0; i < committing->topic_count; i++) {
+        if (committing->found[i].error == KAFKA_NONE) {
+            bytes += added_bytes(committing, stored, &committing->found[i], &open_bytes);
+        }
+    }
+    return coordinator_admits(request->coordinator, request->context, bytes, false) &&
+           coordinator_admits(request->coordinator, request->context, open_bytes, true);
+}
+
+/* The first versions of TxnOffsetCommit do not retry the usual error. */
+static enum kafka_error check_size(const struct committing *committing,
+                                   const struct stored_group *stored)
+{
+    if (is_too_large(committing)) {
+        return KAFKA_INVALID_COMMIT_OFFSET_SIZE;
+    }
+    if (has_memory(committing, stored)) {
+        return KAFKA_NONE;
+    }
+    return is_transactional(committing) && committing->request->context->version < 2
+               ? KAFKA_COORDINATOR_NOT_AVAILABLE
+               : KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+}
+
 /* Emits the records; the batch the answer waits for, or null when there is nothing to write. */
 static struct batch *commit(const struct committing *committing)
 {
     struct coordinator *coordinator = committing->request->coordinator;
-    struct consumer_group *group;
-    enum kafka_error error = find_group(committing, &group);
+    struct consumer_group *group = NULL;
+    enum kafka_error error = rewind_is_due(coordinator, committing->group_id)
+                                 ? KAFKA_UNKNOWN_MEMBER_ID
+                                 : find_group(committing, &group);
     if (error != KAFKA_NONE) {
         fill_valid(committing, error, NULL);
         return NULL;
     }
     touch_committer(committing, group);
-    if (is_too_large(committing)) {
-        fill_valid(committing, KAFKA_INVALID_COMMIT_OFFSET_SIZE, NULL);
+    const struct stored_group *stored = offset_store_group(&coordinator->store, group->id);
+    error = check_size(committing, stored);
+    if (error != KAFKA_NONE) {
+        fill_valid(committing, error, NULL);
         coordinator_group_drop_if_void(coordinator, group);
         return NULL;
+    }
+    if (stored != NULL && stored->topics != NULL) {
+        group->recommitted_ms = coordinator->now_ms;
+        coordinator_group_runs(coordinator, group);
     }
     struct batch *batch = coordinator_batch_new(BATCH_OFFSETS, committing->group_id);
     batch->producer_id = committing->producer_id;

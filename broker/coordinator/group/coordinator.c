@@ -38,6 +38,8 @@ struct coordinator *coordinator_new(const struct coordinator_config *config,
     struct coordinator *coordinator = memory_new_zero(1, sizeof(*coordinator));
     coordinator->host = *host;
     list_init(&coordinator->batches);
+    list_init(&coordinator->running);
+    list_init(&coordinator->idle);
     coordinator->modern = modern_groups_new(coordinator);
     coordinator_configure(coordinator, config);
     return coordinator;
@@ -140,6 +142,9 @@ void coordinator_replay_marker(struct coordinator *coordinator, int64_t producer
     assert(!coordinator->in_host);
     offset_store_end_transaction(&coordinator->store, producer_id, commit,
                                  coordinator->active ? settle_group : NULL, coordinator);
+    if (coordinator->rewind.awaits_marker) {
+        rewind_start(coordinator, false);
+    }
 }
 
 void coordinator_loaded(struct coordinator *coordinator, int64_t now_ms)
@@ -157,7 +162,7 @@ void coordinator_loaded(struct coordinator *coordinator, int64_t now_ms)
     for (stored = coordinator->store.groups; stored != NULL; stored = stored->hh.next) {
         coordinator_group_load(coordinator, stored);
     }
-    coordinator_timer_start(&coordinator->timers, &coordinator->retention, TIMER_RETENTION,
+    coordinator_timer_start(&coordinator->timers, &coordinator->retention.check, TIMER_RETENTION,
                             now_ms + coordinator->config.offsets_retention_check_interval_ms);
 }
 
@@ -187,7 +192,9 @@ void coordinator_resign(struct coordinator *coordinator)
         refuse_group(coordinator, coordinator->groups);
         coordinator_group_drop(coordinator, coordinator->groups);
     }
-    coordinator_timer_stop(&coordinator->timers, &coordinator->retention);
+    retention_stop(coordinator);
+    coordinator_timer_stop(&coordinator->timers, &coordinator->rewind.timer);
+    coordinator->rewind = (struct rewind){0};
     assert(coordinator->timers.count == 0);
     coordinator->active = false;
 }
@@ -317,8 +324,16 @@ void coordinator_topic_deleted(struct coordinator *coordinator, struct view name
 {
     begin(coordinator, now_ms);
     if (coordinator->active && !coordinator->is_unavailable) {
-        coordinator_drop_topic(coordinator, name, id);
-        modern_topic_deleted(coordinator->modern, id);
+        retention_add_deleted(coordinator, name, id);
+    }
+}
+
+void coordinator_tails_changed(struct coordinator *coordinator, int64_t now_ms)
+{
+    assert(coordinator->active);
+    begin(coordinator, now_ms);
+    if (!coordinator->is_unavailable) {
+        rewind_start(coordinator, true);
     }
 }
 
@@ -344,9 +359,15 @@ static void fire(struct coordinator *coordinator, struct coordinator_timer *time
     case TIMER_SYNC:
         coordinator_sync_timed_out(coordinator, container_of(timer, struct consumer_group, sync));
         break;
+    case TIMER_REWIND:
+        rewind_step(coordinator);
+        break;
     case TIMER_RETENTION:
-        assert(timer == &coordinator->retention);
-        coordinator_expire(coordinator);
+        if (timer == &coordinator->retention.check) {
+            retention_check(coordinator);
+        } else {
+            retention_step(coordinator);
+        }
         break;
     }
 }
@@ -379,49 +400,4 @@ int64_t coordinator_next_deadline_ms(const struct coordinator *coordinator)
     int64_t classic_ms = coordinator_timers_next_ms(&coordinator->timers);
     int64_t modern_ms = modern_next_deadline_ms(coordinator->modern);
     return classic_ms < modern_ms ? classic_ms : modern_ms;
-}
-
-static void count_group(struct coordinator_counts *counts, const struct consumer_group *group)
-{
-    size_t *const by_state[GROUP_STATE_COUNT] = {
-        [GROUP_EMPTY] = &counts->empty,
-        [GROUP_PREPARING_REBALANCE] = &counts->preparing_rebalance,
-        [GROUP_COMPLETING_REBALANCE] = &counts->completing_rebalance,
-        [GROUP_STABLE] = &counts->stable,
-    };
-    assert(group->state < GROUP_STATE_COUNT);
-    (*by_state[group->state])++;
-    counts->members += group->member_count;
-}
-
-const struct stored_group *coordinator_next_group(struct coordinator *coordinator, bool is_first,
-                                                  size_t *members)
-{
-    struct offset_store *store = &coordinator->store;
-    const struct stored_group *group = is_first ? store->groups : store->next_sampled;
-    assert(!coordinator->in_host);
-    if (group != NULL) {
-        const struct consumer_group *live = coordinator_group(coordinator, group->id);
-        store->next_sampled = group->hh.next;
-        const struct modern_group *modern = modern_find(coordinator->modern, group->id);
-        *members = modern != NULL ? modern_member_count(modern)
-                   : live != NULL ? live->member_count
-                                  : 0;
-    }
-    return group;
-}
-
-void coordinator_count(const struct coordinator *coordinator, struct coordinator_counts *counts)
-{
-    *counts = (struct coordinator_counts){
-        .groups = HASH_COUNT(coordinator->store.groups),
-        .offsets = coordinator->store.offset_count,
-        .rebalances = coordinator->rebalances,
-        .expired_offsets = coordinator->expired_offsets,
-    };
-    const struct consumer_group *group;
-    for (group = coordinator->groups; group != NULL; group = group->hh.next) {
-        count_group(counts, group);
-    }
-    modern_count(coordinator->modern, counts);
 }

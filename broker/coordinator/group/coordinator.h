@@ -32,6 +32,7 @@
 #include "base/uuid.h"
 #include "base/view.h"
 #include "broker/coordinator/common/exchange.h"
+#include "broker/metadata/lost_tails.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 
@@ -106,6 +107,17 @@ struct coordinator_host {
 
     /* Whether the group's offsets in the topic never expire. May be null. */
     bool (*keeps_offsets)(void *owner, struct view group, struct view topic);
+
+    /* As lost_tails_find. Null: no log loses its tail. */
+    struct lost_tail (*lost_tail)(void *owner, struct view topic, int32_t partition,
+                                  int32_t valid_epoch);
+
+    /* A lost tail has moved a group back. With `previous` -1 it has only removed the members. */
+    void (*rewound)(void *owner, const struct offset_move *move);
+
+    /* Whether the request with this token may add about so many bytes to the state. Memory that
+     * `is_brief` ends with the member's transaction or next request. Null: yes. */
+    bool (*admits)(void *owner, void *token, size_t bytes, bool is_brief);
 };
 
 /* A follower's machine: it replays and answers nothing. `config` and `host` are copied. */
@@ -175,6 +187,9 @@ void coordinator_failed(struct coordinator *coordinator, uint64_t batch_id, enum
 void coordinator_topic_deleted(struct coordinator *coordinator, struct view name, struct uuid id,
                                int64_t now_ms);
 
+/* The host's lost_tail has new results, or has had some before the load. The machine is active. */
+void coordinator_tails_changed(struct coordinator *coordinator, int64_t now_ms);
+
 /* Runs the timers that are due. */
 void coordinator_tick(struct coordinator *coordinator, int64_t now_ms);
 
@@ -200,10 +215,19 @@ void coordinator_count(const struct coordinator *coordinator, struct coordinator
 
 struct stored_group;
 
-/* Iterates over the stored groups for metrics; other events may come between the calls. Returns the
- * first or the next group, valid until the next event, and its member count; null at the end. */
-const struct stored_group *coordinator_next_group(struct coordinator *coordinator, bool is_first,
-                                                  size_t *members);
+/* The number of groups that have a record or an offset. */
+size_t coordinator_stored_count(const struct coordinator *coordinator);
+
+/* Visits the groups for a scrape: all running ones, and the `max_idle` latest of the others. A
+ * group runs while it has members, or for 5 minutes after a commit that was not its first. The ids
+ * are valid during the call. Returns the number of groups that it has left out. */
+size_t coordinator_pick_groups(struct coordinator *coordinator, size_t max_idle, int64_t now_ms,
+                               void (*visit)(void *context, struct view id, bool is_running),
+                               void *context);
+
+/* The stored group, valid until the next event, and its member count; or null. */
+const struct stored_group *coordinator_stored_group(const struct coordinator *coordinator,
+                                                    struct view id, size_t *members);
 
 /* Appends the durable layer as text, one line for each group and offset, sorted: equal on all
  * replicas that applied the same records. */

@@ -12,16 +12,23 @@
 #include "broker/coordinator/group/consumer_group.h"
 #include "broker/coordinator/group/coordinator.h"
 #include "broker/coordinator/group/offset_store.h"
+#include "broker/coordinator/group/retention.h"
+#include "broker/coordinator/group/rewind.h"
 #include "broker/coordinator/common/timers.h"
 
 struct coordinator {
     struct coordinator_config config;
     struct coordinator_host host;
-    struct offset_store store;        /* the durable layer */
-    struct consumer_group *groups;    /* the live layer, hash by id; empty when not active */
-    struct modern_groups *modern;     /* consumer, share and streams groups */
+    struct offset_store store;     /* the durable layer */
+    struct consumer_group *groups; /* the live layer, hash by id; empty when not active */
+    struct list running;           /* of those, all that may be running (census.c) */
+    struct list idle;              /* the others, longest idle first */
+    size_t modern_members;
+    size_t modern_with_classic;   /* modern groups that have a live classic one */
+    struct modern_groups *modern; /* consumer, share and streams groups */
     struct coordinator_timers timers;
-    struct coordinator_timer retention;
+    struct retention retention;
+    struct rewind rewind;
     struct list batches;              /* emitted, in order, fate unknown */
     uint64_t batch_id;                /* of the batch emitted last */
     int64_t now_ms;                   /* of the event in work; never goes back */
@@ -62,7 +69,17 @@ struct consumer_group *coordinator_group_revive(struct coordinator *coordinator,
  * rejoin when there are more than allowed. */
 void coordinator_group_load(struct coordinator *coordinator, const struct stored_group *stored);
 
+/* census.c: notes that the group has a member, or has committed again. Null is allowed. */
+void coordinator_group_runs(struct coordinator *coordinator, struct consumer_group *group);
+
 /* emit.c: records out, answers out */
+
+/* The host's `admits`. A request that adds nothing always passes. */
+bool coordinator_admits(struct coordinator *coordinator, const struct coordinator_context *context,
+                        size_t bytes, bool is_brief);
+
+/* Estimates for that, besides names and metadata. */
+enum { GROUP_BYTES = 768, MEMBER_BYTES = 768, TOPIC_BYTES = 256 };
 
 /* Whether a batch about this group alone is on its way. */
 bool coordinator_has_open_batch(const struct coordinator *coordinator, struct view group);
@@ -186,12 +203,6 @@ void coordinator_batch_failed(struct coordinator *coordinator, struct batch *bat
 
 /* The machine resigns: the answer that waits for the batch is given with NOT_COORDINATOR. */
 void coordinator_refuse_batch(struct coordinator *coordinator, struct batch *batch);
-
-/* retention.c */
-void coordinator_expire(struct coordinator *coordinator);
-
-/* Writes tombstones for the offsets of a topic that is gone. */
-void coordinator_drop_topic(struct coordinator *coordinator, struct view name, struct uuid id);
 
 /* Adds tombstones for everything the group has, offsets on their way included. */
 void coordinator_put_group_tombstones(const struct coordinator *coordinator, struct batch *batch,

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/coordinator.h"
 
@@ -43,7 +43,7 @@ static struct stored_group *group_make(struct offset_store *store, struct view i
 {
     struct stored_group *group = offset_store_group(store, id);
     if (group == NULL) {
-        group = memory_new_zero(1, sizeof(*group));
+        group = state_new(1, sizeof(*group));
         group->id = coordinator_text_copy(id);
         HASH_ADD_KEYPTR(hh, store->groups, group->id.data, group->id.length, group);
     }
@@ -61,15 +61,14 @@ static struct stored_topic *topic_make(struct stored_group *group, struct view n
 {
     struct stored_topic *topic = topic_find(group, name);
     if (topic == NULL) {
-        topic = memory_new_zero(1, sizeof(*topic));
+        topic = state_new(1, sizeof(*topic));
         topic->name = coordinator_text_copy(name);
         HASH_ADD_KEYPTR(hh, group->topics, topic->name.data, topic->name.length, topic);
     }
     return topic;
 }
 
-/* The index of the partition, or where it would be inserted. */
-static size_t offset_place(const struct stored_topic *topic, int32_t partition)
+size_t offset_store_index(const struct stored_topic *topic, int32_t partition)
 {
     size_t low = 0;
     size_t high = topic->count;
@@ -94,15 +93,59 @@ const struct stored_topic *offset_store_topic(const struct stored_group *group, 
     return topic_find(group, name);
 }
 
-const struct stored_offset *offset_store_find(const struct stored_group *group, struct view topic,
-                                              int32_t partition)
+static const struct stored_offset *offset_find(const struct stored_group *group, struct view topic,
+                                               int32_t partition)
 {
     const struct stored_topic *found = group == NULL ? NULL : topic_find(group, topic);
     if (found == NULL) {
         return NULL;
     }
-    size_t index = offset_place(found, partition);
+    size_t index = offset_store_index(found, partition);
     return offset_is_at(found, index, partition) ? &found->offsets[index] : NULL;
+}
+
+struct coordinator_offset offset_store_value(const struct stored_topic *topic, size_t index)
+{
+    const struct stored_offset *stored = &topic->offsets[index];
+    if (stored->whole != NULL) {
+        return *stored->whole;
+    }
+    return (struct coordinator_offset){.offset = stored->offset,
+                                       .commit_timestamp_ms = stored->commit_timestamp_ms,
+                                       .expire_timestamp_ms = -1,
+                                       .leader_epoch = stored->leader_epoch,
+                                       .topic_id = topic->id,
+                                       .metadata = VIEW_EMPTY};
+}
+
+bool offset_store_find(const struct stored_group *group, struct view topic, int32_t partition,
+                       struct coordinator_offset *value)
+{
+    const struct stored_topic *found = group == NULL ? NULL : topic_find(group, topic);
+    size_t index = found == NULL ? 0 : offset_store_index(found, partition);
+    if (found == NULL || !offset_is_at(found, index, partition)) {
+        return false;
+    }
+    if (value != NULL) {
+        *value = offset_store_value(found, index);
+    }
+    return true;
+}
+
+/* Null if the topic and the usual fields say all of the value. */
+static struct coordinator_offset *copy_if_unusual(const struct stored_topic *topic,
+                                                  const struct coordinator_offset *value)
+{
+    if (value->metadata.length == 0 && value->expire_timestamp_ms == -1 &&
+        value->lost_tail_epoch == 0 && uuid_equal(value->topic_id, topic->id)) {
+        return NULL;
+    }
+    struct coordinator_offset *whole = state_new(1, sizeof *whole + value->metadata.length);
+    *whole = *value;
+    if (value->metadata.data != NULL) {
+        whole->metadata.data = memcpy(whole + 1, value->metadata.data, value->metadata.length);
+    }
+    return whole;
 }
 
 static struct stored_offset *offset_insert(struct stored_topic *topic, size_t index,
@@ -110,8 +153,8 @@ static struct stored_offset *offset_insert(struct stored_topic *topic, size_t in
 {
     assert(index <= topic->count);
     if (topic->count == topic->capacity) {
-        topic->capacity = topic->capacity == 0 ? 1 : topic->capacity * 2;
-        topic->offsets = memory_resize(topic->offsets, topic->capacity, sizeof(*topic->offsets));
+        topic->capacity += 1 + topic->capacity / 8;
+        topic->offsets = state_resize(topic->offsets, topic->capacity, sizeof(*topic->offsets));
     }
     struct stored_offset *at = &topic->offsets[index];
     memmove(at + 1, at, (topic->count - index) * sizeof(*at));
@@ -124,11 +167,11 @@ static void topic_free(struct stored_group *group, struct stored_topic *topic)
 {
     HASH_DEL(group->topics, topic);
     for (size_t i = 0; i < topic->count; i++) {
-        coordinator_text_free(&topic->offsets[i].value.metadata);
+        state_free(topic->offsets[i].whole);
     }
     coordinator_text_free(&topic->name);
-    free(topic->offsets);
-    free(topic);
+    state_free(topic->offsets);
+    state_free(topic);
 }
 
 static void group_free(struct offset_store *store, struct stored_group *group)
@@ -141,11 +184,11 @@ static void group_free(struct offset_store *store, struct stored_group *group)
         store->offset_count -= topic->count;
         topic_free(group, topic);
     }
-    store->next_sampled = store->next_sampled == group ? group->hh.next : store->next_sampled;
+    store->next_rewound = store->next_rewound == group ? group->hh.next : store->next_rewound;
     HASH_DEL(store->groups, group);
     coordinator_text_free(&group->id);
     coordinator_text_free(&group->value);
-    free(group);
+    state_free(group);
 }
 
 static void group_free_if_void(struct offset_store *store, struct stored_group *group)
@@ -167,20 +210,23 @@ static void set_offset(struct offset_store *store, const struct coordinator_key 
                        const struct coordinator_offset *value, uint64_t order)
 {
     struct stored_topic *topic = topic_make(group_make(store, key->group), key->topic);
-    size_t index = offset_place(topic, key->partition);
+    size_t index = offset_store_index(topic, key->partition);
     struct stored_offset *offset;
     struct offset_move move = {key->group, key->topic, key->partition, -1, value->offset,
                                store->origin};
     if (offset_is_at(topic, index, key->partition)) {
         offset = &topic->offsets[index];
-        move.previous = offset->value.offset;
-        coordinator_text_free(&offset->value.metadata);
+        move.previous = offset->offset;
+        state_free(offset->whole);
     } else {
+        topic->id = topic->count == 0 ? value->topic_id : topic->id;
         offset = offset_insert(topic, index, key->partition);
         store->offset_count++;
     }
-    offset->value = *value;
-    offset->value.metadata = coordinator_text_copy(value->metadata);
+    offset->offset = value->offset;
+    offset->commit_timestamp_ms = value->commit_timestamp_ms;
+    offset->leader_epoch = value->leader_epoch;
+    offset->whole = copy_if_unusual(topic, value);
     assert(order > 0 && order <= store->order);
     offset->order = order;
     if (store->moved != NULL && move.previous != move.offset) {
@@ -192,12 +238,12 @@ static void remove_offset(struct offset_store *store, const struct coordinator_k
 {
     struct stored_group *group = offset_store_group(store, key->group);
     struct stored_topic *topic = group == NULL ? NULL : topic_find(group, key->topic);
-    size_t index = topic == NULL ? 0 : offset_place(topic, key->partition);
+    size_t index = topic == NULL ? 0 : offset_store_index(topic, key->partition);
     if (topic == NULL || !offset_is_at(topic, index, key->partition)) {
         return;
     }
     struct stored_offset *at = &topic->offsets[index];
-    coordinator_text_free(&at->value.metadata);
+    state_free(at->whole);
     assert(topic->count > 0 && store->offset_count > 0);
     topic->count--;
     memmove(at, at + 1, (topic->count - index) * sizeof(*at));
@@ -246,7 +292,7 @@ static void open_hold(struct offset_store *store, struct view key)
 {
     struct open_offset *open = open_find(store, key);
     if (open == NULL) {
-        open = memory_new_zero(1, sizeof(*open));
+        open = state_new(1, sizeof(*open));
         open->key = coordinator_text_copy(key);
         HASH_ADD_KEYPTR(hh, store->open_offsets, open->key.data, open->key.length, open);
     }
@@ -260,7 +306,7 @@ static void open_release(struct offset_store *store, struct view key)
     if (--open->holders == 0) {
         HASH_DEL(store->open_offsets, open);
         coordinator_text_free(&open->key);
-        free(open);
+        state_free(open);
     }
 }
 
@@ -269,7 +315,7 @@ static void open_record_free(struct open_record *record)
     coordinator_text_free(&record->key);
     coordinator_text_free(&record->value);
     coordinator_text_free(&record->origin);
-    free(record);
+    state_free(record);
 }
 
 /* A tombstone also takes away what open transactions hold for the partition. */
@@ -304,12 +350,12 @@ void offset_store_apply_open(struct offset_store *store, int64_t producer_id, st
     struct open_transaction *transaction;
     HASH_FIND(hh, store->transactions, &producer_id, sizeof(producer_id), transaction);
     if (transaction == NULL) {
-        transaction = memory_new_zero(1, sizeof(*transaction));
+        transaction = state_new(1, sizeof(*transaction));
         transaction->producer_id = producer_id;
         HASH_ADD(hh, store->transactions, producer_id, sizeof(transaction->producer_id),
                  transaction);
     }
-    struct open_record *record = memory_new_zero(1, sizeof(*record));
+    struct open_record *record = state_new(1, sizeof(*record));
     record->order = store->order;
     record->key = coordinator_text_copy(key);
     record->value = coordinator_text_copy(value);
@@ -343,7 +389,7 @@ static void apply_kept(struct offset_store *store, const struct open_record *rec
     struct coordinator_key name = coordinator_read_key(record->key);
     assert(name.kind == COORDINATOR_KEY_OFFSET);
     const struct stored_offset *present =
-        offset_store_find(offset_store_group(store, name.group), name.topic, name.partition);
+        offset_find(offset_store_group(store, name.group), name.topic, name.partition);
     if (present == NULL || present->order < record->order) {
         store->origin = record->origin;
         apply_offset(store, &name, record->value, record->order);
@@ -375,7 +421,7 @@ void offset_store_end_transaction(struct offset_store *store, int64_t producer_i
         coordinator_text_free(&key);
     }
     HASH_DEL(store->transactions, transaction);
-    free(transaction);
+    state_free(transaction);
 }
 
 bool offset_store_is_open(const struct offset_store *store, struct view group, struct view topic,

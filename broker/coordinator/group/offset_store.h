@@ -13,15 +13,20 @@
 #include "base/view.h"
 #include "broker/coordinator/group/records.h"
 
+/* Most offsets belong to idle groups, so only the usual fields are here. */
 struct stored_offset {
-    struct coordinator_offset value; /* metadata owned */
-    uint64_t order;                  /* of the record among all applied ones */
+    int64_t offset;
+    int64_t commit_timestamp_ms;
+    uint64_t order; /* of the record among all applied ones */
     int32_t partition;
+    int32_t leader_epoch;
+    struct coordinator_offset *whole; /* owned; null if the other fields have their defaults */
 };
 
 struct stored_topic {
     UT_hash_handle hh;
     struct view name;              /* owned */
+    struct uuid id;                /* the default of its offsets */
     struct stored_offset *offsets; /* by partition, ascending */
     size_t count;
     size_t capacity;
@@ -44,8 +49,8 @@ struct offset_store {
     struct open_transaction *transactions;  /* hash by producer id */
     struct open_offset *open_offsets;       /* hash by key: how many transactions hold it */
     size_t offset_count;
-    uint64_t order; /* of the record applied last */
-    struct stored_group *next_sampled; /* the cursor of coordinator_next_group */
+    uint64_t order;                                             /* of the record applied last */
+    struct stored_group *next_rewound;                          /* the cursor of rewind.c */
     void (*moved)(void *owner, const struct offset_move *move); /* may be null */
     void *owner;
     struct view origin; /* of the records that are being applied; borrowed */
@@ -76,9 +81,15 @@ struct stored_group *offset_store_group(const struct offset_store *store, struct
 /* The group's offsets of a topic, or null. */
 const struct stored_topic *offset_store_topic(const struct stored_group *group, struct view name);
 
-/* The committed offset, or null; `group` may be null. */
-const struct stored_offset *offset_store_find(const struct stored_group *group, struct view topic,
-                                              int32_t partition);
+/* The index of the partition, or where it would be inserted. */
+size_t offset_store_index(const struct stored_topic *topic, int32_t partition);
+
+/* The topic's offset at this index. Its metadata lives until the next change of the store. */
+struct coordinator_offset offset_store_value(const struct stored_topic *topic, size_t index);
+
+/* Finds a committed offset; `group` and `value` may be null. */
+bool offset_store_find(const struct stored_group *group, struct view topic, int32_t partition,
+                       struct coordinator_offset *value);
 
 /* Whether an open transaction holds an offset for this partition. */
 bool offset_store_is_open(const struct offset_store *store, struct view group, struct view topic,

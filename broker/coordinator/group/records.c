@@ -55,9 +55,11 @@ void coordinator_write_offset_value(struct buffer *buffer, const struct coordina
         .commit_timestamp = offset->commit_timestamp_ms,
         .expire_timestamp = offset->expire_timestamp_ms,
         .topic_id = offset->topic_id,
+        .lost_tail_epoch = offset->lost_tail_epoch,
+        .tagged_expiry = offset->expire_timestamp_ms,
     };
-    int16_t version = offset->expire_timestamp_ms == -1 ? OFFSET_VALUE_VERSION
-                                                        : OFFSET_VALUE_VERSION_WITH_EXPIRY;
+    bool is_old = offset->expire_timestamp_ms != -1 && offset->lost_tail_epoch == 0;
+    int16_t version = is_old ? OFFSET_VALUE_VERSION_WITH_EXPIRY : OFFSET_VALUE_VERSION;
     write_message(buffer, version, &offset_commit_value_type, version, &value);
 }
 
@@ -115,7 +117,9 @@ bool coordinator_read_offset_value(struct view value, struct coordinator_offset 
     *offset = (struct coordinator_offset){
         .offset = read.offset,
         .commit_timestamp_ms = read.commit_timestamp,
-        .expire_timestamp_ms = read.expire_timestamp,
+        .expire_timestamp_ms =
+            version == OFFSET_VALUE_VERSION ? read.tagged_expiry : read.expire_timestamp,
+        .lost_tail_epoch = read.lost_tail_epoch,
         .leader_epoch = read.leader_epoch,
         .topic_id = read.topic_id,
         .metadata = read.metadata,

@@ -1,6 +1,7 @@
 /* The bytes of __consumer_offsets records as Kafka 4.4 writes them: key = int16 type, body of
  * version 0; value = int16 version, body. Written are GroupMetadataValue version 3 and
- * OffsetCommitValue version 4 (1 when the commit carried its own expiry); every version is read. */
+ * OffsetCommitValue version 4 (1 when the commit carried its own expiry); every version is read.
+ * After a lost tail an offset always has version 4, with tagged fields that Kafka ignores. */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_RECORDS_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_RECORDS_H
 
@@ -19,6 +20,7 @@ struct coordinator_offset {
     int64_t commit_timestamp_ms;
     int64_t expire_timestamp_ms; /* -1: by the broker's retention */
     int32_t leader_epoch;        /* -1: none */
+    int32_t lost_tail_epoch;     /* of the latest lost tail that it was checked against; 0: none */
     struct uuid topic_id;        /* zero: none */
     struct view metadata;
 };

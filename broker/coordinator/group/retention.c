@@ -1,36 +1,52 @@
-/* Expiration of offsets and of groups that have none left (KIP-211), every
- * offsets.retention.check.interval.ms. Happy path: nothing is old. Old offsets get tombstones, one
- * batch for each group, and an Empty group without offsets gets one too. Groups with a batch on its
- * way wait for the next round. */
+/* Expiration of offsets and of groups that have none left (KIP-211), and the removal of deleted
+ * topics' offsets. Each group gets a batch of tombstones. A group with a batch in flight expires at
+ * the next check. */
+#include "broker/coordinator/group/retention.h"
+
 #include <assert.h>
 
+#include "broker/coordinator/common/state_memory.h"
+#include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/machine.h"
-#include "broker/coordinator/group/modern/modern.h"
+#include "broker/coordinator/group/modern/group.h"
+#include "broker/coordinator/group/share/state.h"
 
-/* From when the age of an offset counts. */
-enum age_base { AGE_NEVER, AGE_SINCE_EMPTY, AGE_SINCE_COMMIT };
+/* A visit is one unit of work, and so is each offset. All coordinators of a shard may step in one
+ * turn. */
+enum { WORK_PER_STEP = 256, BATCH_WORK = 16, STEP_MS = 1, WAIT_MS = 10, REPEAT_MS = 100 };
 
-static enum age_base age_base_of(const struct consumer_group *group)
+struct deleted_topic {
+    UT_hash_handle hh;
+    struct view name;  /* owned */
+    struct buffer ids; /* struct uuid: the name may have been deleted again */
+    uint64_t order;    /* of the offset store at the last deletion */
+    bool needs_pass;   /* the running one may miss some of its offsets */
+};
+
+/* An offset's age counts from its commit, or from this time if that is later. INT64_MAX: never. */
+static int64_t age_base_ms(const struct consumer_group *group, const struct modern_group *modern)
 {
+    if (modern != NULL) {
+        return modern->emptied_ms;
+    }
     if (group->protocol_type.data == NULL) {
-        return AGE_SINCE_COMMIT; /* a simple group */
+        return INT64_MIN; /* a simple group */
     }
     if (group->state == GROUP_EMPTY) {
-        return group->state_timestamp_ms == -1 ? AGE_SINCE_COMMIT : AGE_SINCE_EMPTY;
+        return group->state_timestamp_ms;
     }
     bool topics_known = consumer_group_is_consumer(group) && group->subscribed_known;
-    return group->state == GROUP_STABLE && topics_known ? AGE_SINCE_COMMIT : AGE_NEVER;
+    return group->state == GROUP_STABLE && topics_known ? INT64_MIN : INT64_MAX;
 }
 
-static bool is_expired(const struct coordinator *coordinator, const struct consumer_group *group,
-                       enum age_base base, const struct coordinator_offset *offset)
+static bool is_expired(const struct coordinator *coordinator, int64_t base_ms,
+                       const struct coordinator_offset *offset)
 {
-    assert(base != AGE_NEVER);
     if (offset->expire_timestamp_ms != -1) {
         return coordinator->now_ms >= offset->expire_timestamp_ms;
     }
     int64_t since_ms =
-        base == AGE_SINCE_EMPTY ? group->state_timestamp_ms : offset->commit_timestamp_ms;
+        base_ms > offset->commit_timestamp_ms ? base_ms : offset->commit_timestamp_ms;
     int64_t age_ms; /* overflows for a time that only a broken record has */
     return __builtin_sub_overflow(coordinator->now_ms, since_ms, &age_ms) ||
            age_ms >= coordinator->config.offsets_retention_ms;
@@ -38,14 +54,14 @@ static bool is_expired(const struct coordinator *coordinator, const struct consu
 
 /* Adds tombstones for the topic's old offsets; whether none is left. */
 static bool expire_topic(struct coordinator *coordinator, const struct consumer_group *group,
-                         enum age_base base, const struct stored_topic *topic, struct batch *batch)
+                         int64_t base_ms, const struct stored_topic *topic, struct batch *batch)
 {
     bool all = true;
     for (size_t i = 0; i < topic->count; i++) {
         const struct stored_offset *offset = &topic->offsets[i];
-        if (is_expired(coordinator, group, base, &offset->value) &&
-            !offset_store_is_open(&coordinator->store, group->id, topic->name,
-                                  offset->partition)) {
+        const struct coordinator_offset value = offset_store_value(topic, i);
+        if (is_expired(coordinator, base_ms, &value) &&
+            !offset_store_is_open(&coordinator->store, group->id, topic->name, offset->partition)) {
             coordinator_batch_drop_offset(batch, group->id, topic->name, offset->partition);
             coordinator->expired_offsets++;
         } else {
@@ -63,11 +79,11 @@ static bool expire_offsets(struct coordinator *coordinator, const struct consume
     if (stored == NULL || stored->topics == NULL) {
         return true;
     }
-    enum age_base base = age_base_of(group);
-    if (base == AGE_NEVER) {
+    const struct modern_group *modern = modern_find(coordinator->modern, group->id);
+    int64_t base_ms = age_base_ms(group, modern);
+    if (base_ms == INT64_MAX) {
         return false;
     }
-    const struct modern_group *modern = modern_find(coordinator->modern, group->id);
     bool all = true;
     const struct stored_topic *topic;
     for (topic = stored->topics; topic != NULL; topic = topic->hh.next) {
@@ -76,9 +92,18 @@ static bool expire_offsets(struct coordinator *coordinator, const struct consume
         const struct coordinator_host *host = &coordinator->host;
         bool is_kept = subscribed || (host->keeps_offsets != NULL &&
                                       host->keeps_offsets(host->owner, group->id, topic->name));
-        all = !is_kept && expire_topic(coordinator, group, base, topic, batch) && all;
+        all = !is_kept && expire_topic(coordinator, group, base_ms, topic, batch) && all;
     }
     return all;
+}
+
+static void emit_unless_empty(struct coordinator *coordinator, struct batch *batch)
+{
+    if (batch->count > 0) {
+        (void)coordinator_emit(coordinator, batch);
+    } else {
+        coordinator_batch_free(batch);
+    }
 }
 
 static void expire_group(struct coordinator *coordinator, struct consumer_group *group)
@@ -95,51 +120,226 @@ static void expire_group(struct coordinator *coordinator, struct consumer_group 
         coordinator_batch_drop_group(batch, group->id);
         coordinator_group_drop(coordinator, group);
     }
-    if (batch->count > 0) {
-        (void)coordinator_emit(coordinator, batch);
-    } else {
-        coordinator_batch_free(batch);
-    }
+    emit_unless_empty(coordinator, batch);
 }
 
-void coordinator_expire(struct coordinator *coordinator)
+/* Deleted topics ------------------------------------------------------------------------------ */
+
+static struct deleted_topic *find_deleted(const struct coordinator *coordinator, struct view name)
 {
-    struct consumer_group *group;
-    struct consumer_group *next;
-    HASH_ITER(hh, coordinator->groups, group, next)
-    {
-        expire_group(coordinator, group);
-    }
-    coordinator_timer_start(&coordinator->timers, &coordinator->retention, TIMER_RETENTION,
-                            coordinator->now_ms +
-                                coordinator->config.offsets_retention_check_interval_ms);
+    struct deleted_topic *deleted;
+    HASH_FIND(hh, coordinator->retention.deleted, name.data, name.length, deleted);
+    return deleted;
 }
 
-static void drop_group_topic(struct coordinator *coordinator, const struct stored_group *stored,
-                             struct view name, struct uuid id)
+static bool had_id(const struct deleted_topic *deleted, struct uuid id)
 {
-    const struct stored_topic *topic = offset_store_topic(stored, name);
-    if (topic == NULL) {
-        return;
-    }
-    struct batch *batch = coordinator_batch_new(BATCH_EXPIRY, stored->id);
-    for (size_t i = 0; i < topic->count; i++) {
-        struct uuid of = topic->offsets[i].value.topic_id;
-        if (uuid_is_zero(of) || uuid_equal(of, id)) {
-            coordinator_batch_drop_offset(batch, stored->id, name, topic->offsets[i].partition);
+    const struct uuid *ids = (const void *)deleted->ids.data;
+    for (size_t i = 0; i < deleted->ids.length / sizeof *ids; i++) {
+        if (uuid_equal(ids[i], id)) {
+            return true;
         }
     }
-    if (batch->count > 0) {
+    return false;
+}
+
+static bool is_of(const struct deleted_topic *deleted, const struct stored_topic *topic,
+                  size_t index)
+{
+    struct uuid id = offset_store_value(topic, index).topic_id;
+    return uuid_is_zero(id) ? topic->offsets[index].order <= deleted->order : had_id(deleted, id);
+}
+
+bool retention_is_deleted(const struct coordinator *coordinator, const struct stored_group *group,
+                          struct view name, int32_t partition)
+{
+    const struct deleted_topic *deleted = find_deleted(coordinator, name);
+    const struct stored_topic *topic = deleted != NULL ? offset_store_topic(group, name) : NULL;
+    return topic != NULL && is_of(deleted, topic, offset_store_index(topic, partition));
+}
+
+/* A tombstone would also remove the offset of a commit in flight for a new topic of that name. */
+static bool must_wait(struct coordinator *coordinator, struct view group, struct view name)
+{
+    struct coordinator_topic topic;
+    return coordinator->host.modern != NULL && modern_topic(coordinator->modern, name, &topic) &&
+           !had_id(find_deleted(coordinator, name), topic.id) &&
+           (coordinator_has_open_batch(coordinator, group) ||
+            offset_store_has_open(&coordinator->store, group));
+}
+
+/* Returns the work of the whole visit. */
+static size_t drop_deleted(struct coordinator *coordinator, const struct stored_group *stored)
+{
+    size_t work = 0;
+    struct batch *batch = NULL;
+    for (const struct stored_topic *topic = stored->topics; topic != NULL; topic = topic->hh.next) {
+        struct deleted_topic *deleted = find_deleted(coordinator, topic->name);
+        work += deleted != NULL || coordinator->retention.expires ? topic->count : 1;
+        for (size_t i = 0; deleted != NULL && i < topic->count; i++) {
+            if (!is_of(deleted, topic, i)) {
+                continue;
+            }
+            if (must_wait(coordinator, stored->id, topic->name)) {
+                deleted->needs_pass = true;
+                break;
+            }
+            batch = batch != NULL ? batch : coordinator_batch_new(BATCH_EXPIRY, stored->id);
+            coordinator_batch_drop_offset(batch, stored->id, topic->name,
+                                          topic->offsets[i].partition);
+        }
+    }
+    if (batch != NULL) {
         (void)coordinator_emit(coordinator, batch);
-    } else {
-        coordinator_batch_free(batch);
+    }
+    return work;
+}
+
+static void forget_deleted(struct retention *retention, bool forgets_all)
+{
+    struct deleted_topic *deleted;
+    struct deleted_topic *next;
+    HASH_ITER(hh, retention->deleted, deleted, next) {
+        if (forgets_all || !deleted->needs_pass) {
+            /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the deletion unlinks it */
+            HASH_DEL(retention->deleted, deleted);
+            coordinator_text_free(&deleted->name);
+            buffer_free(&deleted->ids);
+            state_free(deleted);
+        }
     }
 }
 
-void coordinator_drop_topic(struct coordinator *coordinator, struct view name, struct uuid id)
+/* The pass ------------------------------------------------------------------------------------ */
+
+static size_t visit_group(struct coordinator *coordinator, struct consumer_group *group)
 {
-    const struct stored_group *stored;
-    for (stored = coordinator->store.groups; stored != NULL; stored = stored->hh.next) {
-        drop_group_topic(coordinator, stored, name, id);
+    const struct stored_group *stored = offset_store_group(&coordinator->store, group->id);
+    uint64_t batch_id = coordinator->batch_id;
+    size_t work = 1 + (stored != NULL ? drop_deleted(coordinator, stored) : 0);
+    if (coordinator->retention.expires) {
+        expire_group(coordinator, group);
     }
+    return work + BATCH_WORK * (size_t)(coordinator->batch_id - batch_id);
+}
+
+/* An empty group goes when its offsets have expired. A share group stays until it is deleted. */
+static size_t visit_modern(struct coordinator *coordinator, struct modern_group *group)
+{
+    uint64_t changes = group->changes;
+    struct share_topic *next = group->share != NULL ? group->share->topics : NULL;
+    while (next != NULL && !group->is_ending) {
+        const struct share_topic *topic = next;
+        const struct deleted_topic *deleted = find_deleted(coordinator, topic->name);
+        next = topic->hh.next;
+        if (deleted != NULL && had_id(deleted, topic->id)) {
+            share_forget_topic(group, topic->id);
+        }
+    }
+    if (coordinator->retention.expires && group->members == NULL && modern_has_offsets(group) &&
+        !group->is_ending && offset_store_group(&coordinator->store, group->id) == NULL &&
+        !offset_store_has_open(&coordinator->store, group->id) &&
+        !coordinator_has_open_batch(coordinator, group->id)) {
+        modern_end(group);
+    }
+    return group->changes != changes ? BATCH_WORK : 1;
+}
+
+static void step_in(struct coordinator *coordinator, int64_t wait_ms)
+{
+    coordinator_timer_start(&coordinator->timers, &coordinator->retention.step, TIMER_RETENTION,
+                            coordinator->now_ms + wait_ms);
+}
+
+static void begin_pass(struct coordinator *coordinator)
+{
+    struct retention *retention = &coordinator->retention;
+    for (struct deleted_topic *at = retention->deleted; at != NULL; at = at->hh.next) {
+        at->needs_pass = false;
+    }
+    retention->next_group = coordinator->groups;
+    retention->next_modern = coordinator->modern->groups;
+    retention->expires = retention->is_check_due;
+    retention->is_check_due = false;
+    retention->is_running = true;
+}
+
+/* A step waits for the tombstones of the one before. So does the end of a pass, because deleted
+ * topics hide their offsets until then. */
+void retention_step(struct coordinator *coordinator)
+{
+    struct retention *retention = &coordinator->retention;
+    struct list_link *oldest = list_first(&coordinator->batches);
+    uint64_t batch_id = coordinator->batch_id;
+    if (!retention->is_running) {
+        begin_pass(coordinator);
+    } else if (oldest != NULL &&
+               container_of(oldest, struct batch, link)->id <= retention->last_batch_id) {
+        step_in(coordinator, WAIT_MS);
+        return;
+    }
+    size_t work = 0;
+    while (work < WORK_PER_STEP && retention->next_group != NULL) {
+        struct consumer_group *group = retention->next_group;
+        retention->next_group = group->hh.next;
+        work += visit_group(coordinator, group);
+    }
+    while (work < WORK_PER_STEP && retention->next_modern != NULL) {
+        struct modern_group *group = retention->next_modern;
+        retention->next_modern = group->hh.next;
+        work += visit_modern(coordinator, group);
+    }
+    bool has_emitted = coordinator->batch_id != batch_id;
+    retention->last_batch_id = has_emitted ? coordinator->batch_id : 0;
+    if (retention->next_group != NULL || retention->next_modern != NULL ||
+        (has_emitted && retention->deleted != NULL)) {
+        step_in(coordinator, STEP_MS);
+        return;
+    }
+    retention->is_running = false;
+    forget_deleted(retention, false);
+    if (retention->deleted != NULL || retention->is_check_due) {
+        step_in(coordinator, REPEAT_MS);
+    }
+}
+
+void retention_check(struct coordinator *coordinator)
+{
+    struct retention *retention = &coordinator->retention;
+    retention->is_check_due = true;
+    coordinator_timer_start(&coordinator->timers, &retention->check, TIMER_RETENTION,
+                            coordinator->now_ms +
+                                coordinator->config.offsets_retention_check_interval_ms);
+    if (!coordinator_timer_runs(&retention->step)) {
+        retention_step(coordinator);
+    }
+}
+
+void retention_add_deleted(struct coordinator *coordinator, struct view name, struct uuid id)
+{
+    struct retention *retention = &coordinator->retention;
+    if (coordinator->groups == NULL && coordinator->modern->groups == NULL) {
+        return;
+    }
+    struct deleted_topic *deleted = find_deleted(coordinator, name);
+    if (deleted == NULL) {
+        deleted = state_new(1, sizeof *deleted);
+        deleted->name = coordinator_text_copy(name);
+        HASH_ADD_KEYPTR(hh, retention->deleted, deleted->name.data, deleted->name.length, deleted);
+    }
+    buffer_append(&deleted->ids, &id, sizeof id);
+    deleted->order = coordinator->store.order;
+    deleted->needs_pass = true;
+    if (retention->next_group == NULL && retention->next_modern == NULL) {
+        retention->is_running = false; /* at most its last tombstones were left */
+        step_in(coordinator, 0);
+    }
+}
+
+void retention_stop(struct coordinator *coordinator)
+{
+    coordinator_timer_stop(&coordinator->timers, &coordinator->retention.check);
+    coordinator_timer_stop(&coordinator->timers, &coordinator->retention.step);
+    forget_deleted(&coordinator->retention, true);
+    coordinator->retention = (struct retention){0};
 }

@@ -1,0 +1,104 @@
+/* Counts and lists groups for metrics, at a cost that follows the running groups alone.
+ *
+ * A group enters the list of running ones with each sign of life, and leaves it when a scrape finds
+ * it idle. A consumer or streams group is listed as the classic group that has its offsets. */
+#include <assert.h>
+
+#include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/modern.h"
+
+enum { COMMITTING_MS = 5 * 60 * 1000 };
+
+static struct consumer_group *group_at(struct list_link *link)
+{
+    return container_of(link, struct consumer_group, by_use);
+}
+
+void coordinator_group_runs(struct coordinator *coordinator, struct consumer_group *group)
+{
+    if (group != NULL) {
+        list_remove(&group->by_use);
+        list_push_back(&coordinator->running, &group->by_use);
+    }
+}
+
+static size_t member_count(const struct coordinator *coordinator, struct view id)
+{
+    const struct modern_group *modern = modern_find(coordinator->modern, id);
+    if (modern != NULL) {
+        return modern_member_count(modern);
+    }
+    const struct consumer_group *classic = coordinator_group(coordinator, id);
+    return classic != NULL ? classic->member_count : 0;
+}
+
+size_t coordinator_stored_count(const struct coordinator *coordinator)
+{
+    return HASH_COUNT(coordinator->store.groups);
+}
+
+size_t coordinator_pick_groups(struct coordinator *coordinator, size_t max_idle, int64_t now_ms,
+                               void (*visit)(void *context, struct view id, bool is_running),
+                               void *context)
+{
+    size_t left = HASH_COUNT(coordinator->groups);
+    struct list_link *next;
+    assert(!coordinator->in_host);
+    for (struct list_link *at = list_first(&coordinator->running); at != NULL; at = next) {
+        const struct consumer_group *group = group_at(at);
+        next = list_next(&coordinator->running, at);
+        if (group->state != GROUP_EMPTY || now_ms - group->recommitted_ms < COMMITTING_MS ||
+            member_count(coordinator, group->id) > 0) {
+            visit(context, group->id, true);
+            left--;
+        } else {
+            list_remove(at);
+            list_push_back(&coordinator->idle, at);
+        }
+    }
+    struct list_link *at = coordinator->idle.head.previous;
+    for (size_t i = 0; i < max_idle && at != &coordinator->idle.head; i++, at = at->previous) {
+        visit(context, group_at(at)->id, false);
+        left--;
+    }
+    return left;
+}
+
+const struct stored_group *coordinator_stored_group(const struct coordinator *coordinator,
+                                                    struct view id, size_t *members)
+{
+    *members = member_count(coordinator, id);
+    return offset_store_group(&coordinator->store, id);
+}
+
+static void count_group(struct coordinator_counts *counts, const struct consumer_group *group)
+{
+    size_t *const by_state[GROUP_STATE_COUNT] = {
+        [GROUP_EMPTY] = &counts->empty,
+        [GROUP_PREPARING_REBALANCE] = &counts->preparing_rebalance,
+        [GROUP_COMPLETING_REBALANCE] = &counts->completing_rebalance,
+        [GROUP_STABLE] = &counts->stable,
+    };
+    assert(group->state < GROUP_STATE_COUNT);
+    (*by_state[group->state])++;
+    counts->members += group->member_count;
+}
+
+void coordinator_count(const struct coordinator *coordinator, struct coordinator_counts *counts)
+{
+    *counts = (struct coordinator_counts){
+        .groups = HASH_COUNT(coordinator->store.groups) + modern_group_count(coordinator->modern) -
+                  coordinator->modern_with_classic,
+        .members = coordinator->modern_members,
+        .offsets = coordinator->store.offset_count,
+        .rebalances = coordinator->rebalances,
+        .expired_offsets = coordinator->expired_offsets,
+    };
+    size_t idle = HASH_COUNT(coordinator->groups);
+    for (struct list_link *at = list_first(&coordinator->running); at != NULL;
+         at = list_next(&coordinator->running, at)) {
+        count_group(counts, group_at(at));
+        idle--;
+    }
+    counts->empty += idle;
+}
