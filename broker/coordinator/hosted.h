@@ -3,6 +3,7 @@
 #ifndef OTTLA_BROKER_COORDINATOR_HOSTED_H
 #define OTTLA_BROKER_COORDINATOR_HOSTED_H
 
+#include "base/buffer.h"
 #include "broker/coordinator/runtime.h"
 #include "broker/replica/log_reader.h"
 #include "storage/log_prefetch.h"
@@ -32,6 +33,24 @@ struct hosted {
     bool has_failed;  /* an append of a machine without `failed` did; it appends no more */
     bool is_closed;   /* freed when no append is in flight */
 };
+
+/* A shard's state of known_tails.c. */
+struct known_tails {
+    struct record_table *published; /* a reference to the metadata's, as the machines know it */
+    struct record_table *reported;  /* those that were reported before the metadata had them */
+    struct buffer moves;            /* struct rewound_group, which own their group ids */
+};
+
+/* The shard's, and its release. */
+struct known_tails *coordinators_tails(const struct shard *shard);
+void known_tails_free(struct known_tails *tails);
+
+/* Calls tails_changed of one loaded machine, or of all on the shard. */
+void hosted_tails_changed(struct hosted *hosted, const void *unused);
+void coordinators_tails_changed(struct shard *shard);
+
+/* Adds the changes of the machines' memory to the node's account. */
+void coordinators_count_memory(struct shard *shard);
 
 /* Creates the machine and starts to load it. */
 void hosted_start(struct hosted *hosted);

@@ -7,12 +7,15 @@
 
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/hosted.h"
+#include "broker/coordinator/known_tails.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/read.h"
 #include "broker/replica/status.h"
 #include "io/clock.h"
+#include "io/work_watch.h"
 
 enum { LONGEST_WAIT_MS = 1000, CLOCK_JUMP_MS = 500 };
 
@@ -21,6 +24,7 @@ struct coordinators {
     struct shard_timer timer;
     int64_t deadline_ms;   /* that the timer waits for; INT64_MAX: none */
     int64_t wall_ahead_ms; /* of the monotonic clock, as the machines know it */
+    struct known_tails tails;
 };
 
 /* The machine state of a partition group. */
@@ -29,6 +33,8 @@ struct hosting_group {
     const struct coordinator_type *type;
     struct hosted **partitions; /* in the group's order, once it has led */
     int32_t count;
+    struct shard *shard;
+    bool is_led;
 };
 
 /* Java's String.hashCode. */
@@ -141,8 +147,15 @@ int64_t hosted_begin_event(struct hosted *hosted)
     return now_of(hosted->shard);
 }
 
+void coordinators_count_memory(struct shard *shard)
+{
+    client_memory_add(shard, CLIENT_GROUPS, state_take_change(STATE_GROUPS));
+    client_memory_add(shard, CLIENT_TRANSACTIONS, state_take_change(STATE_TRANSACTIONS));
+}
+
 void hosted_end_event(struct hosted *hosted)
 {
+    coordinators_count_memory(hosted->shard);
     if (hosted->state != HOSTED_READY) {
         return;
     }
@@ -166,6 +179,7 @@ static void tick_if_due(struct hosted *hosted, const void *context)
 
 static void deadline_due(struct shard_timer *timer)
 {
+    work_watch_name("the timers of coordinators");
     struct shard *shard = timer->shard;
     shard->coordinators->deadline_ms = INT64_MAX;
     int64_t now_ms = now_of(shard);
@@ -183,6 +197,26 @@ static void report_deletion(struct hosted *hosted, const void *topic)
 void coordinators_topic_deleted(struct shard *shard, const struct topic_image *topic)
 {
     each_ready(shard, report_deletion, topic);
+    lost_tails_remove_topic(&shard->coordinators->tails.reported, topic->id);
+}
+
+struct known_tails *coordinators_tails(const struct shard *shard)
+{
+    return &shard->coordinators->tails;
+}
+
+void hosted_tails_changed(struct hosted *hosted, const void *unused)
+{
+    (void)unused;
+    if (hosted->type->tails_changed != NULL && known_tails_exist(hosted->shard)) {
+        hosted->type->tails_changed(hosted->machine, hosted_begin_event(hosted));
+        hosted_end_event(hosted);
+    }
+}
+
+void coordinators_tails_changed(struct shard *shard)
+{
+    each_ready(shard, hosted_tails_changed, NULL);
 }
 
 void coordinators_open(struct shard *shard)
@@ -200,6 +234,7 @@ void coordinators_close(struct shard *shard)
 {
     assert(list_is_empty(&shard->coordinators->groups));
     shard_timer_stop(&shard->coordinators->timer);
+    known_tails_free(&shard->coordinators->tails);
     free(shard->coordinators);
     shard->coordinators = NULL;
 }
@@ -233,9 +268,19 @@ static void start_all(struct group *group)
     }
 }
 
+static void count_hosting(struct hosting_group *hosting, int hosted, bool is_led)
+{
+    if (hosting->type->has_memory_share) {
+        client_memory_host(hosting->shard, hosting->type->memory_kind, hosted,
+                           (int)is_led - (int)hosting->is_led);
+    }
+    hosting->is_led = is_led;
+}
+
 static void group_led(struct group *group, bool leads)
 {
     struct hosting_group *hosting = group_machine_state(group, &hosting_machine);
+    count_hosting(hosting, 0, leads);
     if (leads) {
         start_all(group);
         return;
@@ -288,6 +333,7 @@ static void group_closed(struct group *group)
     for (int32_t i = 0; i < hosting->count; i++) {
         hosted_stop(hosting->partitions[i]);
     }
+    count_hosting(hosting, -1, false);
     list_remove(&hosting->link);
     for (int32_t i = 0; i < hosting->count; i++) {
         hosting->partitions[i]->is_closed = true;
@@ -311,6 +357,8 @@ void coordinators_prepare(struct shard *shard, struct group_start *start,
     assert(start->machine == NULL);
     struct hosting_group *hosting = memory_new_zero(1, sizeof *hosting);
     hosting->type = type;
+    hosting->shard = shard;
+    count_hosting(hosting, 1, false);
     list_push_back(&shard->coordinators->groups, &hosting->link);
     start->machine = &hosting_machine;
     start->machine_state = hosting;
@@ -343,6 +391,7 @@ static void run_call(struct coordinator_call *call)
                            is_loading ? KAFKA_COORDINATOR_LOAD_IN_PROGRESS : KAFKA_NOT_COORDINATOR);
         return;
     }
+    known_tails_update(call->shard);
     int64_t now_ms = hosted_begin_event(hosted);
     if (hosted->type->next_deadline_ms(hosted->machine) <= now_ms) {
         /* Deadlines that have passed come first, however late the timer is. */

@@ -14,6 +14,7 @@
 #include "base/arena.h"
 #include "base/view.h"
 #include "broker/coordinator/common/exchange.h"
+#include "broker/net/clients/client_memory.h"
 #include "broker/net/shard.h"
 #include "broker/replica/append.h"
 #include "broker/replica/machine.h"
@@ -36,7 +37,9 @@ enum coordinator_confirmation {
 /* One kind of coordinator. `machine` is the result of `create`. */
 struct coordinator_type {
     const char *topic;
-    const char *subjects; /* for log lines, such as "consumer groups" */
+    const char *subjects;  /* for log lines, such as "consumer groups" */
+    bool has_memory_share; /* its state counts in this one */
+    enum client_memory_kind memory_kind;
     void *(*create)(struct hosted *hosted);
     /* Responds to every open call and releases the machine. */
     void (*destroy)(void *machine);
@@ -63,6 +66,8 @@ struct coordinator_type {
     void (*clock_set)(void *machine, int64_t by_ms);
     /* May be null. */
     void (*topic_deleted)(void *machine, const struct topic_image *topic, int64_t now_ms);
+    /* known_tails.h has new lost tails, or had some when the machine was loaded. May be null. */
+    void (*tails_changed)(void *machine, int64_t now_ms);
 };
 
 /* A request to a coordinator. Callers embed it; it and `arena` live until `answered` has run. */

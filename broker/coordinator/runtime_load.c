@@ -9,6 +9,7 @@
 #include "broker/replica/machine.h"
 #include "broker/replica/read.h"
 #include "broker/replica/status.h"
+#include "io/work_watch.h"
 #include "protocol/records.h"
 
 enum { LOAD_STEP_BYTES = 256 * 1024, RESTART_MS = 20 };
@@ -41,8 +42,9 @@ static void load_failed(struct hosted *hosted, enum status status)
               hosted->type->topic, place.number, status_text(status), hosted->type->subjects);
     hosted_stop(hosted);
     bool is_repairable = status == STATUS_CORRUPT && group_is_replicated(place.group);
-    if ((status == STATUS_IO || is_repairable) && !planted(PLANT_UNREAD_STAYS)) {
-        reload_after(hosted, UNREAD_EVERY_MS);
+    bool is_transient = status == STATUS_IO || status == STATUS_NO_FILES;
+    if ((is_transient || is_repairable) && !planted(PLANT_UNREAD_STAYS)) {
+        reload_after(hosted, OFFLINE_RETRY_MS);
         unread_log(place.group, status);
     }
 }
@@ -81,6 +83,7 @@ static void range_loaded(struct log_prefetch *prefetch)
 
 static void load_step(struct shard_task *task)
 {
+    work_watch_name("loading a coordinator");
     struct hosted *hosted = container_of(task, struct hosted, load);
     assert(hosted->state == HOSTED_LOADING);
     partition_prefetch_begin(hosted->partition, &hosted->prefetch, range_loaded);
@@ -98,6 +101,10 @@ static void load_step(struct shard_task *task)
         hosted->state = HOSTED_READY;
         hosted->type->loaded(hosted->machine, now_ms);
         hosted_end_event(hosted);
+        if (hosted->type->has_memory_share) {
+            client_memory_loaded(hosted->shard, hosted->type->memory_kind);
+        }
+        hosted_tails_changed(hosted, NULL);
     }
 }
 
@@ -138,6 +145,7 @@ void hosted_stop(struct hosted *hosted)
     hosted->generation++;
     if (machine != NULL) {
         hosted->type->destroy(machine);
+        coordinators_count_memory(hosted->shard);
     }
 }
 

@@ -40,7 +40,6 @@ struct coordinator_context {
     void *token;             /* opaque, returned with the response */
     struct arena *arena;     /* lives until the response is given */
     bool is_service;         /* the request is from a node's own service, such as a mirror */
-    bool is_rewind;          /* a SeekGroup after a lost tail: any type, even without offsets */
     bool follows_switch;     /* a member may come from the source of a mirror */
 };
 

@@ -7,21 +7,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 
 struct view coordinator_text_copy(struct view view)
 {
     if (view.data == NULL) {
         return VIEW_NULL;
     }
-    uint8_t *bytes = memory_new(view.length + 1);
+    uint8_t *bytes = state_new(1, view.length + 1);
     memcpy(bytes, view.data, view.length);
     return (struct view){bytes, view.length};
 }
 
 void coordinator_text_free(struct view *owned)
 {
-    free((void *)(uintptr_t)owned->data);
+    state_free((void *)(uintptr_t)owned->data);
     *owned = VIEW_NULL;
 }
 

@@ -1,5 +1,5 @@
 /* Owned byte strings: a view whose bytes were allocated for it alone. Null stays null, and an owned
- * empty string is not null. */
+ * empty string is not null. They count as the state of groups (state_memory.h). */
 #ifndef OTTLA_BROKER_COORDINATOR_COMMON_TEXTS_H
 #define OTTLA_BROKER_COORDINATOR_COMMON_TEXTS_H
 

@@ -188,7 +188,7 @@ struct open_tombstones {
 static void put_transaction_tombstone(void *owner, const struct coordinator_key *key)
 {
     const struct open_tombstones *put = owner;
-    if (offset_store_find(put->stored, key->topic, key->partition) == NULL) {
+    if (!offset_store_find(put->stored, key->topic, key->partition, NULL)) {
         coordinator_batch_drop_offset(put->batch, key->group, key->topic, key->partition);
     }
 }

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/memory.h"
 #include "base/planted.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/group/subscriptions.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/votes.h"
@@ -16,7 +16,7 @@
 struct consumer_group *consumer_group_new(struct view id, int64_t now_ms)
 {
     assert(id.data != NULL);
-    struct consumer_group *group = memory_new_zero(1, sizeof(*group));
+    struct consumer_group *group = state_new(1, sizeof(*group));
     group->id = coordinator_text_copy(id);
     group->state = GROUP_EMPTY;
     group->previous = GROUP_EMPTY;
@@ -85,13 +85,13 @@ void consumer_protocols_free(struct member_protocol *protocols, size_t count)
         coordinator_text_free(&protocols[i].name);
         coordinator_text_free(&protocols[i].metadata);
     }
-    free(protocols);
+    state_free(protocols);
 }
 
 void consumer_member_copy_protocols(const struct consumer_member *member,
                                     struct member_protocol **protocols, size_t *count)
 {
-    *protocols = memory_new_zero(member->protocol_count, sizeof(**protocols));
+    *protocols = state_new(member->protocol_count, sizeof(**protocols));
     *count = member->protocol_count;
     for (size_t i = 0; i < member->protocol_count; i++) {
         (*protocols)[i].name = coordinator_text_copy(member->protocols[i].name);
@@ -121,7 +121,7 @@ void consumer_group_free(struct consumer_group *group)
     coordinator_text_free(&group->last_rebalance.reason);
     coordinator_text_free(&group->protocol_type);
     coordinator_text_free(&group->protocol_name);
-    free(group);
+    state_free(group);
 }
 
 const char *consumer_group_state_text(enum consumer_group_state state)
@@ -204,7 +204,7 @@ static void set_protocols(struct consumer_group *group, struct consumer_member *
                           const struct member_details *details)
 {
     assert(member->protocols == NULL);
-    member->protocols = memory_new_zero(details->protocol_count, sizeof(*member->protocols));
+    member->protocols = state_new(details->protocol_count, sizeof(*member->protocols));
     member->protocol_count = details->protocol_count;
     for (size_t i = 0; i < details->protocol_count; i++) {
         member->protocols[i].name = coordinator_text_copy(details->protocols[i].name);
@@ -230,7 +230,7 @@ struct consumer_member *consumer_group_add(struct consumer_group *group,
     assert(consumer_group_member(group, details->id) == NULL);
     assert(details->instance_id.data == NULL ||
            consumer_group_static_member(group, details->instance_id) == NULL);
-    struct consumer_member *member = memory_new_zero(1, sizeof(*member));
+    struct consumer_member *member = state_new(1, sizeof(*member));
     member->group = group;
     member->id = coordinator_text_copy(details->id);
     member->instance_id = coordinator_text_copy(details->instance_id);
@@ -274,13 +274,13 @@ void consumer_group_remove(struct consumer_group *group, struct consumer_member 
     coordinator_text_free(&member->client_id);
     coordinator_text_free(&member->client_host);
     coordinator_text_free(&member->assignment);
-    free(member);
+    state_free(member);
 }
 
 struct pending_member *consumer_group_add_pending(struct consumer_group *group, struct view id)
 {
     assert(consumer_group_pending(group, id) == NULL);
-    struct pending_member *pending = memory_new_zero(1, sizeof(*pending));
+    struct pending_member *pending = state_new(1, sizeof(*pending));
     pending->group = group;
     pending->id = coordinator_text_copy(id);
     HASH_ADD_KEYPTR(hh, group->pending, pending->id.data, pending->id.length, pending);
@@ -292,7 +292,7 @@ void consumer_group_remove_pending(struct consumer_group *group, struct pending_
     assert(pending->group == group && !coordinator_timer_runs(&pending->session));
     HASH_DEL(group->pending, pending);
     coordinator_text_free(&pending->id);
-    free(pending);
+    state_free(pending);
 }
 
 void consumer_group_update(struct consumer_group *group, struct consumer_member *member,

@@ -24,6 +24,7 @@ enum group_timer_kind {
     TIMER_INITIAL_DELAY,   /* the first rebalance of an empty group may be completed */
     TIMER_REBALANCE,       /* the time to join has run out */
     TIMER_SYNC,            /* the time to sync has run out */
+    TIMER_REWIND,          /* the next step of a check against lost tails */
     TIMER_RETENTION        /* look for expired offsets */
 };
 
@@ -82,7 +83,9 @@ struct subscribed_topic;
 
 struct consumer_group {
     UT_hash_handle hh;
-    struct view id;                     /* owned */
+    struct list_link by_use; /* in the coordinator's `running` or `idle` */
+    int64_t recommitted_ms;  /* of its last commit, unless that was its first */
+    struct view id;          /* owned */
     enum consumer_group_state state;
     enum consumer_group_state previous; /* before `state` */
     int64_t state_timestamp_ms;         /* when `state` began; -1: unknown (old records) */

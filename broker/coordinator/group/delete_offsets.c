@@ -55,7 +55,7 @@ static enum kafka_error delete_one(struct deleting *deleting, struct view topic,
     assert(deleting->batch != NULL);
     if (coordinator_has_open_batch(coordinator, group) ||
         offset_store_is_open(&coordinator->store, group, topic, partition) ||
-        offset_store_find(offset_store_group(&coordinator->store, group), topic, partition)) {
+        offset_store_find(offset_store_group(&coordinator->store, group), topic, partition, NULL)) {
         coordinator_batch_drop_offset(deleting->batch, group, topic, partition);
     }
     return KAFKA_NONE;

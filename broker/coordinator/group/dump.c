@@ -84,16 +84,17 @@ static void dump_offset(struct buffer *text, const struct stored_topic *topic,
                         const struct stored_offset *offset)
 {
     char id[UUID_TEXT_LENGTH + 1];
-    uuid_text(offset->value.topic_id, id);
+    const struct coordinator_offset value =
+        offset_store_value(topic, (size_t)(offset - topic->offsets));
+    uuid_text(value.topic_id, id);
     coordinator_text_print(text, "  offset ");
     coordinator_text_quote(text, topic->name);
     coordinator_text_print(text,
-                           " %d = %" PRId64 " epoch %d committed_ms %" PRId64
-                           " expires_ms %" PRId64 " id %s metadata ",
-                           offset->partition, offset->value.offset, offset->value.leader_epoch,
-                           offset->value.commit_timestamp_ms, offset->value.expire_timestamp_ms,
-                           id);
-    coordinator_text_quote(text, offset->value.metadata);
+                           " %d = %" PRId64 " epoch %d committed_ms %" PRId64 " expires_ms %" PRId64
+                           " id %s metadata ",
+                           offset->partition, value.offset, value.leader_epoch,
+                           value.commit_timestamp_ms, value.expire_timestamp_ms, id);
+    coordinator_text_quote(text, value.metadata);
     coordinator_text_print(text, "\n");
 }
 

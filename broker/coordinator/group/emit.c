@@ -18,6 +18,14 @@ bool coordinator_has_open_batch(const struct coordinator *coordinator, struct vi
     return false;
 }
 
+bool coordinator_admits(struct coordinator *coordinator, const struct coordinator_context *context,
+                        size_t bytes, bool is_brief)
+{
+    const struct coordinator_host *host = &coordinator->host;
+    return bytes == 0 || host->admits == NULL ||
+           host->admits(host->owner, context->token, bytes, is_brief);
+}
+
 struct batch *coordinator_emit(struct coordinator *coordinator, struct batch *batch)
 {
     assert(coordinator->active && !coordinator->in_host);

@@ -69,19 +69,20 @@ static void fill_partition(const struct fetching *fetching, struct view topic, i
 {
     const struct coordinator *coordinator = fetching->request->coordinator;
     assert(topic.data != NULL);
-    const struct stored_offset *stored = offset_store_find(fetching->stored, topic, partition);
+    struct coordinator_offset stored;
     if (fetching->require_stable &&
         offset_store_is_open(&coordinator->store, fetching->group_id, topic, partition)) {
         fill_none(out, partition, KAFKA_UNSTABLE_OFFSET_COMMIT);
-    } else if (stored == NULL) {
+    } else if (!offset_store_find(fetching->stored, topic, partition, &stored) ||
+               retention_is_deleted(coordinator, fetching->stored, topic, partition)) {
         fill_none(out, partition, KAFKA_NONE);
     } else {
+        const struct coordinator_offset valid = rewind_check(coordinator, topic, partition, stored);
         *out = (struct OUT_PARTITION){
             .partition_index = partition,
-            .committed_offset = stored->value.offset,
-            .committed_leader_epoch = stored->value.leader_epoch,
-            .metadata = coordinator_answer_text(fetching->request->context->arena,
-                                                stored->value.metadata),
+            .committed_offset = valid.offset,
+            .committed_leader_epoch = valid.leader_epoch,
+            .metadata = coordinator_answer_text(fetching->request->context->arena, stored.metadata),
         };
     }
 }

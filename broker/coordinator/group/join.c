@@ -330,6 +330,32 @@ static struct batch *turn_away(const struct joining *joining)
     return coordinator_maybe_complete_join(coordinator, joining->group);
 }
 
+/* The bytes that the request adds to the state. A member's metadata is in the record too. */
+static size_t added_bytes(const struct joining *joining)
+{
+    const struct join_group_request *message = joining->message;
+    const struct consumer_group *group = coordinator_group(joining->coordinator, message->group_id);
+    const struct consumer_member *member =
+        group != NULL ? consumer_group_member(group, message->member_id) : NULL;
+    size_t bytes = group != NULL ? 0 : GROUP_BYTES + 2 * message->group_id.length;
+    if (message->member_id.length == 0 && message->group_instance_id.data == NULL &&
+        joining->context->version >= MEMBER_ID_REQUIRED_VERSION) {
+        return bytes + sizeof(struct pending_member) + joining->context->client_id.length;
+    }
+    if (member == NULL) {
+        bytes += MEMBER_BYTES +
+                 4 * (joining->context->client_id.length + message->group_instance_id.length);
+    }
+    for (int32_t i = 0; i < message->protocols_count; i++) {
+        bytes += 2 * (message->protocols[i].name.length + message->protocols[i].metadata.length);
+    }
+    size_t old_bytes = 0;
+    for (size_t i = 0; member != NULL && i < member->protocol_count; i++) {
+        old_bytes += 2 * (member->protocols[i].name.length + member->protocols[i].metadata.length);
+    }
+    return bytes > old_bytes ? bytes - old_bytes : 0;
+}
+
 static enum kafka_error check_request(const struct joining *joining)
 {
     const struct coordinator_config *config = &joining->coordinator->config;
@@ -347,6 +373,9 @@ static enum kafka_error check_request(const struct joining *joining)
     }
     if (seek_rejects_join(joining->coordinator, message)) {
         return KAFKA_REBALANCE_IN_PROGRESS;
+    }
+    if (!coordinator_admits(joining->coordinator, joining->context, added_bytes(joining), false)) {
+        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
     return KAFKA_NONE;
 }

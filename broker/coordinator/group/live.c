@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/modern.h"
 #include "broker/coordinator/group/seek.h"
@@ -22,6 +23,10 @@ static void add_group(struct coordinator *coordinator, struct consumer_group *gr
     assert(coordinator->active);
     assert(coordinator_group(coordinator, group->id) == NULL);
     HASH_ADD_KEYPTR(hh, coordinator->groups, group->id.data, group->id.length, group);
+    const struct modern_group *modern = modern_find(coordinator->modern, group->id);
+    bool runs = modern != NULL && modern_member_count(modern) > 0;
+    list_push_back(runs ? &coordinator->running : &coordinator->idle, &group->by_use);
+    coordinator->modern_with_classic += modern != NULL;
 }
 
 struct consumer_group *coordinator_group_make(struct coordinator *coordinator, struct view id)
@@ -42,7 +47,12 @@ void coordinator_group_drop(struct coordinator *coordinator, struct consumer_gro
     }
     coordinator_timer_stop(&coordinator->timers, &group->join);
     coordinator_timer_stop(&coordinator->timers, &group->sync);
+    if (coordinator->retention.next_group == group) {
+        coordinator->retention.next_group = group->hh.next;
+    }
     HASH_DEL(coordinator->groups, group);
+    list_remove(&group->by_use);
+    coordinator->modern_with_classic -= modern_find(coordinator->modern, group->id) != NULL;
     consumer_group_free(group);
 }
 

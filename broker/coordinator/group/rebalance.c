@@ -20,12 +20,14 @@ void coordinator_touch_member(struct coordinator *coordinator, struct consumer_m
 {
     coordinator_timer_start(&coordinator->timers, &member->session, TIMER_MEMBER_SESSION,
                             coordinator->now_ms + member->session_timeout_ms);
+    coordinator_group_runs(coordinator, member->group);
 }
 
 void coordinator_touch_new_member(struct coordinator *coordinator, struct consumer_member *member)
 {
     coordinator_timer_start(&coordinator->timers, &member->session, TIMER_MEMBER_SESSION,
                             coordinator->now_ms + NEW_MEMBER_JOIN_TIMEOUT_MS);
+    coordinator_group_runs(coordinator, member->group);
 }
 
 void coordinator_remove_member(struct coordinator *coordinator, struct consumer_member *member)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "messages/consumer_protocol.h"
 #include "protocol/codec.h"
@@ -25,7 +25,7 @@ void consumer_group_forget_subscriptions(struct consumer_group *group)
         struct subscribed_topic *topic = group->subscribed;
         HASH_DEL(group->subscribed, topic);
         coordinator_text_free(&topic->name);
-        free(topic);
+        state_free(topic);
     }
     group->subscribed_known = false;
 }
@@ -40,7 +40,7 @@ static bool is_listed(const struct consumer_group *group, struct view name)
 static void list_topic(struct consumer_group *group, struct view name)
 {
     if (!is_listed(group, name)) {
-        struct subscribed_topic *topic = memory_new_zero(1, sizeof(*topic));
+        struct subscribed_topic *topic = state_new(1, sizeof(*topic));
         topic->name = coordinator_text_copy(name);
         HASH_ADD_KEYPTR(hh, group->subscribed, topic->name.data, topic->name.length, topic);
     }

@@ -67,12 +67,29 @@ static bool is_storing(const struct coordinator *coordinator, const struct consu
     return false;
 }
 
+/* Whether the assignments may be stored, if they are larger than the group's last record. */
+static bool has_memory(const struct request_context *request, const struct sync_group_request *sync)
+{
+    const struct stored_group *stored =
+        offset_store_group(&request->coordinator->store, sync->group_id);
+    size_t old_bytes = stored != NULL ? stored->value.length : 0;
+    size_t bytes = 0;
+    for (int32_t i = 0; i < sync->assignments_count; i++) {
+        bytes += sync->assignments[i].assignment.length;
+    }
+    size_t added_bytes = bytes > old_bytes ? 2 * (bytes - old_bytes) : 0;
+    return coordinator_admits(request->coordinator, request->context, added_bytes, false);
+}
+
 void coordinator_handle_sync(const struct request_context *request, const void *message)
 {
     const struct sync_group_request *sync = message;
     struct coordinator *coordinator = request->coordinator;
     struct parked_answer to = coordinator_parked(request->context);
     enum kafka_error error = check_request(request, sync);
+    if (error == KAFKA_NONE && !has_memory(request, sync)) {
+        error = KAFKA_REBALANCE_IN_PROGRESS;
+    }
     if (error != KAFKA_NONE) {
         coordinator_answer_sync_error(coordinator, &to, error);
         return;

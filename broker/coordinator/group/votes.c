@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 
 struct protocol_support {
@@ -27,7 +27,7 @@ static void support_add(struct consumer_group *group, struct view name)
 {
     struct protocol_support *support = support_find(group, name);
     if (support == NULL) {
-        support = memory_new_zero(1, sizeof(*support));
+        support = state_new(1, sizeof(*support));
         support->name = coordinator_text_copy(name);
         HASH_ADD_KEYPTR(hh, group->support, support->name.data, support->name.length, support);
     }
@@ -42,7 +42,7 @@ static void support_subtract(struct consumer_group *group, struct view name)
     if (--support->members == 0) {
         HASH_DEL(group->support, support);
         coordinator_text_free(&support->name);
-        free(support);
+        state_free(support);
     }
 }
 

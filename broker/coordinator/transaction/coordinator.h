@@ -51,6 +51,8 @@ enum {
     TRANSACTION_WAIT_MS = 1000,
     /* A transactional id counts once more towards max_ids for each this many bytes. */
     TRANSACTION_ID_UNIT_BYTES = 256,
+    /* While the memory is full, an id that has been idle for this long expires early. */
+    TRANSACTION_IDLE_MS = 60 * 60 * 1000,
 };
 
 struct transaction_config {
@@ -135,6 +137,10 @@ struct transaction_host {
     void (*write_markers)(void *owner, const struct transaction_markers *markers);
     /* An unused producer id, or -1 if none is at hand yet. */
     int64_t (*new_producer_id)(void *owner);
+    /* Whether the request may add about so many bytes to the state, and whether the node's share is
+     * nearly used up. Memory that `is_brief` ends with the transaction. Both may be null. */
+    bool (*admits)(void *owner, struct transaction_request *request, size_t bytes, bool is_brief);
+    bool (*is_full)(void *owner);
 };
 
 /* A machine that is ready for the replay. Both arguments are copied. */

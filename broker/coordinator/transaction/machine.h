@@ -23,6 +23,7 @@ struct transaction {
     /* The epoch before the producer's own last bump, which it sends again in a retry; -1: none. The
      * log does not hold it. */
     int16_t last_epoch;
+    size_t counted_bytes; /* common/state_memory.h */
     struct coordinator_timer state_timer;
     struct coordinator_timer parked_timer;
     struct list parked;       /* requests that wait for the end of a Prepare state */
@@ -83,6 +84,12 @@ void transaction_free(struct transaction_coordinator *coordinator, struct transa
 
 /* Expires the longest idle ids until a new one fits; false if the others are all open. */
 bool transaction_make_room(struct transaction_coordinator *coordinator, struct view id);
+
+/* Expires a few ids that have been idle for TRANSACTION_IDLE_MS, if the node's share is full. */
+void transaction_expire_for_memory(struct transaction_coordinator *coordinator);
+
+/* The memory of a transactional id, without its partitions. */
+size_t transaction_bytes(struct view id);
 
 /* Removes an idle id from memory and from the log. */
 void transaction_expire(struct transaction_coordinator *coordinator,

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/common/state_memory.h"
 
 /* Finds the topic, or the index at which it would be inserted. */
 static bool find_topic(const struct partition_set *set, struct view name, int32_t *index)
@@ -81,7 +81,8 @@ static void add_one(struct partition_set *set, struct view name, int32_t partiti
     assert(name.data != NULL);
     if (!find_topic(set, name, &t)) {
         set->topics = insert_gap(set->topics, set->topic_count++, t, sizeof *set->topics);
-        set->topics[t] = (struct TRANSACTION_TOPIC){.topic = coordinator_text_copy(name)};
+        set->topics[t] = (struct TRANSACTION_TOPIC){
+            .topic = {(const uint8_t *)view_copy_text(name), name.length}};
         set->record_bytes += name.length + PARTITION_SET_TOPIC_BYTES;
     }
     struct TRANSACTION_TOPIC *topic = &set->topics[t];
@@ -93,6 +94,12 @@ static void add_one(struct partition_set *set, struct view name, int32_t partiti
     }
 }
 
+static void count_memory(struct partition_set *set)
+{
+    state_recount(STATE_TRANSACTIONS, &set->counted_bytes,
+                  partition_set_memory(set->record_bytes, set->topic_count));
+}
+
 void partition_set_add(struct partition_set *set, const struct TRANSACTION_TOPIC *topics,
                        int32_t topic_count)
 {
@@ -101,11 +108,12 @@ void partition_set_add(struct partition_set *set, const struct TRANSACTION_TOPIC
             add_one(set, topics[t].topic, topics[t].partition_ids[p]);
         }
     }
+    count_memory(set);
 }
 
 static void free_topic(struct TRANSACTION_TOPIC *topic)
 {
-    coordinator_text_free(&topic->topic);
+    free((void *)(uintptr_t)topic->topic.data);
     free(topic->partition_ids);
 }
 
@@ -125,6 +133,7 @@ void partition_set_remove(struct partition_set *set, struct view topic, int32_t 
         free_topic(found);
         close_gap(set->topics, set->topic_count--, t, sizeof *set->topics);
     }
+    count_memory(set);
 }
 
 void partition_set_clear(struct partition_set *set)
@@ -133,5 +142,6 @@ void partition_set_clear(struct partition_set *set)
         free_topic(&set->topics[t]);
     }
     free(set->topics);
+    state_recount(STATE_TRANSACTIONS, &set->counted_bytes, 0);
     *set = (struct partition_set){0};
 }

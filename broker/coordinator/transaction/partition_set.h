@@ -16,11 +16,18 @@
 struct partition_set {
     struct TRANSACTION_TOPIC *topics;
     int32_t topic_count;
-    size_t record_bytes; /* an upper bound of its size in a record */
+    size_t record_bytes;  /* an upper bound of its size in a record */
+    size_t counted_bytes; /* common/state_memory.h */
 };
 
 /* Upper bounds of what a topic, besides its name, and a partition add to a record. */
 enum { PARTITION_SET_TOPIC_BYTES = 8, PARTITION_SET_PARTITION_BYTES = 4 };
+
+/* An estimate of a set's memory. */
+static inline size_t partition_set_memory(size_t record_bytes, int32_t topic_count)
+{
+    return 2 * record_bytes + 96 * (size_t)topic_count;
+}
 
 /* Whether the set has any partition of the topic. */
 bool partition_set_has_topic(const struct partition_set *set, struct view topic);

@@ -6,6 +6,7 @@
 #include "protocol/records.h"
 
 enum { NEEDS_PRODUCER_ID = INT16_MIN, PRODUCER_ID_RETRY_MS = 4 };
+enum { FREE_SET_BYTES = 512 }; /* a transaction with a few partitions is never slowed */
 
 /* Tells the producer what to use from now on. */
 static int succeed(const struct transaction *transaction, struct transaction_request *request)
@@ -61,9 +62,21 @@ static void enter_empty(struct transaction_coordinator *coordinator,
     transaction->value.start_ms = -1;
 }
 
+static bool has_memory(const struct transaction_coordinator *coordinator,
+                       struct transaction_request *request, size_t bytes, bool is_brief)
+{
+    const struct transaction_host *host = &coordinator->host;
+    return host->admits == NULL || host->admits(host->owner, request, bytes, is_brief);
+}
+
 static int init_new(struct transaction_coordinator *coordinator,
                     struct transaction_request *request)
 {
+    transaction_expire_for_memory(coordinator);
+    if (request->waited_ms == 0 &&
+        !has_memory(coordinator, request, transaction_bytes(request->id), false)) {
+        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+    }
     if (!transaction_make_room(coordinator, request->id)) {
         return KAFKA_COORDINATOR_NOT_AVAILABLE;
     }
@@ -142,7 +155,7 @@ static size_t added_bytes(const struct partition_set *set,
 }
 
 static int add(struct transaction_coordinator *coordinator, struct transaction *transaction,
-               const struct transaction_request *request)
+               struct transaction_request *request)
 {
     int error = check_producer(transaction, request);
     if (error != KAFKA_NONE) {
@@ -158,6 +171,11 @@ static int add(struct transaction_coordinator *coordinator, struct transaction *
                          value->partitions.record_bytes + more_bytes;
     if (batch_bytes > coordinator->host.max_batch_bytes(coordinator->host.owner)) {
         return KAFKA_UNKNOWN_SERVER_ERROR; /* as in Kafka */
+    }
+    size_t memory_bytes = partition_set_memory(more_bytes, request->topic_count);
+    if (value->partitions.counted_bytes + memory_bytes > FREE_SET_BYTES &&
+        !has_memory(coordinator, request, memory_bytes, true)) {
+        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
     transaction_enter(coordinator, transaction, TRANSACTION_ONGOING);
     partition_set_add(&value->partitions, request->topics, request->topic_count);

@@ -4,12 +4,18 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/transaction/machine.h"
 
 static size_t units_of(struct view id)
 {
     return 1 + id.length / TRANSACTION_ID_UNIT_BYTES;
+}
+
+size_t transaction_bytes(struct view id)
+{
+    enum { OVERHEAD_BYTES = 64 }; /* of its allocations, and in the tables */
+    return sizeof(struct transaction) + id.length + OVERHEAD_BYTES;
 }
 
 struct transaction *transaction_find(const struct transaction_coordinator *coordinator,
@@ -24,13 +30,14 @@ struct transaction *transaction_new(struct transaction_coordinator *coordinator,
 {
     assert(id.data != NULL);
     struct transaction *transaction = memory_new_zero(1, sizeof *transaction);
-    transaction->id = coordinator_text_copy(id);
+    transaction->id = (struct view){(const uint8_t *)view_copy_text(id), id.length};
     transaction->value = (struct transaction_value){
         .producer_id = -1, .previous_producer_id = -1, .next_producer_id = -1, .start_ms = -1};
     transaction->last_epoch = -1;
     list_init(&transaction->parked);
     HASH_ADD_KEYPTR(hh, coordinator->transactions, transaction->id.data, id.length, transaction);
     coordinator->id_units += units_of(id);
+    state_recount(STATE_TRANSACTIONS, &transaction->counted_bytes, transaction_bytes(id));
     return transaction;
 }
 
@@ -55,7 +62,8 @@ void transaction_free(struct transaction_coordinator *coordinator, struct transa
     coordinator->id_units -= units_of(transaction->id);
     HASH_DEL(coordinator->transactions, transaction);
     partition_set_clear(&transaction->value.partitions);
-    coordinator_text_free(&transaction->id);
+    state_recount(STATE_TRANSACTIONS, &transaction->counted_bytes, 0);
+    free((void *)(uintptr_t)transaction->id.data);
     free(transaction);
 }
 
@@ -65,6 +73,21 @@ void transaction_expire(struct transaction_coordinator *coordinator,
     assert(list_contains(&transaction->idle));
     changes_put_tombstone(coordinator, transaction);
     transaction_free(coordinator, transaction);
+}
+
+void transaction_expire_for_memory(struct transaction_coordinator *coordinator)
+{
+    enum { STEPS = 4 };
+    const struct transaction_host *host = &coordinator->host;
+    for (int step = 0; step < STEPS && !list_is_empty(&coordinator->idle); step++) {
+        struct transaction *oldest =
+            container_of(list_first(&coordinator->idle), struct transaction, idle);
+        if (oldest->value.update_ms > coordinator->now_ms - TRANSACTION_IDLE_MS ||
+            host->is_full == NULL || !host->is_full(host->owner)) {
+            return;
+        }
+        transaction_expire(coordinator, oldest);
+    }
 }
 
 bool transaction_make_room(struct transaction_coordinator *coordinator, struct view id)

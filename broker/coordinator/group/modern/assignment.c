@@ -5,14 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 
 void assigned_add(struct assignment *set, struct uuid topic, int32_t partition, int32_t epoch)
 {
     assert(set->count <= set->capacity);
     if (set->count == set->capacity) {
         set->capacity = set->capacity == 0 ? 2 : set->capacity * 2;
-        set->items = memory_resize(set->items, set->capacity, sizeof *set->items);
+        set->items = state_resize(set->items, set->capacity, sizeof *set->items);
     }
     set->items[set->count++] = (struct assigned){topic, partition, epoch, false};
 }
@@ -66,14 +66,14 @@ bool assigned_equal(const struct assignment *a, const struct assignment *b)
 void assigned_move(struct assignment *set, struct assignment *from)
 {
     assert(set != from);
-    free(set->items);
+    state_free(set->items);
     *set = *from;
     *from = (struct assignment){0};
 }
 
 void assigned_free(struct assignment *set)
 {
-    free(set->items);
+    state_free(set->items);
     *set = (struct assignment){0};
 }
 

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/share/share.h"
 #include "broker/coordinator/group/streams/streams.h"
@@ -80,7 +80,7 @@ void coordinator_call_done(struct coordinator *coordinator, struct view id, uint
 
 struct modern_groups *modern_groups_new(struct coordinator *coordinator)
 {
-    struct modern_groups *all = memory_new_zero(1, sizeof *all);
+    struct modern_groups *all = state_new(1, sizeof *all);
     all->coordinator = coordinator;
     list_init(&all->dirty);
     return all;
@@ -91,7 +91,7 @@ void modern_groups_free(struct modern_groups *groups)
     assert(groups->groups == NULL);
     modern_drop_loaded(groups);
     coordinator_timers_free(&groups->timers);
-    free(groups);
+    state_free(groups);
 }
 
 struct modern_group *modern_find(const struct modern_groups *groups, struct view id)
@@ -112,20 +112,11 @@ size_t modern_member_count(const struct modern_group *group)
     return HASH_COUNT(group->members);
 }
 
-static void schedule_expiry(struct modern_groups *all)
-{
-    assert(all->coordinator->active);
-    const struct coordinator *coordinator = all->coordinator;
-    coordinator_timer_start(&all->timers, &all->empty_groups, TIMER_EMPTY_GROUPS,
-                            coordinator->now_ms +
-                                coordinator->config.offsets_retention_check_interval_ms);
-}
-
 struct modern_group *modern_group_new(struct modern_groups *all, const struct modern_type *type,
                                       struct view id)
 {
     assert(modern_find(all, id) == NULL);
-    struct modern_group *group = memory_new_zero(1, sizeof *group);
+    struct modern_group *group = state_new(1, sizeof *group);
     group->all = all;
     group->type = type;
     group->id = coordinator_text_copy(id);
@@ -136,11 +127,9 @@ struct modern_group *modern_group_new(struct modern_groups *all, const struct mo
     list_init(&group->waiting);
     list_init(&group->deferred);
     HASH_ADD_KEYPTR(hh, all->groups, group->id.data, group->id.length, group);
+    all->coordinator->modern_with_classic += coordinator_group(all->coordinator, id) != NULL;
     if (type->open != NULL) {
         type->open(group);
-    }
-    if (!coordinator_timer_runs(&all->empty_groups)) {
-        schedule_expiry(all);
     }
     return group;
 }
@@ -162,10 +151,15 @@ void modern_group_free(struct modern_group *group)
     }
     record_map_free(&group->pending);
     record_map_free(&group->in_flight);
+    struct coordinator *coordinator = group->all->coordinator;
+    if (coordinator->retention.next_modern == group) {
+        coordinator->retention.next_modern = group->hh.next;
+    }
     HASH_DEL(group->all->groups, group);
+    coordinator->modern_with_classic -= coordinator_group(coordinator, group->id) != NULL;
     coordinator_text_free(&group->id);
     coordinator_text_free(&group->last_rebalance.reason);
-    free(group);
+    state_free(group);
 }
 
 bool modern_is_stable(const struct modern_group *group)
@@ -187,14 +181,6 @@ const char *modern_state_name(const struct modern_group *group)
         return "Stable";
     }
     return group->assignment_epoch < group->epoch ? "Assigning" : "Reconciling";
-}
-
-void modern_count(const struct modern_groups *groups, struct coordinator_counts *counts)
-{
-    for (const struct modern_group *at = groups->groups; at != NULL; at = at->hh.next) {
-        counts->members += modern_member_count(at);
-        counts->groups += offset_store_group(&groups->coordinator->store, at->id) == NULL;
-    }
 }
 
 void modern_bump_epoch(struct modern_group *group, const char *reason, struct view member)
@@ -256,32 +242,7 @@ void modern_resign(struct modern_groups *groups)
         modern_fail_waiting(groups->groups, KAFKA_NOT_COORDINATOR);
         modern_group_free(groups->groups);
     }
-    coordinator_timer_stop(&groups->timers, &groups->empty_groups);
     assert(groups->timers.count == 0);
-}
-
-void modern_topic_deleted(struct modern_groups *groups, struct uuid id)
-{
-    for (struct modern_group *at = groups->groups; at != NULL; at = at->hh.next) {
-        if (at->share != NULL && !at->is_ending) {
-            share_forget_topic(at, id);
-        }
-    }
-}
-
-/* An empty group goes when its offsets have expired. A share group stays until it is deleted. */
-static void expire_empty_groups(struct modern_groups *all)
-{
-    const struct coordinator *coordinator = all->coordinator;
-    for (struct modern_group *at = all->groups; at != NULL; at = at->hh.next) {
-        if (at->members == NULL && modern_has_offsets(at) && !at->is_ending &&
-            offset_store_group(&coordinator->store, at->id) == NULL &&
-            !offset_store_has_open(&coordinator->store, at->id) &&
-            !coordinator_has_open_batch(coordinator, at->id)) {
-            modern_end(at);
-        }
-    }
-    schedule_expiry(all);
 }
 
 static void fence(struct modern_member *member, const char *reason)
@@ -305,11 +266,9 @@ void modern_tick(struct modern_groups *groups)
         } else if (timer->kind == TIMER_REVOCATION) {
             fence(container_of(timer, struct modern_member, revocation),
                   "missed its rebalance timeout");
-        } else if (timer->kind == TIMER_APPEND_RETRY) {
-            modern_mark_dirty(container_of(timer, struct modern_group, retry));
         } else {
-            assert(timer == &groups->empty_groups);
-            expire_empty_groups(groups);
+            assert(timer->kind == TIMER_APPEND_RETRY);
+            modern_mark_dirty(container_of(timer, struct modern_group, retry));
         }
     }
 }

@@ -17,7 +17,7 @@ enum { EPOCH_JOIN = 0, EPOCH_LEAVE = -1, EPOCH_STATIC_LEAVE = -2, EPOCH_FIRST = 
 /* The values are those of a consumer group's records. */
 enum member_state { MEMBER_STABLE, MEMBER_UNREVOKED, MEMBER_UNRELEASED };
 
-enum modern_timer { TIMER_SESSION, TIMER_REVOCATION, TIMER_APPEND_RETRY, TIMER_EMPTY_GROUPS };
+enum modern_timer { TIMER_SESSION, TIMER_REVOCATION, TIMER_APPEND_RETRY };
 
 enum consumer_assignor { ASSIGNOR_UNIFORM, ASSIGNOR_RANGE, ASSIGNOR_COUNT };
 
@@ -74,8 +74,11 @@ struct modern_group {
     int32_t epoch;
     int32_t assignment_epoch;
     int64_t metadata_hash; /* of the inputs of the assignment, other than the members */
-    int64_t assignment_ms; /* 0: the next assignment need not wait */
-    int64_t changed_ms;    /* when an epoch last rose */
+    /* Unless it is positive, the next assignment need not wait. In an empty group it is minus
+     * emptied_ms, which no record has a field for. */
+    int64_t assignment_ms;
+    int64_t emptied_ms; /* when its last member last left; 0: unknown */
+    int64_t changed_ms; /* when an epoch last rose */
     bool is_logged_stable;
     struct last_rebalance last_rebalance;
     struct modern_member *members;   /* by id, in order of arrival */
@@ -110,7 +113,6 @@ struct modern_groups {
     struct loaded_group *loading; /* load.c */
     struct list dirty;
     struct coordinator_timers timers;
-    struct coordinator_timer empty_groups;
 };
 
 /* A request, from its arrival to its response. It lives in the request's arena. */
@@ -122,6 +124,7 @@ struct modern_call {
     const void *request;
     void *response;       /* starts with the defaults */
     uint64_t changes;     /* that must be committed before the response */
+    size_t request_bytes; /* of a heartbeat or JoinGroup, once heartbeat_fits has run */
     bool is_out_of_space; /* the arena could not hold the response */
     int32_t epoch;        /* AlterShareGroupOffsets: the group epoch that it started */
     bool has_ended_group; /* DeleteGroups */
@@ -272,6 +275,9 @@ void modern_respond(struct modern_call *call, struct modern_group *group);
 /* Responds with an error at once. `format` may be null. */
 void modern_fail(struct modern_call *call, enum kafka_error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Whether the call may add so many bytes to the state. If not, it has failed. */
+bool modern_admits(struct modern_call *call, size_t bytes, bool is_brief);
 
 /* Fails the responses and requests that wait in the group. */
 void modern_fail_waiting(struct modern_group *group, enum kafka_error error);

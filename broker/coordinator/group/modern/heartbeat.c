@@ -40,6 +40,7 @@ bool heartbeat_fits(struct modern_call *call)
     bool fits = message_encode_to(api_find(call->api)->request, call->context.version,
                                   call->request, &bytes) == STATUS_OK &&
                 bytes.length <= REQUEST_MAX_BYTES;
+    call->request_bytes = bytes.length;
     buffer_free(&bytes);
     if (!fits) {
         modern_fail(call, KAFKA_INVALID_REQUEST, "The request is larger than %d bytes.",
@@ -147,7 +148,7 @@ static bool may_replace(const struct heartbeat *heartbeat, const struct modern_m
     return false;
 }
 
-bool heartbeat_find(struct heartbeat *heartbeat)
+static bool find_member(struct heartbeat *heartbeat)
 {
     if (!find_group(heartbeat)) {
         return false;
@@ -177,6 +178,36 @@ bool heartbeat_find(struct heartbeat *heartbeat)
         return false;
     }
     return true;
+}
+
+bool modern_admits(struct modern_call *call, size_t bytes, bool is_brief)
+{
+    if (coordinator_admits(call->all->coordinator, &call->context, bytes, is_brief)) {
+        return true;
+    }
+    modern_fail(call, KAFKA_COORDINATOR_LOAD_IN_PROGRESS,
+                "The memory for groups is full. Delete unused ones, or raise ottla.memory.bytes.");
+    return false;
+}
+
+/* A member is kept encoded and decoded. Its later requests also list its partitions, so only a much
+ * larger one may be about to grow it. */
+static bool has_memory(const struct heartbeat *heartbeat)
+{
+    enum { COPIES = 4, USUAL_REQUEST_BYTES = 4096 };
+    size_t bytes = heartbeat->call->request_bytes;
+    if (heartbeat->member == NULL) {
+        size_t own_bytes = 2 * (size_t)MEMBER_BYTES + (heartbeat->group == NULL ? GROUP_BYTES : 0);
+        return modern_admits(heartbeat->call, own_bytes + COPIES * bytes, false);
+    }
+    size_t usual_bytes = heartbeat->member->record.bytes.length + USUAL_REQUEST_BYTES;
+    return bytes <= usual_bytes || heartbeat->epoch < EPOCH_JOIN ||
+           modern_admits(heartbeat->call, COPIES * (bytes - usual_bytes), true);
+}
+
+bool heartbeat_find(struct heartbeat *heartbeat)
+{
+    return find_member(heartbeat) && has_memory(heartbeat);
 }
 
 /* The previous epoch is valid if the response with the current one was lost. */

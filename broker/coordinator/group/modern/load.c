@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/modern/subscriptions.h"
 
@@ -85,7 +85,7 @@ static void drop(struct modern_groups *all, struct loaded_group *loaded)
     HASH_DEL(all->loading, loaded);
     record_map_free(&loaded->records);
     coordinator_text_free(&loaded->id);
-    free(loaded);
+    state_free(loaded);
 }
 
 enum modern_replay modern_replay(struct modern_groups *groups, struct view key, struct view value)
@@ -101,7 +101,7 @@ enum modern_replay modern_replay(struct modern_groups *groups, struct view key, 
     struct loaded_group *loaded;
     HASH_FIND(hh, groups->loading, name.group.data, name.group.length, loaded);
     if (loaded == NULL) {
-        loaded = memory_new_zero(1, sizeof *loaded);
+        loaded = state_new(1, sizeof *loaded);
         loaded->id = coordinator_text_copy(name.group);
         HASH_ADD_KEYPTR(hh, groups->loading, loaded->id.data, loaded->id.length, loaded);
     }
@@ -174,6 +174,9 @@ static void build(struct modern_groups *all, const struct loaded_group *loaded)
     }
     assert(group != NULL);
     group->changed_ms = modern_now(group);
+    if (group->members == NULL && group->assignment_ms > INT64_MIN) {
+        group->emptied_ms = llabs(group->assignment_ms);
+    }
     for (struct modern_member *member = group->members; member != NULL; member = member->hh.next) {
         modern_touch(member);
         if (member->state == MEMBER_UNREVOKED && !modern_is_classic(member)) {

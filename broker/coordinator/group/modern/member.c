@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/modern/consumer.h"
 #include "broker/coordinator/group/modern/migration.h"
@@ -36,13 +36,14 @@ bool modern_is_classic(const struct modern_member *member)
 struct modern_member *modern_member_new(struct modern_group *group, struct view id)
 {
     assert(modern_member(group, id) == NULL && !group->is_ending);
-    struct modern_member *member = memory_new_zero(1, sizeof *member);
+    struct modern_member *member = state_new(1, sizeof *member);
     member->group = group;
     member->id = coordinator_text_copy(id);
     member->previous_epoch = -1;
     member->metadata.rebalance_timeout_ms = -1;
     member->metadata.subscribed_topic_regex = VIEW_EMPTY;
     HASH_ADD_KEYPTR(hh, group->members, member->id.data, member->id.length, member);
+    group->all->coordinator->modern_members++;
     modern_claim(member);
     return member;
 }
@@ -87,6 +88,7 @@ void modern_member_free(struct modern_member *member)
     unindex(member);
     subscriptions_drop(group, &member->metadata);
     HASH_DELETE(hh, group->members, member);
+    group->all->coordinator->modern_members--;
     if (member->streams != NULL) {
         streams_member_free(member);
     }
@@ -95,7 +97,7 @@ void modern_member_free(struct modern_member *member)
     assigned_free(&member->target);
     kept_value_free(&member->record);
     coordinator_text_free(&member->id);
-    free(member);
+    state_free(member);
 }
 
 bool modern_member_take(struct modern_member *member, struct view record)
@@ -109,6 +111,7 @@ bool modern_member_take(struct modern_member *member, struct view record)
     member->record = (struct kept_value){0};
     kept_value_set(&member->record, record);
     group->type->read_member(member);
+    kept_value_decoded(&member->record);
     names_sort(member->metadata.subscribed_topic_names,
                &member->metadata.subscribed_topic_names_count);
     if (member->metadata.subscribed_topic_regex.data == NULL) {
@@ -178,6 +181,8 @@ void modern_touch(struct modern_member *member)
                              : modern_number(group->all, group->id, group->type->session_timeout);
     coordinator_timer_start(&group->all->timers, &member->session, TIMER_SESSION,
                             modern_now(group) + timeout_ms);
+    coordinator_group_runs(group->all->coordinator,
+                           coordinator_group(group->all->coordinator, group->id));
 }
 
 void modern_await(struct modern_member *member)
@@ -209,7 +214,8 @@ void modern_members_left(struct modern_group *group, const char *reason, struct 
     }
     modern_bump_epoch(group, reason, member);
     if (group->members == NULL) {
-        modern_set_assignment_epoch(group, group->epoch, 0);
+        group->emptied_ms = modern_now(group);
+        modern_set_assignment_epoch(group, group->epoch, -group->emptied_ms);
         group->is_logged_stable = true;
     }
 }

@@ -25,7 +25,6 @@ void modern_resign(struct modern_groups *groups);
 void modern_tick(struct modern_groups *groups);
 void modern_clock_set(struct modern_groups *groups, int64_t by_ms);
 int64_t modern_next_deadline_ms(const struct modern_groups *groups);
-void modern_topic_deleted(struct modern_groups *groups, struct uuid id);
 
 /* The result of a BATCH_MODERN. */
 void modern_batch_done(struct modern_groups *groups, const struct batch *batch,
@@ -51,9 +50,6 @@ size_t modern_member_count(const struct modern_group *group);
 /* Appends the groups that pass the filters to a list that has room for all. */
 void modern_list(const struct modern_groups *groups, const struct list_groups_request *request,
                  struct arena *arena, struct list_groups_response *response);
-
-/* Adds them to the counts. */
-void modern_count(const struct modern_groups *groups, struct coordinator_counts *counts);
 
 /* The sender of OffsetCommit or TxnOffsetCommit. */
 struct committer {

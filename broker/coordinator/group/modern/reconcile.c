@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/group/modern/group.h"
 #include "broker/coordinator/group/streams/tasks.h"
 
@@ -49,7 +49,7 @@ static void hold(struct modern_group *group, const struct claim_key *key)
 {
     struct claim *claim = find_claim(group, key);
     if (claim == NULL) {
-        claim = memory_new_zero(1, sizeof *claim);
+        claim = state_new(1, sizeof *claim);
         claim->key = *key;
         HASH_ADD(hh, group->claims, key, sizeof *key, claim);
     }
@@ -62,7 +62,7 @@ static void release(struct modern_group *group, const struct claim_key *key)
     assert(claim != NULL && claim->holders > 0 && group->claims != NULL);
     if (--claim->holders == 0) {
         HASH_DEL(group->claims, claim);
-        free(claim);
+        state_free(claim);
     }
 }
 

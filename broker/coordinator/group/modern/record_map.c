@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/memory.h"
 #include "broker/coordinator/common/exchange.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "protocol/codec.h"
 
@@ -33,7 +33,7 @@ static void unlink_record(struct record_map *map, struct mapped_record *record)
 void record_map_remove(struct record_map *map, struct mapped_record *record)
 {
     unlink_record(map, record);
-    free(record);
+    state_free(record);
 }
 
 static void link_record(struct record_map *map, struct mapped_record *record)
@@ -49,7 +49,7 @@ static void link_record(struct record_map *map, struct mapped_record *record)
 void record_map_put(struct record_map *map, struct view key, struct view value)
 {
     assert(key.data != NULL);
-    struct mapped_record *record = memory_new(sizeof *record + key.length + value.length);
+    struct mapped_record *record = state_new(1, sizeof *record + key.length + value.length);
     uint8_t *bytes = (uint8_t *)(record + 1);
     *record = (struct mapped_record){.key = {bytes, key.length}};
     memcpy(bytes, key.data, key.length);
@@ -73,7 +73,7 @@ void record_map_free(struct record_map *map)
     HASH_CLEAR(hh, map->records);
     while (record != NULL) {
         struct mapped_record *next = record->hh.next;
-        free(record);
+        state_free(record);
         record = next;
     }
     map->bytes = 0;
@@ -95,6 +95,14 @@ void kept_value_free(struct kept_value *kept)
 {
     coordinator_text_free(&kept->bytes);
     arena_free(&kept->arena);
+    state_recount(STATE_GROUPS, &kept->arena_bytes, 0);
+}
+
+void kept_value_decoded(struct kept_value *kept)
+{
+    enum { FIRST_CHUNK_BYTES = 1024 };
+    size_t bytes = kept->arena.used_bytes;
+    state_recount(STATE_GROUPS, &kept->arena_bytes, bytes > 0 ? bytes + FIRST_CHUNK_BYTES : 0);
 }
 
 void kept_value_set(struct kept_value *kept, struct view bytes)

@@ -38,11 +38,15 @@ void record_map_move(struct record_map *from, struct mapped_record *record, stru
 struct kept_value {
     struct view bytes;
     struct arena arena;
+    size_t arena_bytes; /* as counted */
 };
 
 /* Replaces the value with a copy of `bytes`. */
 void kept_value_set(struct kept_value *kept, struct view bytes);
 void kept_value_free(struct kept_value *kept);
+
+/* Counts the memory of the decoded form. */
+void kept_value_decoded(struct kept_value *kept);
 
 /* Appends version 0 of a value, after its version number. */
 void record_value_encode(struct buffer *buffer, const struct message_type *type,

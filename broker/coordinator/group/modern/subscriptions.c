@@ -4,8 +4,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "base/memory.h"
 #include "broker/coordinator/common/pattern.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 
 /* While topics keep changing, a pattern is matched no more often than this. */
@@ -75,7 +75,7 @@ static void add_names(struct modern_group *group, const struct view *names, int3
     for (int32_t i = 0; i < count; i++) {
         struct subscribed_name *entry = subscribed_name(group, names[i]);
         if (entry == NULL) {
-            entry = memory_new_zero(1, sizeof *entry);
+            entry = state_new(1, sizeof *entry);
             entry->name = coordinator_text_copy(names[i]);
             HASH_ADD_KEYPTR(hh, group->names, entry->name.data, entry->name.length, entry);
         }
@@ -92,7 +92,7 @@ static void drop_names(struct modern_group *group, const struct view *names, int
         if (--entry->references == 0) {
             HASH_DEL(group->names, entry);
             coordinator_text_free(&entry->name);
-            free(entry);
+            state_free(entry);
         }
     }
     group->needs_refresh = true;
@@ -109,7 +109,7 @@ void subscriptions_add(struct modern_group *group,
     }
     struct subscribed_pattern *entry = subscribed_pattern(group, expression);
     if (entry == NULL) {
-        entry = memory_new_zero(1, sizeof *entry);
+        entry = state_new(1, sizeof *entry);
         entry->expression = coordinator_text_copy(expression);
         HASH_ADD_KEYPTR(hh, group->patterns, entry->expression.data, expression.length, entry);
     }
@@ -133,7 +133,7 @@ void subscriptions_drop(struct modern_group *group,
     HASH_DEL(group->patterns, entry);
     kept_value_free(&entry->record);
     coordinator_text_free(&entry->expression);
-    free(entry);
+    state_free(entry);
 }
 
 /* FNV-1a, with the finalizer of SplitMix64. */
@@ -261,6 +261,7 @@ void pattern_take(struct modern_group *group, struct view expression, struct vie
     kept_value_set(&entry->record, record);
     record_value_decode(&consumer_group_regular_expression_value_type, entry->record.bytes,
                         &entry->record.arena, &entry->value);
+    kept_value_decoded(&entry->record);
     names_sort(entry->value.topics, &entry->value.topics_count);
     add_names(group, entry->value.topics, entry->value.topics_count);
 }

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/modern/subscriptions.h"
 #include "messages/delete_share_group_state.h"
@@ -19,7 +19,7 @@ enum { PARTITION_INDEX_MAX = 1 << 20, INITIALIZE_RETRY_MS = 1000 };
 void share_state_open(struct modern_group *group)
 {
     assert(group->share == NULL);
-    group->share = memory_new_zero(1, sizeof *group->share);
+    group->share = state_new(1, sizeof *group->share);
 }
 
 void share_topic_remove(struct modern_group *group, struct share_topic *topic)
@@ -27,8 +27,8 @@ void share_topic_remove(struct modern_group *group, struct share_topic *topic)
     assert(group->share->topics != NULL);
     HASH_DEL(group->share->topics, topic);
     coordinator_text_free(&topic->name);
-    free(topic->partitions);
-    free(topic);
+    state_free(topic->partitions);
+    state_free(topic);
     group->needs_refresh = true;
 }
 
@@ -38,7 +38,7 @@ void share_state_close(struct modern_group *group)
     while (group->share->topics != NULL) {
         share_topic_remove(group, group->share->topics);
     }
-    free(group->share);
+    state_free(group->share);
 }
 
 struct share_topic *share_topic(const struct modern_group *group, struct uuid id)
@@ -54,7 +54,7 @@ struct share_topic *share_topic_make(struct modern_group *group, struct uuid id,
     assert(partition_count >= 0 && name.data != NULL);
     struct share_topic *topic = share_topic(group, id);
     if (topic == NULL) {
-        topic = memory_new_zero(1, sizeof *topic);
+        topic = state_new(1, sizeof *topic);
         topic->id = id;
         topic->name = coordinator_text_copy(name);
         HASH_ADD(hh, group->share->topics, id, UUID_BYTES, topic);
@@ -65,7 +65,7 @@ struct share_topic *share_topic_make(struct modern_group *group, struct uuid id,
         topic->first_count = 0;
     }
     if (topic->count < partition_count) {
-        topic->partitions = memory_resize(topic->partitions, (size_t)partition_count, 1);
+        topic->partitions = state_resize(topic->partitions, (size_t)partition_count, 1);
         memset(topic->partitions + topic->count, SHARE_ABSENT,
                (size_t)(partition_count - topic->count));
         topic->count = partition_count;

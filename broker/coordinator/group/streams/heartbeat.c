@@ -1,9 +1,9 @@
 /* StreamsGroupHeartbeat: checks the request and updates the group. */
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/group/modern/heartbeat.h"
 
 #include <assert.h>
 
-#include "base/memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/streams/response.h"
 
@@ -161,7 +161,7 @@ static void keep_offsets(const struct topology *topology, struct task_offsets *k
     if (count < 0) {
         return;
     }
-    kept->items = memory_resize(kept->items, (size_t)count + 1, sizeof *kept->items);
+    kept->items = state_resize(kept->items, (size_t)count + 1, sizeof *kept->items);
     kept->count = 0;
     for (int32_t i = 0; i < count; i++) {
         int32_t s = topology_find(topology, given[i].subtopology_id);

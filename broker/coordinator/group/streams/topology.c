@@ -78,6 +78,7 @@ void topology_take(struct topology *topology, struct view record)
     list_internal(topology);
     topology->task_counts = arena_take_unbounded(
         &topology->record.arena, topology->value.subtopologies_count, sizeof(int32_t));
+    kept_value_decoded(&topology->record);
     topology->is_configured = false;
 }
 

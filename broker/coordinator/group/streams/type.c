@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/modern/subscriptions.h"
 #include "broker/coordinator/group/streams/streams.h"
@@ -16,7 +16,7 @@ enum { STATE_OFFSET = 1 };
 static void open_state(struct modern_group *group)
 {
     assert(group->streams == NULL);
-    group->streams = memory_new_zero(1, sizeof *group->streams);
+    group->streams = state_new(1, sizeof *group->streams);
     group->streams->validated_epoch = -1;
 }
 
@@ -25,15 +25,15 @@ static void close_state(struct modern_group *group)
     kept_value_free(&group->streams->topology.record);
     coordinator_text_free(&group->streams->shutdown_by);
     coordinator_text_free(&group->streams->creation_error);
-    free(group->streams);
+    state_free(group->streams);
 }
 
 void streams_member_free(struct modern_member *member)
 {
     assert(member->streams != NULL);
-    free(member->streams->offsets.items);
-    free(member->streams->end_offsets.items);
-    free(member->streams);
+    state_free(member->streams->offsets.items);
+    state_free(member->streams->end_offsets.items);
+    state_free(member->streams);
 }
 
 void streams_members_left(struct modern_group *group)
@@ -241,7 +241,7 @@ static void load(struct modern_group *group, struct modern_member *member, int16
 static void read_member(struct modern_member *member)
 {
     if (member->streams == NULL) {
-        member->streams = memory_new_zero(1, sizeof *member->streams);
+        member->streams = state_new(1, sizeof *member->streams);
     }
     struct streams_group_member_metadata_value *value = &member->streams->value;
     record_value_decode(&streams_group_member_metadata_value_type, member->record.bytes,

@@ -180,6 +180,7 @@ static void delete_topic(struct script *script, const struct script_words *words
         if (view_is(harness->topics[i].name, words->words[1])) {
             coordinator_topic_deleted(harness->machine, harness->topics[i].name,
                                       harness->topics[i].id, harness->now_ms);
+            coordinator_tick(harness->machine, harness->now_ms);
         }
     }
 }

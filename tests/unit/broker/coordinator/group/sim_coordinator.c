@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/group/machine.h"
 #include "tests/unit/broker/coordinator/group/sim.h"
 
@@ -213,6 +214,10 @@ static void run(uint64_t seed, int steps, uint64_t totals[8])
     totals[6] += sim->answered;
     harness_stop(&sim->harness);
     coordinator_free(sim->replica);
+    if (state_take_change(STATE_GROUPS) != 0) {
+        fprintf(stderr, "counted memory was not returned\n");
+        abort();
+    }
     for (int i = 0; i < SIM_GROUPS; i++) {
         free(sim->groups[i].generations);
     }

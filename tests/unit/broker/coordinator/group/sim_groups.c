@@ -12,6 +12,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/coordinator/common/state_memory.h"
 #include "messages/create_topics.h"
 #include "messages/delete_share_group_state.h"
 #include "messages/initialize_share_group_state.h"
@@ -524,6 +525,7 @@ static void run(uint64_t seed, uint64_t totals[3])
     }
     arena_free(&world->admin.arena);
     record_map_free(&simulation->log);
+    world_check(world, state_take_change(STATE_GROUPS) == 0, "all counted memory is returned");
     free(simulation);
 }
 

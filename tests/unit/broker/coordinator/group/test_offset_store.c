@@ -35,9 +35,9 @@ static void drop(struct offset_store *store, int32_t partition)
 
 static int64_t get(const struct offset_store *store, int32_t partition)
 {
-    const struct stored_offset *offset =
-        offset_store_find(offset_store_group(store, GROUP), TOPIC, partition);
-    return offset == NULL ? -1 : offset->value.offset;
+    struct coordinator_offset value = {.offset = -1};
+    offset_store_find(offset_store_group(store, GROUP), TOPIC, partition, &value);
+    return value.offset;
 }
 
 static void setup(void)

@@ -122,6 +122,23 @@ START_TEST(a_commit_with_an_expiry_of_its_own_is_version_1)
 }
 END_TEST
 
+START_TEST(an_offset_keeps_its_lost_tail_and_its_expiry)
+{
+    const struct coordinator_offset offset = {.offset = 7,
+                                              .expire_timestamp_ms = _i == 0 ? -1 : 5001,
+                                              .lost_tail_epoch = 9,
+                                              .metadata = VIEW_EMPTY};
+    struct buffer written = {0};
+    struct coordinator_offset read;
+    coordinator_write_offset_value(&written, &offset);
+    ck_assert_int_eq(written.data[1], 4);
+    ck_assert(coordinator_read_offset_value(buffer_view(&written), &read));
+    ck_assert_int_eq(read.expire_timestamp_ms, offset.expire_timestamp_ms);
+    ck_assert_int_eq(read.lost_tail_epoch, 9);
+    buffer_free(&written);
+}
+END_TEST
+
 START_TEST(foreign_and_broken_bytes_are_told_apart_from_records)
 {
     static const char *const keys[] = {
@@ -171,6 +188,7 @@ int main(void)
     tcase_add_test(all, group_records_of_the_reference_are_read_and_written_alike);
     tcase_add_test(all, the_members_of_a_group_record_are_read);
     tcase_add_test(all, a_commit_with_an_expiry_of_its_own_is_version_1);
+    tcase_add_loop_test(all, an_offset_keeps_its_lost_tail_and_its_expiry, 0, 2);
     tcase_add_test(all, foreign_and_broken_bytes_are_told_apart_from_records);
     tcase_add_test(all, keys_of_type_0_are_offsets_too);
     suite_add_tcase(suite, all);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/transaction/records.h"
 #include "protocol/records.h"
@@ -82,6 +83,20 @@ static int64_t new_producer_id(void *owner)
     return bench.lacks_producer_ids ? -1 : bench.next_producer_id++;
 }
 
+static bool is_full(void *owner)
+{
+    (void)owner;
+    return bench.memory_ids > 0 &&
+           transaction_coordinator_count(bench.machine).ids >= bench.memory_ids;
+}
+
+static bool admits(void *owner, struct transaction_request *request, size_t bytes, bool is_brief)
+{
+    (void)request;
+    ck_assert_uint_gt(bytes, 0);
+    return is_brief || !is_full(owner);
+}
+
 static void cut_log(size_t length)
 {
     while (bench.appended > length) {
@@ -93,8 +108,8 @@ static void cut_log(size_t length)
 
 void bench_fail_over(void)
 {
-    static const struct transaction_host host = {NULL,    append,        max_batch_bytes,
-                                                 respond, write_markers, new_producer_id};
+    static const struct transaction_host host = {
+        NULL, append, max_batch_bytes, respond, write_markers, new_producer_id, admits, is_full};
     if (bench.machine != NULL) {
         transaction_coordinator_free(bench.machine);
     }
@@ -122,6 +137,7 @@ void bench_start(void)
 void bench_end(void)
 {
     transaction_coordinator_free(bench.machine);
+    ck_assert_int_eq(state_take_change(STATE_TRANSACTIONS), 0);
     cut_log(0);
     arena_free(&bench.arena);
 }

@@ -40,6 +40,7 @@ struct bench {
     size_t max_batch_bytes;
     int64_t next_producer_id;
     bool lacks_producer_ids;
+    size_t memory_ids; /* that fill the memory; 0: no limit */
     struct bench_record log[BENCH_RECORDS];
     size_t appended;
     size_t committed;

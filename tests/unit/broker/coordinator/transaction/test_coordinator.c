@@ -217,6 +217,35 @@ START_TEST(an_unknown_value_version_makes_the_partition_unavailable)
 }
 END_TEST
 
+static int init_id(const char *id)
+{
+    const struct bench_call *call = bench_ask((struct transaction_request){
+        .operation = TRANSACTION_INIT,
+        .id = view_text(id),
+        .producer_id = -1,
+        .epoch = -1,
+        .timeout_ms = BENCH_TIMEOUT_MS,
+    });
+    bench_settle();
+    return call->error;
+}
+
+START_TEST(full_memory_slows_new_ids_until_an_old_one_is_idle)
+{
+    bench.config.id_expiration_ms = 10 * (int64_t)TRANSACTION_IDLE_MS;
+    bench.memory_ids = 2;
+    bench_fail_over();
+    ck_assert_int_eq(init_id("old"), KAFKA_NONE);
+    ck_assert_int_eq(init_id("running"), KAFKA_NONE);
+    bench_wait(TRANSACTION_IDLE_MS - 1);
+    ck_assert_int_eq(init_id("new"), KAFKA_COORDINATOR_LOAD_IN_PROGRESS);
+    ck_assert_int_eq(init_id("running"), KAFKA_NONE);
+    bench_wait(1);
+    ck_assert_int_eq(init_id("new"), KAFKA_NONE);
+    ck_assert_int_eq(init_id("old"), KAFKA_COORDINATOR_LOAD_IN_PROGRESS);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("transaction_coordinator");
@@ -231,6 +260,7 @@ int main(void)
     tcase_add_test(tests, a_start_time_in_the_future_does_not_prolong_a_transaction);
     tcase_add_test(tests, a_transaction_is_as_large_as_a_batch_at_most);
     tcase_add_test(tests, an_unknown_value_version_makes_the_partition_unavailable);
+    tcase_add_test(tests, full_memory_slows_new_ids_until_an_old_one_is_idle);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
