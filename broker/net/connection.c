@@ -95,6 +95,7 @@ static void release_unsent(struct connection *connection)
 {
     response_budget_release(connection->shard, connection->unsent_bytes);
     connection->unsent_bytes = 0;
+    response_budget_records_left(connection, 0);
 }
 
 /* Whether another request may be begun. */
@@ -111,7 +112,8 @@ static bool may_take(struct connection *connection)
     }
     return !connection->closed && !connection->closing_after_answers && !connection->mute.set &&
            connection->request_count < pipelined && !connection_is_waiting(connection) &&
-           evbuffer_get_length(connection->out) < unsent_bytes;
+           evbuffer_get_length(connection->out) < unsent_bytes &&
+           !connection_must_not_queue(connection);
 }
 
 static void update_reading(struct connection *connection)
@@ -371,6 +373,8 @@ static void write_out(struct connection *connection)
     touch(connection);
     if (evbuffer_get_length(connection->out) == 0) {
         release_unsent(connection);
+    } else {
+        response_budget_records_left(connection, evbuffer_get_length(connection->out));
     }
     if (connection->sends.length > 0) {
         send_times_count(connection);
@@ -581,7 +585,8 @@ static size_t take_bytes(struct connection *connection, const uint8_t *bytes, si
             frame->head_have += part;
             bytes += part;
             length -= part;
-            if (frame->head_have < sizeof frame->head || !frame_begin(connection) || length == 0) {
+            if (frame->head_have < sizeof frame->head || !frame_begin(connection) || length == 0 ||
+                connection_must_not_queue(connection)) {
                 continue;
             }
         }
@@ -652,7 +657,8 @@ static bool read_once(struct connection *connection)
         parts[count++] = (struct iovec){frame->block->bytes + frame->have, direct};
     }
     /* What is read ahead of a paused frame is outside the budget. */
-    bool is_contended = !list_is_empty(&connection->shard->connections->paused) &&
+    bool is_contended = (!list_is_empty(&connection->shard->connections->paused) ||
+                         client_memory_is_tight(connection->shard, CLIENT_WAITING)) &&
                         connection->peer == NULL;
     size_t behind = direct > SCRATCH_BYTES || is_contended ? SCRATCH_BEHIND_BYTES : SCRATCH_BYTES;
     if (is_unauthenticated(connection)) {

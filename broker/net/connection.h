@@ -18,10 +18,12 @@
 #include "base/list.h"
 #include "base/view.h"
 #include "broker/net/clients/activity.h"
+#include "broker/net/clients/client_memory.h"
 #include "broker/net/frame_budget.h"
 #include "broker/net/response_budget.h"
 #include "broker/net/shard.h"
 #include "broker/net/unauthenticated.h"
+#include "security/login_term.h"
 
 struct fetch_session;
 struct listener;
@@ -81,6 +83,7 @@ struct connection {
     bool is_local;               /* from a thread of this process (broker/net/local_socket.h) */
     bool is_reversed;            /* this node has opened it (broker/peer/routes/reverse.h) */
     bool is_delegated;           /* it logged in with a delegation token */
+    struct login_term term;      /* of its latest login */
     struct sasl_login *login;    /* broker/api/security/sasl_login.h; null before a handshake */
     struct probation *probation; /* broker/net/probation.h; null: within the limits */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
@@ -94,6 +97,7 @@ struct connection {
     struct fetch_session *session; /* that one, while it goes over with the connection; owned */
     struct evbuffer *out;
     size_t unsent_bytes;         /* its charge (broker/net/response_budget.h) */
+    struct unsent_records records; /* likewise */
     struct frame_reader frame;
     struct buffer rest;          /* read, but not begun: too many requests are under way */
     struct list ranges;          /* of files, in `out` (broker/net/file_range.h) */
@@ -102,6 +106,7 @@ struct connection {
     struct list requests;        /* struct request, oldest first */
     unsigned request_count;
     unsigned waiting_count;      /* of them, not begun (broker/request/request_order.h) */
+    unsigned waiter_count;       /* of them, no Produce (broker/request/waiting.h) */
     uint64_t synced_partition_group; /* the coordinator's, at its last SyncGroup here; 0: none */
     struct validation *validating; /* its last Produce request that is not validated yet */
     struct shard_timer mute;     /* while it is set, the connection is not read */
@@ -147,6 +152,7 @@ struct connections {
     struct response_budget responses;
     struct list shared_bodies;   /* broker/net/shared_body.h */
     struct shard_task resume;    /* gives freed memory to the paused ones */
+    uint64_t next_wait_log_ms;   /* about connections that wait for memory */
     uint64_t received_bytes;     /* of complete frames, since the start */
     struct list parked;          /* struct request: broker/request/parking.h */
     struct list leaderless;      /* struct leader_wait: broker/api/leader_wait.h */
@@ -220,6 +226,9 @@ bool connection_is_postponed(struct connection *connection);
 /* Takes it out of the queues of the last two functions. */
 void connection_stop_waiting(struct connection *connection);
 
+/* Whether its next frame would only queue behind a waiting request, in a share that is filling. */
+bool connection_must_not_queue(const struct connection *connection);
+
 /* Throttling: reads nothing for so long, unless it is muted for longer already. 0 does nothing. */
 void connection_mute(struct connection *connection, int32_t duration_ms);
 
@@ -245,6 +254,9 @@ bool connection_is_idle(const struct connection *connection);
 /* While draining: ends a served, idle connection in one segment with its corked response, so that
  * the client sends no request that would be lost. Returns whether it has ended. */
 bool connection_end_with_response(struct connection *connection);
+
+/* The shard's connections that wait for the memory of frames or responses. */
+size_t connections_waiting_for_memory(const struct connections *connections);
 
 /* Closes idle connections, resumes paused ones; called at each tick of the shard. */
 void connections_tick(struct shard *shard, uint64_t now_ms);

@@ -1,6 +1,7 @@
 /* Passes over all connections of a shard: timeouts, draining at shutdown, and the final close. */
 #include <assert.h>
 
+#include "base/log.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
 #include "broker/net/shared_body.h"
@@ -13,7 +14,9 @@ enum {
     STALLED_FRAME_MS = 30000,  /* without a byte of an incomplete frame */
     CONTENDED_FRAME_MS = 5000, /* the same while other frames wait for memory */
     UNREAD_MS = 5000,          /* without a byte sent, while requests wait for that memory */
-    QUIET_MS = 100,            /* at shutdown, before an idle connection closes */
+    LOGGED_WAIT_MS = 2000,     /* for memory; shorter waits are ordinary backpressure */
+    WAIT_LOG_EVERY_MS = 60000,
+    QUIET_MS = 100, /* at shutdown, before an idle connection closes */
 };
 
 /* The reason to close the connection, or null. */
@@ -21,8 +24,7 @@ static const char *why_stale(const struct connection *connection, uint64_t now_m
                              uint64_t max_idle_ms)
 {
     uint64_t quiet_ms = now_ms > connection->active_ms ? now_ms - connection->active_ms : 0;
-    if (connection->unsent_bytes >= RESPONSE_HELD_BYTES && quiet_ms > UNREAD_MS &&
-        !list_is_empty(&connection->shard->connections->responses.waiting)) {
+    if (quiet_ms > UNREAD_MS && response_budget_is_wanted(connection)) {
         return "it read none of its responses for 5 s while others wait for memory";
     }
     if (connection_is_waiting(connection)) {
@@ -50,9 +52,46 @@ static bool has_unread(const struct connection *connection)
     return connection->reading && transport_peek(connection->transport) == TRANSPORT_HAS_BYTES;
 }
 
+static size_t length_of(const struct list *list)
+{
+    size_t length = 0;
+    for (struct list_link *at = list_first(list); at != NULL; at = list_next(list, at)) {
+        length++;
+    }
+    return length;
+}
+
+size_t connections_waiting_for_memory(const struct connections *connections)
+{
+    return length_of(&connections->paused) + length_of(&connections->responses.waiting);
+}
+
+static void log_memory_wait(struct connections *connections, const struct connection *oldest,
+                            const char *holder, uint64_t now_ms)
+{
+    if (now_ms >= oldest->active_ms + LOGGED_WAIT_MS && now_ms >= connections->next_wait_log_ms) {
+        connections->next_wait_log_ms = now_ms + WAIT_LOG_EVERY_MS;
+        log_warn("memory",
+                 "%zu connections of shard %d wait for memory that %s hold; the first is from %s. "
+                 "Check the disks and the clients, or raise ottla.memory.bytes.",
+                 connections_waiting_for_memory(connections), oldest->shard->number, holder,
+                 oldest->address);
+    }
+}
+
 void connections_tick(struct shard *shard, uint64_t now_ms)
 {
     struct connections *connections = shard->connections;
+    struct list_link *paused = list_first(&connections->paused);
+    struct list_link *waiting = list_first(&connections->responses.waiting);
+    if (paused != NULL) {
+        log_memory_wait(connections, container_of(paused, struct connection, paused),
+                        "running requests", now_ms);
+    }
+    if (waiting != NULL) {
+        log_memory_wait(connections, container_of(waiting, struct connection, turn.link),
+                        "unsent responses", now_ms);
+    }
     unauthenticated_tick(shard, now_ms);
     shared_bodies_expire(shard, now_ms);
     struct list_link *link = list_first(&connections->all);

@@ -40,3 +40,10 @@ bool connection_may_begin(struct connection *connection, int16_t api_key)
     list_push_back(&shard->queued, &connection->turn.link);
     return false;
 }
+
+bool connection_must_not_queue(const struct connection *connection)
+{
+    const struct frame_reader *frame = &connection->frame;
+    return connection->waiter_count > 0 && frame->length > 0 && frame->block == NULL &&
+           client_memory_is_tight(connection->shard, CLIENT_WAITING);
+}

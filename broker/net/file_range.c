@@ -44,6 +44,7 @@ static void add_copy(struct file_range_error *range, struct file *file, size_t l
                      void (*on_read_error)(const struct file_range_error *failure))
 {
     struct connection *connection = range->connection;
+    response_budget_add_copy(connection, length);
     uint8_t *copy = memory_new(length);
     size_t got = 0;
     enum status status = file_read(file, range->position, copy, length, &got);

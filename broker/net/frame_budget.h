@@ -1,4 +1,5 @@
 /* The memory that one shard gives to request frames, from their first byte until the response.
+ * Requests that may wait leave it earlier (broker/request/waiting.h).
  *
  * A frame's buffer grows with the bytes that arrive, so an announced size reserves nothing. The
  * budget is split into pools so that waiting for memory cannot deadlock:

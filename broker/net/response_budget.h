@@ -1,13 +1,15 @@
 /* Backpressure on responses: limits the encoded bytes that one shard's clients have not read yet.
  *
- * A connection is charged until its output is empty. Records are not counted, because they are
- * file ranges or parts of log tails. While the budget is full:
+ * A connection is charged until its output is empty. While the budget is full:
  *
  *   - a connection with unsent responses is not read;
  *   - a request waits if its API has had a large response since the budget was last empty;
  *   - if one waits, a connection that holds memory and reads nothing is closed.
  *
  * So the APIs that fill the budget wait for it, and heartbeats and writes go on.
+ *
+ * Records count in the node's CLIENT_RESPONSES instead, unless they are sent from a file. A block
+ * counts once with its whole size, however many responses hold parts of it.
  */
 #ifndef OTTLA_BROKER_NET_RESPONSE_BUDGET_H
 #define OTTLA_BROKER_NET_RESPONSE_BUDGET_H
@@ -16,7 +18,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/block.h"
 #include "base/list.h"
+#include "broker/net/clients/client_memory.h"
 
 struct connection;
 struct shard;
@@ -32,6 +36,13 @@ struct response_budget {
     struct list waiting;    /* the `turn` tasks of connections, oldest first */
 };
 
+/* The records in a connection's output that take memory. */
+struct unsent_records {
+    size_t slice_count;
+    size_t copied_bytes;
+    struct client_claim claim;
+};
+
 /* Whether the shard's unsent responses exceed their share. */
 bool response_budget_is_full(const struct shard *shard);
 
@@ -44,5 +55,24 @@ void response_budget_charge(struct connection *connection, int16_t api_key, size
 
 /* Returns bytes to the budget, and resumes the waiting connections if there is room. */
 void response_budget_release(struct shard *shard, size_t bytes);
+
+/* Whether the connection's output holds memory that other clients need. */
+bool response_budget_is_wanted(const struct connection *connection);
+
+/* The max bytes of records that a new response should hold in memory. */
+size_t response_budget_room(const struct shard *shard);
+
+/* Whether a response may hold these bytes of records. If not, the connection is paused. */
+bool response_budget_admits_records(struct connection *connection,
+                                    const struct client_origin *origin, size_t bytes);
+
+/* Appends records to the output by reference. */
+void response_budget_add_slice(struct connection *connection, struct slice slice);
+
+/* Counts records that were copied for the output. */
+void response_budget_add_copy(struct connection *connection, size_t bytes);
+
+/* The output has shrunk to this length. */
+void response_budget_records_left(struct connection *connection, size_t length);
 
 #endif

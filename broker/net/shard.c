@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/memory_cache.h"
+#include "io/work_watch.h"
 
 /* The messages that the calling thread holds back, by the number of their shard. */
 static _Thread_local struct {
@@ -59,6 +60,7 @@ static void run_slice(struct shard *shard, struct list *tasks)
     while (!list_is_empty(tasks) && !shard_slice_is_over(shard)) {
         struct list_link *link = list_pop_front(tasks);
         struct shard_task *task = container_of(link, struct shard_task, link);
+        work_watch_name("a task");
         task->run(task);
     }
 }
@@ -69,6 +71,7 @@ static void run_deferred(struct shard *shard)
     shard->slice_end_ms = 0;
     while ((link = list_pop_front(&shard->after)) != NULL) {
         struct shard_task *task = container_of(link, struct shard_task, link);
+        work_watch_name("a task");
         task->run(task);
     }
 }
@@ -85,6 +88,7 @@ static void run_background(struct shard *shard)
     }
     while ((link = list_pop_front(&steps)) != NULL) {
         struct shard_task *task = container_of(link, struct shard_task, link);
+        work_watch_name("a task");
         task->run(task);
     }
 }
@@ -98,6 +102,7 @@ static bool run_mail(struct shard *shard)
         struct mail *next = mail->next;
         shard->work++;
         shard->counters.messages++;
+        work_watch_name("a message of another thread");
         mail->run(shard, mail);
         mail = next;
     }
@@ -126,7 +131,9 @@ static void tick_due(evutil_socket_t fd, short what, void *argument)
     struct shard *shard = argument;
     bool idle = shard->work == shard->work_at_tick && !shard->keeps_time;
     shard->work_at_tick = shard->work;
+    work_watch_name("periodic checks");
     shard->tick(shard);
+    work_watch_name("the network");
     idle = idle && !shard->keeps_time; /* the tick may have woken somebody */
     if (idle != shard->slow_ticks) {
         arm_tick(shard, idle);
@@ -180,7 +187,9 @@ static void *shard_main(void *argument)
     struct shard *shard = argument;
     memory_cache_start();
     shard_batch_begin();
+    work_watch_start("shard");
     while (!shard->stopping) {
+        work_watch_name("the network");
         wait_for_events(shard);
         run_mail(shard);
         run_slice(shard, &shard->postponed);
@@ -196,6 +205,7 @@ static void *shard_main(void *argument)
             run_deferred(shard);
             flush_outbox();
         }
+        work_watch_end();
     }
     shard_batch_end();
     memory_cache_stop();
@@ -281,7 +291,9 @@ static void timer_due(evutil_socket_t fd, short what, void *argument)
     struct shard_timer *timer = argument;
     assert(timer->set);
     timer->set = false;
+    work_watch_name("a timer");
     timer->run(timer);
+    work_watch_name("the network");
 }
 
 void shard_timer_set(struct shard *shard, struct shard_timer *timer, uint64_t wait_ms)

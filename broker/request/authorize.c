@@ -9,6 +9,7 @@
 #include "broker/peer/node_level.h"
 #include "broker/security/audit.h"
 #include "broker/security/node_security.h"
+#include "messages/api_keys.h"
 #include "messages/peer_controller.h"
 #include "protocol/api_table.h"
 
@@ -22,6 +23,9 @@ void request_identify(struct request *request)
                           : VIEW_LITERAL("ANONYMOUS");
     principal->address = view_text(connection->address);
     principal->is_delegated = connection->is_delegated;
+    if (!connection->is_acting) {
+        principal->term = connection->term;
+    }
     if (connection->groups != NULL && node_level_allows_groups(request->home->broker)) {
         block_unref(request->groups);
         request->groups = block_ref(connection->groups);
@@ -136,6 +140,12 @@ int16_t request_sender_forward(const struct request_sender *sender, const struct
     forward->address = sender->principal.address;
     forward->is_delegated = sender->principal.is_delegated;
     forward->policy = (int8_t)sender->policy;
-    forward->groups = sender->principal.groups;
+    forward->groups = sender->principal.groups.length > 0 ? sender->principal.groups : VIEW_EMPTY;
+    forward->login_end_ms = sender->principal.term.end_ms;
+    forward->is_scram = sender->principal.term.is_scram;
+    if (forward->api_key == API_CREATE_DELEGATION_TOKEN &&
+        here->metadata->cluster->format_level >= FORMAT_LEVEL_LOGIN_TERMS) {
+        return 3;
+    }
     return forward->groups.length > 0 ? 2 : 1;
 }

@@ -8,6 +8,7 @@
 #include "broker/node.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/request_quota.h"
+#include "io/work_watch.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
@@ -18,6 +19,7 @@ struct fan_leg {
         struct shard_task task; /* while it is postponed */
     };
     struct fan_out *fan;
+    struct part *resumed; /* where it goes on in the next time slice */
     struct part *first;
     struct part **end;
     unsigned parts_open;
@@ -116,23 +118,44 @@ static void leg_home(struct shard *shard, struct mail *mail)
     }
 }
 
-static void run_leg(struct shard_task *task)
+static void resume_leg(struct shard_task *task);
+
+static void run_parts(struct fan_leg *leg, struct part *part)
 {
-    struct fan_leg *leg = container_of(task, struct fan_leg, task);
     struct shard *shard = shard_of(leg);
     /* A part may be ended, and with the last one the leg be gone home, before `run` returns: the
      * next part is read first, and only while there is one. */
-    struct part *part = leg->first;
     assert(part != NULL);
     assert(broker_shard_of(shard->broker, part->group_id) == shard);
+    const struct request *request = leg->fan->request;
+    bool is_listing =
+        request->api_key == API_LIST_GROUPS || request->api_key == API_LIST_TRANSACTIONS;
     struct quota_span span;
+    work_watch_name(request->api != NULL ? request->api->name : "a request");
     quota_span_begin(&span, leg->fan->request, shard);
     while (part != NULL) {
         struct part *next = part->next;
         leg->fan->run(shard, part);
         part = next;
+        /* A part of ListGroups or ListTransactions is as large as a coordinator's state. */
+        if (part != NULL && is_listing && is_postponed(shard, leg, resume_leg)) {
+            leg->resumed = part;
+            break;
+        }
     }
     quota_span_end(&span);
+}
+
+static void resume_leg(struct shard_task *task)
+{
+    struct fan_leg *leg = container_of(task, struct fan_leg, task);
+    run_parts(leg, leg->resumed);
+}
+
+static void run_leg(struct shard_task *task)
+{
+    struct fan_leg *leg = container_of(task, struct fan_leg, task);
+    run_parts(leg, leg->first);
 }
 
 static void leg_arrived(struct shard *shard, struct mail *mail)

@@ -67,6 +67,27 @@ void *request_elements(struct request *request, size_t count, const void *defaul
     return taken;
 }
 
+const struct client_origin *request_origin(const struct request *request,
+                                           struct client_origin *origin)
+{
+    const struct principal *principal = &request->sender.principal;
+    bool is_own = request->connection != NULL ? request->connection->is_service
+                                              : principal->address.length == 0;
+    *origin = (struct client_origin){principal->user, principal->address, request->client_id};
+    return is_own ? NULL : origin;
+}
+
+bool request_admits(const struct request *request, struct shard *here, enum client_memory_kind kind,
+                    size_t bytes, bool is_brief)
+{
+    struct client_origin origin;
+    if (request == NULL || request_origin(request, &origin) == NULL) {
+        return true;
+    }
+    const struct client_demand demand = {kind, bytes, is_brief ? NULL : &origin};
+    return client_memory_admit(here, &demand);
+}
+
 void request_refuse(struct request *request, const char *what)
 {
     char reason[200];

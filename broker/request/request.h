@@ -41,7 +41,9 @@ struct request {
     const struct api *api;
     struct block *frame;
     size_t frame_length;
-    struct frame_charge charge;   /* the connection releases it */
+    struct frame_charge charge; /* the connection releases it */
+    size_t waiting_bytes;       /* in its place: broker/request/waiting.h */
+    struct client_claim waiting_claim;
     struct arena arena;
     int16_t api_key;
     int16_t api_version;
@@ -57,7 +59,8 @@ struct request {
     void (*release)(struct request *request); /* lets go of what `state` holds; may be null */
     void (*cancel)(struct request *request);  /* the client is gone: stop waiting; may be null */
     void (*audit)(struct request *request);   /* at home, once it is answered; may be null */
-    bool begun;                   /* request_order.h */
+    bool begun;                               /* request_order.h */
+    bool is_waiter;                           /* waiting.h */
     bool answered;
     bool silent;                  /* no answer is written (Produce with acks 0) */
     bool close_after;             /* the connection ends after this answer */
@@ -153,6 +156,16 @@ void *request_take(struct request *request, size_t count, size_t size);
 
 /* `count` copies of `defaults` (a generated `<struct>_default`, `size` bytes), likewise. */
 void *request_elements(struct request *request, size_t count, const void *defaults, size_t size);
+
+/* Fills in and returns `origin`, the sender as client_memory.h knows it. Null for a request of a
+ * node or of its services, which is never slowed. */
+const struct client_origin *request_origin(const struct request *request,
+                                           struct client_origin *origin);
+
+/* Whether the request may add bytes to the state of a coordinator on the shard `here`. Memory that
+ * `is_brief` does not count as its client's. A null request is a node's own. */
+bool request_admits(const struct request *request, struct shard *here, enum client_memory_kind kind,
+                    size_t bytes, bool is_brief);
 
 /* The request whose mail this is. */
 static inline struct request *request_of_mail(struct mail *mail)

@@ -8,6 +8,7 @@
 #include "broker/request/request.h"
 #include "broker/net/connection.h"
 #include "broker/request/request_phases.h"
+#include "broker/request/waiting.h"
 #include "messages/api_keys.h"
 
 /* Whether `request` must wait for the response to `before`. */
@@ -70,6 +71,7 @@ void requests_add(struct connection *connection, struct request *request)
         return;
     }
     connection->waiting_count++;
+    waiting_begin(request);
     requests_begin(connection);
 }
 
@@ -130,6 +132,7 @@ void requests_write_responses(struct connection *connection)
             request_count_phases(request);
         }
         connection_release_frame(connection, &request->charge);
+        waiting_end(request);
         request_free(request);
         link = next;
     }
