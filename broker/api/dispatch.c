@@ -22,6 +22,7 @@
 #include "broker/request/parking.h"
 #include "broker/request/request_quota.h"
 #include "broker/security/audit_output.h"
+#include "io/work_watch.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
 
@@ -198,6 +199,7 @@ static const struct service services[] = {
     {API_PEER_GRANT, INSIDE, CLUSTER(CLUSTER_ACTION), peer_grant_handle},
     {API_PEER_SURVEY, INSIDE, CLUSTER(CLUSTER_ACTION), peer_survey_handle},
     {API_PEER_REWIND, INSIDE, CLUSTER(CLUSTER_ACTION), peer_rewind_handle},
+    {API_PEER_LOST_TAILS, INSIDE, CLUSTER(CLUSTER_ACTION), peer_lost_tails_handle},
     {API_DESCRIBE_LOAD, ON_BROKER, CLUSTER(DESCRIBE), describe_load_handle},
     {API_LIST_DELAYED, ON_BROKER, EACH(DESCRIBE, TOPIC), list_delayed_handle},
     {API_DESCRIBE_REBALANCE, ON_BROKER, NAMED(DESCRIBE, GROUP), describe_rebalance_handle},
@@ -305,6 +307,7 @@ static void serve(const struct service *service, struct request *request)
     if (service->refuse != NULL && forward_is_needed(request)) {
         forward_to_controller(request);
     } else {
+        work_watch_name(request->api->name);
         service->handle(request);
     }
 }
@@ -349,6 +352,7 @@ static void dispatch(struct request *request)
         return;
     }
     if (request_is_future_api_versions(request)) {
+        work_watch_name(request->api->name);
         service->handle(request);
         return;
     }
@@ -398,6 +402,7 @@ static bool dispatch_inside(struct shard *shard, const struct inside_request *in
     }
     struct request *request = request_new_inside(shard, api, inside);
     if (request != NULL && access_check(service, request)) {
+        work_watch_name(request->api->name);
         service->handle(request);
     }
     return request != NULL;

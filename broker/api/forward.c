@@ -19,6 +19,7 @@
 #include "broker/peer/peers.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/request/authorize.h"
+#include "broker/request/waiting.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer_controller.h"
@@ -73,6 +74,12 @@ void forward_to_controller(struct request *request)
     bool keeps_sender = request->home->metadata->cluster->format_level >= FORMAT_LEVEL_SECURITY;
     if (!keeps_sender && !request_may_on_cluster(request, request->home, ACL_ALTER)) {
         service->refuse(request, KAFKA_CLUSTER_AUTHORIZATION_FAILED);
+        return;
+    }
+    /* The wait is long only while there is no active controller. */
+    if (directory_get(request->home->broker->directory, METADATA_GROUP_ID).leader < 0 &&
+        !waiting_admits(request)) {
+        service->refuse(request, KAFKA_REQUEST_TIMED_OUT);
         return;
     }
     struct forward *forward = request_take(request, 1, sizeof *forward);
@@ -147,6 +154,8 @@ static struct request_sender read_sender(const struct request *request)
     const struct authorizer *authorizer = request->home->broker->authorizer;
     struct request_sender sender = {
         {message->user, message->address, message->is_delegated, message->groups}, ACL_POLICY_DENY};
+    sender.principal.term =
+        (struct login_term){.end_ms = message->login_end_ms, .is_scram = message->is_scram};
     assert(request->connection->peer != NULL); /* only a node may name a principal */
     if (authorizer != NULL) {
         sender.policy = authorizer_policy(authorizer, &sender.principal);

@@ -95,6 +95,7 @@ void broker_heartbeat_handle(struct request *request);
 void broker_registration_handle(struct request *request);
 void peer_auto_create_handle(struct request *request);
 void peer_moved_handle(struct request *request);
+void peer_lost_tails_handle(struct request *request);
 void peer_rewind_handle(struct request *request);
 
 /* Each answers a request of its API with an error for all that is asked. */

@@ -11,6 +11,7 @@
 #include "broker/net/connection.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/routes/reach.h"
+#include "broker/request/waiting.h"
 #include "io/clock.h"
 
 enum { LOOK_EVERY_MS = 4 };
@@ -96,7 +97,7 @@ void leader_wait_begin(struct leader_wait *wait)
     struct shard *shard = request->home;
     assert(request->cancel == NULL);
     bool is_gone = request->connection->closed; /* nobody would end the waiting */
-    if (is_gone || !wait->lacks_leader(request)) {
+    if (is_gone || !wait->lacks_leader(request) || !waiting_admits(request)) {
         wait->go(request);
         return;
     }

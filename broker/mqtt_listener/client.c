@@ -10,6 +10,8 @@
 #include "broker/features/mqtt/writer.h"
 #include "broker/quota/ledger.h"
 #include "broker/peer/node_level.h"
+#include "broker/security/credentials.h"
+#include "broker/security/node_security.h"
 #include "io/clock.h"
 
 enum { MAX_LOGIN_PACKET_BYTES = 256 * 1024, POLL_MS = 5, EVICTION_MS = 500, LINGER_MS = 2000 };
@@ -399,6 +401,14 @@ static enum mqtt_reason check_deadlines(const struct mqtt_client *client, uint64
                : MQTT_OK;
 }
 
+/* `deadline_ms` has the end of any other login. */
+static bool is_revoked(struct mqtt_client *client)
+{
+    return (client->term.is_scram || !uuid_is_zero(client->term.token)) &&
+           !credentials_hold(node_security_credentials(client->hub->shard->broker->security),
+                             client->user, &client->term);
+}
+
 static void end_pause(struct mqtt_client *client, uint64_t *resume_ms, uint64_t now_ms)
 {
     if (*resume_ms != 0 && now_ms >= *resume_ms) {
@@ -421,6 +431,9 @@ void mqtt_client_tick(struct mqtt_client *client, uint64_t now_ms)
     end_pause(client, &client->input_resume_ms, now_ms);
     end_pause(client, &client->output_resume_ms, now_ms);
     enum mqtt_reason reason = check_deadlines(client, now_ms);
+    if (reason == MQTT_OK && client->state == CLIENT_ACTIVE && is_revoked(client)) {
+        reason = MQTT_NOT_AUTHORIZED;
+    }
     if (reason != MQTT_OK) {
         mqtt_client_close(client, reason);
     } else if (client->state == CLIENT_ACTIVE) {

@@ -133,10 +133,11 @@ struct mqtt_client {
     uint16_t keep_alive_s;
     unsigned callbacks; /* outstanding ones, beside writes and the session's operation */
     struct view id, user, address;
-    char *names[3];       /* their bytes, as C strings */
-    struct buffer groups; /* of its latest login, as in struct principal */
-    uint64_t active_ms;   /* of the last packet, or of the close */
-    uint64_t deadline_ms; /* of the login or eviction; UINT64_MAX: none */
+    char *names[3];         /* their bytes, as C strings */
+    struct buffer groups;   /* of its latest login, as in struct principal */
+    struct login_term term; /* likewise */
+    uint64_t active_ms;     /* of the last packet, or of the close */
+    uint64_t deadline_ms;   /* of the login or eviction; UINT64_MAX: none */
     uint64_t input_resume_ms, output_resume_ms;
     size_t charged[POOL_COUNT];
     size_t alias_bytes;

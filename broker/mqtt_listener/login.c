@@ -108,7 +108,7 @@ static void work(struct worker_job *job)
         login->result.groups = exchange->groups;
         exchange->groups = NULL;
         login->result.failure = exchange->failure;
-        login->result.expires_ms = exchange->expires_ms;
+        login->result.term = exchange->term;
     }
 }
 
@@ -116,7 +116,7 @@ static void work(struct worker_job *job)
 static uint64_t deadline_of(const struct mqtt_login *login)
 {
     int64_t left_ms =
-        login->result.expires_ms > 0 ? login->result.expires_ms - clock_wall_ms() : INT64_MAX;
+        login->result.term.end_ms > 0 ? login->result.term.end_ms - clock_wall_ms() : INT64_MAX;
     int64_t max_ms = login->sasl->max_session_ms[login->result.mechanism];
     left_ms = max_ms > 0 && max_ms < left_ms ? max_ms : left_ms;
     return clock_monotonic_ms() + (uint64_t)(left_ms > 0 ? left_ms : 0);
@@ -136,6 +136,7 @@ static void conclude(struct mqtt_client *client, struct view properties)
     } else {
         audit(client, mechanism, user, NULL);
         client->deadline_ms = deadline_of(login);
+        client->term = login->result.term;
         buffer_free(&client->groups);
         if (login->result.groups != NULL) {
             buffer_append(&client->groups, login->result.groups, strlen(login->result.groups));

@@ -7,6 +7,7 @@
 
 #include "base/arena.h"
 #include "base/view.h"
+#include "security/login_term.h"
 
 enum { ACL_ANY = 1 }; /* in a filter, for each of the four enums */
 
@@ -53,6 +54,7 @@ struct principal {
     bool is_delegated;   /* logged in with a delegation token */
     struct view groups;  /* of the user's token: sorted names, each followed by a newline */
     uint64_t groups_id;  /* stands for those in this process, for caches; 0: none was assigned */
+    struct login_term term;
 };
 
 /* A copy whose views are in the arena. */

@@ -30,6 +30,7 @@ struct credentials {
     const atomic_bool *is_serving;
     pthread_mutex_t lock;
     struct security_image logged;
+    _Atomic uint32_t generation; /* of `logged` */
     struct security_image bootstrap;
     bool has_file;
     struct buffer own_names; /* each with a final zero */
@@ -65,6 +66,9 @@ static void find_token(const struct credentials *credentials, struct view id, st
     secret->owner =
         arena_copy(arena, view_slice(token->owner, name_at, token->owner.length - name_at));
     secret->expires_ms = token->expiration_timestamp;
+    if (uuid_parse(id, &secret->token) != STATUS_OK) {
+        secret->token = (struct uuid){0};
+    }
     buffer_free(&password);
 }
 
@@ -146,8 +150,50 @@ void credentials_update(struct credentials *credentials, const struct security_i
     pthread_mutex_lock(&credentials->lock);
     struct security_image before = credentials->logged;
     credentials->logged = security_image_share(image);
+    atomic_fetch_add(&credentials->generation, 1);
     pthread_mutex_unlock(&credentials->lock);
     security_image_free(&before);
+}
+
+bool credentials_have_user(const struct security_image *image, struct view user)
+{
+    bool has_one = false;
+    for (int mechanism = SASL_SCRAM_SHA_256; mechanism <= SASL_SCRAM_SHA_512; mechanism++) {
+        const struct user_scram_credential_record key = {.name = user,
+                                                         .mechanism = (int8_t)mechanism};
+        has_one = has_one || record_table_find(image->credentials, &key) != NULL;
+    }
+    return has_one;
+}
+
+/* ExpireDelegationToken may have shortened the token's life. */
+static bool has_token(const struct security_image *image, struct login_term *term)
+{
+    char id[UUID_TEXT_LENGTH + 1];
+    uuid_text(term->token, id);
+    const struct delegation_token_record key = {.token_id = view_text(id)};
+    const struct delegation_token_record *token = record_table_find(image->tokens, &key);
+    if (token != NULL && token->expiration_timestamp < term->end_ms) {
+        term->end_ms = token->expiration_timestamp;
+    }
+    return token != NULL;
+}
+
+bool credentials_hold(struct credentials *credentials, struct view user, struct login_term *term)
+{
+    bool is_stored = term->is_scram || !uuid_is_zero(term->token);
+    if (is_stored && term->checked != atomic_load(&credentials->generation) &&
+        atomic_load(credentials->is_serving)) {
+        pthread_mutex_lock(&credentials->lock);
+        bool exists = term->is_scram ? credentials_have_user(&credentials->logged, user)
+                                     : has_token(&credentials->logged, term);
+        term->checked = atomic_load(&credentials->generation);
+        pthread_mutex_unlock(&credentials->lock);
+        if (!exists) {
+            *term = (struct login_term){.end_ms = 1};
+        }
+    }
+    return term->end_ms == 0 || clock_wall_ms() < term->end_ms;
 }
 
 struct record_table *credentials_acls(struct credentials *credentials)

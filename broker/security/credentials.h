@@ -29,6 +29,13 @@ struct scram_directory *credentials_directory(struct credentials *credentials);
 /* Takes the latest tables of the metadata log. */
 void credentials_update(struct credentials *credentials, const struct security_image *image);
 
+/* Whether the user has a SCRAM credential for any mechanism. */
+bool credentials_have_user(const struct security_image *image, struct view user);
+
+/* Whether a login still holds: it has not expired, and its user or token still exists. Once it is
+ * false, it stays so. It takes a lock only after the tables have changed. */
+bool credentials_hold(struct credentials *credentials, struct view user, struct login_term *term);
+
 /* A reference to the ACLs of those tables, for a thread that is no shard. */
 struct record_table *credentials_acls(struct credentials *credentials);
 

@@ -48,11 +48,16 @@ static void send_batch(struct shard *shard, struct peer_moved_request_move *move
     const struct peer_moved_request request = {.topic_id = moves->topic_id,
                                                .group = moves->group,
                                                .move_id = moves->move_id,
+                                               .log_epoch = moves->log_epoch,
                                                .others = moves + 1,
                                                .others_count = (int32_t)count - 1};
+    int16_t version = count > 1 ? 1 : 0;
+    if (shard->metadata->cluster->format_level >= FORMAT_LEVEL_MOVE_IDS) {
+        version = 2;
+    }
     struct tale *tale = memory_new_zero(1, sizeof *tale);
     tale->call = (struct controller_call){.api_key = API_PEER_MOVED,
-                                          .api_version = count > 1 ? 1 : 0,
+                                          .api_version = version,
                                           .repeatable = true,
                                           .done = told};
     controller_call_message(shard, &tale->call, &peer_moved_request_type, &request, &tale->body);
@@ -79,18 +84,30 @@ struct moved {
     struct request *request;
 };
 
+static void take_report(struct image *image, const struct peer_moved_request_move *move,
+                        struct record_list *records)
+{
+    const struct controller controller = {image};
+    uint64_t group = (uint64_t)move->group;
+    if (move->move_id != 0) {
+        controller_end_move(&controller, move->topic_id, group, move->move_id, records);
+    } else {
+        controller_raise_move_epoch(&controller, move->topic_id, group, move->log_epoch, records);
+    }
+}
+
 static void end_moves(struct metadata_command *command, struct image *image,
                       struct record_list *records)
 {
     const struct moved *moved = container_of(command, struct moved, command);
     const struct peer_moved_request *message = moved->request->message;
-    const struct controller controller = {image};
-    controller_end_move(&controller, message->topic_id, (uint64_t)message->group, message->move_id,
-                        records);
+    const struct peer_moved_request_move first = {.topic_id = message->topic_id,
+                                                  .group = message->group,
+                                                  .move_id = message->move_id,
+                                                  .log_epoch = message->log_epoch};
+    take_report(image, &first, records);
     for (int32_t i = 0; i < message->others_count && i < MAX_BATCH; i++) {
-        const struct peer_moved_request_move *move = &message->others[i];
-        controller_end_move(&controller, move->topic_id, (uint64_t)move->group, move->move_id,
-                            records);
+        take_report(image, &message->others[i], records);
     }
 }
 

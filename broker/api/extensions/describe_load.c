@@ -6,6 +6,7 @@
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/endpoint.h"
 #include "broker/diagnostics/diagnostics.h"
+#include "broker/diagnostics/health.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/connection.h"
@@ -183,6 +184,8 @@ static void respond(struct request *request)
     }
     response.produce_latency = node.produce_latency;
     response.produce_latency_count = HISTOGRAM_BOUNDS + 1;
+    const char *problem = health_problem(broker);
+    response.problem = view_text(problem != NULL ? problem : "");
     response.time_ms = clock_wall_ms();
     response.resident_bytes = process_resident_bytes();
     response.pinned_bytes = pinned_bytes_read(broker->data_path);

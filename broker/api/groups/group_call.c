@@ -18,6 +18,7 @@
 #include "broker/peer/directory.h"
 #include "broker/request/accounting.h"
 #include "broker/request/authorize.h"
+#include "broker/request/waiting.h"
 #include "io/clock.h"
 #include "messages/heartbeat.h"
 #include "messages/join_group.h"
@@ -179,6 +180,11 @@ void group_call(struct request *request, struct view group_id)
     struct topic_image *topic = group_call_topic(request);
     if (topic == NULL) {
         group_call_refuse(request, KAFKA_NOT_COORDINATOR);
+        return;
+    }
+    bool waits = request->api_key == API_JOIN_GROUP || request->api_key == API_SYNC_GROUP;
+    if (waits && !waiting_admits(request)) {
+        group_call_refuse(request, KAFKA_COORDINATOR_LOAD_IN_PROGRESS);
         return;
     }
     struct broker *broker = request->home->broker;

@@ -6,10 +6,12 @@
 #include "broker/api/groups/modern_host.h"
 #include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
+#include "broker/coordinator/known_tails.h"
 #include "broker/features/consumption/events.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/request/request.h"
 #include "io/random.h"
 #include "protocol/api_table.h"
 
@@ -70,6 +72,32 @@ static bool host_keeps_offsets(void *hosted, struct view group, struct view name
     return false;
 }
 
+static struct lost_tail host_lost_tail(void *hosted, struct view name, int32_t partition,
+                                       int32_t valid_epoch)
+{
+    const struct shard *shard = hosted_shard(hosted);
+    const struct topic_image *topic =
+        known_tails_exist(shard) ? metadata_topic(shard->metadata, name) : NULL;
+    return topic != NULL ? known_tails_find(shard, topic->id, partition, valid_epoch)
+                         : (struct lost_tail){0, INT64_MAX};
+}
+
+static void host_rewound(void *hosted, const struct offset_move *move)
+{
+    struct shard *shard = hosted_shard(hosted);
+    const struct topic_image *topic = metadata_topic(shard->metadata, move->topic);
+    assert(topic != NULL); /* host_lost_tail has found it in the same event */
+    known_tails_add_move(shard, &(struct rewound_group){false, move->group, topic->id,
+                                                        move->partition, move->previous,
+                                                        move->offset});
+}
+
+static bool host_admits(void *hosted, void *token, size_t bytes, bool is_brief)
+{
+    return request_admits(((struct coordinator_call *)token)->client, hosted_shard(hosted),
+                          CLIENT_GROUPS, bytes, is_brief);
+}
+
 static struct uuid host_new_uuid(void *context)
 {
     (void)context;
@@ -98,11 +126,14 @@ static void *create(struct hosted *hosted)
         .append = hosted_append,
         .answer = hosted_answer,
         .find_topic = host_find_topic,
+        .admits = host_admits,
         .new_uuid = host_new_uuid,
         .max_batch_bytes = hosted_max_batch_bytes,
         .modern = &modern_group_host,
         .offset_moved = host_offset_moved,
         .keeps_offsets = host_keeps_offsets,
+        .lost_tail = host_lost_tail,
+        .rewound = host_rewound,
     };
     struct coordinator_config config = read_config(hosted_shard(hosted)->broker->config);
     return coordinator_new(&config, &host);
@@ -189,9 +220,16 @@ static void topic_deleted(void *machine, const struct topic_image *topic, int64_
     coordinator_topic_deleted(machine, topic->name, topic->id, now_ms);
 }
 
+static void tails_changed(void *machine, int64_t now_ms)
+{
+    coordinator_tails_changed(machine, now_ms);
+}
+
 const struct coordinator_type group_coordinator_type = {
     .topic = TOPIC_CONSUMER_OFFSETS,
     .subjects = "consumer groups",
+    .has_memory_share = true,
+    .memory_kind = CLIENT_GROUPS,
     .create = create,
     .destroy = destroy,
     .replay = replay,
@@ -207,6 +245,7 @@ const struct coordinator_type group_coordinator_type = {
     .next_deadline_ms = next_deadline_ms,
     .clock_set = clock_set,
     .topic_deleted = topic_deleted,
+    .tails_changed = tails_changed,
 };
 
 struct coordinator *offsets_group_coordinator(struct shard *shard, uint64_t group_id,

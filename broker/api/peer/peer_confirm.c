@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "broker/replica/append.h"
+#include "broker/replica/machine.h"
 #include "broker/replica/peer_service.h"
 #include "broker/replica/replicas.h"
 #include "broker/request/fan_out.h"
@@ -30,6 +31,8 @@ static void still_leads(struct confirm *confirm, bool leads)
     } else {
         part->part.error = KAFKA_NOT_LEADER_OR_FOLLOWER;
     }
+    part->response.is_voter = group != NULL && (group_member_flags(group, confirm->asker) &
+                                                (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
     part_done(part->shard, &part->part);
 }
 

@@ -40,8 +40,8 @@ static struct view trailer_of(struct request *request)
     return status == STATUS_OK ? rest : VIEW_EMPTY;
 }
 
-/* Empty if the trailer ends before them. */
-static struct view take_past_producers(struct view *trailer)
+/* The next field of the trailer; empty if the trailer ends before it. */
+static struct view take_field(struct view *trailer)
 {
     const size_t prefix = sizeof(uint32_t);
     if (trailer->length < prefix || load_be32(trailer->data) > trailer->length - prefix) {
@@ -80,7 +80,7 @@ static bool fill_order(struct install_state *state)
         }
         partitions[i] = (struct install_partition){
             from->partition_index, from->log_start_offset, from->end_offset, from->producers,
-            take_past_producers(&trailer)};
+            take_field(&trailer)};
     }
     state->order = (struct install_order){
         .leader = liveness_id(request->connection->peer),
@@ -89,8 +89,10 @@ static bool fill_order(struct install_state *state)
         .index_term = (uint64_t)wire->index_term,
         .members = members,
         .member_count = member_count,
+        .move_epoch = wire->move_epoch,
         .partitions = partitions,
         .partition_count = partition_count,
+        .lost_tail = take_field(&trailer),
         .done = install_done,
     };
     return true;

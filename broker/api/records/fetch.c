@@ -11,6 +11,7 @@
  */
 #include <assert.h>
 
+#include "base/min_max.h"
 #include "broker/api/records/fetch_replica.h"
 #include "broker/api/records/fetch_state.h"
 #include "broker/api/faults/injection.h"
@@ -23,6 +24,7 @@
 #include "broker/store/remote_node.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
+#include "broker/request/waiting.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
 #include "io/clock.h"
@@ -71,7 +73,7 @@ static size_t bytes_of(int32_t limit)
 static bool read_batches(struct fetch_part *part, struct partition *partition,
                          struct fetch_leg *leg)
 {
-    size_t limit = part->max_bytes;
+    size_t limit = min_u64(part->max_bytes, part->fetch->room_bytes);
     size_t most = part->fetch->max_bytes;
     size_t left = most > leg->bytes ? most - leg->bytes : 0;
     bool whole_first = leg->bytes == 0 ||
@@ -268,7 +270,6 @@ static void watch_part(struct shard *shard, struct part *base)
     struct partition *partition =
         replicas_partition(shard->replicas, base->group_id, base->partition);
     assert(!list_contains(&part->watch.link));
-    assert(part->read.batches.total_bytes < INT32_MAX);
     part->watch.wake = partition_moved;
     if (partition == NULL || fetch_replica_error(part->fetch, partition) != KAFKA_NONE) {
         partition_moved(&part->watch);
@@ -328,6 +329,9 @@ static void watch_done(struct request *request)
 static void watch_round(struct fetch *fetch)
 {
     fetch->woken = false;
+    for (int32_t i = 0; i < fetch->part_count; i++) {
+        read_result_release(&fetch->parts[i].read); /* the next round reads them again */
+    }
     fan_out_reset(fetch->fan, watch_part, watch_done);
     add_parts(fetch);
     fan_out_go(fetch->fan);
@@ -386,7 +390,8 @@ static void read_done(struct request *request)
 {
     struct fetch *fetch = fetch_of(request);
     bool has_slow_read = false;
-    if (is_satisfied(fetch, &has_slow_read) || fetch->timed_out || request->connection->closed) {
+    if (is_satisfied(fetch, &has_slow_read) || fetch->timed_out || request->connection->closed ||
+        (fetch->timer.run == NULL && !waiting_admits(request))) {
         if (fetch->conversion != NULL) {
             fetch_conversion_start(fetch);
         } else {
@@ -409,6 +414,7 @@ static void read_round(struct fetch *fetch)
 {
     assert(!fetch->request->answered);
     fetch->waiting = false;
+    fetch->room_bytes = response_budget_room(fetch->request->home);
     for (int i = 0; i < fetch->request->home->broker->shard_count; i++) {
         fetch->legs[i].bytes = 0;
     }
@@ -578,6 +584,21 @@ static void begin_new_session(struct fetch *fetch)
     }
 }
 
+/* A session that outgrows its memory ends. Returns the error for its client. */
+static int16_t update_session(struct fetch *fetch)
+{
+    struct request *request = fetch->request;
+    struct fetch_sessions *sessions = request->home->sessions;
+    struct client_origin origin;
+    fetch_session_update(sessions, fetch->session, request->message);
+    if (fetch_session_admit(sessions, fetch->session, request_origin(request, &origin))) {
+        return KAFKA_NONE;
+    }
+    fetch_session_end(sessions, fetch->session);
+    fetch->session = NULL;
+    return fetch->new_session ? KAFKA_NONE : KAFKA_FETCH_SESSION_ID_NOT_FOUND;
+}
+
 /* The shard that all of it is for; the one it came to when there is no such shard. */
 static struct shard *shard_of_all(const struct fetch *fetch)
 {
@@ -629,15 +650,17 @@ void fetch_handle(struct request *request)
     request->cancel = cancelled;
     fetch_replica_begin(fetch);
     int16_t error = begin_session(fetch);
-    if (error != KAFKA_NONE) {
-        fetch_answer_error(request, error);
-        return;
-    }
     if (fetch->new_session && message->topics_count > 0 && can_be_topics(message)) {
         begin_new_session(fetch);
     }
     if (fetch->session != NULL) {
-        fetch_session_update(request->home->sessions, fetch->session, message);
+        error = update_session(fetch);
+    }
+    if (error != KAFKA_NONE) {
+        fetch_answer_error(request, error);
+        return;
+    }
+    if (fetch->session != NULL) {
         take_parts_of_session(fetch);
     } else {
         take_parts_of_request(fetch);

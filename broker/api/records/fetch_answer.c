@@ -59,23 +59,43 @@ static size_t finish_converted(struct fetch *fetch)
 }
 
 /* Each shard applied the response's limit, and exempted its own first batch from all limits. Only
- * the first batch of the whole response is exempt. Returns the bytes that are left. */
-static size_t keep_to_limit(struct fetch *fetch)
+ * the first batch of the whole response is exempt. Records that take memory must also fit
+ * `room_bytes`. Returns the bytes that are left, and in `held` those that take memory. */
+static size_t keep_to_limit(struct fetch *fetch, size_t room_bytes, size_t *held)
 {
     size_t total = 0;
+    *held = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {
         struct fetch_part *part = &fetch->parts[i];
         if (part->read.batches.total_bytes == 0) {
             continue;
         }
         size_t bytes = part->read.batches.total_bytes;
-        if (total > 0 && (total + bytes > fetch->max_bytes || bytes > part->max_bytes)) {
+        bool is_held = splice_takes_memory(fetch->request->connection, &part->read.batches);
+        bool lacks_room = is_held && *held + bytes > room_bytes && (total > 0 || room_bytes == 0);
+        if (lacks_room ||
+            (total > 0 && (total + bytes > fetch->max_bytes || bytes > part->max_bytes))) {
             read_result_release(&part->read);
             continue;
         }
         total += bytes;
+        *held += is_held ? bytes : 0;
     }
     return total;
+}
+
+/* A client that is slowed gets only the records that come from files. */
+static size_t keep_to_memory(struct fetch *fetch)
+{
+    struct request *request = fetch->request;
+    struct client_origin origin;
+    size_t held;
+    size_t total = keep_to_limit(fetch, fetch->room_bytes, &held);
+    if (held == 0 || response_budget_admits_records(request->connection,
+                                                    request_origin(request, &origin), held)) {
+        return total;
+    }
+    return keep_to_limit(fetch, 0, &held);
 }
 
 static bool worth_telling(const struct fetch_part *part)
@@ -220,7 +240,7 @@ void fetch_answer(struct fetch *fetch)
     struct request *request = fetch->request;
     struct fetch_response response = fetch_response_default;
     bool incremental = fetch->session != NULL && !fetch->new_session;
-    size_t bytes = fetch->conversion != NULL ? finish_converted(fetch) : keep_to_limit(fetch);
+    size_t bytes = fetch->conversion != NULL ? finish_converted(fetch) : keep_to_memory(fetch);
     if (request->quota != NULL && !request_quota_admits_fetch(request, bytes)) {
         answer_throttled(fetch);
         return;

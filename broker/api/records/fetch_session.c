@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
@@ -36,19 +37,31 @@ static struct session_key key_of(struct view name, struct uuid id, bool uses_ids
     return key;
 }
 
+static size_t bytes_of(const struct session_partition *partition)
+{
+    enum { OVERHEAD_BYTES = 32 }; /* of an allocation */
+    return sizeof *partition + OVERHEAD_BYTES +
+           (partition->topic != NULL ? strlen(partition->topic) + OVERHEAD_BYTES : 0);
+}
+
 static void drop_partition(struct fetch_session *session, struct session_partition *partition)
 {
+    session->bytes -= bytes_of(partition);
     HASH_DEL(session->partitions, partition);
     free(partition->topic);
     free(partition);
 }
 
-static void release(struct fetch_session *session)
+static void release(const struct fetch_sessions *sessions, struct fetch_session *session)
 {
     struct session_partition *partition;
     struct session_partition *next;
     HASH_ITER(hh, session->partitions, partition, next) {
         drop_partition(session, partition);
+    }
+    if (sessions->shard != NULL) {
+        client_memory_add(sessions->shard, CLIENT_SESSIONS, -(int64_t)session->admitted_bytes);
+        client_memory_unclaim(sessions->shard, CLIENT_SESSIONS, &session->claim);
     }
     free(session);
 }
@@ -71,7 +84,7 @@ static void enter(struct fetch_sessions *sessions, struct fetch_session *session
 void fetch_session_end(struct fetch_sessions *sessions, struct fetch_session *session)
 {
     leave(sessions, session);
-    release(session);
+    release(sessions, session);
 }
 
 void fetch_sessions_free(struct fetch_sessions *sessions)
@@ -82,10 +95,16 @@ void fetch_sessions_free(struct fetch_sessions *sessions)
     }
 }
 
+static bool is_full(const struct fetch_sessions *sessions)
+{
+    return sessions->count >= sessions->limit ||
+           (sessions->shard != NULL && client_memory_is_tight(sessions->shard, CLIENT_SESSIONS));
+}
+
 static void evict_stale(struct fetch_sessions *sessions, uint64_t now_ms)
 {
     struct list_link *link = list_first(&sessions->by_use);
-    while (sessions->count >= sessions->limit && link != NULL) {
+    while (is_full(sessions) && link != NULL) {
         struct list_link *next = list_next(&sessions->by_use, link);
         struct fetch_session *session = container_of(link, struct fetch_session, link);
         if (now_ms - session->used_ms < FETCH_SESSION_STALE_MS) {
@@ -141,7 +160,7 @@ void fetch_session_put(struct fetch_sessions *sessions, struct fetch_session *se
         sessions->count < 2 * (uint64_t)sessions->limit) {
         enter(sessions, session);
     } else {
-        release(session);
+        release(sessions, session);
     }
 }
 
@@ -170,6 +189,7 @@ static void put_partition(struct fetch_session *session,
         partition->sent_high_watermark = -1;
         partition->sent_log_start = -1;
         HASH_ADD(hh, session->partitions, key, sizeof partition->key, partition);
+        session->bytes += bytes_of(partition);
     }
     partition->asked = *asked;
 }
@@ -196,6 +216,22 @@ void fetch_session_update(struct fetch_sessions *sessions, struct fetch_session 
     }
     list_remove(&session->link);
     list_push_back(&sessions->by_use, &session->link);
+}
+
+bool fetch_session_admit(struct fetch_sessions *sessions, struct fetch_session *session,
+                         const struct client_origin *origin)
+{
+    if (session->bytes <= session->admitted_bytes || sessions->shard == NULL) {
+        return true;
+    }
+    const struct client_demand demand = {CLIENT_SESSIONS, session->bytes - session->admitted_bytes,
+                                         origin, &session->claim};
+    if (!client_memory_admit(sessions->shard, &demand)) {
+        return false;
+    }
+    client_memory_add(sessions->shard, CLIENT_SESSIONS, (int64_t)demand.bytes);
+    session->admitted_bytes = session->bytes;
+    return true;
 }
 
 int32_t fetch_session_next_epoch(int32_t epoch)

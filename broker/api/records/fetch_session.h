@@ -3,7 +3,8 @@
  * Sessions are kept by the shard of the connection that began them, go with it to another one, and
  * are a cache: a client whose session is gone is told so and begins a new one. Bounded by
  * max.incremental.fetch.session.cache.slots. As in Kafka, a full cache evicts only a session that
- * has been unused for two minutes, and otherwise declines the new one.
+ * has been unused for two minutes, and otherwise declines the new one. The same holds for their
+ * memory, which is part of CLIENT_SESSIONS.
  */
 #ifndef OTTLA_BROKER_API_RECORDS_FETCH_SESSION_H
 #define OTTLA_BROKER_API_RECORDS_FETCH_SESSION_H
@@ -15,6 +16,7 @@
 #include "base/list.h"
 #include "base/uuid.h"
 #include "base/view.h"
+#include "broker/net/clients/client_memory.h"
 #include "messages/fetch.h"
 
 enum { FETCH_SESSION_NONE = 0, FETCH_EPOCH_FULL = 0, FETCH_EPOCH_FINAL = -1 };
@@ -45,6 +47,9 @@ struct fetch_session {
     bool uses_ids;
     bool busy;                       /* a request of it is under way */
     struct session_partition *partitions;
+    size_t bytes;          /* of those */
+    size_t admitted_bytes; /* the most that it has had */
+    struct client_claim claim;
 };
 
 struct fetch_sessions {
@@ -52,6 +57,7 @@ struct fetch_sessions {
     struct list by_use;
     unsigned count;
     unsigned limit;
+    struct shard *shard; /* counts their memory; may be null */
 };
 
 _Static_assert(sizeof(struct session_key) == 32, "hashed as bytes, so without padding");
@@ -82,6 +88,10 @@ void fetch_session_put(struct fetch_sessions *sessions, struct fetch_session *se
 /* Takes over what a request adds, changes and forgets. */
 void fetch_session_update(struct fetch_sessions *sessions, struct fetch_session *session,
                           const struct fetch_request *request);
+
+/* After an update: counts the session's growth. False if that is rejected; it must then end. */
+bool fetch_session_admit(struct fetch_sessions *sessions, struct fetch_session *session,
+                         const struct client_origin *origin);
 
 /* The epoch that follows; it skips 0 and negative ones. */
 int32_t fetch_session_next_epoch(int32_t epoch);

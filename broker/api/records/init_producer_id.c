@@ -148,6 +148,17 @@ static int16_t authorize(const struct request *request)
                                    ACL_CLUSTER_NAME);
 }
 
+/* A client is slowed here before its batches are rejected, because it has no records in flight. */
+static bool may_add_producer(const struct request *request)
+{
+    struct client_origin origin;
+    size_t limit = client_memory_limit(request->home, CLIENT_PRODUCERS);
+    bool is_full = client_memory_used(request->home, CLIENT_PRODUCERS) > limit / 3 * 2;
+    const struct client_demand demand = {CLIENT_PRODUCERS, 0, request_origin(request, &origin),
+                                         .is_full = true};
+    return !is_full || demand.origin == NULL || client_memory_admit(request->home, &demand);
+}
+
 void init_producer_id_handle(struct request *request)
 {
     const struct init_producer_id_request *message = request->message;
@@ -168,6 +179,10 @@ void init_producer_id_handle(struct request *request)
     struct init_state *state = request_take(request, 1, sizeof *state);
     state->request = request;
     state->wait.done = id_came;
+    if (!may_add_producer(request)) {
+        id_came(&state->wait, KAFKA_COORDINATOR_LOAD_IN_PROGRESS, -1);
+        return;
+    }
     producer_ids_take(request->home, request->home->producer_ids, &state->wait);
 }
 

@@ -60,7 +60,8 @@ struct produce_state {
     int32_t timeout_ms;
     int32_t forwards_open;
     bool forwarded;
-    struct told_nodes leaders;  /* of partitions that are not led here (KIP-951) */
+    struct client_origin origin;
+    struct told_nodes leaders; /* of partitions that are not led here (KIP-951) */
 };
 
 static int16_t check_header(const struct request *request, struct produce_part *part)
@@ -171,6 +172,9 @@ static void append_done(struct append *append)
     struct produce_part *part = container_of(append, struct produce_part, append);
     struct shard *shard = partition_place(append->partition).shard;
     part->part.error = produce_error(append->outcome);
+    if (append->is_over_memory) {
+        part->check->refusal.why = "Too many new producers; reuse one, or raise ottla.memory.bytes";
+    }
     if (append->outcome.state == APPEND_COMMITTED) {
         part->log_start_offset = partition_start_offset(append->partition);
     }
@@ -275,8 +279,6 @@ static void add_leaders(struct request *request, struct produce_response *respon
     }
 }
 
-/* ---- To who leads now, while this node stops ---- */
-
 static void count_details(struct detail_counters *details, const struct produce_part *part)
 {
     if (details == NULL) {
@@ -331,6 +333,8 @@ static void count_traffic(struct request *request)
         }
     }
 }
+
+/* ---- Forwarding to the new leader during a controlled shutdown ---- */
 
 static void produce_done(struct request *request);
 
@@ -655,6 +659,7 @@ static void add_part(struct request *request, struct produce_part *part)
         prepare_verification(request, part);
     }
     part->append.is_client = true;
+    part->append.origin = request_origin(request, &state->origin);
     part->append.least_in_sync =
         message->acks == ACKS_ALL ? topic_image_settings(part->topic)->min_insync_replicas : 0;
     part->append.proposal.when_durable = message->acks != ACKS_ALL;

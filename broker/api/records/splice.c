@@ -11,18 +11,12 @@
 #include "base/memory.h"
 #include "broker/net/connection.h"
 #include "broker/net/file_range.h"
+#include "broker/net/transport.h"
 #include "broker/replica/read.h"
 #include "io/file.h"
 #include "storage/partition_log.h"
 
 enum { COPY_BELOW_BYTES = 1024 };
-
-static void unref_block(const void *data, size_t length, void *block)
-{
-    (void)data;
-    (void)length;
-    block_unref(block);
-}
 
 static void free_copy(const void *data, size_t length, void *copy)
 {
@@ -74,11 +68,18 @@ void splice_log_read(struct connection *connection, const struct log_read *read,
                            group_id);
         } else if (taken < COPY_BELOW_BYTES) {
             evbuffer_add(connection->out, part->slice.data + skip, taken);
+            response_budget_add_copy(connection, taken);
         } else {
-            evbuffer_add_reference(connection->out, part->slice.data + skip, taken, unref_block,
-                                   block_ref(part->slice.block));
+            response_budget_add_slice(
+                connection, (struct slice){part->slice.block, part->slice.data + skip, taken});
         }
         skip = 0;
         length -= taken;
     }
+}
+
+bool splice_takes_memory(const struct connection *connection, const struct log_read *read)
+{
+    return read->part_count > 0 && !connection->closed &&
+           (read->parts[0].slice.block != NULL || transport_tls(connection->transport) != NULL);
 }

@@ -12,6 +12,7 @@
 #include "broker/api/handlers.h"
 #include "broker/net/workers.h"
 #include "broker/security/audit.h"
+#include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
@@ -56,6 +57,16 @@ static const struct sasl_listener *sasl_of(const struct connection *connection)
     return security != NULL ? security->sasl : NULL;
 }
 
+/* An OAuth token only expires, which the session's end covers. One that acts for a user of HTTP has
+ * the login of a node. */
+static bool is_revoked(const struct request *request)
+{
+    struct connection *connection = request->connection;
+    return scram_is_mechanism((int)connection->login->mechanism) && !connection->is_acting &&
+           !credentials_hold(node_security_credentials(request->home->broker->security),
+                             view_text(connection->principal), &connection->term);
+}
+
 /* Why the request is not admitted; null if it is. Nodes do not re-authenticate. */
 static const char *objection(const struct request *request)
 {
@@ -80,9 +91,10 @@ static const char *objection(const struct request *request)
         atomic_load(&request->home->broker->serving)) {
         return "the client logged in before this node had the current credentials";
     }
-    return login->session_end_ns != 0 && request->started_ns > login->session_end_ns
-               ? "the session has expired, and the client did not re-authenticate"
-               : NULL;
+    if (login->session_end_ns != 0 && request->started_ns > login->session_end_ns) {
+        return "the session has expired, and the client did not re-authenticate";
+    }
+    return is_revoked(request) ? "its user was deleted, or its delegation token has ended" : NULL;
 }
 
 bool sasl_login_admits(struct request *request)
@@ -299,9 +311,9 @@ static int64_t session_ms_of(const struct connection *connection,
                              const struct sasl_exchange *exchange)
 {
     int64_t limit_ms = sasl_of(connection)->max_session_ms[connection->login->mechanism];
-    if (exchange->expires_ms != 0) {
+    if (exchange->term.end_ms != 0) {
         int64_t now_ms = clock_wall_ms();
-        int64_t left_ms = exchange->expires_ms > now_ms ? exchange->expires_ms - now_ms : 1;
+        int64_t left_ms = exchange->term.end_ms > now_ms ? exchange->term.end_ms - now_ms : 1;
         limit_ms = limit_ms > 0 && limit_ms < left_ms ? limit_ms : left_ms;
     }
     assert(limit_ms >= 0);
@@ -318,6 +330,7 @@ static void succeed(struct step *step)
         connection_authenticated(connection, view_text(exchange->user));
     }
     connection->is_delegated = exchange->is_delegated;
+    connection->term = exchange->term;
     connection_set_groups(connection, view_text(exchange->groups));
     connection->login->session_end_ns =
         session_ms > 0 ? clock_monotonic_ns() + (uint64_t)session_ms * 1000 * 1000 : 0;

@@ -5,6 +5,7 @@
 
 #include "broker/api/controller_request.h"
 #include "broker/api/handlers.h"
+#include "broker/api/security/token.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/security/credentials.h"
 #include "messages/alter_user_scram_credentials.h"
@@ -20,6 +21,7 @@ struct change {
     int8_t mechanism;
     const struct alter_user_scram_credentials_request_scram_credential_upsertion
         *upsertion; /* null: a deletion */
+    bool deletes_user;
 };
 
 static int compare_changes(const void *change, const void *other)
@@ -150,8 +152,36 @@ upsert(struct request *request,
     return refusal_of(KAFKA_NONE, NULL);
 }
 
+/* Marks the user as deleted if this was its last credential. */
+static void remove_credential(const struct record_table *table, struct change *change,
+                              struct record_list *records)
+{
+    const struct remove_user_scram_credential_record record = {change->name, change->mechanism};
+    const struct user_scram_credential_record other = {
+        .name = change->name,
+        .mechanism =
+            change->mechanism == SASL_SCRAM_SHA_256 ? SASL_SCRAM_SHA_512 : SASL_SCRAM_SHA_256};
+    record_list_add(records, &remove_user_scram_credential_record_type, 0, &record);
+    change->deletes_user = record_table_find(table, &other) == NULL;
+}
+
+/* A delegation token ends with its owner. */
+static void remove_tokens(const struct record_table *tokens, const struct change *changes,
+                          size_t count, struct record_list *records)
+{
+    for (size_t i = 0; i < record_table_count(tokens); i++) {
+        const struct delegation_token_record *token = record_table_at(tokens, i);
+        const struct change key = {token_principal_name(token->owner)};
+        const struct change *owner = bsearch(&key, changes, count, sizeof key, compare_changes);
+        if (owner != NULL && owner->deletes_user) {
+            const struct remove_delegation_token_record record = {token->token_id};
+            record_list_add(records, &remove_delegation_token_record_type, 0, &record);
+        }
+    }
+}
+
 static struct refusal apply_change(const struct image *image, struct request *request,
-                                   const struct change *change, struct record_list *records)
+                                   struct change *change, struct record_list *records)
 {
     const struct record_table *table = image_security(image)->credentials;
     assert(records != NULL && change->name.data != NULL);
@@ -177,8 +207,7 @@ static struct refusal apply_change(const struct image *image, struct request *re
     if (!exists) {
         return refusal_of(KAFKA_RESOURCE_NOT_FOUND, "The credential to delete does not exist.");
     }
-    const struct remove_user_scram_credential_record record = {change->name, change->mechanism};
-    record_list_add(records, &remove_user_scram_credential_record_type, 0, &record);
+    remove_credential(table, change, records);
     return refusal_of(KAFKA_NONE, NULL);
 }
 
@@ -188,7 +217,7 @@ static enum status make(const struct controller *controller, struct request *req
 {
     struct alter_user_scram_credentials_response *response = made;
     size_t count;
-    const struct change *changes = list_changes(request, &count);
+    struct change *changes = list_changes(request, &count);
     *response = (struct alter_user_scram_credentials_response){
         .results = request_take(request, count + 1, sizeof *response->results)};
     for (size_t i = 0; i < count; i += count_same(changes, i, count)) {
@@ -204,6 +233,9 @@ static enum status make(const struct controller *controller, struct request *req
         response->results[response->results_count].user = changes[i].name;
         response->results[response->results_count].error_code = (int16_t)refusal.error;
         response->results[response->results_count++].error_message = refusal.why;
+    }
+    if (controller != NULL) {
+        remove_tokens(image_security(controller->image)->tokens, changes, count, records);
     }
     return STATUS_OK;
 }

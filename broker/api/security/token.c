@@ -37,8 +37,7 @@ struct view token_requester(struct request *request)
     return token_principal(request, TOKEN_PRINCIPAL_TYPE, request_principal(request)->user);
 }
 
-/* The part of a principal after its type. */
-static struct view token_principal_name(struct view principal)
+struct view token_principal_name(struct view principal)
 {
     const uint8_t *colon = memchr(principal.data, ':', principal.length);
     size_t skipped = colon != NULL ? (size_t)(colon - principal.data) + 1 : 0;

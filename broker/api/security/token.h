@@ -23,4 +23,7 @@ bool token_may_be_renewed_by(const struct delegation_token_record *token, struct
 /* The token's secret in the request's arena; the null view if tokens are disabled. */
 struct view token_secret(struct request *request, struct view token_id);
 
+/* The part of a principal after its type. */
+struct view token_principal_name(struct view principal);
+
 #endif

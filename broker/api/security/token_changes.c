@@ -87,6 +87,14 @@ static int16_t check_principal(struct view type, struct view name)
                : KAFKA_NONE;
 }
 
+/* A token for another owner does not stand for the requester's login. */
+static bool is_own(const struct request *request)
+{
+    const struct create_delegation_token_request *message = request->message;
+    return message->owner_principal_name.length == 0 ||
+           view_equal(message->owner_principal_name, request_principal(request)->user);
+}
+
 static int16_t check_creation(struct request *request)
 {
     const struct create_delegation_token_request *message = request->message;
@@ -96,6 +104,9 @@ static int16_t check_creation(struct request *request)
     if (!view_equal(owner, token_requester(request)) &&
         !request_may(request, request->home, ACL_CREATE_TOKENS, ACL_USER, owner)) {
         return KAFKA_DELEGATION_TOKEN_AUTHORIZATION_FAILED;
+    }
+    if (is_own(request) && request_principal(request)->groups.length > 0) {
+        return KAFKA_DELEGATION_TOKEN_REQUEST_NOT_ALLOWED; /* it would escape their Deny rules */
     }
     int16_t error = message->renewers_count > RENEWERS_MOST
                         ? KAFKA_INVALID_REQUEST
@@ -129,6 +140,7 @@ static void issue(struct request *request, int64_t now_ms, struct record_list *r
                   struct create_delegation_token_response *response)
 {
     const struct create_delegation_token_request *message = request->message;
+    int64_t login_end_ms = is_own(request) ? request_principal(request)->term.end_ms : 0;
     char *id = request_take(request, UUID_TEXT_LENGTH + 1, 1);
     struct view renewers[RENEWERS_MOST];
     assert(message->renewers_count <= RENEWERS_MOST);
@@ -143,7 +155,7 @@ static void issue(struct request *request, int64_t now_ms, struct record_list *r
     response->max_timestamp_ms =
         later(now_ms,
               period_of(request, message->max_lifetime_ms, CONFIG_DELEGATION_TOKEN_MAX_LIFETIME_MS),
-              INT64_MAX);
+              login_end_ms > 0 ? login_end_ms : INT64_MAX);
     response->expiry_timestamp_ms =
         later(now_ms, period_of(request, -1, CONFIG_DELEGATION_TOKEN_EXPIRY_TIME_MS),
               response->max_timestamp_ms);
@@ -164,7 +176,12 @@ static enum status create(const struct controller *controller, struct request *r
 {
     int64_t now_ms = clock_wall_ms();
     int16_t error = availability(controller, request);
+    const struct principal *requester = request_principal(request);
     name_principals(request, response);
+    if (error == KAFKA_NONE && requester->term.is_scram &&
+        !credentials_have_user(image_security(controller->image), requester->user)) {
+        error = KAFKA_DELEGATION_TOKEN_REQUEST_NOT_ALLOWED; /* it was deleted meanwhile */
+    }
     if (error == KAFKA_NONE && !remove_expired(image_security(controller->image)->tokens,
                                                token_requester(request), now_ms, records)) {
         error = KAFKA_POLICY_VIOLATION;

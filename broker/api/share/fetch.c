@@ -6,9 +6,11 @@
  * change or the deadline starts the next probe round, which also removes the waiters. */
 #include <assert.h>
 
+#include "base/min_max.h"
 #include "broker/api/share/fetch_state.h"
 #include "broker/features/consumption/events.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/request/waiting.h"
 #include "io/clock.h"
 
 static void probe_round(struct share_fetch *fetch);
@@ -274,7 +276,8 @@ static void wait_or_respond(struct share_fetch *fetch)
 {
     assert(!fetch->is_waiting && !fetch->wake.set);
     struct shard *home = fetch->request->home;
-    if (fetch->record_count > 0 || !may_wait(fetch)) {
+    if (fetch->record_count > 0 || !may_wait(fetch) ||
+        (fetch->signals == NULL && !waiting_admits(fetch->request))) {
         shard_timer_stop(&fetch->deadline);
         fetch->request->cancel = NULL;
         /* The end of the session may have overtaken this request's acquisitions. */
@@ -339,6 +342,16 @@ static void keep_one_after_load(struct share_fetch *fetch)
     }
 }
 
+/* Acquired records cannot be left out of the response, so its memory is decided before. */
+static bool may_hold_records(struct share_fetch *fetch, uint64_t available_bytes)
+{
+    struct request *request = fetch->request;
+    struct client_origin origin;
+    fetch->max_bytes = min_u64(fetch->max_bytes, response_budget_room(request->home));
+    return response_budget_admits_records(request->connection, request_origin(request, &origin),
+                                          min_u64(available_bytes, fetch->max_bytes));
+}
+
 static void probe_done(struct request *request)
 {
     struct share_fetch *fetch = request->state;
@@ -346,7 +359,10 @@ static void probe_done(struct request *request)
     for (size_t i = 0; i < fetch->part_count; i++) {
         bytes += fetch->parts[i].available_bytes;
     }
-    if (bytes >= fetch->min_bytes || !may_wait(fetch)) {
+    if (bytes > 0 && !may_hold_records(fetch, bytes)) {
+        fetch->is_timed_out = true;
+        wait_or_respond(fetch);
+    } else if (bytes >= fetch->min_bytes || !may_wait(fetch)) {
         keep_one_after_load(fetch);
         acquire_round(request);
     } else {

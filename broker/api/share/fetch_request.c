@@ -11,6 +11,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
+#include "broker/request/waiting.h"
 
 enum { MODE_BATCH_OPTIMIZED = 0, MODE_RECORD_LIMIT = 1 };
 
@@ -235,7 +236,8 @@ static void start(struct share_fetch *fetch, const struct share_acknowledge_requ
     if (error == KAFKA_NONE) {
         error = share_session_step(request, &step);
     }
-    if (error == KAFKA_SHARE_SESSION_LIMIT_REACHED && fetch->max_wait_ms > 0) {
+    if (error == KAFKA_SHARE_SESSION_LIMIT_REACHED && fetch->max_wait_ms > 0 &&
+        waiting_admits(request)) {
         /* As in Kafka, the response waits, because clients try again at once. */
         request->cancel = report_limit;
         fetch->deadline.run = limit_due;

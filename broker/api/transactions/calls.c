@@ -55,7 +55,8 @@ struct transaction_calls *transaction_calls_begin(struct request *request, int32
                                                     .api = (enum api_key)request->api_key,
                                                     .request = &part->call.request,
                                                     .arena = &part->arena,
-                                                    .answered = answered};
+                                                    .answered = answered,
+                                                    .client = request};
     }
     return calls;
 }

@@ -14,6 +14,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/admin.h"
+#include "broker/request/request.h"
 
 enum { MARKER_COUNT_BITS = 40 }; /* for the markers of one machine */
 
@@ -81,6 +82,20 @@ static int64_t new_producer_id(void *owner)
     return producer_ids_poll(shard, shard->producer_ids);
 }
 
+static bool admits(void *owner, struct transaction_request *request, size_t bytes, bool is_brief)
+{
+    const struct transaction_call *call = container_of(request, struct transaction_call, request);
+    return request_admits(call->call.client, hosted_shard(hosted_of(owner)), CLIENT_TRANSACTIONS,
+                          bytes, is_brief);
+}
+
+static bool is_full(void *owner)
+{
+    const struct shard *shard = hosted_shard(hosted_of(owner));
+    return client_memory_used(shard, CLIENT_TRANSACTIONS) >
+           client_memory_limit(shard, CLIENT_TRANSACTIONS) / 4 * 3;
+}
+
 static void *create(struct hosted *hosted)
 {
     struct shard *shard = hosted_shard(hosted);
@@ -97,7 +112,9 @@ static void *create(struct hosted *hosted)
                                               .max_batch_bytes = max_batch_bytes,
                                               .respond = respond,
                                               .write_markers = write_markers,
-                                              .new_producer_id = new_producer_id};
+                                              .new_producer_id = new_producer_id,
+                                              .admits = admits,
+                                              .is_full = is_full};
     host->hosted = hosted;
     host->coordinator = transaction_coordinator_new(&config, &services);
     marker_writer_open(&host->markers, shard, hosted_epoch(hosted), markers_written);
@@ -179,6 +196,8 @@ static void clock_set(void *machine, int64_t by_ms)
 const struct coordinator_type transaction_coordinator_type = {
     .topic = TOPIC_TRANSACTION_STATE,
     .subjects = "transactions",
+    .has_memory_share = true,
+    .memory_kind = CLIENT_TRANSACTIONS,
     .create = create,
     .destroy = destroy,
     .replay = replay,

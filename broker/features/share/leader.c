@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/net/clients/client_memory.h"
 #include "broker/replica/status.h"
 #include "broker/features/share/dead_letters.h"
 #include "broker/features/share/shard_state.h"
@@ -371,6 +372,12 @@ static void notify(struct share_leader *leader, struct partition *partition, uin
     }
 }
 
+/* With the first chunk of its arena, and the runs of a few consumers. */
+static size_t leader_bytes(size_t key_bytes)
+{
+    return sizeof(struct share_leader) + key_bytes + 1024;
+}
+
 static void run_closed(struct share_leader *leader)
 {
     assert(leader->dead_letters == NULL && !leader->timer.set);
@@ -382,6 +389,8 @@ static void run_closed(struct share_leader *leader)
         share_partition_free(&leader->machine);
         cluster_image_unref(leader->cluster);
         arena_free(&leader->arena);
+        client_memory_add(leader->shard, CLIENT_SESSIONS,
+                          -(int64_t)leader_bytes(sizeof(struct key_prefix) + leader->group.length));
         free(leader);
     }
 }
@@ -473,7 +482,10 @@ struct share_leader *share_leader_find(struct shard *shard, struct view group,
         close_leader(leader, KAFKA_NONE);
         leader = NULL;
     }
-    if (leader == NULL && create && !shard->share->is_stopped) {
+    const struct client_demand demand = {CLIENT_SESSIONS, leader_bytes(key->length)};
+    if (leader == NULL && create && !shard->share->is_stopped &&
+        client_memory_admit(shard, &demand)) {
+        client_memory_add(shard, CLIENT_SESSIONS, (int64_t)demand.bytes);
         leader = new_leader(shard, buffer_view(key), partition);
     }
     if (leader != NULL) {

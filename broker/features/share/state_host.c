@@ -10,6 +10,7 @@
 #include "broker/features/share/shard_state.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/known_tails.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/auto_create_call.h"
 
@@ -100,10 +101,24 @@ static bool has_partition(void *owner, struct uuid topic_id, int32_t partition)
     return share_partition_exists(hosted_shard(hosted_of(owner)), topic_id, partition);
 }
 
+static struct lost_tail lost_tail(void *owner, struct uuid topic_id, int32_t partition,
+                                  int32_t valid_epoch)
+{
+    return known_tails_find(hosted_shard(hosted_of(owner)), topic_id, partition, valid_epoch);
+}
+
+static void rewound(void *owner, const struct share_snapshot_key *key, int64_t from, int64_t to)
+{
+    const struct rewound_group move = {true,           key->group_id, key->topic_id,
+                                       key->partition, from,          to};
+    known_tails_add_move(hosted_shard(hosted_of(owner)), &move);
+}
+
 static void *create(struct hosted *hosted)
 {
     struct host *host = memory_new_zero(1, sizeof *host);
-    const struct share_host services = {host, append, max_batch_bytes, respond, has_partition};
+    const struct share_host services = {host,          append,    max_batch_bytes, respond,
+                                        has_partition, lost_tail, rewound};
     host->hosted = hosted;
     host->coordinator = share_coordinator_new(&services);
     return host;
@@ -202,10 +217,21 @@ static void ignore_time(void *machine, int64_t ms)
     (void)ms;
 }
 
-static int64_t no_deadline(const void *machine)
+static void tails_changed(void *machine, int64_t now_ms)
 {
-    (void)machine;
-    return INT64_MAX;
+    (void)now_ms;
+    share_coordinator_tails_changed(coordinator_of(machine));
+}
+
+static void tick(void *machine, int64_t now_ms)
+{
+    share_coordinator_rewind(coordinator_of(machine), now_ms);
+}
+
+static int64_t next_deadline_ms(const void *machine)
+{
+    const struct host *host = machine;
+    return share_coordinator_is_rewinding(host->coordinator) ? 0 : INT64_MAX;
 }
 
 static void topic_deleted(void *machine, const struct topic_image *topic, int64_t now_ms)
@@ -217,6 +243,8 @@ static void topic_deleted(void *machine, const struct topic_image *topic, int64_
 const struct coordinator_type share_coordinator_type = {
     .topic = TOPIC_SHARE_GROUP_STATE,
     .subjects = "share partitions",
+    .has_memory_share = true,
+    .memory_kind = CLIENT_GROUPS,
     .create = create,
     .destroy = destroy,
     .replay = replay,
@@ -226,8 +254,9 @@ const struct coordinator_type share_coordinator_type = {
     .confirmation = confirmation,
     .flush = flush,
     .committed = committed,
-    .tick = ignore_time,
-    .next_deadline_ms = no_deadline,
+    .tick = tick,
+    .next_deadline_ms = next_deadline_ms,
     .clock_set = ignore_time,
     .topic_deleted = topic_deleted,
+    .tails_changed = tails_changed,
 };
