@@ -35,16 +35,25 @@ struct journal_stamps {
     bool is_writing;
 };
 
+/* The failure of a journal on another device, while the data disk works (replica/startup.h). */
+struct journal_failure {
+    _Atomic int status;      /* enum status */
+    atomic_int saved_shards; /* that have written their last checkpoints */
+    atomic_bool is_partial;  /* some replica had committed records only in the journal */
+};
+
 struct data_dir {
     struct broker *broker;
     int index; /* in the node's `dirs` */
     char *path;
     struct uuid id; /* zero: unknown */
     bool is_listed; /* in log.dirs; false: only the directory table knows it, and it is offline */
-    bool has_lost_journal; /* declared so, or in a secondary directory empty despite checkpoints */
-    bool may_recover;      /* after a failure, a successful write shows that it works again */
-    _Atomic int failure;   /* enum status */
+    bool has_lost_journal;      /* it had the mark at the start (replica/recovery/lost_journal.h) */
+    atomic_int released_holds;  /* on that mark */
+    bool may_recover;           /* after a failure, a successful write shows that it works again */
+    _Atomic int failure;        /* enum status */
     _Atomic int64_t stalled_ms; /* for how long its I/O has made no progress */
+    _Atomic int64_t blocked_ms; /* for how long its journal has been full and taken no write */
     struct log_dir *log_dir;    /* this and disk_space may be null if it is offline */
     struct disk_space *disk_space;
     /* The main thread closes the journal of an offline secondary directory, with the lock, once
@@ -54,8 +63,10 @@ struct data_dir {
     const char *journal_path;
     struct journal_link *link; /* null: the journal is in this directory */
     struct journal_stamps stamps;
-    bool journal_shares_device; /* despite the link */
-    bool awaits_journal_move;   /* the format level was too low for ottla.journal.dirs */
+    struct journal_failure journal_failure;
+    _Atomic uint64_t blocking_group; /* the latest for which the full journal has waited */
+    bool journal_shares_device;      /* despite the link */
+    bool awaits_journal_move;        /* the format level was too low for ottla.journal.dirs */
     atomic_int detached_shards;
     struct log_writer *writer;
     struct write_pacer pacer;
@@ -75,6 +86,23 @@ static inline bool data_dir_is_offline(const struct data_dir *dir)
 static inline bool data_dir_is_stalled(const struct data_dir *dir)
 {
     return atomic_load(&dir->stalled_ms) > 0;
+}
+
+/* Whether its journal's device has failed, and its replicas are saving their committed records. */
+static inline bool data_dir_is_saving(const struct data_dir *dir)
+{
+    return atomic_load(&dir->journal_failure.status) != STATUS_OK && !data_dir_is_offline(dir);
+}
+
+/* A hard disk's sync of many logs takes seconds. */
+enum { DATA_DIR_STUCK_MS = 10 * 1000 };
+
+/* Whether clients have waited for it that long: its I/O hangs, or its journal is full. It gives up
+ * its leaderships, and fails after ottla.log.dir.io.timeout.ms. */
+static inline bool data_dir_is_stuck(const struct data_dir *dir)
+{
+    return !data_dir_is_offline(dir) && (atomic_load(&dir->stalled_ms) >= DATA_DIR_STUCK_MS ||
+                                         atomic_load(&dir->blocked_ms) >= DATA_DIR_STUCK_MS);
 }
 
 /* The number of diverged replicas that these directories keep. */

@@ -79,6 +79,7 @@ struct broker {
     struct log_dir *log_dir;     /* that of dirs[METADATA_DIR] */
 
     /* net/ */
+    struct client_memory *client_memory;
     struct connection_limits *connection_limits;
     struct connection_register *connection_register;
     struct connection_quota *connection_quota;

@@ -14,7 +14,6 @@
 #include <event2/http_struct.h>
 #include <event2/keyvalq_struct.h>
 #include <event2/listener.h>
-#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -27,6 +26,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/http/body.h"
+#include "broker/http/connection_state.h"
 #include "broker/http/response.h"
 #include "broker/http/security/tls_relay.h"
 #include "io/clock.h"
@@ -48,89 +48,15 @@ enum {
 /* How long a connection is safe from eviction after each event. */
 enum { GRACE_MIN_MS = 250, GRACE_IDLE_MS = 500, GRACE_READING_MS = 2000, GRACE_WRITING_MS = 5000 };
 
-struct http_connections {
-    struct evhttp *http;
-    struct evconnlistener *listener;
-    int port;
-    struct list all; /* least recently used first */
-    int count;
-    int aside_count; /* a part of those */
-    int aside_max;
-    int64_t min_deferred_bytes;
-    bool is_adopting;
-    uint64_t blocked_since_ms;  /* 0: it accepts connections */
-    struct memory_pool *bodies; /* null: SLOTS_MIN are all */
-    size_t used_slots;
-    struct list paused;      /* connections that wait for a slot */
-    struct event *tick;      /* runs while something is short, and during the drain */
-    uint64_t drain_end_ms;   /* 0: it does not drain */
-    struct tls_context *tls; /* null: none */
-    struct list draining;    /* relays of closed connections */
-    http_request_handler *handle;
-    void *context;
-};
-
-struct http_connection {
-    struct list_link link;
-    struct http_connections *owner;
-    struct bufferevent *stream;       /* a reference, until the connection is adopted */
-    struct evhttp_connection *evhttp; /* null until then */
-    struct event *timer;              /* adopts it, and then is its deadline */
-    struct evhttp_request *parked;
-    const void *parked_key;
-    struct tls_relay *relay; /* null without TLS */
-    char address[HTTP_ADDRESS_BYTES];
-    struct list_link paused_link;
-    size_t received_bytes; /* since the last response */
-    uint64_t grace_end_ms;
-    struct http_head head;
-    uint64_t discard_end_ms; /* 0: its input is not discarded */
-    bool has_lent_body;      /* of the current request */
-    bool has_slot;
-    bool is_busy; /* from the end of a request until its response is sent */
-    bool has_served;
-    bool is_aside;
-};
-
-static struct http_connection *connection_of(struct list_link *link)
-{
-    return link != NULL ? container_of(link, struct http_connection, link) : NULL;
-}
-
 static struct http_connection *next_of(struct http_connection *connection)
 {
     return connection_of(list_next(&connection->owner->all, &connection->link));
-}
-
-/* Searches go backwards, so that they do not pass the idle connections. */
-static struct http_connection *previous_of(struct http_connection *connection)
-{
-    return &connection->link != list_first(&connection->owner->all)
-               ? connection_of(connection->link.previous)
-               : NULL;
 }
 
 static int ordinary_count(const struct http_connections *owner)
 {
     assert(owner->aside_count >= 0 && owner->aside_count <= owner->count);
     return owner->count - owner->aside_count;
-}
-
-static struct bufferevent *stream_of(const struct http_connection *connection)
-{
-    return evhttp_connection_get_bufferevent(connection->evhttp);
-}
-
-static bool has_event(const struct http_connection *connection, short events)
-{
-    struct pollfd socket = {bufferevent_getfd(stream_of(connection)), events};
-    return poll(&socket, 1, 0) > 0;
-}
-
-static void set_deadline(struct http_connection *connection, int seconds)
-{
-    assert(connection->evhttp != NULL);
-    event_add(connection->timer, &(struct timeval){.tv_sec = seconds});
 }
 
 static void extend_grace(struct http_connection *connection, uint64_t ms)
@@ -273,7 +199,7 @@ static void output_changed(struct evbuffer *output, const struct evbuffer_cb_inf
     (void)output;
     extend_grace(connection, GRACE_WRITING_MS);
     if (change->n_deleted > 0 && connection->has_lent_body && connection->parked == NULL) {
-        set_deadline(connection, HTTP_NEXT_REQUEST_S);
+        set_deadline(connection, connection->owner->idle_s);
     }
 }
 
@@ -412,7 +338,7 @@ static void prepare_response(struct http_connection *connection, struct evhttp_r
 {
     const struct http_connections *owner = connection->owner;
     struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
-    set_deadline(connection, HTTP_NEXT_REQUEST_S);
+    set_deadline(connection, connection->owner->idle_s);
     must_close |= connection->head.body_length != 0;
     if ((must_close || ordinary_count(owner) >= HTTP_MAX_CONNECTIONS || owner->drain_end_ms != 0) &&
         evhttp_find_header(headers, "Connection") == NULL) {
@@ -420,7 +346,7 @@ static void prepare_response(struct http_connection *connection, struct evhttp_r
     }
 }
 
-static struct evhttp_request *unpark(struct http_connection *connection)
+struct evhttp_request *http_connection_unpark(struct http_connection *connection)
 {
     struct evhttp_request *request = connection->parked;
     connection->parked = NULL;
@@ -436,7 +362,8 @@ static void timer_due(evutil_socket_t fd, short what, void *argument)
     if (connection->evhttp == NULL) {
         adopt(connection);
     } else if (connection->parked != NULL && !http_response_has_begun(connection->parked)) {
-        http_respond_error(unpark(connection), HTTP_SERVUNAVAIL, "The request has timed out.");
+        http_respond_error(http_connection_unpark(connection), HTTP_SERVUNAVAIL,
+                           "The request has timed out.");
     } else {
         cut_off(connection);
     }
@@ -449,7 +376,8 @@ static void drain(struct http_connections *owner)
          at = next) {
         next = next_of(at);
         if (at->parked != NULL) {
-            http_respond_error(unpark(at), HTTP_SERVUNAVAIL, "The node is stopping.");
+            http_respond_error(http_connection_unpark(at), HTTP_SERVUNAVAIL,
+                               "The node is stopping.");
         } else if (!at->is_busy && at->received_bytes == 0 && waits_for_client(at)) {
             evhttp_connection_free(at->evhttp);
         }
@@ -499,8 +427,8 @@ static struct bufferevent *accepted(struct event_base *base, void *argument)
     return connection->stream;
 }
 
-static struct http_connection *find(struct http_connections *connections,
-                                    struct evhttp_request *request)
+struct http_connection *http_connection_find(struct http_connections *connections,
+                                             struct evhttp_request *request)
 {
     struct http_connection *connection = connection_of(list_last(&connections->all));
     while (connection != NULL && connection->evhttp != evhttp_request_get_connection(request)) {
@@ -573,7 +501,7 @@ static bool has_long_headers(struct evhttp_request *request)
 static void request_received(struct evhttp_request *request, void *argument)
 {
     struct http_connections *connections = argument;
-    struct http_connection *connection = find(connections, request);
+    struct http_connection *connection = http_connection_find(connections, request);
     connection->is_busy = true;
     connection->head.has_ended = true;
     stop_waiting_for_slot(connection);
@@ -619,6 +547,7 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     list_init(&connections->draining);
     list_init(&connections->paused);
     connections->bodies = bodies;
+    connections->idle_s = HTTP_NEXT_REQUEST_S;
     connections->min_deferred_bytes = HTTP_MAX_BODY_BYTES + 1;
     connections->tick = evtimer_new(base, tick, connections);
     struct rlimit files = {0};
@@ -642,6 +571,11 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
     evhttp_set_gencb(connections->http, request_received, connections);
     evhttp_bind_listener(connections->http, connections->listener);
     return connections;
+}
+
+void http_connections_set_idle(struct http_connections *connections, int32_t idle_ms)
+{
+    connections->idle_s = idle_ms > 0 ? (idle_ms - 1) / 1000 + 1 : connections->idle_s;
 }
 
 void http_connections_defer_bodies(struct http_connections *connections)
@@ -695,7 +629,7 @@ void http_connections_free(struct http_connections *connections)
 struct http_origin http_request_origin(struct http_connections *connections,
                                        struct evhttp_request *request)
 {
-    const struct http_connection *connection = find(connections, request);
+    const struct http_connection *connection = http_connection_find(connections, request);
     return (struct http_origin){connection->address, connection->relay != NULL
                                                          ? tls_relay_stream(connection->relay)
                                                          : NULL};
@@ -704,97 +638,11 @@ struct http_origin http_request_origin(struct http_connections *connections,
 void http_request_set_aside(struct http_connections *connections, struct evhttp_request *request,
                             bool is_aside)
 {
-    struct http_connection *connection = find(connections, request);
+    struct http_connection *connection = http_connection_find(connections, request);
     if (is_aside != connection->is_aside &&
         (!is_aside || connections->aside_count < connections->aside_max)) {
         connection->is_aside = is_aside;
         connections->aside_count += is_aside ? 1 : -1;
         update_listener(connections);
     }
-}
-
-void http_request_park(struct http_connections *connections, struct evhttp_request *request,
-                       const void *key)
-{
-    struct http_connection *connection = find(connections, request);
-    assert(connection->parked == NULL);      /* evhttp reads the next request after the response */
-    if (connection->head.body_length != 0) { /* it may be read meanwhile */
-        evhttp_remove_header(evhttp_request_get_output_headers(request), "Connection");
-    }
-    connection->parked = request;
-    connection->parked_key = key;
-    set_deadline(connection, HTTP_PARKED_S);
-}
-
-static struct http_connection *find_parked(struct http_connections *connections, const void *key)
-{
-    struct http_connection *connection = connection_of(list_last(&connections->all));
-    while (connection != NULL && (connection->parked == NULL || connection->parked_key != key)) {
-        connection = previous_of(connection);
-    }
-    return connection;
-}
-
-void http_request_lend_body(struct http_connections *connections, struct evhttp_request *request,
-                            struct body_reader *reader)
-{
-    struct http_connection *connection = find(connections, request);
-    struct evbuffer *input = bufferevent_get_input(stream_of(connection));
-    const char *expected = evhttp_find_header(evhttp_request_get_input_headers(request), "Expect");
-    int64_t length = connection->head.body_length;
-    size_t bytes = evbuffer_get_length(input);
-    *reader = (struct body_reader){length, -1, .left_bytes = length > 0 ? (uint64_t)length : 0};
-    if (length == 0) {
-        return;
-    }
-    bufferevent_disable(stream_of(connection), EV_READ);
-    evbuffer_remove(input, buffer_extend(&reader->received, bytes), bytes);
-    if (length < 0 || (uint64_t)length > bytes) {
-        reader->fd = fcntl(bufferevent_getfd(stream_of(connection)), F_DUPFD_CLOEXEC, 0);
-        reader->owes_continue = expected != NULL && strcasecmp(expected, "100-continue") == 0;
-    }
-    connection->has_lent_body = true;
-}
-
-void http_request_return_body(struct http_connections *connections, const void *key,
-                              struct body_reader *reader)
-{
-    struct http_connection *connection = find_parked(connections, key);
-    size_t next_bytes = reader->received.length - reader->taken_bytes;
-    if (connection != NULL && reader->has_ended) {
-        connection->head.body_length = 0;
-    }
-    if (connection != NULL && reader->has_ended && next_bytes > 0) {
-        evbuffer_prepend(bufferevent_get_input(stream_of(connection)),
-                         reader->received.data + reader->taken_bytes, next_bytes);
-    }
-    body_reader_free(reader);
-}
-
-struct evhttp_request *http_request_renew(struct http_connections *connections, const void *key)
-{
-    struct http_connection *connection = find_parked(connections, key);
-    if (connection == NULL) {
-        return NULL;
-    }
-    set_deadline(connection, HTTP_PARKED_S);
-    return connection->parked;
-}
-
-bool http_request_is_parked(struct http_connections *connections, const void *key)
-{
-    return find_parked(connections, key) != NULL;
-}
-
-/* evhttp does not read while a request waits for its response, so it notices no close. */
-bool http_request_is_abandoned(struct http_connections *connections, const void *key)
-{
-    const struct http_connection *connection = find_parked(connections, key);
-    return connection == NULL || has_event(connection, POLLRDHUP);
-}
-
-struct evhttp_request *http_request_unpark(struct http_connections *connections, const void *key)
-{
-    struct http_connection *connection = find_parked(connections, key);
-    return connection != NULL ? unpark(connection) : NULL;
 }

@@ -23,8 +23,8 @@ enum {
     HTTP_MAX_HEAD_BYTES = 64 * 1024,   /* with that token */
     HTTP_MAX_BODY_BYTES = 1024 * 1024, /* that evhttp reads */
     HTTP_FIRST_REQUEST_S = 10,         /* from the accept to the end of the first request */
-    HTTP_NEXT_REQUEST_S = 30,          /* from one response to the end of the next request */
-    HTTP_PARKED_S = 60,                /* after that, a parked request gets status 503 */
+    HTTP_NEXT_REQUEST_S = 30, /* the default from one response to the end of the next request */
+    HTTP_PARKED_S = 60,       /* after that, a parked request gets status 503 */
 };
 
 /* Valid until the request has its response. */
@@ -41,6 +41,9 @@ typedef void http_request_handler(void *context, struct evhttp_request *request)
 struct http_connections *http_connections_new(struct event_base *base, int fd,
                                               struct tls_context *tls, struct memory_pool *bodies,
                                               http_request_handler *handle, void *context);
+
+/* Replaces HTTP_NEXT_REQUEST_S, rounded up to seconds. 0 changes nothing. */
+void http_connections_set_idle(struct http_connections *connections, int32_t idle_ms);
 
 /* From now on, a request reaches its handler before its body is read, and HTTP_MAX_BODY_BYTES does
  * not apply. After a response to a request with an unread body, the rest is discarded and the

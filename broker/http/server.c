@@ -26,7 +26,7 @@
 #include "broker/http/connections.h"
 #include "broker/http/console.h"
 #include "broker/http/console_files.h"
-#include "broker/http/health.h"
+#include "broker/diagnostics/health.h"
 #include "broker/http/listen.h"
 #include "broker/http/metrics/jmx/agent.h"
 #include "broker/http/metrics/scraper.h"
@@ -280,6 +280,8 @@ static int start(struct http_server *server, int socket_fd)
     server->connections =
         http_connections_new(server->base, socket_fd, http_gate_security(server->gate)->tls,
                              http_gateway_bodies(server->memory, server->kind), dispatch, server);
+    http_connections_set_idle(
+        server->connections, config_int(server->broker->config, CONFIG_OTTLA_HTTP_IDLE_TIMEOUT_MS));
     server->scraper =
         scraper_new(server->broker, server->base, server->connections,
                     (struct scrape_sources){server->services->apis[HTTP_SERVICE_REGISTRY],

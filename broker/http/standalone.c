@@ -119,6 +119,7 @@ bool http_standalone_run(const struct http_standalone *settings)
         *port = (struct port){settings, settings->listeners[i].tls != NULL};
         port->connections = http_connections_new(
             base, settings->listeners[i].fd, settings->listeners[i].tls, bodies, dispatch, port);
+        http_connections_set_idle(port->connections, settings->idle_ms);
         port->gateway = http_gateway_new(NULL, base, port->connections, settings->api,
                                          settings->service, settings->memory, settings->kind);
         is_ready = port->gateway != NULL;

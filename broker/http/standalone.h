@@ -19,6 +19,7 @@ struct http_standalone {
         struct tls_context *tls; /* null: plain HTTP */
     } listeners[HTTP_SERVICE_MAX_LISTENERS];
     int listener_count;
+    int32_t idle_ms;     /* of connections; 0: the default */
     const char *origins; /* the web pages that may call it: "*", or a list with commas */
     const char *methods; /* for those */
     const char *headers;

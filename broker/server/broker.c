@@ -169,6 +169,11 @@ static void hand_over_tick(struct shard *shard, uint64_t now_ms)
 static bool may_stop(const struct shard *shard, uint64_t now_ms)
 {
     struct server *server = server_of(shard->broker);
+    for (int i = 0; shard->stop_begun && i < shard->broker->dir_count; i++) {
+        if (data_dir_is_saving(&shard->broker->dirs[i])) {
+            return false; /* no deadline: the records may be nowhere else */
+        }
+    }
     return shard->stop_begun && (replicas_progress(shard->replicas).pending_checkpoints == 0 ||
                                  now_ms >= atomic_load(&server->stop_deadline_ms));
 }
@@ -219,6 +224,7 @@ static void shard_tick(struct shard *shard)
         return;
     }
     connections_tick(shard, now_ms);
+    client_memory_tick(shard);
     /* The merges of delayed records are a load too, and outlast their producers. */
     memory_trimmer_tick(&server_of(shard->broker)->trimmers[shard->number],
                         shard->connections->received_bytes +
@@ -343,11 +349,24 @@ static void read_limits(struct broker *broker)
                              (uint32_t)config_int(config, CONFIG_MAX_CONNECTIONS_PER_IP));
 }
 
+/* No shell reads the file, so each of these becomes a part of the directory's name. */
+static void warn_of_shell_syntax(struct view path)
+{
+    if (memmem(path.data, path.length, " #", 2) != NULL ||
+        (path.length > 0 && strchr("~\"'", path.data[0]) != NULL)) {
+        log_warn("config", "The data directory is named exactly '%.*s': in log.dirs, ~ is not "
+                 "expanded, quotes are not removed, and # starts no comment.", VIEW_PRINT(path));
+    }
+}
+
 static enum status choose_directory(struct broker *broker)
 {
     uint32_t count;
     uint32_t place;
     const struct view *paths = config_data_directories(broker->config, &count);
+    for (uint32_t i = 0; i < count; i++) {
+        warn_of_shell_syntax(paths[i]);
+    }
     enum status status =
         data_directory_choose(broker->config, config_string(broker->config, CONFIG_CLUSTER_ID),
                               &place);
@@ -420,6 +439,7 @@ static enum status open_shards(struct broker *broker)
         shard->sessions = memory_new_zero(1, sizeof *shard->sessions);
         fetch_sessions_init(shard->sessions,
                             session_slots / (unsigned)broker->shard_count + 1);
+        shard->sessions->shard = shard;
     }
     return STATUS_OK;
 }
@@ -613,6 +633,7 @@ void broker_free(struct broker *broker)
     audit_output_close();
     directory_free(broker->directory);
     replicas_node_close(broker);
+    client_memory_free(broker->client_memory);
     service_memory_unref(server_of(broker)->service_memory);
     free(broker->data_path);
     arena_free(&broker->arena);
@@ -705,6 +726,8 @@ enum status broker_configure(struct broker *broker)
         broker->config, broker->threaded ? machine_memory_limit_bytes() : UINT64_MAX,
         broker->shard_count);
     server_of(broker)->service_memory = service_memory_new(server_of(broker)->memory.total_bytes);
+    broker->client_memory =
+        client_memory_new(server_of(broker)->memory.client_bytes, broker->shard_count);
     broker->listing_bytes = (long long)server_of(broker)->memory.listing_bytes;
     enum status status = resolve_listeners(broker);
     if (status == STATUS_OK && broker->data_path == NULL) {

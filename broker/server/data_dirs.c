@@ -14,6 +14,7 @@
 #include "broker/server/storage_watch.h"
 #include "io/file_whole.h"
 #include "storage/dirs/dir_table.h"
+#include "storage/dirs/journal_loss.h"
 #include "storage/dirs/replica_copy.h"
 #include "storage/space/disk_space.h"
 
@@ -234,6 +235,18 @@ static enum status save_table(const struct broker *broker)
     return status;
 }
 
+/* A secondary directory without replicas may have stray checkpoints. */
+static enum status find_loss(struct data_dir *dir)
+{
+    bool is_used =
+        dir->index == METADATA_DIR || dir_table_count(dir->broker->dir_table, dir->index) > 0;
+    bool is_empty = is_used && dir->boot->groups == NULL && !dir->boot->all_damaged;
+    enum status status = journal_loss_find(dir->log_dir, is_empty, &dir->has_lost_journal);
+    return status == STATUS_OK && dir->has_lost_journal && is_empty
+               ? journal_loss_mark(dir->log_dir)
+               : status;
+}
+
 static enum status open_journal(struct data_dir *dir, bool *is_fatal)
 {
     assert(dir->journal == NULL);
@@ -250,23 +263,16 @@ static enum status open_journal(struct data_dir *dir, bool *is_fatal)
     const struct journal_handler handler = storage_watch_handler(dir);
     status = journal_dirs_opened(dir, journal_open(&settings, &handler, &dir->journal));
     boot_replayed(dir->boot);
+    status = status == STATUS_OK ? find_loss(dir) : status;
     status = status == STATUS_OK ? cached_boot_load(dir->boot, settings.directory) : status;
     dir->may_recover = status == STATUS_OK || status == STATUS_NO_SPACE;
     return status;
-}
-
-static bool note_checkpoint(void *context, const char *name, bool is_directory)
-{
-    (void)name;
-    ((struct data_dir *)context)->has_lost_journal = is_directory;
-    return !is_directory;
 }
 
 /* Fails only if the start must. */
 static enum status open_secondary_journal(struct data_dir *dir)
 {
     const struct broker *broker = dir->broker;
-    const char *groups_path = log_dir_groups_path(dir->log_dir);
     bool has_journal;
     bool is_fatal = false;
     enum status status = file_exists(log_dir_journal_home(dir->log_dir), &has_journal);
@@ -279,9 +285,6 @@ static enum status open_secondary_journal(struct data_dir *dir)
     }
     status = status == STATUS_OK ? replica_copy_remove_all(dir->path) : status;
     status = status == STATUS_OK ? open_journal(dir, &is_fatal) : status;
-    if (status == STATUS_OK && dir->boot->groups == NULL) {
-        status = file_list_if_present(groups_path, note_checkpoint, dir);
-    }
     if (status != STATUS_OK) {
         if (dir->journal != NULL) {
             journal_abandon(dir->journal);

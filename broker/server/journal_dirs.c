@@ -122,6 +122,12 @@ static void advise_all(const struct data_dir *dir)
     }
 }
 
+static char *folder_of(const struct log_dir *dir, struct view root)
+{
+    return root.data == NULL ? memory_copy_text(log_dir_journal_home(dir))
+                             : journal_link_folder(root, log_dir_identity(dir)->directory_id);
+}
+
 /* The stored level of the directory itself is the one that keeps release 0.4.0 out. */
 static enum status choose_target(struct data_dir *dir, char **target)
 {
@@ -132,23 +138,44 @@ static enum status choose_target(struct data_dir *dir, char **target)
         status = node_level_read(dir->path, &level);
     }
     dir->awaits_journal_move = level < FORMAT_LEVEL_JOURNAL_DIRS;
-    *target = root.data == NULL || dir->awaits_journal_move
-                  ? memory_copy_text(log_dir_journal_home(dir->log_dir))
-                  : journal_link_folder(root, dir->id);
+    *target = folder_of(dir->log_dir, dir->awaits_journal_move ? VIEW_NULL : root);
     return status;
 }
 
-/* The mark makes every replica without journal records a recovering one, also after a crash. */
-static enum status replace_lost(struct data_dir *dir, struct journal_move *move)
+/* Release 0.5.0 knows only the mark of an incomplete node, which `incomplete` gets unless null. */
+static enum status replace_lost(struct journal_move *move, struct log_dir *incomplete,
+                                struct journal_link **link)
 {
-    const struct broker *broker = dir->broker;
     log_warn("journal",
              "The journal of %s is declared lost; starting an empty one in %s. Replicas recover "
              "from other brokers, and sole replicas keep what their logs have.",
-             dir->path, move->target);
-    move->is_lost = dir->has_lost_journal = true;
-    enum status status = broker->in_cluster ? log_dir_mark_incomplete(broker->log_dir) : STATUS_OK;
-    return status == STATUS_OK ? journal_move_run(move, &dir->link) : status;
+             log_dir_path(move->dir), move->target);
+    move->is_lost = true;
+    enum status status = incomplete != NULL ? log_dir_mark_incomplete(incomplete) : STATUS_OK;
+    return status == STATUS_OK ? journal_move_run(move, link) : status;
+}
+
+bool journal_dirs_is_lost(const struct config *config, const struct journal_link *link,
+                          enum status status)
+{
+    if (may_be_lost(link, status) && !is_declared_lost(config, link)) {
+        advise(link);
+        return false;
+    }
+    return may_be_lost(link, status);
+}
+
+enum status journal_dirs_replace(const struct config *config, struct log_dir *dir,
+                                 bool is_secondary, struct journal_link **link,
+                                 struct journal_settings *settings)
+{
+    char *target = folder_of(dir, root_of(config, log_dir_path(dir)));
+    struct journal_move move = {dir, target, settings->size_bytes};
+    enum status status = replace_lost(&move, is_secondary ? NULL : dir, link);
+    status = status == STATUS_OK ? journal_move_finish(link) : status;
+    *settings = settings_of(config, dir, *link);
+    free(target);
+    return status;
 }
 
 /* The move would take the journal away from the original of a copied directory. */
@@ -187,7 +214,8 @@ enum status journal_dirs_prepare(struct data_dir *dir, struct journal_settings *
     }
     bool is_lost = is_declared && may_be_lost(dir->link, status);
     if (is_lost || (status == STATUS_OK && moves)) {
-        status = is_lost ? replace_lost(dir, &move) : move_intact(dir, &move);
+        struct log_dir *incomplete = dir->broker->in_cluster ? dir->broker->log_dir : NULL;
+        status = is_lost ? replace_lost(&move, incomplete, &dir->link) : move_intact(dir, &move);
         status = status == STATUS_OK ? journal_move_finish(&dir->link) : status;
         *is_fatal = status != STATUS_OK;
     } else if (may_be_lost(dir->link, status)) {

@@ -18,6 +18,16 @@ MUST_USE enum status journal_dirs_locate(const struct config *config, const stru
                                          struct journal_link **link,
                                          struct journal_settings *settings);
 
+/* For offline commands, with the result of journal_dirs_locate or of journal_open: whether the
+ * journal is unusable, and declared lost. Logs how to declare one that is not. */
+bool journal_dirs_is_lost(const struct config *config, const struct journal_link *link,
+                          enum status status);
+
+/* Replaces such a journal of a cluster's node as a start does, and updates the settings. */
+MUST_USE enum status journal_dirs_replace(const struct config *config, struct log_dir *dir,
+                                          bool is_secondary, struct journal_link **link,
+                                          struct journal_settings *settings);
+
 /* At a start: locates the journal, replaces it if it is declared lost, and moves it to where the
  * configuration wants it. `*is_fatal`: the move has failed, so the start must fail too. */
 MUST_USE enum status journal_dirs_prepare(struct data_dir *dir, struct journal_settings *settings,

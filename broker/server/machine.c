@@ -49,6 +49,24 @@ static uint64_t read_number(const char *directory, const char *name, int index)
     return strtoull(word, NULL, 10);
 }
 
+/* In cgroup v1, this has the limits of ancestors that a container cannot see. */
+static uint64_t read_hierarchical_limit(const char *directory)
+{
+    static const char name[] = "hierarchical_memory_limit ";
+    char line[128];
+    uint64_t limit = 0;
+    FILE *file = open_in(directory, "memory.stat");
+    if (file == NULL) {
+        return UINT64_MAX;
+    }
+    while (limit == 0 && fgets(line, sizeof line, file) != NULL) {
+        limit =
+            strncmp(line, name, strlen(name)) == 0 ? strtoull(line + strlen(name), NULL, 10) : 0;
+    }
+    (void)fclose(file);
+    return limit > 0 ? limit : UINT64_MAX;
+}
+
 static void read_limits(const char *directory, bool is_v2, struct cgroup_limits *limits)
 {
     uint64_t quota = read_number(directory, is_v2 ? "cpu.max" : "cpu.cfs_quota_us", 0);
@@ -59,6 +77,7 @@ static void read_limits(const char *directory, bool is_v2, struct cgroup_limits 
         limits->cpus = min_u64(limits->cpus, (quota - 1) / period + 1);
     }
     uint64_t memory = read_number(directory, is_v2 ? "memory.max" : "memory.limit_in_bytes", 0);
+    memory = is_v2 ? memory : min_u64(memory, read_hierarchical_limit(directory));
     limits->memory_bytes = min_u64(limits->memory_bytes, memory);
 }
 

@@ -1,5 +1,6 @@
 /* The default budget is half of the memory limit, which leaves the other half to the page cache. It
- * is capped, because more buffering makes the broker no faster. */
+ * is capped, because more buffering makes the broker no faster. The shares for the state of clients
+ * are not, because a large cluster needs more of it. */
 #include "broker/server/memory_budget.h"
 
 #include <assert.h>
@@ -14,6 +15,7 @@
 #define BUDGET_MIN_BYTES (32 * MIB)
 #define DEFAULT_MAX_BYTES (512 * MIB)
 #define DEFAULT_SHARD_BYTES (64 * MIB)
+#define CLIENT_MAX_BYTES (65536 * MIB)
 #define LISTING_MAX_BYTES (32 * MIB)
 #define QUIET_BYTES MIB        /* received in a second */
 #define HEAVY_BYTES (16 * MIB) /* received since the last trim */
@@ -87,8 +89,11 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
     bool has_no_tails = config_long(config, CONFIG_OTTLA_FETCH_TAIL_BYTES) == 0;
     bool has_frame_key = explicit_bytes(config, CONFIG_QUEUED_MAX_REQUEST_BYTES) > 0;
     uint64_t frame_part = has_frame_key ? FRAME_PART : DEFAULT_FRAME_PART;
+    bool has_key = explicit_bytes(config, CONFIG_OTTLA_MEMORY_BYTES) > 0;
+    uint64_t uncapped = min_u64(limit_bytes / 2, CLIENT_MAX_BYTES);
     return (struct memory_budget){
         .total_bytes = total,
+        .client_bytes = has_key ? total : max_u64(total, uncapped),
         .frame_bytes = within_share(config, CONFIG_QUEUED_MAX_REQUEST_BYTES,
                                     "queued.max.request.bytes", total / frame_part),
         .response_bytes = total / RESPONSE_PART,

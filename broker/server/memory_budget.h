@@ -3,7 +3,7 @@
  * Log tails, in-memory Raft logs and the followers' backlog get a quarter each, and request frames
  * an eighth, or up to a quarter by their key. Unsent responses get a sixteenth. The rest is for the
  * journal's buffers, metadata and the allocator's overhead. The services have io/service_memory.h
- * beside these.
+ * beside these, and the state of clients has broker/net/clients/client_memory.h.
  */
 #ifndef OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
 #define OTTLA_BROKER_SERVER_MEMORY_BUDGET_H
@@ -15,6 +15,7 @@
 /* Of the process; each shard gets an equal part. */
 struct memory_budget {
     uint64_t total_bytes;
+    uint64_t client_bytes; /* the base of the shares in broker/net/clients/client_memory.h */
     uint64_t frame_bytes;
     uint64_t response_bytes;    /* encoded, and not yet sent to clients */
     uint64_t tail_bytes;        /* writers are held back at 1.5 times this */

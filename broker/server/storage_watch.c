@@ -36,29 +36,49 @@ static void shard_failed(struct shard *shard, struct mail *mail)
     free(failure);
 }
 
-static const char *advice(enum status status)
+/* A journal on another device may have failed too, unnoticed. */
+static const char *advice(const struct data_dir *dir, enum status status)
 {
     switch (status) {
     case STATUS_NO_SPACE:
         return "Free some space: the broker resumes by itself when there is enough";
     case STATUS_READ_ONLY:
         return "Mount the file system writable: the broker resumes by itself";
+    case STATUS_TIMEOUT:
+        return "The broker restarts by itself";
     case STATUS_NO_FILES:
         return "Raise the limit on open files (ulimit -n)";
     default:
+        if (dir->link != NULL) {
+            return "Check the disk and the kernel log. Some committed records are only in its "
+                   "journal: keep that device";
+        }
         return "Check the disk and the kernel log; the broker retries by itself, and a restart is "
                "safe";
     }
 }
 
+static void log_journal_failure(const struct data_dir *dir)
+{
+    const struct journal_failure *failure = &dir->journal_failure;
+    bool is_saved = atomic_load(&failure->saved_shards) == dir->broker->shard_count &&
+                    !atomic_load(&failure->is_partial);
+    log_error("storage", "The data directory %s is offline, because its journal %s has failed. %s. "
+              "See docs/journal-device.md.", dir->path, dir->journal_path,
+              is_saved ? "Saving the committed records is done, and a restart is safe"
+                       : "Some committed records are only in that journal: keep its device");
+}
+
 static void log_failure(const struct data_dir *dir, enum status status)
 {
     bool is_unread = atomic_load(&dir->broker->metadata_is_unread);
-    if (dir->index == METADATA_DIR) {
+    if (atomic_load(&dir->journal_failure.status) != STATUS_OK) {
+        log_journal_failure(dir);
+    } else if (dir->index == METADATA_DIR) {
         log_error("storage", "Cannot %s %s: %s. Clients get KAFKA_STORAGE_ERROR; no acknowledged "
                   "record is lost. %s.",
                   is_unread ? "read the metadata log in" : "write to the data directory",
-                  dir->path, status_text(status), advice(status));
+                  dir->path, status_text(status), advice(dir, status));
     } else {
         log_error("storage", "The data directory %s is offline, and so are its replicas: %s. Check "
                   "the disk, and see docs/data-directories.md.", dir->path, status_text(status));
@@ -87,6 +107,16 @@ static void tell_all(void *context, enum status status)
     }
 }
 
+static void journal_failed(void *context, enum status status)
+{
+    struct data_dir *dir = context;
+    if (dir->link != NULL) {
+        journal_device_fail(dir, status);
+    } else {
+        tell_all(dir, status);
+    }
+}
+
 struct pressure_mail {
     struct mail mail;
     bool is_stalled;
@@ -103,8 +133,12 @@ static void shard_pressed(struct shard *shard, struct mail *mail)
 
 static void journal_pressed(void *context, const uint64_t *groups, size_t count, bool stalled)
 {
-    struct broker *broker = ((struct data_dir *)context)->broker;
-    if (stalled) {
+    struct data_dir *dir = context;
+    struct broker *broker = dir->broker;
+    if (stalled && count > 0) {
+        atomic_store(&dir->blocking_group, groups[0]);
+    }
+    if (stalled && atomic_load(&dir->blocked_ms) < DATA_DIR_STUCK_MS) {
         log_warn("journal", "Writes are blocked: the journal is full until %zu partition groups "
                  "are checkpointed. If this repeats, raise journal.size.bytes.", count);
     }
@@ -138,7 +172,7 @@ struct journal_handler storage_watch_handler(struct data_dir *dir)
         .replay = replay,
         .damage = damaged,
         .pressure = journal_pressed,
-        .failed = tell_all,
+        .failed = journal_failed,
         .begin_completions = shard_batch_begin,
         .end_completions = shard_batch_end,
     };

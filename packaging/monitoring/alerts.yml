@@ -141,6 +141,31 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has records that the leaders of their partitions lack. Run ottla doctor, and read its log."
+      - alert: OttlaClientMemoryHigh
+        expr: ottla_client_memory_bytes / ottla_client_memory_limit_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for {{ $labels.kind }}. ottla_client_memory_top_bytes names the largest client."
+      - alert: OttlaClientsSlowed
+        expr: >-
+          max by (job, instance, kind, client, user, host) (ottla_client_memory_top_bytes)
+          and on (job, instance, kind) rate(ottla_client_memory_rejections_total[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} slows clients, because its memory for {{ $labels.kind }} is full. Most is from {{ $labels.client }} of {{ $labels.user }} at {{ $labels.host }}."
+      - alert: OttlaConnectionsWaitForMemory
+        expr: ottla_connections_waiting_for_memory > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} connections of {{ $labels.instance }} wait for memory. Check its disks, and read its log."
+      - alert: OttlaProducersEvictedEarly
+        expr: increase(ottla_producer_early_evictions_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} forgets producers that may still retry. Raise ottla.memory.bytes."
       - alert: OttlaMirrorFailing
         expr: max by (job, mirror) (ottla_mirror_problems + ottla_mirror_stopped_topics) > 0
         for: 5m

@@ -43,7 +43,7 @@ struct http_api_call {
     bool is_plain_java; /* User-Agent is Java/..., without Confluent-Accept-Unknown-Properties */
     bool is_from_node;  /* a lookup for schema validation, with no client behind it */
     bool is_read_only;
-    atomic_bool is_abandoned; /* the client has closed its connection, or the node stops */
+    atomic_bool is_abandoned; /* its client has gone, its login has ended, or the node stops */
     /* Whether other requests wait for a thread or for memory. */
     bool (*is_crowded)(const struct http_api_call *call);
 
@@ -77,6 +77,9 @@ struct http_api_call {
      * name stands for any resource of the type, or the cluster. A null route audits nothing. */
     bool (*authorize)(const struct http_api_call *call, const char *route,
                       enum acl_operation operation, enum acl_resource resource, struct view name);
+
+    /* Whether a login still holds. For any thread, also after the call. */
+    bool (*holds_login)(const struct broker *broker, struct view user, struct login_term *term);
 
     /* Audits a change that is not a Kafka request of the principal. `response` may be null. */
     void (*audit)(const struct http_api_call *call, const char *route, const char *response,
@@ -167,6 +170,8 @@ struct http_api {
     void (*close)(void *service);
     /* Does not block. Null in other services than the registry. */
     struct registry_figures (*sample)(void *service);
+    /* The idle time of its port's connections, or 0 for the default. May be null. */
+    int32_t (*idle_ms)(const void *service);
     bool reads_bodies; /* by itself, of any length. It must be the only service of its port */
 };
 

@@ -86,8 +86,9 @@ struct job {
     uint64_t arrival_ms;
     uint64_t blocked_max_ms;
     struct memory_reservation memory;
-    uint64_t waited_ms; /* for that */
-    uint64_t start_ms;  /* of its thread */
+    uint64_t waited_ms;     /* for that */
+    uint64_t start_ms;      /* of its thread */
+    struct login_term term; /* the HTTP thread's copy of the call's */
     struct body_reader body;
     struct outbox *_Atomic outbox; /* null: nothing was flushed */
 };
@@ -264,13 +265,18 @@ static void respond(struct job *job)
     free_job(job);
 }
 
-static void reject(struct job *job, const char *reason)
+static void fail(struct job *job, int status, const char *reason)
 {
     struct evhttp_request *request = http_request_unpark(job->gateway->connections, job);
     if (request != NULL) {
-        http_respond_error(request, HTTP_SERVUNAVAIL, reason);
+        http_respond_error(request, status, reason);
     }
     free_job(job);
+}
+
+static void reject(struct job *job, const char *reason)
+{
+    fail(job, HTTP_SERVUNAVAIL, reason);
 }
 
 /* The handler of a body bounds each of its waits, and has no other deadline. */
@@ -282,12 +288,18 @@ static void attend(struct job *job)
     }
 }
 
+static bool is_logged_in(struct job *job)
+{
+    return job->call.holds_login(job->gateway->broker, job->call.principal.user, &job->term);
+}
+
 /* A write is not cancelled by its client, which may only have finished sending. */
 static void check_abandoned(struct job *job)
 {
     const struct http_gateway *gateway = job->gateway;
-    if (is_stopping(gateway) || (strcmp(job->call.method, "GET") == 0 && job->lookup == NULL &&
-                                 http_request_is_abandoned(gateway->connections, job))) {
+    if (is_stopping(gateway) || !is_logged_in(job) ||
+        (strcmp(job->call.method, "GET") == 0 && job->lookup == NULL &&
+         http_request_is_abandoned(gateway->connections, job))) {
         atomic_store(&job->call.is_abandoned, true);
     }
 }
@@ -343,6 +355,8 @@ static void start_waiting(struct http_gateway *gateway)
             free_job(job);
         } else if (is_stopping(gateway)) {
             reject(job, "The node is stopping. The request was not run.");
+        } else if (!is_logged_in(job)) {
+            fail(job, HTTP_UNAUTHORIZED, "The login has ended. The request was not run.");
         } else if (!lacks_room && take_shortcut(job)) {
             respond(job);
         } else if (!lacks_room && gateway->running - gateway->aside < THREADS_MAX &&
@@ -498,6 +512,9 @@ struct http_gateway *http_gateway_new(struct broker *broker, struct event_base *
     if (api->reads_bodies) {
         http_connections_defer_bodies(connections);
     }
+    if (api->idle_ms != NULL) {
+        http_connections_set_idle(connections, api->idle_ms(service));
+    }
     gateway->memory = memory;
     gateway->kind = memory_service_of(kind);
     gateway->unsent = service_memory_pool(memory, gateway->kind, MEMORY_OUTPUT);
@@ -635,6 +652,7 @@ static void fill_call(struct job *job, struct evhttp_request *request,
     call->http_port = http_connections_port(job->gateway->connections);
     call->is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
     call->principal = principal_copy(&job->arena, principal);
+    job->term = principal->term;
 }
 
 static void take_lookups(struct http_gateway *gateway)

@@ -56,6 +56,12 @@ static bool authorize(const struct http_api_call *call, const char *route,
     return is_allowed;
 }
 
+static bool holds_login(const struct broker *broker, struct view user, struct login_term *term)
+{
+    return broker == NULL ||
+           credentials_hold(node_security_credentials(broker->security), user, term);
+}
+
 static struct setting_info describe_setting(int resource_type, const char *name)
 {
     static const char *const statuses[] = {[CONFIG_STATUS_SUPPORTED] = "supported",
@@ -78,6 +84,7 @@ void node_calls_attach(struct http_api_call *call, const struct broker *broker)
     call->broker = broker;
     call->authorize = authorize;
     call->audit = audit;
+    call->holds_login = holds_login;
     call->describe_setting = describe_setting;
     if (broker != NULL) {
         call->is_read_only = config_bool(broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);

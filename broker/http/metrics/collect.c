@@ -20,6 +20,7 @@
 #include "broker/peer/peers.h"
 #include "broker/replica/machine.h"
 #include "broker/features/share/state_host.h"
+#include "io/clock.h"
 #include "storage/producer_state.h"
 
 enum {
@@ -66,10 +67,28 @@ static bool metadata_slice(struct shard_job *job)
     return false;
 }
 
+static bool count_slice(struct shard_job *job)
+{
+    const struct topic_image *offsets =
+        metadata_topic(job->shard->metadata, view_text(TOPIC_CONSUMER_OFFSETS));
+    for (int32_t number = 0; offsets != NULL && number < offsets->partition_count; number++) {
+        const struct coordinator *coordinator =
+            offsets_group_coordinator(job->shard, topic_image_group(offsets, number)->id, number);
+        if (coordinator != NULL) {
+            atomic_fetch_add(&job->snapshot->group_count, coordinator_stored_count(coordinator));
+        }
+    }
+    return false;
+}
+
 void collect_metadata(struct snapshot *snapshot)
 {
     assert(snapshot->topics == NULL);
-    atomic_store(&snapshot->pending, 1);
+    atomic_store(&snapshot->pending, 1 + snapshot->shard_count);
+    for (int i = 0; i < snapshot->shard_count; i++) {
+        snapshot_start_job(snapshot, &snapshot->shards[i].job, &snapshot->broker->shards[i],
+                           count_slice);
+    }
     snapshot_start_job(snapshot, &snapshot->first_shard_job, &snapshot->broker->shards[0],
                        metadata_slice);
 }
@@ -165,9 +184,9 @@ static void sample_offsets(struct shard_sample *sample, struct consumer_sample *
     assert(consumed != NULL);
     for (size_t i = 0; i < stored->count; i++) {
         const struct stored_offset *offset = &stored->offsets[i];
-        if (topic_image_has(topic->image, offset->partition) && offset->value.offset >= 0) {
+        if (topic_image_has(topic->image, offset->partition) && offset->offset >= 0) {
             consumed->offsets[consumed->count++] =
-                (struct committed_offset){offset->partition, offset->value.offset, -1};
+                (struct committed_offset){offset->partition, offset->offset, -1};
         }
     }
     assert(consumed->count <= stored->count);
@@ -178,19 +197,20 @@ static void sample_offsets(struct shard_sample *sample, struct consumer_sample *
     }
 }
 
-static bool reserve_text(struct snapshot *snapshot, int64_t bytes)
+static bool reserve_text(struct snapshot *snapshot, int64_t bytes, bool is_running)
 {
+    _Atomic int64_t *left = is_running ? &snapshot->running_bytes_left : &snapshot->idle_bytes_left;
     assert(bytes > 0);
-    if (atomic_fetch_sub(&snapshot->consumer_bytes_left, bytes) >= bytes) {
+    if (atomic_fetch_sub(left, bytes) >= bytes) {
         return true;
     }
-    atomic_fetch_add(&snapshot->consumer_bytes_left, bytes);
+    atomic_fetch_add(left, bytes);
     return false;
 }
 
 /* Returns the work done, in items. */
 static size_t sample_consumer(struct shard_sample *sample, const struct stored_group *group,
-                              size_t members)
+                              size_t members, bool is_running)
 {
     struct buffer label = {0};
     metric_label(&label, "consumergroup", group->id);
@@ -200,7 +220,7 @@ static size_t sample_consumer(struct shard_sample *sample, const struct stored_g
         items += topic->count;
         bytes += 3 * (topic->count + 1) * (label.length + topic->name.length + SAMPLE_TEXT_BYTES);
     }
-    if (reserve_text(sample->job.snapshot, (int64_t)bytes)) {
+    if (reserve_text(sample->job.snapshot, (int64_t)bytes, is_running)) {
         struct consumer_sample *consumer = arena_take(&sample->arena, 1, sizeof *consumer);
         assert(consumer != NULL);
         consumer->label = arena_copy(&sample->arena, buffer_view(&label));
@@ -227,6 +247,34 @@ static void count_groups(const struct shard_sample *sample, const struct coordin
     }
 }
 
+struct picked_group {
+    struct picked_group *next;
+    struct view id;
+    bool is_running;
+};
+
+static void add_picked(void *context, struct view id, bool is_running)
+{
+    struct shard_sample *sample = context;
+    struct picked_group *picked = arena_take(&sample->arena, 1, sizeof *picked);
+    assert(picked != NULL);
+    *picked = (struct picked_group){sample->picked, arena_copy(&sample->arena, id), is_running};
+    sample->picked = picked;
+}
+
+/* Beyond ottla.metrics.groups.max, each coordinator gets its part of that many idle groups. */
+static void pick_groups(struct shard_sample *sample, struct coordinator *coordinator)
+{
+    const struct snapshot *snapshot = sample->job.snapshot;
+    uint64_t max = (uint64_t)config_int(snapshot->broker->config, CONFIG_OTTLA_METRICS_GROUPS_MAX);
+    uint64_t all = atomic_load(&snapshot->group_count);
+    size_t max_idle =
+        all <= max ? SIZE_MAX : (max * coordinator_stored_count(coordinator) + all - 1) / all;
+    size_t omitted =
+        coordinator_pick_groups(coordinator, max_idle, clock_wall_ms(), add_picked, sample);
+    sample->omitted_consumers += (int64_t)omitted;
+}
+
 /* Returns whether there are more consumer groups. */
 static bool consumers_slice(struct shard_sample *sample)
 {
@@ -240,17 +288,22 @@ static bool consumers_slice(struct shard_sample *sample)
         int32_t number = sample->next_coordinator;
         struct coordinator *coordinator = offsets_group_coordinator(
             sample->job.shard, topic_image_group(offsets->image, number)->id, number);
-        size_t members = 0;
-        const struct stored_group *group =
-            coordinator != NULL
-                ? coordinator_next_group(coordinator, !sample->is_in_coordinator, &members)
-                : NULL;
-        sample->is_in_coordinator = group != NULL;
-        if (group != NULL) {
-            items += sample_consumer(sample, group, members);
-        } else {
+        if (coordinator != NULL && !sample->is_in_coordinator) {
+            pick_groups(sample, coordinator);
+        }
+        const struct picked_group *picked = coordinator != NULL ? sample->picked : NULL;
+        sample->is_in_coordinator = picked != NULL;
+        sample->picked = picked != NULL ? picked->next : NULL;
+        if (picked == NULL) {
             count_groups(sample, coordinator);
             sample->next_coordinator++;
+            continue;
+        }
+        size_t members;
+        const struct stored_group *group =
+            coordinator_stored_group(coordinator, picked->id, &members);
+        if (group != NULL) {
+            items += sample_consumer(sample, group, members, picked->is_running);
         }
     }
     return sample->next_coordinator < count;
@@ -267,7 +320,7 @@ static void sample_share(struct shard_sample *sample, const struct share_snapsho
         return;
     }
     size_t bytes = MAX_ESCAPE_BYTES * key->group_id.length + image->name.length + SAMPLE_TEXT_BYTES;
-    if (!reserve_text(sample->job.snapshot, 2 * (int64_t)bytes)) {
+    if (!reserve_text(sample->job.snapshot, 2 * (int64_t)bytes, false)) {
         sample->omitted_consumers++;
         return;
     }
@@ -348,6 +401,9 @@ static bool shard_slice(struct shard_job *job)
     sample->connections = atomic_load(&job->shard->connections->count);
     const struct replicas_stats stats = replicas_stats(job->shard->replicas);
     sample->raft_log_bytes = stats.raft_log_bytes;
+    sample->connections_waiting = connections_waiting_for_memory(job->shard->connections);
+    sample->waiting_catch_ups = stats.waiting_catch_ups;
+    sample->producers = stats.producers;
     sample->cleaner = stats.cleaner;
     sample->logs = stats.logs;
     sample->corrupt_groups = stats.corrupt_groups;

@@ -54,6 +54,9 @@ void render_corruption(struct exposition *out, const struct snapshot *snapshot);
 /* The log cleaner. */
 void render_cleaner(struct exposition *out, const struct snapshot *snapshot);
 
+/* The memory that clients leave, and waits for memory. */
+void render_memory(struct exposition *out, const struct snapshot *snapshot);
+
 /* Open transactions. */
 void render_transactions(struct exposition *out, const struct snapshot *snapshot);
 

@@ -94,5 +94,7 @@ void render_consumers(struct exposition *out, const struct snapshot *snapshot)
         }
     }
     metric_gauge(out, "ottla_scrape_omitted_consumer_groups", omitted,
-                 "Consumer groups that did not fit the size limit of this scrape.");
+                 "Idle groups beyond ottla.metrics.groups.max, and groups beyond the size limit.");
+    metric_gauge(out, "ottla_consumer_groups", (double)atomic_load(&snapshot->group_count),
+                 "Consumer groups with a record or an offset that are coordinated here.");
 }

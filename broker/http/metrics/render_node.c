@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "broker/peer/liveness.h"
+#include "io/work_watch.h"
 
 enum { ADDRESS_BYTES = 300 };
 
@@ -82,6 +83,21 @@ static void render_quorum(struct exposition *out, const struct quorum_sample *qu
                  "The last Raft index of the metadata log.");
 }
 
+static void render_longest_work(struct exposition *out)
+{
+    struct longest_work works[WORK_WATCH_MAX_THREADS];
+    size_t count = work_watch_read(works);
+    metric_family(out, "ottla_longest_job_cpu_seconds", METRIC_GAUGE,
+                  "CPU time of the longest recent turn of a shard, or job of a worker thread.");
+    for (size_t i = 0; i < count; i++) {
+        struct buffer labels = {0};
+        metric_label(&labels, "thread", view_text(works[i].thread));
+        metric_label(&labels, "work", view_text(works[i].name));
+        metric_real_sample(out, "", buffer_view(&labels), (double)works[i].cpu_ns / 1e9);
+        buffer_free(&labels);
+    }
+}
+
 static void render_shard_totals(struct exposition *out, const struct snapshot *snapshot)
 {
     double elections = 0;
@@ -89,6 +105,7 @@ static void render_shard_totals(struct exposition *out, const struct snapshot *s
     double shrinks = 0;
     double expands = 0;
     double log_bytes = 0;
+    double catch_ups = 0;
     int64_t connections = 0;
     for (int i = 0; i < snapshot->shard_count; i++) {
         const struct shard_sample *shard = &snapshot->shards[i];
@@ -96,6 +113,7 @@ static void render_shard_totals(struct exposition *out, const struct snapshot *s
         unclean += (double)shard->counters.unclean_elections;
         shrinks += (double)shard->counters.isr_shrinks;
         expands += (double)shard->counters.isr_expands;
+        catch_ups += (double)shard->waiting_catch_ups;
         log_bytes += (double)shard->raft_log_bytes;
         connections += (int64_t)shard->connections;
     }
@@ -104,6 +122,9 @@ static void render_shard_totals(struct exposition *out, const struct snapshot *s
     metric_counter(out, "kafka_controller_controllerstats_uncleanleaderelections_total", unclean,
                    "Partitions that this node came to lead by an unclean election.");
     metric_gauge(out, "ottla_raft_log_bytes", log_bytes, "Memory of the in-memory Raft logs.");
+    metric_gauge(out, "ottla_catch_ups_waiting", catch_ups,
+                 "Partition groups led here with a replica whose catch-up waits for others.");
+    render_longest_work(out);
     metric_counter(out, "kafka_server_replicamanager_isrshrinks_total", shrinks,
                    "Times that the ISR of a partition led here shrank.");
     metric_counter(out, "kafka_server_replicamanager_isrexpands_total", expands,

@@ -6,7 +6,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
-#include "broker/http/health.h"
+#include "broker/diagnostics/health.h"
 #include "broker/version.h"
 #include "io/process.h"
 #include "io/service_memory.h"

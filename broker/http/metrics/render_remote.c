@@ -63,7 +63,8 @@ void render_remote(struct exposition *out, const struct snapshot *snapshot)
                    "Objects of segments that this node removed.");
     metric_counter(out, "ottla_remote_read_errors_total", (double)node->errors[REMOTE_READ],
                    "Failed downloads for consumers.");
-    metric_counter(out, "ottla_remote_task_errors_total", (double)node->errors[REMOTE_COPY],
+    metric_counter(out, "ottla_remote_task_errors_total",
+                   (double)(node->errors[REMOTE_COPY] + node->errors[REMOTE_SWEEP]),
                    "Failed steps of uploads, sweeps, backups and restores.");
     metric_gauge(out, "ottla_remote_cache_bytes", (double)node->cached_bytes,
                  "The memory of the cache for remote reads.");

@@ -6,7 +6,10 @@
 #include <sys/eventfd.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/http/metrics/exposition.h"
+#include "broker/net/clients/client_memory.h"
+#include "io/work_watch.h"
 
 /* Clients choose the number and the names of consumer groups, so their text has a limit. */
 enum { MAX_CONSUMER_TEXT_BYTES = 192 * 1024 * 1024 };
@@ -16,7 +19,10 @@ struct snapshot *snapshot_new(struct broker *broker, int done_fd)
     struct snapshot *snapshot = memory_new_zero(1, sizeof *snapshot);
     snapshot->broker = broker;
     snapshot->done_fd = done_fd;
-    atomic_init(&snapshot->consumer_bytes_left, MAX_CONSUMER_TEXT_BYTES);
+    size_t share_bytes = client_memory_share(broker->client_memory, CLIENT_GROUPS);
+    int64_t text_bytes = (int64_t)min_u64(MAX_CONSUMER_TEXT_BYTES, share_bytes);
+    atomic_init(&snapshot->running_bytes_left, text_bytes);
+    atomic_init(&snapshot->idle_bytes_left, text_bytes);
     arena_init(&snapshot->arena, SIZE_MAX / 2);
     snapshot->shard_count = broker->shard_count;
     snapshot->shards =
@@ -100,6 +106,7 @@ void snapshot_part_done(struct snapshot *snapshot)
 
 static void run_slice(struct shard_task *task)
 {
+    work_watch_name("collecting metrics");
     struct shard_job *job = container_of(task, struct shard_job, task);
     if (job->slice(job)) {
         shard_background(job->shard, task);

@@ -2,7 +2,8 @@
  *
  * It is filled in phases. The HTTP thread starts a phase and leaves the snapshot alone until
  * done_fd is signalled:
- *   1. collect_metadata: shard 0 adds the topics, the brokers and the metadata log's Raft state.
+ *   1. collect_metadata: shard 0 adds the topics, the brokers and the metadata log's Raft state,
+ *      and every shard counts its consumer groups.
  *   2. collect_shards: every shard fills in its own partitions and consumer groups.
  *   3. end_offsets_request: shard 0 gets end offsets from other leaders, for consumer lag.
  *   4. lag_ages_request: shard 0 gets the ages of the first unconsumed records from their leaders.
@@ -101,6 +102,7 @@ struct shard_sample {
     int32_t next_coordinator;
     int32_t next_share_coordinator;
     bool is_in_coordinator;
+    struct picked_group *picked; /* of that coordinator, and not sampled yet; in the arena */
     int32_t next_transaction_coordinator;
     uint64_t transactional_ids;
     uint64_t open_transactions;
@@ -112,7 +114,10 @@ struct shard_sample {
     uint64_t message_batches;
     uint64_t cpu_ns;
     uint64_t connections;
+    uint64_t connections_waiting; /* for memory */
+    struct producer_counts producers;
     uint64_t raft_log_bytes;
+    uint64_t waiting_catch_ups;
     struct cleaner_stats cleaner;
     struct log_shard_stats logs;
     size_t corrupt_groups;
@@ -143,10 +148,12 @@ struct snapshot {
     size_t topic_count;
     struct shard_sample *shards;
     int shard_count;
-    _Atomic int64_t consumer_bytes_left; /* of text */
-    struct end_offset_call *calls;       /* a list, in the arena */
-    struct end_offset_call *next_call;   /* to be sent */
-    struct age_call *age_calls;          /* a list, in the arena */
+    _Atomic uint64_t group_count;       /* after phase 1 */
+    _Atomic int64_t running_bytes_left; /* of text about running groups */
+    _Atomic int64_t idle_bytes_left;    /* and about the others, and share groups */
+    struct end_offset_call *calls;      /* a list, in the arena */
+    struct end_offset_call *next_call;  /* to be sent */
+    struct age_call *age_calls;         /* a list, in the arena */
 };
 
 /* An empty snapshot. */

@@ -125,11 +125,12 @@ static void challenge(const struct http_gate *gate, struct evhttp_request *reque
 }
 
 static void admit(const struct http_gate *gate, struct evhttp_request *request, struct view user,
-                  const char *groups)
+                  const struct http_login *login)
 {
     const struct principal principal = {
         .user = user,
-        .groups = node_level_allows_groups(gate->broker) ? view_text(groups) : VIEW_NULL,
+        .term = login->term,
+        .groups = node_level_allows_groups(gate->broker) ? view_text(login->groups) : VIEW_NULL,
         .address = view_text(http_request_origin(gate->connections, request).address)};
     assert(user.data != NULL);
     gate->admitted(gate->context, request, &principal);
@@ -139,7 +140,7 @@ static void login_done(void *context, struct evhttp_request *request,
                        const struct http_login *login)
 {
     if (login->is_valid) {
-        admit(context, request, view_text(login->user), login->groups);
+        admit(context, request, view_text(login->user), login);
     } else {
         challenge(context, request);
     }
@@ -188,7 +189,8 @@ static void log_in_by_subject(const struct http_gate *gate, struct evhttp_reques
 {
     struct buffer name = {0};
     if (principal_rules_apply(gate->security.principal_rules, subject, &name)) {
-        admit(gate, request, name.length > 0 ? buffer_view(&name) : VIEW_EMPTY, NULL);
+        admit(gate, request, name.length > 0 ? buffer_view(&name) : VIEW_EMPTY,
+              &(struct http_login){0});
     } else {
         report(address, "SSL", subject, "no rule of ssl.principal.mapping.rules applies");
         http_respond_error(request, HTTP_FORBIDDEN, "This certificate names no user.");
@@ -216,7 +218,7 @@ void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
         log_in_by_subject(gate, request, origin.address,
                           subject.length > 0 ? buffer_view(&subject) : VIEW_EMPTY);
     } else {
-        admit(gate, request, VIEW_LITERAL("ANONYMOUS"), NULL);
+        admit(gate, request, VIEW_LITERAL("ANONYMOUS"), &(struct http_login){0});
     }
     buffer_free(&subject);
 }

@@ -82,7 +82,8 @@ void known_logins_verify(struct known_logins *known, const struct sasl_listener 
     struct login_hash *set = known->sets[load_be32(hash.bytes) % SETS];
     for (int i = 0; i < WAYS; i++) {
         if (memcmp(&set[i], &hash, sizeof hash) == 0) {
-            *login = (struct http_login){true, memory_copy_text(credentials->user)};
+            *login = (struct http_login){true, memory_copy_text(credentials->user),
+                                         .term.is_scram = true};
             return;
         }
     }

@@ -51,7 +51,8 @@ bool sign_on_check(const struct config *config, const struct sasl_listener *sasl
 {
     static const enum config_key others[] = {
         CONFIG_OTTLA_HTTP_OIDC_CLIENT_SECRET, CONFIG_OTTLA_HTTP_OIDC_DISCOVERY_URL,
-        CONFIG_OTTLA_HTTP_OIDC_SCOPES, CONFIG_OTTLA_HTTP_OIDC_TOKEN};
+        CONFIG_OTTLA_HTTP_OIDC_PARAMETERS, CONFIG_OTTLA_HTTP_OIDC_SCOPES,
+        CONFIG_OTTLA_HTTP_OIDC_TOKEN};
     bool is_wanted = config_text(config, CONFIG_OTTLA_HTTP_OIDC_CLIENT_ID).length > 0;
     for (size_t i = 0; !is_wanted && i < sizeof others / sizeof *others; i++) {
         if (config_origin(config, others[i]) != CONFIG_ORIGIN_DEFAULT) {
@@ -128,7 +129,7 @@ static json_t *validated(struct step *step, json_t *tokens)
                             &step->login);
     if (step->login.is_valid && strlen(token) <= TOKEN_MAX_BYTES) {
         json_object_set_new(tokens, "expires_in_ms",
-                            json_integer(step->login.expires_ms - clock_wall_ms()));
+                            json_integer(step->login.term.end_ms - clock_wall_ms()));
         return tokens;
     }
     security_fail(&step->provider.failure, "%s",

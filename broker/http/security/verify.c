@@ -40,7 +40,7 @@ static void conclude(struct sasl_exchange *server, enum sasl_outcome outcome,
     assert(!login->is_valid && (outcome != SASL_DONE || server->user != NULL));
     login->is_valid = outcome == SASL_DONE;
     login->failure = server->failure;
-    login->expires_ms = server->expires_ms;
+    login->term = server->term;
     http_login_free(login);
     login->user = server->user;
     login->groups = server->groups;

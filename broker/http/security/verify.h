@@ -11,8 +11,8 @@ struct http_login {
     char *user;                      /* owned; only claimed unless is_valid; null: not known */
     struct security_failure failure; /* for the log, never for the client */
     enum sasl_mechanism mechanism;   /* the last one tried */
-    int64_t expires_ms;              /* the wall-clock end of the credential; 0: none */
-    char *groups;                    /* owned; as in struct sasl_exchange */
+    struct login_term term;
+    char *groups; /* owned; as in struct sasl_exchange */
 };
 
 /* Frees the user and the groups, and sets them to null. */

@@ -248,6 +248,11 @@ static void check_broker(struct exam *exam)
                "ID, then kafka-cluster unregister.");
         return;
     }
+    if (broker->load.problem.length > 0) {
+        report(exam, SEVERITY_ERROR, "broker",
+               text_format(exam->arena, "Not healthy, %.*s.", VIEW_PRINT(broker->load.problem)),
+               "The broker's log has the cause. See docs/failures.md.");
+    }
     check_address(exam);
     check_divergence(exam, &broker->load);
     EACH(dir, broker->dirs) {

@@ -41,8 +41,8 @@ export function describeFailure(thrown: unknown, subject = "The sign-in failed")
 }
 
 export async function startSignOn(): Promise<void> {
-  // After a sign-out, the provider's own session must not sign the next person in.
-  const prompts = readStored("sessionStorage", "signedOut") !== null;
+  // After a sign-out, the provider's own session must not sign the next person in, in any tab.
+  const prompts = readStored("localStorage", "signedOut") !== null;
   const { url, ...secrets } = await step<{ url: string } & Omit<Attempt, "hash">>("start", {
     redirect_uri: pageUrl(),
     prompts,
@@ -61,7 +61,7 @@ async function redeem(query: URLSearchParams, attempt: Attempt | null): Promise<
   const { verifier, nonce } = attempt;
   const body = { code: query.get("code"), verifier, nonce, redirect_uri: pageUrl() };
   accept(await step<Tokens>("code", body));
-  writeStored("sessionStorage", "signedOut", null);
+  writeStored("localStorage", "signedOut", null);
 }
 
 /** Ends the sign-in from which the provider has sent the browser back, if there is one. */
@@ -125,7 +125,7 @@ export async function renewIfDue(): Promise<void> {
 export function leave(): void {
   const { renewal } = login.get();
   signOut();
-  writeStored("sessionStorage", "signedOut", "true");
+  writeStored("localStorage", "signedOut", "true");
   if (renewal !== null) {
     // The tab has forgotten the token, whether or not the provider can be reached.
     step("revoke", { refresh_token: renewal.refreshToken }).catch(() => undefined);

@@ -25,6 +25,7 @@ export interface Broker {
   port: number;
   rack: string | null;
   state: "up" | "fenced" | "unreachable";
+  problem: string | null;
   cordoned: boolean | null;
   replicas: number;
   leaders: number;

@@ -9,16 +9,16 @@ wrapped = {
   'replica/test_in_sync': ['clock_monotonic_ms'],
   'replica/test_confirm': ['group_step'],
   'replica/test_group_journal': ['group_step', 'journal_submit_all'],
-  'replica/recovery/test_unread': ['group_close'],
 }
 foreach path : [
   'replica/test_claims', 'replica/test_leadership',
   'api/records/test_batch_rules', 'api/records/test_fetch_session', 'api/test_dispatch',
   'coordinator/test_offsets_group', 'coordinator/test_pattern',
+  'net/test_client_memory',
   'net/test_client_activity', 'net/test_frame_budget', 'net/test_mailbox', 'net/test_shard_map',
   'peer/test_directory', 'peer/test_frames', 'peer/test_link', 'peer/test_liveness',
   'peer/test_places', 'replica/reassignment/test_throttle', 'replica/recovery/test_boot',
-  'replica/recovery/test_unread', 'replica/test_confirm', 'replica/test_early',
+  'replica/test_confirm', 'replica/test_early',
   'replica/test_elections', 'replica/test_group_journal', 'replica/test_group_role',
   'replica/test_group_window', 'replica/test_in_sync', 'replica/test_proposals',
   'replica/test_refused', 'request/test_name_set', 'request/test_request_header',

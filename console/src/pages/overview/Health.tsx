@@ -8,6 +8,7 @@ function problemsOf({ brokers, offline, under_replicated }: Cluster): string[] {
   const down = brokers.filter(({ state }) => state !== "up");
   return [
     down.length > 0 && `${formatCount(down.length, "broker is", "brokers are")} down.`,
+    ...brokers.map(({ id, problem }) => problem !== null && `Broker ${id}: ${problem}.`),
     offline > 0 && `${formatCount(offline, "partition has", "partitions have")} no leader.`,
     under_replicated > 0 &&
       `${formatCount(under_replicated, "partition is", "partitions are")} under-replicated.`,

@@ -98,6 +98,8 @@ START_TEST(v1_with_the_containers_cgroup_as_mount_root)
     limits_are(4, 536870912);
     put("sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", "-1\n");
     limits_are(UINT64_MAX, 536870912);
+    put("sys/fs/cgroup/memory/memory.stat", "cache 0\nhierarchical_memory_limit 268435456\n");
+    limits_are(UINT64_MAX, 268435456);
 }
 END_TEST
 
