@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "base/view.h"
 #include "security/failure.h"
+#include "security/login_term.h"
 
 enum sasl_mechanism {
     SASL_PLAIN,
@@ -39,12 +40,12 @@ struct sasl_exchange {
                               struct buffer *output);
     /* Releases what the mechanism's state points to; may be null. */
     void (*release)(struct sasl_exchange *exchange);
-    bool may_block;     /* the next step may compute or wait for long: not for an event loop */
-    bool is_delegated;  /* server: the login is by a delegation token */
-    char *user;         /* server, owned: the name that was claimed; proven after SASL_DONE */
-    char *groups;       /* server, owned: sorted names, each followed by a newline; null: none */
-    bool is_over_http;  /* server: an ID token of the console's sign-in may count */
-    int64_t expires_ms; /* server: the wall-clock end of the credential; 0: none */
+    bool may_block;    /* the next step may compute or wait for long: not for an event loop */
+    bool is_delegated; /* server: the login is by a delegation token */
+    char *user;        /* server, owned: the name that was claimed; proven after SASL_DONE */
+    char *groups;      /* server, owned: sorted names, each followed by a newline; null: none */
+    bool is_over_http; /* server: an ID token of the console's sign-in may count */
+    struct login_term term; /* server */
     /* After SASL_FAILED, for the log; a server never sends it to the client. No secret is in it. */
     struct security_failure failure;
     const char *client_message; /* server: static text for the client of a failed login, or null */

@@ -112,10 +112,11 @@ static enum sasl_outcome verify(struct sasl_exchange *exchange, struct view inpu
                                               : "the user has no credential for this mechanism");
         return SASL_FAILED;
     }
+    exchange->term =
+        (struct login_term){secret->expires_ms, secret->token, !exchange->is_delegated};
     if (exchange->is_delegated) {
         free(exchange->user);
         exchange->user = view_copy_text(secret->owner);
-        exchange->expires_ms = secret->expires_ms;
     }
     return SASL_DONE;
 }

@@ -19,6 +19,7 @@ struct scram_secret {
     struct view password;
     struct view owner;
     int64_t expires_ms;
+    struct uuid token; /* its id; zero if that is no UUID */
 };
 
 struct scram_directory {

@@ -83,3 +83,36 @@ bool setting_take_item(struct view *list, char separator, struct view *item)
     assert(item->length > 0);
     return true;
 }
+
+bool setting_take_pair(struct view *list, struct view *name, struct view *value)
+{
+    struct view item;
+    if (!setting_take_item(list, ',', &item)) {
+        return false;
+    }
+    const uint8_t *sign = memchr(item.data, '=', item.length);
+    *name = item;
+    *value = VIEW_EMPTY;
+    if (sign != NULL && sign > item.data) {
+        struct view left = {item.data, (size_t)(sign - item.data)};
+        struct view right = {sign + 1, item.length - left.length - 1};
+        if (!setting_take_item(&left, ',', name) || !setting_take_item(&right, ',', value)) {
+            *value = VIEW_EMPTY;
+        }
+    }
+    return true;
+}
+
+bool setting_check_pairs(struct sasl_setting setting, struct security_failure *failure)
+{
+    struct view rest = view_text(setting.value);
+    struct view name;
+    struct view value;
+    while (setting_take_pair(&rest, &name, &value)) {
+        if (value.length == 0) {
+            return security_fail(failure, "%s takes name=value pairs with commas between them",
+                                 setting.name);
+        }
+    }
+    return true;
+}

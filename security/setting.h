@@ -26,4 +26,10 @@ char *setting_copy(struct sasl_setting setting, const char *fallback);
 /* Takes the next non-empty item of a list, without the blanks around it. */
 bool setting_take_item(struct view *list, char separator, struct view *item);
 
+/* Takes the next item of "name=value,...". An item without both has an empty value. */
+bool setting_take_pair(struct view *list, struct view *name, struct view *value);
+
+/* Fails unless each item of such a list has a name and a value. */
+MUST_USE bool setting_check_pairs(struct sasl_setting setting, struct security_failure *failure);
+
 #endif

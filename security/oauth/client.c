@@ -15,6 +15,7 @@
 #include "security/jaas.h"
 #include "security/oauth/endpoint.h"
 #include "security/oauth/jwt.h"
+#include "security/oauth/saved_login.h"
 #include "security/refresher.h"
 #include "security/setting.h"
 
@@ -29,6 +30,7 @@ struct oauth_client {
     json_t *claims;           /* of an unsigned token; null: the token is the endpoint's */
     int64_t lifetime_s;
     struct oauth_endpoint endpoint;
+    struct oidc *person; /* refreshes the endpoint's file; null: nothing does */
     struct buffer login; /* ends with a zero */
     struct buffer body;
     struct refresher refresher;
@@ -76,8 +78,11 @@ static int64_t expiry_of(struct view token)
 static bool read_token_file(struct oauth_client *client, struct security_failure *failure)
 {
     struct buffer content = {0};
-    bool is_read = oauth_endpoint_read(&client->endpoint, NULL, &content, failure) &&
-                   store_token(client, buffer_view(&content), failure);
+    bool is_read =
+        (client->person == NULL || saved_login_refresh(client->person, client->endpoint.path,
+                                                       &client->endpoint.is_cancelled, failure)) &&
+        oauth_endpoint_read(&client->endpoint, NULL, &content, failure) &&
+        store_token(client, buffer_view(&content), failure);
     buffer_free(&content);
     return is_read;
 }
@@ -212,6 +217,7 @@ static void client_free(struct sasl_provider *provider)
     buffer_free(&client->extensions);
     json_decref(client->claims);
     oauth_endpoint_free(&client->endpoint);
+    oidc_free(client->person);
     buffer_free(&client->login);
     buffer_free(&client->body);
     buffer_free(&client->token);
@@ -328,11 +334,19 @@ static bool read_credentials(struct oauth_client *client, const struct sasl_sett
     (is_encoded ? oauth_append_encoded : append)(&client->login, secret);
     append(&client->body, "grant_type=client_credentials");
     if (scope != NULL) {
-        append(&client->body, "&scope=");
-        oauth_append_encoded(&client->body, scope);
+        oauth_append_field(&client->body, "scope", scope);
     }
+    struct sasl_setting parameters = setting_of(settings, "ottla.oauth.token.parameters");
+    oauth_append_pairs(&client->body, parameters.value, NULL);
     buffer_append(&client->login, "", 1);
-    return true;
+    return setting_check_pairs(parameters, failure);
+}
+
+static bool open_person(struct oauth_client *client, const struct sasl_settings *settings,
+                        struct security_failure *failure)
+{
+    client->person = saved_login_open(settings, failure);
+    return client->person != NULL || failure->text[0] == '\0';
 }
 
 static bool open_endpoint(struct oauth_client *client, struct sasl_setting url,
@@ -343,7 +357,8 @@ static bool open_endpoint(struct oauth_client *client, struct sasl_setting url,
     }
     return oauth_endpoint_open(&client->endpoint, url, "sasl.login.retry.backoff.ms",
                                "sasl.login.retry.backoff.max.ms", settings, failure) &&
-           (client->endpoint.path != NULL || read_credentials(client, settings, failure)) &&
+           (client->endpoint.path != NULL ? open_person(client, settings, failure)
+                                          : read_credentials(client, settings, failure)) &&
            read_extensions(client, settings, "extension_", failure);
 }
 
@@ -381,4 +396,22 @@ struct sasl_provider *oauth_client_open(const struct sasl_settings *settings,
     }
     client_free(&client->provider);
     return NULL;
+}
+
+bool oauth_client_token(const struct sasl_settings *settings, struct buffer *token,
+                        struct security_failure *failure)
+{
+    struct sasl_provider *provider = oauth_client_open(settings, failure);
+    if (provider == NULL) {
+        return false;
+    }
+    struct oauth_client *client = container_of(provider, struct oauth_client, provider);
+    pthread_mutex_lock(&client->refresher.lock);
+    bool has_token = renew_token(client, failure);
+    if (has_token) {
+        buffer_append(token, client->token.data, client->token.length);
+    }
+    pthread_mutex_unlock(&client->refresher.lock);
+    client_free(provider);
+    return has_token;
 }

@@ -10,4 +10,8 @@
 struct sasl_provider *oauth_client_open(const struct sasl_settings *settings,
                                         struct security_failure *failure);
 
+/* Appends the token with which these settings would log in. It blocks. */
+MUST_USE bool oauth_client_token(const struct sasl_settings *settings, struct buffer *token,
+                                 struct security_failure *failure);
+
 #endif

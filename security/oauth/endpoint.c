@@ -109,6 +109,8 @@ void oauth_endpoint_free(struct oauth_endpoint *endpoint)
 }
 
 /* Adds the error code of RFC 6749, section 5.2, if the response has one. */
+enum { DESCRIPTION_MAX_BYTES = 160 };
+
 static void describe_status(long status, struct view body, struct security_failure *failure)
 {
     json_t *json = json_loadb((const char *)body.data, body.length, 0, NULL);
@@ -116,6 +118,14 @@ static void describe_status(long status, struct view body, struct security_failu
     error = error != NULL ? error : "";
     int length = (int)strspn(error, "abcdefghijklmnopqrstuvwxyz_");
     security_fail(failure, "HTTP status %ld%s%.*s", status, length > 0 ? ", " : "", length, error);
+    const char *cause = json_string_value(json_object_get(json, "error_description"));
+    if (cause != NULL) {
+        int shown = 0;
+        while (shown < DESCRIPTION_MAX_BYTES && cause[shown] >= ' ' && cause[shown] <= '~') {
+            shown++;
+        }
+        security_fail(failure, "%s (%.*s)", failure->text, shown, cause);
+    }
     json_decref(json);
 }
 
@@ -257,5 +267,30 @@ void oauth_append_encoded(struct buffer *buffer, const char *text)
         (void)snprintf(escaped, sizeof escaped, "%%%02X", (uint8_t)*text);
         bool is_plain = isalnum((uint8_t)*text) || strchr("-._*", *text) != NULL;
         buffer_append(buffer, is_plain ? text : escaped, is_plain ? 1 : 3);
+    }
+}
+
+void oauth_append_field(struct buffer *form, const char *name, const char *value)
+{
+    if (form->length > 0 && form->data[form->length - 1] != '?') {
+        buffer_append(form, "&", 1);
+    }
+    oauth_append_encoded(form, name);
+    buffer_append(form, "=", 1);
+    oauth_append_encoded(form, value);
+}
+
+void oauth_append_pairs(struct buffer *form, const char *pairs, const char *skipped)
+{
+    struct view rest = view_text(pairs);
+    struct view name;
+    struct view value;
+    while (setting_take_pair(&rest, &name, &value)) {
+        char *texts[] = {view_copy_text(name), view_copy_text(value)};
+        if (skipped == NULL || strcmp(texts[0], skipped) != 0) {
+            oauth_append_field(form, texts[0], texts[1]);
+        }
+        free(texts[0]);
+        free(texts[1]);
     }
 }

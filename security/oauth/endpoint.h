@@ -71,4 +71,10 @@ const char *oauth_discovered_url(const struct oauth_endpoint *endpoint, const js
 /* Appends the text with percent-encoding. */
 void oauth_append_encoded(struct buffer *buffer, const char *text);
 
+/* Appends a field to a form or a query. */
+void oauth_append_field(struct buffer *form, const char *name, const char *value);
+
+/* The same for each of "name=value,...", except `skipped`. Both may be null. */
+void oauth_append_pairs(struct buffer *form, const char *pairs, const char *skipped);
+
 #endif

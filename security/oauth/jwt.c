@@ -136,24 +136,14 @@ static bool check_parties(const struct jwt *jwt, const struct jwt_rules *rules,
            security_fail(failure, "the token's audience is not one of '%s'", rules->audiences);
 }
 
-const char *jwt_check_claims(const struct jwt *jwt, const struct jwt_rules *rules, int64_t now_ms,
-                             struct security_failure *failure)
+bool jwt_check_claims(const struct jwt *jwt, const struct jwt_rules *rules, int64_t now_ms,
+                      struct security_failure *failure)
 {
-    assert(rules->user_claim != NULL);
-    const char *user = json_string_value(json_object_get(jwt->claims, rules->user_claim));
-    if (user == NULL || user[strspn(user, " \t\r\n")] == '\0' ||
-        strlen(user) > SASL_USER_MAX_BYTES) {
-        security_fail(failure, "the token has no user name in its claim '%s'", rules->user_claim);
-        return NULL;
-    }
     if (rules->needs_bearer_type && !jwt_claim_has(jwt, "typ", VIEW_LITERAL("Bearer")) &&
         !jwt_claim_has(jwt, "token_type", VIEW_LITERAL("Bearer"))) {
-        security_fail(failure, "the token's type is not Bearer");
-        return NULL;
+        return security_fail(failure, "the token's type is not Bearer");
     }
-    return check_times(jwt, rules->skew_ms, now_ms, failure) && check_parties(jwt, rules, failure)
-               ? user
-               : NULL;
+    return check_times(jwt, rules->skew_ms, now_ms, failure) && check_parties(jwt, rules, failure);
 }
 
 void jwt_encode_base64(struct view bytes, struct buffer *text)

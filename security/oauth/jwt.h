@@ -22,7 +22,6 @@ struct jwt {
 
 /* The requirements on a token's claims. */
 struct jwt_rules {
-    char *user_claim;
     char *issuer;    /* null: any */
     char *audiences; /* comma-separated, one must be there; null: any */
     int64_t skew_ms;
@@ -39,9 +38,9 @@ bool jwt_time(const struct jwt *jwt, const char *claim, int64_t *time_ms);
 /* Whether the claim is this string, or an array with it. */
 bool jwt_claim_has(const struct jwt *jwt, const char *claim, struct view value);
 
-/* The user name, which lives as long as the token; null if a claim breaks the rules. */
-const char *jwt_check_claims(const struct jwt *jwt, const struct jwt_rules *rules, int64_t now_ms,
-                             struct security_failure *failure);
+/* False if a claim breaks the rules. */
+MUST_USE bool jwt_check_claims(const struct jwt *jwt, const struct jwt_rules *rules, int64_t now_ms,
+                               struct security_failure *failure);
 
 /* Appends the bytes in Base64 with the URL alphabet, without padding. */
 void jwt_encode_base64(struct view bytes, struct buffer *text);

@@ -6,12 +6,15 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
+#include "io/clock.h"
 #include "io/random.h"
 #include "security/openssl.h"
 #include "security/scram.h"
 #include "security/setting.h"
 
-enum { SECRET_BYTES = 32 };
+enum { SECRET_BYTES = 32, KEY_BYTES = 64 };
+enum { DEVICE_INTERVAL_S = 5, DEVICE_MAX_INTERVAL_S = 60, DEVICE_MAX_S = 1800 };
 
 struct oidc {
     struct oauth_endpoint discovery;
@@ -19,6 +22,7 @@ struct oidc {
     char *client_id;
     char *secret; /* null: a public client */
     char *scopes;
+    char *parameters; /* "name=value,..."; null: none */
     bool uses_id_token;
 };
 
@@ -33,16 +37,15 @@ static bool has_openid_scope(const char *scopes)
     return has;
 }
 
-static bool open_discovery(struct oidc *oidc, const struct sasl_settings *settings,
-                           struct security_failure *failure)
+static bool open_discovery(struct oidc *oidc, struct sasl_setting url, const char *issuer_key,
+                           const struct sasl_settings *settings, struct security_failure *failure)
 {
-    struct sasl_setting url = setting_of(settings, "ottla.http.oidc.discovery.url");
     struct buffer text = {0};
     if (url.value == NULL) {
         size_t length = strlen(oidc->issuer);
         buffer_append(&text, oidc->issuer, length - (oidc->issuer[length - 1] == '/'));
         buffer_append(&text, OAUTH_DISCOVERY_PATH, sizeof OAUTH_DISCOVERY_PATH);
-        url = (struct sasl_setting){"sasl.oauthbearer.expected.issuer", (const char *)text.data};
+        url = (struct sasl_setting){issuer_key, (const char *)text.data};
     }
     bool is_open = oauth_endpoint_open(&oidc->discovery, url, "sasl.login.retry.backoff.ms",
                                        "sasl.login.retry.backoff.max.ms", settings, failure);
@@ -51,19 +54,53 @@ static bool open_discovery(struct oidc *oidc, const struct sasl_settings *settin
                        security_fail(failure, "%s must not be a file: URL", url.name));
 }
 
-struct oidc *oidc_open(const char *issuer, const struct sasl_settings *settings,
-                       struct security_failure *failure)
+/* The flow's own parameters protect it. */
+static bool check_parameters(struct sasl_setting setting, struct security_failure *failure)
 {
+    static const char *const own[] = {"response_type", "response_mode",  "client_id",
+                                      "redirect_uri",  "scope",          "state",
+                                      "nonce",         "code_challenge", "code_challenge_method"};
+    struct view rest = view_text(setting.value);
+    struct view name;
+    struct view value;
+    while (setting_take_pair(&rest, &name, &value)) {
+        for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
+            if (view_is(name, own[i])) {
+                return security_fail(failure, "%s must not set %s", setting.name, own[i]);
+            }
+        }
+    }
+    return setting_check_pairs(setting, failure);
+}
+
+struct oidc *oidc_open(struct sasl_setting issuer, const char *prefix,
+                       const struct sasl_settings *settings, struct security_failure *failure)
+{
+    enum { ID, SECRET, SCOPES, TOKEN, PARAMETERS, DISCOVERY, COUNT };
+    static const char *const names[COUNT] = {"client.id", "client.secret", "scopes",
+                                             "token",     "parameters",    "discovery.url"};
+    char keys[COUNT][KEY_BYTES];
+    struct sasl_setting given[COUNT];
+    for (int i = 0; i < COUNT; i++) {
+        (void)snprintf(keys[i], KEY_BYTES, "%s%s", prefix, names[i]);
+        given[i] = setting_of(settings, keys[i]);
+    }
     struct oidc *oidc = memory_new_zero(1, sizeof *oidc);
-    oidc->issuer = memory_copy_text(issuer);
-    oidc->client_id = setting_copy(setting_of(settings, "ottla.http.oidc.client.id"), NULL);
-    oidc->secret = setting_copy(setting_of(settings, "ottla.http.oidc.client.secret"), NULL);
-    oidc->scopes = setting_copy(setting_of(settings, "ottla.http.oidc.scopes"), "openid profile");
-    oidc->uses_id_token =
-        view_is(view_text(setting_of(settings, "ottla.http.oidc.token").value), "id");
-    if ((has_openid_scope(oidc->scopes) ||
-         security_fail(failure, "ottla.http.oidc.scopes must include openid")) &&
-        openssl_load(failure) && open_discovery(oidc, settings, failure)) {
+    struct view token = view_text(given[TOKEN].value != NULL ? given[TOKEN].value : "access");
+    oidc->issuer = memory_copy_text(issuer.value);
+    oidc->client_id = setting_copy(given[ID], NULL);
+    oidc->secret = setting_copy(given[SECRET], NULL);
+    oidc->scopes = setting_copy(given[SCOPES], "openid profile");
+    oidc->parameters = setting_copy(given[PARAMETERS], NULL);
+    oidc->uses_id_token = view_is(token, "id");
+    if (oidc->client_id == NULL) {
+        security_fail(failure, "%s must be set", keys[ID]);
+    } else if (!has_openid_scope(oidc->scopes)) {
+        security_fail(failure, "%s must include openid", keys[SCOPES]);
+    } else if (!oidc->uses_id_token && !view_is(token, "access")) {
+        security_fail(failure, "%s must be access or id", keys[TOKEN]);
+    } else if (check_parameters(given[PARAMETERS], failure) && openssl_load(failure) &&
+               open_discovery(oidc, given[DISCOVERY], issuer.name, settings, failure)) {
         return oidc;
     }
     oidc_free(oidc);
@@ -78,6 +115,7 @@ void oidc_free(struct oidc *oidc)
         free(oidc->client_id);
         free(oidc->secret);
         free(oidc->scopes);
+        free(oidc->parameters);
         free(oidc);
     }
 }
@@ -104,6 +142,10 @@ static json_t *ask(const struct oidc *oidc, const char *url, const struct oauth_
         response = json_loadb((const char *)content.data, content.length, 0, NULL);
         response = response != NULL ? response : json_object();
     } else {
+        json_t *body = json_loadb((const char *)content.data, content.length, 0, NULL);
+        const char *error = text_in(body, "error");
+        (void)snprintf(call->error, sizeof call->error, "%s", error != NULL ? error : "");
+        json_decref(body);
         call->is_unavailable = request.is_retriable;
         security_fail(&call->failure, "%s: %s",
                       form != NULL ? "the provider's token endpoint"
@@ -127,16 +169,6 @@ static json_t *discover(const struct oidc *oidc, struct oidc_call *call)
     return document;
 }
 
-static void add_field(struct buffer *form, const char *name, const char *value)
-{
-    if (form->length > 0 && form->data[form->length - 1] != '?') {
-        buffer_append(form, "&", 1);
-    }
-    buffer_append(form, name, strlen(name));
-    buffer_append(form, "=", 1);
-    oauth_append_encoded(form, value);
-}
-
 static json_t *encoded(const uint8_t bytes[SECRET_BYTES])
 {
     struct buffer text = {0};
@@ -153,36 +185,66 @@ static json_t *new_secret(void)
     return encoded(bytes);
 }
 
-static json_t *start_at(const struct oidc *oidc, const char *endpoint, const char *redirect,
-                        bool prompts, struct oidc_call *call)
+/* Returns the verifier. Null on a failure. */
+static json_t *add_challenge(struct buffer *form, struct oidc_call *call)
 {
-    json_t *start = json_pack("{sososo}", "state", new_secret(), "verifier", new_secret(), "nonce",
-                              new_secret());
+    json_t *verifier = new_secret();
     uint8_t hash[SECRET_BYTES];
-    if (!scram_hash(SASL_SCRAM_SHA_256, view_text(text_in(start, "verifier")), hash)) {
+    if (!scram_hash(SASL_SCRAM_SHA_256, view_text(json_string_value(verifier)), hash)) {
         security_fail(&call->failure, "OpenSSL has no SHA-256");
-        json_decref(start);
+        json_decref(verifier);
         return NULL;
     }
     json_t *challenge = encoded(hash);
+    oauth_append_field(form, "code_challenge", json_string_value(challenge));
+    oauth_append_field(form, "code_challenge_method", "S256");
+    json_decref(challenge);
+    return verifier;
+}
+
+/* The parameter `prompt` is a list, so a configured one gets `login` added. */
+static void add_parameters(const struct oidc *oidc, struct buffer *url, bool prompts)
+{
+    struct view rest = view_text(oidc->parameters);
+    struct view name;
+    struct view value;
+    oauth_append_pairs(url, oidc->parameters, prompts ? "prompt" : NULL);
+    if (!prompts) {
+        return;
+    }
+    oauth_append_field(url, "prompt", "login");
+    while (setting_take_pair(&rest, &name, &value)) {
+        if (view_is(name, "prompt") && !view_is(value, "none") && !view_is(value, "login")) {
+            char *text = view_copy_text(value);
+            oauth_append_encoded(url, " ");
+            oauth_append_encoded(url, text);
+            free(text);
+        }
+    }
+}
+
+static json_t *start_at(const struct oidc *oidc, const char *endpoint, const char *redirect,
+                        bool prompts, struct oidc_call *call)
+{
+    json_t *start = json_pack("{soso}", "state", new_secret(), "nonce", new_secret());
     struct buffer url = {0};
     buffer_append(&url, endpoint, strlen(endpoint));
     if (strchr(endpoint, '?') == NULL) {
         buffer_append(&url, "?", 1);
     }
-    add_field(&url, "response_type", "code");
-    add_field(&url, "client_id", oidc->client_id);
-    add_field(&url, "redirect_uri", redirect);
-    add_field(&url, "scope", oidc->scopes);
-    add_field(&url, "state", text_in(start, "state"));
-    add_field(&url, "nonce", text_in(start, "nonce"));
-    add_field(&url, "code_challenge", json_string_value(challenge));
-    add_field(&url, "code_challenge_method", "S256");
-    if (prompts) {
-        add_field(&url, "prompt", "login");
+    oauth_append_field(&url, "response_type", "code");
+    oauth_append_field(&url, "client_id", oidc->client_id);
+    oauth_append_field(&url, "redirect_uri", redirect);
+    oauth_append_field(&url, "scope", oidc->scopes);
+    oauth_append_field(&url, "state", text_in(start, "state"));
+    oauth_append_field(&url, "nonce", text_in(start, "nonce"));
+    if (json_object_set_new(start, "verifier", add_challenge(&url, call)) == 0) {
+        add_parameters(oidc, &url, prompts);
+        json_object_set_new(start, "url", json_stringn((const char *)url.data, url.length));
+    } else {
+        json_decref(start);
+        start = NULL;
     }
-    json_object_set_new(start, "url", json_stringn((const char *)url.data, url.length));
-    json_decref(challenge);
     buffer_free(&url);
     return start;
 }
@@ -219,14 +281,17 @@ static json_t *post(const struct oidc *oidc, const json_t *document, const char 
                           ? oauth_discovered_url(&oidc->discovery, document, name, &call->failure)
                           : NULL;
     struct buffer login = {0};
-    add_field(form, "client_id", oidc->client_id);
+    /* Okta takes a client id beside Basic for a second credential. */
     if (oidc->secret != NULL && takes_basic(document)) {
         oauth_append_encoded(&login, oidc->client_id);
         buffer_append(&login, ":", 1);
         oauth_append_encoded(&login, oidc->secret);
         buffer_append(&login, "", 1);
-    } else if (oidc->secret != NULL) {
-        add_field(form, "client_secret", oidc->secret);
+    } else {
+        oauth_append_field(form, "client_id", oidc->client_id);
+    }
+    if (oidc->secret != NULL && login.length == 0) {
+        oauth_append_field(form, "client_secret", oidc->secret);
     }
     const struct oauth_form request = {(const char *)login.data, buffer_view(form)};
     json_t *response = url != NULL ? ask(oidc, url, &request, call) : NULL;
@@ -251,7 +316,7 @@ static bool check_id_token(const struct oidc *oidc, const char *token, const cha
     return is_valid;
 }
 
-/* `nonce` is null for a refresh. */
+/* `nonce` is null without a redirect. */
 static json_t *get_tokens(const struct oidc *oidc, struct buffer *form, const char *nonce,
                           struct oidc_call *call)
 {
@@ -275,19 +340,87 @@ static json_t *get_tokens(const struct oidc *oidc, struct buffer *form, const ch
 json_t *oidc_redeem(const struct oidc *oidc, const struct oidc_code *code, struct oidc_call *call)
 {
     struct buffer form = {0};
-    add_field(&form, "grant_type", "authorization_code");
-    add_field(&form, "code", code->code);
-    add_field(&form, "redirect_uri", code->redirect);
-    add_field(&form, "code_verifier", code->verifier);
+    oauth_append_field(&form, "grant_type", "authorization_code");
+    oauth_append_field(&form, "code", code->code);
+    oauth_append_field(&form, "redirect_uri", code->redirect);
+    oauth_append_field(&form, "code_verifier", code->verifier);
     return get_tokens(oidc, &form, code->nonce, call);
 }
 
 json_t *oidc_refresh(const struct oidc *oidc, const char *refresh_token, struct oidc_call *call)
 {
     struct buffer form = {0};
-    add_field(&form, "grant_type", "refresh_token");
-    add_field(&form, "refresh_token", refresh_token);
+    oauth_append_field(&form, "grant_type", "refresh_token");
+    oauth_append_field(&form, "refresh_token", refresh_token);
     return get_tokens(oidc, &form, NULL, call);
+}
+
+static int64_t seconds_in(const json_t *response, const char *name, int64_t otherwise, int64_t max)
+{
+    int64_t seconds = json_integer_value(json_object_get(response, name));
+    return min_i64(seconds > 0 ? seconds : otherwise, max);
+}
+
+bool oidc_start_device(const struct oidc *oidc, struct oidc_device *device, struct oidc_call *call)
+{
+    /* Google has a name of its own. */
+    static const char *const urls[] = {"verification_uri_complete", "verification_uri",
+                                       "verification_url"};
+    struct buffer form = {0};
+    oauth_append_field(&form, "scope", oidc->scopes);
+    oauth_append_pairs(&form, oidc->parameters, NULL);
+    json_t *verifier = add_challenge(&form, call);
+    json_t *document = verifier != NULL ? discover(oidc, call) : NULL;
+    json_t *response = post(oidc, document, "device_authorization_endpoint", &form, call);
+    json_decref(document);
+    json_object_set_new(response, "verifier", verifier);
+    *device = (struct oidc_device){
+        .user_code = text_in(response, "user_code"),
+        .interval_ms =
+            (int)seconds_in(response, "interval", DEVICE_INTERVAL_S, DEVICE_MAX_INTERVAL_S) * 1000,
+        .is_pending = true,
+        .end_ms = clock_monotonic_ms() +
+                  (uint64_t)seconds_in(response, "expires_in", DEVICE_MAX_S, DEVICE_MAX_S) * 1000,
+        .response = response};
+    for (size_t i = 0; i < sizeof urls / sizeof *urls && device->url == NULL; i++) {
+        device->url = text_in(response, urls[i]);
+    }
+    if (device->url != NULL && device->user_code != NULL &&
+        text_in(response, "device_code") != NULL) {
+        return true;
+    }
+    if (response != NULL) {
+        security_fail(&call->failure, "the provider sent no device code");
+    }
+    json_decref(response);
+    return false;
+}
+
+void oidc_device_free(struct oidc_device *device)
+{
+    json_decref(device->response);
+}
+
+json_t *oidc_poll_device(const struct oidc *oidc, struct oidc_device *device,
+                         struct oidc_call *call)
+{
+    struct buffer form = {0};
+    oauth_append_field(&form, "grant_type", "urn:ietf:params:oauth:grant-type:device_code");
+    oauth_append_field(&form, "device_code", text_in(device->response, "device_code"));
+    oauth_append_field(&form, "code_verifier", text_in(device->response, "verifier"));
+    *call = (struct oidc_call){call->is_cancelled};
+    json_t *tokens = get_tokens(oidc, &form, NULL, call);
+    bool slows_down = strcmp(call->error, "slow_down") == 0 || call->is_unavailable;
+    if (slows_down) {
+        device->interval_ms = (int)min_i64(device->interval_ms + DEVICE_INTERVAL_S * 1000,
+                                           DEVICE_MAX_INTERVAL_S * 1000L);
+    }
+    device->is_pending = slows_down || strcmp(call->error, "authorization_pending") == 0;
+    if (device->is_pending && clock_monotonic_ms() >= device->end_ms) {
+        device->is_pending = false;
+        security_fail(&call->failure, "the code has expired");
+    }
+    return tokens;
 }
 
 bool oidc_revoke(const struct oidc *oidc, const char *refresh_token, struct oidc_call *call)
@@ -296,8 +429,8 @@ bool oidc_revoke(const struct oidc *oidc, const char *refresh_token, struct oidc
     bool is_done = document != NULL;
     if (text_in(document, "revocation_endpoint") != NULL) {
         struct buffer form = {0};
-        add_field(&form, "token", refresh_token);
-        add_field(&form, "token_type_hint", "refresh_token");
+        oauth_append_field(&form, "token", refresh_token);
+        oauth_append_field(&form, "token_type_hint", "refresh_token");
         json_t *response = post(oidc, document, "revocation_endpoint", &form, call);
         is_done = response != NULL;
         json_decref(response);

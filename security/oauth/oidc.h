@@ -1,4 +1,5 @@
-/* A client of OpenID Connect's authorization code flow, with PKCE (RFC 7636). It keeps no state, so
+/* A client of OpenID Connect's authorization code flow, with PKCE (RFC 7636), and of the device
+ * flow (RFC 8628). It keeps no state, so
  * each step of a sign-in may reach another broker. All calls block, and are safe from every
  * thread. */
 #ifndef OTTLA_SECURITY_OAUTH_OIDC_H
@@ -13,11 +14,12 @@ struct oidc_call {
     const atomic_bool *is_cancelled;
     struct security_failure failure; /* no secret is in it */
     bool is_unavailable;             /* the provider did not respond, so a later call may work */
+    char error[32];                  /* the provider's error code, or empty */
 };
 
-/* Reads the keys ottla.http.oidc.*, without a request to the provider. Null on a failure. */
-struct oidc *oidc_open(const char *issuer, const struct sasl_settings *settings,
-                       struct security_failure *failure);
+/* Reads the keys with this prefix, without a request to the provider. Null on a failure. */
+struct oidc *oidc_open(struct sasl_setting issuer, const char *prefix,
+                       const struct sasl_settings *settings, struct security_failure *failure);
 
 /* Null is allowed for both. */
 void oidc_free(struct oidc *oidc);
@@ -38,6 +40,24 @@ struct oidc_code {
 /* These return the `token` for logins, not yet validated, and a `refresh_token` or null. */
 json_t *oidc_redeem(const struct oidc *oidc, const struct oidc_code *code, struct oidc_call *call);
 json_t *oidc_refresh(const struct oidc *oidc, const char *refresh_token, struct oidc_call *call);
+
+struct oidc_device {
+    const char *url; /* for the person, with `user_code` */
+    const char *user_code;
+    int interval_ms; /* to wait before each poll */
+    bool is_pending;
+    uint64_t end_ms;
+    json_t *response; /* owns the texts */
+};
+
+/* After a success, oidc_device_free releases the device. */
+MUST_USE bool oidc_start_device(const struct oidc *oidc, struct oidc_device *device,
+                                struct oidc_call *call);
+void oidc_device_free(struct oidc_device *device);
+
+/* Returns as oidc_redeem. `is_pending` stays while the person can still confirm the code. */
+json_t *oidc_poll_device(const struct oidc *oidc, struct oidc_device *device,
+                         struct oidc_call *call);
 
 /* RFC 7009. True also if the provider has no such endpoint. */
 MUST_USE bool oidc_revoke(const struct oidc *oidc, const char *refresh_token,

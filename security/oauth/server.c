@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "security/oauth/claims.h"
 #include "security/oauth/endpoint.h"
 #include "security/oauth/groups.h"
 #include "security/oauth/key_cache.h"
@@ -26,6 +27,8 @@ struct oauth_server {
     struct sasl_provider provider;
     struct key_cache *keys; /* null: tokens are unsigned */
     struct jwt_rules rules;
+    struct claim_rules claims;
+    bool is_strimzi;
     char *scope_claim;
     char *required_scopes; /* space-separated; null: none */
     char *groups_claim;    /* null: none */
@@ -132,15 +135,16 @@ static const char *validate(struct login *login, const struct jwt *jwt)
         rules.audiences = NULL;
         rules.needs_bearer_type = false;
     }
-    const char *user = jwt_check_claims(jwt, &rules, now_ms, &exchange->failure);
-    if (user == NULL) {
+    assert(exchange->user == NULL);
+    if (jwt_check_claims(jwt, &rules, now_ms, &exchange->failure)) {
+        exchange->user = claim_rules_apply(&server->claims, jwt, &exchange->failure);
+    }
+    if (exchange->user == NULL) {
         return INVALID_TOKEN;
     }
-    assert(exchange->user == NULL);
-    exchange->user = memory_copy_text(user);
-    jwt_time(jwt, "exp", &exchange->expires_ms);
-    exchange->expires_ms += exchange->expires_ms <= now_ms ? server->rules.skew_ms : 0;
-    assert(exchange->expires_ms > now_ms);
+    jwt_time(jwt, "exp", &exchange->term.end_ms);
+    exchange->term.end_ms += exchange->term.end_ms <= now_ms ? server->rules.skew_ms : 0;
+    assert(exchange->term.end_ms > now_ms);
     if (server->groups_claim != NULL &&
         !jwt_read_groups(jwt, server->groups_claim, server->groups_delimiter, &exchange->groups,
                          &exchange->failure)) {
@@ -199,7 +203,7 @@ static void server_free(struct sasl_provider *provider)
 {
     struct oauth_server *server = container_of(provider, struct oauth_server, provider);
     key_cache_free(server->keys);
-    free(server->rules.user_claim);
+    claim_rules_free(&server->claims);
     free(server->rules.issuer);
     free(server->rules.audiences);
     free(server->scope_claim);
@@ -216,8 +220,6 @@ static bool open_unsecured(struct oauth_server *server, const struct sasl_settin
              "OAUTHBEARER accepts unsigned tokens, so any client can log in as any user, and no "
              "issuer or audience is checked. Outside of tests, set %s.",
              setting_of(settings, "sasl.oauthbearer.jwks.endpoint.url").name);
-    server->rules.user_claim =
-        setting_copy(setting_of_option(settings, "unsecuredValidatorPrincipalClaimName"), "sub");
     server->scope_claim =
         setting_copy(setting_of_option(settings, "unsecuredValidatorScopeClaimName"), "scope");
     server->required_scopes =
@@ -256,11 +258,10 @@ static bool open_signed(struct oauth_server *server, struct sasl_setting url,
         return false;
     }
     server->rules.skew_ms = skew_s * 1000;
-    server->rules.user_claim =
-        setting_copy(setting_of(settings, "sasl.oauthbearer.sub.claim.name"), "sub");
     if (server->rules.issuer != NULL &&
         setting_of(settings, "ottla.http.oidc.client.id").value != NULL) {
-        server->oidc = oidc_open(server->rules.issuer, settings, failure);
+        server->oidc = oidc_open(setting_of(settings, "sasl.oauthbearer.expected.issuer"),
+                                 "ottla.http.oidc.", settings, failure);
         if (server->oidc == NULL) {
             return false;
         }
@@ -274,6 +275,13 @@ static bool open_tokens(struct oauth_server *server, bool is_signed,
 {
     struct sasl_setting url = setting_of(settings, "sasl.oauthbearer.jwks.endpoint.url");
     server->groups_claim = setting_copy(setting_of(settings, "ottla.oauth.groups.claim"), NULL);
+    struct sasl_setting user =
+        is_signed ? setting_of(settings, "sasl.oauthbearer.sub.claim.name")
+                  : setting_of_option(settings, "unsecuredValidatorPrincipalClaimName");
+    if (!claim_rules_read(&server->claims, setting_copy(user, "sub"), server->is_strimzi, settings,
+                          failure)) {
+        return false;
+    }
     if (is_signed) {
         return open_signed(server, url, settings, failure);
     }
@@ -318,6 +326,7 @@ struct sasl_provider *oauth_server_open(const struct sasl_settings *settings,
     }
     struct oauth_server *server = memory_new_zero(1, sizeof *server);
     server->provider = (struct sasl_provider){begin, server_free};
+    server->is_strimzi = is_strimzi;
     bool is_signed = !wants_none && (wants_keys || is_broker_validator || url.value != NULL);
     if (is_strimzi ? open_as_strimzi(server, settings, failure)
                    : open_tokens(server, is_signed, settings, failure)) {

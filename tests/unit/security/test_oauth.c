@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "security/oauth/claims.h"
 #include "security/jaas.h"
 #include "security/oauth/client.h"
 #include "security/oauth/jwks.h"
@@ -47,7 +48,7 @@ static enum sasl_outcome answer(const char *options, struct view message, const 
         ck_assert_int_eq(exchange->step(exchange, message, &output), SASL_FAILED);
     } else if (outcome == SASL_DONE) {
         ck_assert_str_eq(exchange->user, "a,b");
-        ck_assert_int_gt(exchange->expires_ms, 0);
+        ck_assert_int_gt(exchange->term.end_ms, 0);
     }
     buffer_free(&output);
     sasl_exchange_free(exchange);
@@ -118,7 +119,8 @@ END_TEST
 /* At second 1000, with 30 s of skew. `reason` is null if the claims are valid. */
 static void judges(const char *claims, const char *reason)
 {
-    const struct jwt_rules rules = {(char[]){"sub"}, (char[]){"I"}, (char[]){"a, b"}, 30000};
+    const struct jwt_rules rules = {(char[]){"I"}, (char[]){"a, b"}, 30000};
+    const struct claim_rules names = {{(char[]){"sub"}, (char[]){""}}, {NULL, (char[]){""}}};
     struct security_failure failure = {0};
     struct buffer text = {0};
     struct jwt jwt;
@@ -126,7 +128,11 @@ static void judges(const char *claims, const char *reason)
     ck_assert_int_eq(json_object_update_new(object, json_loads(claims, 0, NULL)), 0);
     jwt_write_unsecured(object, &text);
     ck_assert(jwt_parse(buffer_view(&text), &jwt, &failure));
-    ck_assert_pstr_eq(jwt_check_claims(&jwt, &rules, 1000000, &failure), reason ? NULL : "u");
+    char *user = jwt_check_claims(&jwt, &rules, 1000000, &failure)
+                     ? claim_rules_apply(&names, &jwt, &failure)
+                     : NULL;
+    ck_assert_pstr_eq(user, reason ? NULL : "u");
+    free(user);
     ck_assert_msg(reason == NULL || strstr(failure.text, reason), "%s: %s", claims, failure.text);
     jwt_free(&jwt);
     json_decref(object);
