@@ -14,20 +14,14 @@
 /* A broker rejects renewals that are less than a second apart. */
 enum { RENEWAL_PERCENT = 85, MIN_RENEWAL_MS = 1000, MAX_ROUNDS = 16 };
 
-struct client_settings {
-    struct sasl_settings settings;
-    struct arena *arena;
-    struct props *props;
-};
-
 static struct sasl_setting find(const struct sasl_settings *settings, const char *key)
 {
-    const struct client_settings *own = (const struct client_settings *)settings;
+    const struct login_settings *own = (const struct login_settings *)settings;
     const char *value = props_take(own->props, key);
     return (struct sasl_setting){key, value != NULL ? text_trim(own->arena, value) : NULL};
 }
 
-static const char *read_jaas(struct client_settings *own, enum sasl_mechanism mechanism)
+static const char *read_jaas(struct login_settings *own, enum sasl_mechanism mechanism)
 {
     struct sasl_settings *settings = &own->settings;
     const char *text = find(settings, "sasl.jaas.config").value;
@@ -59,10 +53,17 @@ static const char *read_jaas(struct client_settings *own, enum sasl_mechanism me
     return NULL;
 }
 
+const char *login_settings_read(struct arena *arena, struct props *props,
+                                struct login_settings *settings)
+{
+    *settings = (struct login_settings){{.find = find}, arena, props};
+    return read_jaas(settings, SASL_OAUTHBEARER);
+}
+
 const char *login_read_config(struct arena *arena, struct props *props,
                               struct client_config *config)
 {
-    struct client_settings own = {{.find = find}, arena, props};
+    struct login_settings own = {{.find = find}, arena, props};
     struct security_failure failure;
     const char *name = find(&own.settings, "sasl.mechanism").value;
     assert(config->sasl == NULL);

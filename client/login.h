@@ -4,6 +4,17 @@
 
 #include "client/channel.h"
 
+/* The client properties as a mechanism reads them. */
+struct login_settings {
+    struct sasl_settings settings;
+    struct arena *arena;
+    struct props *props;
+};
+
+/* With the login module of OAUTHBEARER. Returns an error message, or null. */
+MUST_USE const char *login_settings_read(struct arena *arena, struct props *props,
+                                         struct login_settings *settings);
+
 /* Sets the configuration's mechanism and provider from the sasl.* properties. Without
  * sasl.jaas.config, the login module is in the KafkaClient section of the JAAS file that the Java
  * options name. Returns an error message, or null. */

@@ -12,9 +12,11 @@ struct assigned {
     int64_t reset_timestamp; /* as in consumer_settings */
     int64_t committed;       /* -1: none */
     int64_t end;             /* where reading stops; -1: not known yet; INT64_MAX: nowhere */
-    const char *metadata;    /* of the committed offset; may be null */
-    uint64_t retry_ms;       /* it is not fetched before this time */
-    bool was_dropped; /* a response of its leader was, so it is fetched ahead of the others */
+    int64_t limit;           /* with `has_limit`, the end that is found is at most this */
+    bool has_limit;
+    const char *metadata; /* of the committed offset; may be null */
+    uint64_t retry_ms;    /* it is not fetched before this time */
+    bool was_dropped;     /* a response of its leader was, so it is fetched ahead of the others */
 };
 
 /* Sorted by topic and partition. */

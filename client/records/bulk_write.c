@@ -11,7 +11,7 @@
 #include "protocol/partitioner.h"
 
 /* A batch fits the default of max.message.bytes. */
-enum { BATCH_BYTES = 1000 * 1000, ACKS_ALL = -1 };
+enum { BATCH_BYTES = 1000 * 1000, ACKS_ALL = -1, RECORD_HEAD_BYTES = 7 };
 /* A hung leader is given up in time for a retry, and a stop waits this long for what is in
  * flight. */
 enum { REQUEST_TIMEOUT_MS = 5000, STOP_WAIT_MS = 2000 };
@@ -34,14 +34,32 @@ static int32_t any_partition(const struct topic_info *topic)
     return chosen;
 }
 
+/* As Java's producer (KIP-794). */
+static int32_t sticky_partition(struct bulk_writer *writer, const struct topic_info *topic,
+                                const struct producer_record *record)
+{
+    bool keeps =
+        writer->has_keyless_partition && writer->keyless_partition < topic->partitions.count;
+    if (keeps && writer->sticky_bytes > 0) {
+        keeps = writer->keyless_bytes < writer->sticky_bytes &&
+                topic->partitions.items[writer->keyless_partition].leader >= 0;
+    }
+    if (!keeps) {
+        writer->has_keyless_partition = true;
+        writer->keyless_partition = any_partition(topic);
+        writer->keyless_bytes = 0;
+    }
+    writer->keyless_bytes += RECORD_HEAD_BYTES + (int64_t)record->value.length;
+    EACH_OF(header, record->headers, record->header_count) {
+        writer->keyless_bytes += (int64_t)(header->key.length + header->value.length);
+    }
+    return writer->keyless_partition;
+}
+
 static bool choose_partitions(struct bulk_writer *writer, const struct topic_info *topic,
                               struct bulk_records records)
 {
     int32_t count = topic->partitions.count;
-    if (!writer->has_keyless_partition || writer->keyless_partition >= count) {
-        writer->has_keyless_partition = true;
-        writer->keyless_partition = any_partition(topic);
-    }
     EACH(item, records) {
         struct producer_record *record = &item->record;
         if (count == 0 || record->partition >= count) {
@@ -51,7 +69,7 @@ static bool choose_partitions(struct bulk_writer *writer, const struct topic_inf
         }
         if (record->partition < 0) {
             record->partition = record->key.data != NULL ? partition_of_key(record->key, count)
-                                                         : writer->keyless_partition;
+                                                         : sticky_partition(writer, topic, record);
         }
     }
     return true;

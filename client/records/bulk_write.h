@@ -14,13 +14,15 @@ struct bulk_writer {
     struct client *client;
     struct producer_identity *identity; /* is renewed by each write */
     enum compression compression;
-    int32_t timeout_ms; /* of each write */
+    int32_t timeout_ms;   /* of each write */
+    int32_t sticky_bytes; /* records without a key change their partition after that; 0: never */
 
     bool has_keyless_partition;
     int32_t keyless_partition;
-    int64_t stored_count; /* of all writes */
-    int64_t bad_count;    /* records that the broker rejects for what they are */
-    int failure;          /* the first error of any other record; 0: none */
+    int64_t keyless_bytes; /* that it has got */
+    int64_t stored_count;  /* of all writes */
+    int64_t bad_count;     /* records that the broker rejects for what they are */
+    int failure;           /* the first error of any other record; 0: none */
 };
 
 struct bulk_record {
@@ -34,9 +36,9 @@ struct bulk_records {
     int32_t count;
 };
 
-/* Sets the result of each record. Those without a key or a partition go to one partition, so that
- * they keep their order. False, with nothing written, if the topic or a record's partition is not
- * found. It may drop the topic from the client's cache. */
+/* Sets the result of each record. Those without a key or a partition go to one partition, until
+ * `sticky_bytes` is reached. False, with nothing written, if the topic or a record's partition is
+ * not found. It may drop the topic from the client's cache. */
 MUST_USE bool bulk_write(struct bulk_writer *writer, struct arena *arena, const char *topic,
                          struct bulk_records records);
 

@@ -87,6 +87,13 @@ static void install(struct consumer *consumer, struct assignment assignment)
         if (assigned->reset_timestamp == 0) {
             assigned->reset_timestamp = consumer->settings.reset_timestamp;
         }
+        const struct assignment *limits = consumer->subscription.limits;
+        const struct assigned *limit =
+            limits != NULL
+                ? assignment_find(limits, view_text(assigned->topic), assigned->partition)
+                : NULL;
+        assigned->has_limit = limit != NULL;
+        assigned->limit = limit != NULL ? limit->end : 0;
         assigned->end = consumer->subscription.stops_at_end ? assigned->end : INT64_MAX;
     }
     fetcher_assign(&consumer->fetcher, assignment);

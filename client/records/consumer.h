@@ -18,6 +18,8 @@ struct subscription {
     int32_t partition;   /* only this one, without a group; -1: all */
     int64_t offset;      /* where to start in that partition; -1: by auto.offset.reset */
     bool stops_at_end;   /* reads only the records that exist when a partition is assigned */
+    /* With `stops_at_end`: these partitions end at their `end` at the latest. May be null. */
+    const struct assignment *limits;
     /* In place of `offset`, one for each partition, or -1. May be null. */
     int64_t (*start_of)(const void *context, const char *topic, int32_t partition);
     const void *context;

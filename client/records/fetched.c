@@ -12,12 +12,13 @@ void fetched_start(struct fetched *fetched, struct fetch_response_partition_data
     fetched->batches = data->records.bytes.data != NULL ? data->records.bytes : VIEW_EMPTY;
     fetched->aborted = data->aborted_transactions;
     fetched->aborted_count = reads_committed ? data->aborted_transactions_count : 0;
+    fetched->stable_offset = data->last_stable_offset;
     fetched->is_in_batch = false;
 }
 
 static bool is_hidden(struct fetched *fetched, const struct batch_header *header)
 {
-    bool is_control = batch_has(header, BATCH_CONTROL);
+    bool is_control = batch_has(header, BATCH_CONTROL) && !fetched->returns_markers;
     if (!batch_has(header, BATCH_TRANSACTIONAL) || header->producer_id < 0) {
         return is_control;
     }

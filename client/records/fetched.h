@@ -14,6 +14,8 @@ struct fetched {
     struct fetch_response_aborted_transaction *aborted; /* ended ones get producer id -1 */
     int32_t aborted_count;
     struct record_iterator iterator; /* its header is that of the last record's batch */
+    int64_t stable_offset;           /* the last stable offset; -1: unknown */
+    bool returns_markers;
     bool is_in_batch;
     struct buffer scratch;
     size_t max_batch_bytes; /* decompressed; 0: FETCHED_MAX_BATCH_BYTES */

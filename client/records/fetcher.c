@@ -113,7 +113,9 @@ static bool take_offsets(struct fetcher *fetcher, const struct list_offsets_resp
                     return false;
                 }
             } else if (result->offset >= 0) {
-                *(is_end ? &assigned->end : &assigned->position) = result->offset;
+                bool is_cut = is_end && assigned->has_limit && assigned->limit < result->offset;
+                *(is_end ? &assigned->end : &assigned->position) =
+                    is_cut ? assigned->limit : result->offset;
             } else {
                 assigned->reset_timestamp = RESET_LATEST; /* no record is that new */
             }
@@ -296,6 +298,7 @@ static enum status next_partition(struct fetcher *fetcher)
             }
         } else if (data->records.bytes.length > 0) {
             fetched_start(&fetcher->fetched, data, fetcher->settings->reads_committed);
+            fetcher->fetched.returns_markers = fetcher->settings->returns_markers;
             fetcher->current = assigned;
             /* The partitions behind this one come first next time, in case responses are full. */
             fetcher->rotation = (int32_t)(assigned - fetcher->assignment.items) + 1;
@@ -329,6 +332,8 @@ enum status fetcher_next(struct fetcher *fetcher, struct consumed *consumed)
         consumed->topic = assigned->topic;
         consumed->partition = assigned->partition;
         consumed->delivery_count = 0;
+        consumed->is_stable = fetcher->fetched.stable_offset < 0 ||
+                              assigned->position <= fetcher->fetched.stable_offset;
         consumed->batch = &fetcher->fetched.iterator.header;
         return status;
     }

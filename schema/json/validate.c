@@ -278,11 +278,20 @@ static bool check_array(const struct visit *visit)
            (contained == NULL || check_contains(visit, contained));
 }
 
+/* Up to draft 7, Confluent fills in the default of a missing property before it validates. */
+static bool has_default(const struct visit *visit, const char *name)
+{
+    struct task *task = visit->check->task;
+    const struct doc *property = doc_get(task, keyword_of(visit, "properties"), name);
+    return !visit->check->has_ref_siblings && doc_get(task, property, "default") != NULL;
+}
+
 static bool check_required(const struct visit *visit, const char *keyword, const struct doc *names)
 {
     EACH_IN(const struct doc, name, doc_items(names, DOC_ARRAY)) {
         if (name->kind == DOC_STRING &&
-            doc_get(visit->check->task, visit->value, name->text) == NULL) {
+            doc_get(visit->check->task, visit->value, name->text) == NULL &&
+            !has_default(visit, name->text)) {
             return fail(visit, keyword, name->text);
         }
     }

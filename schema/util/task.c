@@ -18,6 +18,7 @@ void task_free(struct task *task)
         task->meter->bytes -= task->charged_bytes;
     }
     task->charged_bytes = 0;
+    task->patterns = NULL;
     arena_free(&task->arena);
     task->steps = 0;
 }

@@ -25,6 +25,7 @@ enum {
 /* The library's failure codes. Callers may fail a task with higher ones. */
 enum { TASK_INVALID = 1, TASK_LIMIT = 2 };
 
+struct dict;
 struct task;
 
 /* A further limit on the memory of a task and its scopes together. */
@@ -39,6 +40,7 @@ struct task_meter {
 struct task {
     struct arena arena;
     struct task_meter *meter; /* may be null */
+    struct dict *patterns;    /* the compiled ones of json/pattern.h; null: none yet */
     size_t charged_bytes;
     size_t steps;
     int depth;

@@ -11,7 +11,7 @@
 
 #include "base/memory.h"
 #include "base/utf8.h"
-#include "security/java/regex_syntax.h"
+#include "base/regex/java_syntax.h"
 
 enum { MATCH_LIMIT = 1000000, HEAP_LIMIT_KIB = 16 * 1024, GROUP_NAME_BYTES = 64 };
 

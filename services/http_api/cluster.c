@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "client/admin/log_dirs.h"
-#include "client/admin/partition_counts.h"
+#include "client/admin/health.h"
 #include "client/admin/replicas.h"
 #include "services/http_api/handlers.h"
 #include "client/util/text.h"
@@ -12,15 +12,15 @@
 
 enum { PROBE_MS = 3000, LATE_PROBE_MS = 250 };
 
-/* Returns whether the broker responds. Once the request's time is up, each gets only a moment. */
+/* Returns whether the broker is healthy. Once the request's time is up, each gets only a moment. */
 static bool add_state(struct exchange *exchange, const struct node_info *node, bool may_describe,
                       json_t *out)
 {
     struct log_dir_infos dirs = {0};
     bool is_late = clock_monotonic_ms() + PROBE_MS > client_settings(exchange->client)->end_ms;
-    bool is_up = !node->is_fenced && admin_probe_broker(exchange->client, exchange->arena, node->id,
-                                                        is_late ? LATE_PROBE_MS : PROBE_MS);
-    bool has_dirs = is_up && may_describe &&
+    const struct broker_health health = admin_broker_health(exchange->client, exchange->arena, node,
+                                                            is_late ? LATE_PROBE_MS : PROBE_MS);
+    bool has_dirs = health.is_up && may_describe &&
                     admin_describe_log_dirs(exchange->client, exchange->arena, node->id, &dirs) &&
                     dirs.count > 0;
     int64_t bytes = has_dirs ? 0 : -1;
@@ -34,14 +34,12 @@ static bool add_state(struct exchange *exchange, const struct node_info *node, b
             bytes += log->size_bytes > 0 ? log->size_bytes : 0;
         }
     }
-    json_object_set_new(out, "state",
-                        json_string(node->is_fenced ? "fenced"
-                                    : is_up         ? "up"
-                                                    : "unreachable"));
+    json_object_set_new(out, "state", json_string(health.state));
+    json_object_set_new(out, "problem", json_of_string(health.problem));
     json_object_set_new(out, "size_bytes", json_of_number(bytes));
     json_object_set_new(out, "free_bytes", json_of_number(free_bytes));
     json_object_set_new(out, "cordoned", has_dirs ? json_boolean(is_cordoned) : json_null());
-    return is_up;
+    return health.is_healthy;
 }
 
 static json_t *broker_of(const struct node_info *node, struct topic_infos topics)
@@ -76,7 +74,7 @@ json_t *api_get_cluster(struct exchange *exchange)
     }
     json_t *brokers = json_array();
     bool may_describe = api_may_describe_cluster(exchange);
-    bool is_healthy = counts.under_replicated == 0 && counts.offline == 0;
+    bool is_healthy = partition_counts_are_healthy(counts);
     EACH(node, cluster.nodes) {
         json_t *broker = broker_of(node, topics);
         is_healthy = add_state(exchange, node, may_describe, broker) && is_healthy;

@@ -76,6 +76,7 @@ def cluster_paths() -> Json:
         size_bytes=KNOWN_INT,
         free_bytes=KNOWN_INT,
         cordoned=nullable(FLAG),
+        problem=nullable(TEXT),
     )
     cluster = members(
         id=TEXT,

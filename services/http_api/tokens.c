@@ -3,6 +3,8 @@
 
 #include "services/http_api/handlers.h"
 #include "client/util/text.h"
+#include "base/min_max.h"
+#include "io/clock.h"
 #include "messages/create_delegation_token.h"
 #include "messages/describe_delegation_token.h"
 #include "messages/expire_delegation_token.h"
@@ -66,7 +68,7 @@ json_t *api_create_token(struct exchange *exchange)
     /* Only the owner and the renewers may expire a token. */
     struct create_delegation_token_request_creatable_renewers caller = {
         VIEW_LITERAL("User"), exchange->call->principal.user};
-    const struct create_delegation_token_request request = {
+    struct create_delegation_token_request request = {
         .renewers = &caller,
         .renewers_count = owner != NULL,
         .owner_principal_type = owner != NULL ? VIEW_LITERAL("User") : VIEW_NULL,
@@ -74,11 +76,24 @@ json_t *api_create_token(struct exchange *exchange)
         .max_lifetime_ms =
             api_number(exchange, exchange->body, "max_lifetime_ms", 1, INT64_MAX, -1)};
     struct create_delegation_token_response made;
+    struct http_api_call *call = exchange->call;
+    bool is_own = owner == NULL || *owner == '\0' || view_is(call->principal.user, owner);
+    /* The connections of a service know the user, but not when the login ends. */
+    if (is_own && call->principal.term.end_ms > 0) {
+        int64_t left_ms = max_i64(call->principal.term.end_ms - clock_wall_ms(), 1);
+        request.max_lifetime_ms =
+            request.max_lifetime_ms > 0 ? min_i64(request.max_lifetime_ms, left_ms) : left_ms;
+    }
+    /* A broker responds when it has applied the token, and so any earlier deletion of the user. */
     if (!api_ready(exchange) ||
         !client_request(exchange->client, TO_CONTROLLER, API_CREATE_DELEGATION_TOKEN, &request,
                         exchange->arena, &made) ||
         !client_check(exchange->client, made.error_code, VIEW_NULL)) {
         return NULL;
+    }
+    if (!call->holds_login(call->broker, call->principal.user, &call->principal.term)) {
+        return api_fail(exchange, KAFKA_DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
+                        "The login has ended.");
     }
     const struct DESCRIBED token = {.principal_type = made.principal_type,
                                     .principal_name = made.principal_name,

@@ -6,7 +6,7 @@
 
 #include "client/admin/configs.h"
 #include "client/admin/offsets.h"
-#include "client/admin/partition_counts.h"
+#include "client/admin/health.h"
 #include "client/admin/steering/topic_use.h"
 #include "client/admin/usage/topic_usage.h"
 #include "services/http_api/handlers.h"

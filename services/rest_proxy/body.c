@@ -32,6 +32,15 @@ void rest_check_length(struct rest_exchange *exchange, uint64_t bytes)
     }
 }
 
+void rest_check_login(struct rest_exchange *exchange)
+{
+    struct http_api_call *call = exchange->call;
+    if (!call->holds_login(call->broker, call->principal.user, &call->principal.term)) {
+        task_fail(exchange->task, REST_KAFKA_LOGIN,
+                  "The login has ended: its token has expired, or its user was deleted.");
+    }
+}
+
 bool rest_try_body(struct rest_exchange *exchange, int wait_ms)
 {
     struct http_api_call *call = exchange->call;
@@ -40,6 +49,7 @@ bool rest_try_body(struct rest_exchange *exchange, int wait_ms)
         return true;
     }
     enum body_result result = call->read_body(call, &call->input, READ_BYTES, wait_ms);
+    rest_check_login(exchange);
     if (result == BODY_BROKEN) {
         task_reject(exchange->task,
                     "The body is cut short, or its Content-Length or chunks are invalid.");
@@ -65,6 +75,7 @@ void rest_await_body(struct rest_exchange *exchange)
             exchange->fresh_bytes = exchange->slow_ms = 0;
         }
         if (!exchange->has_body_ended && atomic_load(&call->is_abandoned)) {
+            rest_check_login(exchange);
             task_fail(exchange->task, REST_BUSY, "The node is stopping.");
         }
         if (exchange->slow_ms > CROWDED_MS && call->is_in_the_way(call)) {

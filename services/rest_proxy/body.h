@@ -24,4 +24,7 @@ void rest_drop_input(struct rest_exchange *exchange, const uint8_t *end);
  * open. */
 void rest_end_body(struct rest_exchange *exchange);
 
+/* Fails the task if the caller's login has ended. */
+void rest_check_login(struct rest_exchange *exchange);
+
 #endif

@@ -10,7 +10,7 @@ struct bulk_writer rest_writer(struct rest_exchange *exchange)
     const struct rest_settings *settings = &exchange->proxy->settings;
     rest_authorize(exchange, ACL_WRITE, ACL_TOPIC, view_text(exchange->parts[PART_TOPIC]));
     return (struct bulk_writer){exchange->client, &exchange->call->producer, settings->compression,
-                                settings->delivery_ms};
+                                settings->delivery_ms, settings->sticky_bytes};
 }
 
 struct view *rest_record_side(struct bulk_record *item, enum rest_side side)

@@ -167,5 +167,15 @@ static void *open_in_broker(const struct service_settings *given)
     return proxy;
 }
 
-const struct http_api rest_proxy_api = {handle, rest_session_free, .open = open_in_broker,
-                                        .close = close_proxy, .reads_bodies = true};
+static int32_t idle_ms(const void *service)
+{
+    const struct rest_settings *settings = &((const struct rest_proxy *)service)->settings;
+    return settings->has_idle_ms ? settings->idle_ms : 0;
+}
+
+const struct http_api rest_proxy_api = {handle,
+                                        rest_session_free,
+                                        .open = open_in_broker,
+                                        .close = close_proxy,
+                                        .idle_ms = idle_ms,
+                                        .reads_bodies = true};

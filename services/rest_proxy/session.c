@@ -70,6 +70,8 @@ struct rest_session *rest_session_new(const struct rest_exchange *exchange)
                                       : configure_in_broker(session, exchange->call);
     session->proxy.admit_response = admit_response;
     session->owner = exchange->proxy;
+    session->broker = exchange->call->broker;
+    session->holds_login = exchange->call->holds_login;
     session->proxy.context = session;
     config.proxy = &session->proxy;
     session->client = client_new(&config);
@@ -103,10 +105,16 @@ static void adopt_groups(struct rest_session *session, struct view groups)
 void rest_session_attach(struct rest_session *session, struct rest_exchange *exchange)
 {
     adopt_groups(session, exchange->call->principal.groups);
+    session->term = exchange->call->principal.term;
     session->exchange = exchange;
     exchange->client = session->client;
     client_settings(session->client)->interrupt_fd = exchange->call->interrupt_fd;
     client_settings(session->client)->end_ms = exchange->end_ms;
+}
+
+bool rest_session_is_logged_in(struct rest_session *session)
+{
+    return session->holds_login(session->broker, session->proxy.user, &session->term);
 }
 
 void rest_session_detach(struct rest_session *session)

@@ -13,6 +13,9 @@ struct rest_session {
     struct rest_proxy *owner;
     size_t unattended_bytes; /* its part of the owner's */
     struct buffer groups;    /* of the latest request */
+    struct login_term term;  /* likewise */
+    const struct broker *broker;
+    bool (*holds_login)(const struct broker *broker, struct view user, struct login_term *term);
     struct arena arena;
 };
 
@@ -22,6 +25,9 @@ void rest_session_free(void *session);
 
 /* Makes it the client of the request, with that one's memory and time. */
 void rest_session_attach(struct rest_session *session, struct rest_exchange *exchange);
+
+/* Whether the login of the latest request still holds. */
+bool rest_session_is_logged_in(struct rest_session *session);
 
 /* Ends a request, or the work between two. */
 void rest_session_detach(struct rest_session *session);

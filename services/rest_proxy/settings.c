@@ -36,10 +36,13 @@ static const char *read_producer(struct arena *arena, struct props *props,
     struct producer_settings producer;
     const char *timeout_error =
         props_take_int(arena, &own, "delivery.timeout.ms", 1, &settings->delivery_ms);
+    const char *size_error = props_take_int(arena, &own, "batch.size", 0, &settings->sticky_bytes);
+    settings->sticky_bytes = settings->sticky_bytes > 0 ? settings->sticky_bytes : 1;
     props_mark_below(arena, props, prefixes, own);
     const char *error =
         producer_settings_read(arena, &(struct props){&type, type.value != NULL}, &producer);
     settings->compression = producer.compression;
+    error = error != NULL ? error : size_error;
     return error != NULL ? error : timeout_error;
 }
 
@@ -73,6 +76,8 @@ const char *rest_settings_read(struct arena *arena, struct props *props,
         .instance_timeout_ms = 300000,
         .request_max_bytes = 64 * MIB,
         .idle_ms = 30000,
+        .has_idle_ms = props_take(props, "idle.timeout.ms") != NULL,
+        .sticky_bytes = 16384,
         .delivery_ms = BULK_TIMEOUT_MS,
         .registry = read_registry(arena, props, default_registry)};
     const char *errors[] = {

@@ -18,6 +18,8 @@ struct rest_settings {
     int32_t instance_timeout_ms;
     int32_t request_max_bytes; /* of a body, or of one record of a v3 stream */
     int32_t idle_ms;
+    bool has_idle_ms;     /* it is set, so it applies to connections too */
+    int32_t sticky_bytes; /* batch.size */
     int32_t delivery_ms;
     enum compression compression;
     struct consumer_settings consumer; /* of new instances */

@@ -39,8 +39,9 @@ static void compare_with_jansson(const struct filter *filter, struct view value)
 /* Any text may be a condition, and every part of a JSON string is found in it. */
 static void check_texts(struct exchange *exchange, const char *condition, struct view value)
 {
-    const struct where *where = where_parse(exchange, condition, value.length % 2 == 0);
-    assert(where != NULL || exchange->complaint != NULL);
+    const struct where *where;
+    const char *error = where_parse(exchange->arena, condition, value.length % 2 == 0, &where);
+    assert((where != NULL) == (error == NULL));
     (void)(where != NULL && where_matches(where, value));
     json_t *string = json_stringn((const char *)value.data, value.length);
     char *escaped = json_dumps(string, JSON_ENCODE_ANY | JSON_ENSURE_ASCII | JSON_ESCAPE_SLASH);

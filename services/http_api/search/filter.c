@@ -57,8 +57,11 @@ struct filter filter_read(struct exchange *exchange)
         filter.needle = needle_prepare(exchange->arena, filter.contains, filter.ignores_case);
     }
     const char *where = api_query(exchange, "where");
-    if (where != NULL) {
-        filter.where = where_parse(exchange, where, filter.ignores_case);
+    const char *error =
+        where != NULL ? where_parse(exchange->arena, where, filter.ignores_case, &filter.where)
+                      : NULL;
+    if (error != NULL) {
+        api_complain(exchange, "%s", error);
     }
     if (field != NULL) {
         read_field(exchange, field, &filter);

@@ -32,10 +32,11 @@ struct where {
 };
 
 struct parser {
-    struct exchange *exchange;
+    struct arena *arena;
     const char *at;
     bool ignores_case;
     int terms;
+    const char *error;
 };
 
 static bool read_number(struct view text, long double *number)
@@ -56,9 +57,10 @@ static struct where *expected(struct parser *parser, const char *what)
 {
     parser->at += strspn(parser->at, SPACE);
     if (*parser->at == 0) {
-        api_complain(parser->exchange, "\"where\" needs %s at its end.", what);
+        parser->error = text_format(parser->arena, "\"where\" needs %s at its end.", what);
     } else {
-        api_complain(parser->exchange, "\"where\" needs %s before: %s", what, parser->at);
+        parser->error =
+            text_format(parser->arena, "\"where\" needs %s before: %s", what, parser->at);
     }
     return NULL;
 }
@@ -91,13 +93,13 @@ static struct view take_text(struct parser *parser, const char *ends, bool *is_q
     if (!*is_quoted) {
         return text;
     }
-    uint8_t *decoded = ARRAY_NEW(parser->exchange->arena, (int32_t)length + 4, uint8_t);
+    uint8_t *decoded = ARRAY_NEW(parser->arena, (int32_t)length + 4, uint8_t);
     return (struct view){decoded, json_scan_unescape(&text, decoded, length + 4)};
 }
 
 static bool take_path(struct parser *parser, struct where *where)
 {
-    struct arena *arena = parser->exchange->arena;
+    struct arena *arena = parser->arena;
     parser->at += strspn(parser->at, SPACE);
     for (;; parser->at++) {
         bool is_quoted;
@@ -129,7 +131,7 @@ static struct where *parse_comparison(struct parser *parser)
                      {">", GREATER},
                      {"contains", CONTAINS},
                      {"exists", ANY_OUTCOME}};
-    struct arena *arena = parser->exchange->arena;
+    struct arena *arena = parser->arena;
     struct where *where = ARRAY_NEW(arena, 1, struct where);
     if (!take_path(parser, where)) {
         return expected(parser, "a field");
@@ -159,7 +161,8 @@ static struct where *parse_list(struct parser *parser, bool needs_both);
 static struct where *parse_term(struct parser *parser)
 {
     if (++parser->terms > WHERE_MAX_TERMS) {
-        api_complain(parser->exchange, "\"where\" has more than %d terms.", WHERE_MAX_TERMS);
+        parser->error =
+            text_format(parser->arena, "\"where\" has more than %d terms.", WHERE_MAX_TERMS);
         return NULL;
     }
     if (!take(parser, "(")) {
@@ -177,17 +180,20 @@ static struct where *parse_list(struct parser *parser, bool needs_both)
     if (left == NULL || !take(parser, needs_both ? "and" : "or")) {
         return left;
     }
-    struct where *pair = ARRAY_NEW(parser->exchange->arena, 1, struct where);
+    struct where *pair = ARRAY_NEW(parser->arena, 1, struct where);
     *pair = (struct where){left, parse_list(parser, needs_both), needs_both};
     return pair->right != NULL ? pair : NULL;
 }
 
-const struct where *where_parse(struct exchange *exchange, const char *text, bool ignores_case)
+const char *where_parse(struct arena *arena, const char *text, bool ignores_case,
+                        const struct where **where)
 {
-    struct parser parser = {exchange, text, ignores_case};
-    const struct where *where = parse_list(&parser, false);
-    bool has_ended = parser.at[strspn(parser.at, SPACE)] == 0;
-    return where == NULL || has_ended ? where : expected(&parser, "\"and\" or \"or\"");
+    struct parser parser = {arena, text, ignores_case};
+    *where = parse_list(&parser, false);
+    if (*where != NULL && parser.at[strspn(parser.at, SPACE)] != 0) {
+        *where = expected(&parser, "\"and\" or \"or\"");
+    }
+    return parser.error;
 }
 
 static int outcome_of(int order)

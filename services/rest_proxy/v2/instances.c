@@ -70,7 +70,7 @@ static void open_consumer(struct rest_instance *instance)
 
 static void close_consumer(struct rest_instance *instance)
 {
-    if (!consumer_close(instance->consumer, true)) {
+    if (!consumer_close(instance->consumer, rest_session_is_logged_in(instance->session))) {
         log_info("rest", "The last commit of a consumer instance of the group %s has failed: %s",
                  instance->settings.group_id, client_failure(instance->session->client).message);
     }
@@ -140,7 +140,9 @@ static void visit(struct rest_instances *table, struct rest_instance *instance)
     if (now_ms - instance->used_ms >= FETCH_IDLE_MS) {
         fetcher_disconnect(consumer_fetcher(instance->consumer));
     }
-    if (instance->is_closed || !instance->is_active) {
+    /* Without heartbeats it loses its partitions, and rejoins at a read with a new login. */
+    if (instance->is_closed || !instance->is_active ||
+        !rest_session_is_logged_in(instance->session)) {
         return;
     }
     if (instance->awaits_commit) {

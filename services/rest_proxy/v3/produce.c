@@ -318,6 +318,7 @@ static void await_throttle(struct rest_exchange *exchange)
     uint64_t end_ms = clock_monotonic_ms() + (uint64_t)client_throttle_ms(exchange->client);
     for (uint64_t now_ms; (now_ms = clock_monotonic_ms()) < end_ms;) {
         if (atomic_load(&exchange->call->is_abandoned)) {
+            rest_check_login(exchange);
             task_fail(exchange->task, REST_BUSY, "The node is stopping.");
         }
         exchange->call->step_aside(exchange->call);

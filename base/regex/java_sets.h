@@ -1,6 +1,6 @@
 /* Java's named character sets, such as Alpha or IsLatin, as the inside of a PCRE2 class. */
-#ifndef OTTLA_SECURITY_JAVA_REGEX_SETS_H
-#define OTTLA_SECURITY_JAVA_REGEX_SETS_H
+#ifndef OTTLA_BASE_REGEX_JAVA_SETS_H
+#define OTTLA_BASE_REGEX_JAVA_SETS_H
 
 #include <stdbool.h>
 

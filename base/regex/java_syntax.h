@@ -1,7 +1,7 @@
 /* Translation of java.util.regex patterns into PCRE2's syntax. The two look alike, but differ in
  * character classes, property names, line terminators and case folding. */
-#ifndef OTTLA_SECURITY_JAVA_REGEX_SYNTAX_H
-#define OTTLA_SECURITY_JAVA_REGEX_SYNTAX_H
+#ifndef OTTLA_BASE_REGEX_JAVA_SYNTAX_H
+#define OTTLA_BASE_REGEX_JAVA_SYNTAX_H
 
 #include "base/buffer.h"
 

@@ -1,5 +1,5 @@
 /* The names are those of java.util.regex.Pattern in Java 17. Only common blocks are listed. */
-#include "security/java/regex_sets.h"
+#include "base/regex/java_sets.h"
 
 #include <assert.h>
 #include <ctype.h>

@@ -1,7 +1,7 @@
 /* A recursive descent over Java's grammar. The flags are applied here, so each atom of the output
  * stands for itself: a character is written as its code point, and a class that PCRE2 cannot
  * express (nested, or an intersection) as a group that matches one character. */
-#include "security/java/regex_syntax.h"
+#include "base/regex/java_syntax.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/utf8.h"
-#include "security/java/regex_sets.h"
+#include "base/regex/java_sets.h"
 
 #define FLAG_LETTERS "idmsuxU"
 #define TERMINATORS "\\n\\r\\x85\\x{2028}\\x{2029}"
