@@ -39,7 +39,7 @@ static const struct {
     const char *name;
     int (*main)(int count, char **words);
 } commands[] = {
-    {"client", people_client_main},
+    {"client", people_client_main},         {"login", people_login_main},
     {"trace", people_trace_main},           {"dev", dev_command_main},
     {"apply", people_apply_main},           {"export", people_export_main},
     {"acl", people_acl_main},               {"user", people_user_main},

@@ -9,6 +9,7 @@
 
 #include "base/nearest.h"
 #include "broker/version.h"
+#include "cli/command/profile_files.h"
 #include "cli/command/zookeeper.h"
 #include "client/zookeeper/relay.h"
 
@@ -111,6 +112,9 @@ bool command_start_client(struct command *command, const char *default_client_id
         command_error("%s", error);
         return false;
     }
+    if (value_if_defined(command, "profile") != NULL) {
+        profile_ignore_registry(&command->props);
+    }
     props_warn_unused(command->arena, &command->props);
     config.connect_tunnel = relay_connect;
     config.tunnel = command->relay;
@@ -136,7 +140,7 @@ static void print_help(const struct command *command, FILE *out)
         }
     }
     fputs("\nOptions:\n", out);
-    options_print_help(command->arena, spec->options, out);
+    options_print_help(command->arena, command->options->specs, out);
 }
 
 /* Removes the sub-command from the words. Null after a usage error. */
@@ -194,6 +198,25 @@ static int dispatch(struct command *command, struct options *options)
     return subcommand != NULL ? subcommand->run(command) : spec->run(command);
 }
 
+/* A Kafka tool that connects gets the option --profile. */
+static const struct option_spec *with_profile(struct arena *arena, const struct option_spec *specs)
+{
+    const struct options table = {.specs = specs};
+    if (options_define(&table, "profile") || !options_define(&table, "command-config") ||
+        !options_define(&table, "bootstrap-server")) {
+        return specs;
+    }
+    int32_t count = 0;
+    while (specs[count].names != NULL) {
+        count++;
+    }
+    struct option_spec *all = ARRAY_NEW(arena, count + 2, struct option_spec);
+    memcpy(all, specs, (size_t)count * sizeof *specs);
+    all[count] =
+        (struct option_spec){"profile", "name", "A connection of `ottla profile`.", OPTION_EXACT};
+    return all;
+}
+
 static int parse_and_run(struct command *command, struct options *options, int count, char **words)
 {
     const struct command_spec *spec = command->spec;
@@ -201,7 +224,9 @@ static int parse_and_run(struct command *command, struct options *options, int c
     for (int i = 1; i < count; i++) {
         strings_add(command->arena, &arguments, words[i]);
     }
-    const char *error = options_parse(command->arena, spec->options, arguments, options);
+    const struct option_spec *specs =
+        spec->takes_no_profile ? spec->options : with_profile(command->arena, spec->options);
+    const char *error = options_parse(command->arena, specs, arguments, options);
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
@@ -213,6 +238,9 @@ static int parse_and_run(struct command *command, struct options *options, int c
         puts(COMMAND_KAFKA_VERSION);
         command_error("%s of Ottla " OTTLA_VERSION, spec->name);
         return 0;
+    }
+    if (specs != spec->options && options_has(options, "profile") && !profile_as_options(options)) {
+        return 1;
     }
     return dispatch(command, options);
 }

@@ -41,9 +41,10 @@ struct command_spec {
     const struct option_spec *options;
     int (*run)(struct command *command);  /* returns the exit code; unused with sub-commands */
     const struct subcommand *subcommands; /* chosen by the first word */
-    const char *words;  /* "<file>": the other words, for the help text; null: there are none */
-    bool help_succeeds; /* --help goes to stdout with exit code 0, not to stderr with 1 */
-    int usage_code;     /* the exit code of a usage error; 0 stands for 1 */
+    const char *words;     /* "<file>": the other words, for the help text; null: there are none */
+    bool help_succeeds;    /* --help goes to stdout with exit code 0, not to stderr with 1 */
+    int usage_code;        /* the exit code of a usage error; 0 stands for 1 */
+    bool takes_no_profile; /* although it has the options of a connection */
 };
 
 struct command {

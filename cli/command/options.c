@@ -6,7 +6,7 @@
 
 #include "base/nearest.h"
 
-enum { HELP_COLUMN = 40, HELP_WIDTH = 100 };
+enum { HELP_COLUMN = 40, HELP_WIDTH = 100, MISSPELT_MIN_BYTES = 6 };
 
 static const struct option_spec builtins[] = {
     {"help|h", NULL, "Print this text."},
@@ -48,7 +48,7 @@ static const struct option_spec *find_exact(const struct option_spec *specs, con
     return NULL;
 }
 
-static const char *describe_unknown(const struct options *options, const char *name)
+static struct view nearest_name(const struct options *options, const char *name)
 {
     struct nearest nearest = {view_text(name)};
     for (const struct option_spec *spec = options->specs; spec->names != NULL; spec++) {
@@ -58,10 +58,16 @@ static const char *describe_unknown(const struct options *options, const char *n
         }
     }
     nearest_offer(&nearest, VIEW_LITERAL("help"));
+    return nearest.best;
+}
+
+static const char *describe_unknown(const struct options *options, const char *name)
+{
+    struct view nearest = nearest_name(options, name);
     const char *text = text_format(options->arena, "%s is not a recognized option", name);
-    return nearest.best.data == NULL ? text
-                                     : text_format(options->arena, "%s\nDid you mean --%.*s ?",
-                                                   text, VIEW_PRINT(nearest.best));
+    return nearest.data == NULL ? text
+                                : text_format(options->arena, "%s\nDid you mean --%.*s ?", text,
+                                              VIEW_PRINT(nearest));
 }
 
 /* Aliases and hidden options cannot be abbreviated, so that they make no abbreviation ambiguous. */
@@ -73,7 +79,8 @@ static const char *find_abbreviated(const struct options *options, const char *n
     const struct option_spec *tables[] = {options->specs, builtins};
     for (size_t i = 0; i < 2 && name[0] != '\0' && strchr(name, '|') == NULL; i++) {
         for (const struct option_spec *spec = tables[i]; spec->names != NULL; spec++) {
-            if ((spec->flags & OPTION_HIDDEN) == 0 && text_starts_with(spec->names, name)) {
+            if ((spec->flags & (OPTION_HIDDEN | OPTION_EXACT)) == 0 &&
+                text_starts_with(spec->names, name)) {
                 strings_add(arena, &candidates,
                             text_format(arena, "--%.*s", first_length(spec->names), spec->names));
                 *found = spec;
@@ -114,32 +121,79 @@ static const char *check_value(const struct options *options, const struct optio
     return NULL;
 }
 
-/* Parses the option at `*at`, and moves `*at` to its value if that is the next argument. */
-static const char *parse_option(struct options *options, struct strings arguments, int32_t *at)
+static const struct option_spec *find_known(const struct options *options, const char *name,
+                                            size_t length)
 {
-    const char *word = arguments.items[*at];
-    assert(word[0] == '-');
-    const char *name = word + (word[1] == '-' ? 2 : 1);
-    const char *value = NULL;
-    if (!text_cut(options->arena, name, '=', &name, &value)) {
-        value = NULL;
-    }
-    const struct option_spec *spec = find_exact(options->specs, name, strlen(name));
-    spec = spec != NULL ? spec : find_exact(builtins, name, strlen(name));
-    const char *error = spec != NULL ? NULL : find_abbreviated(options, name, &spec);
-    if (error != NULL) {
-        return error;
-    }
-    assert(spec != NULL);
+    const struct option_spec *spec = find_exact(options->specs, name, length);
+    return spec != NULL ? spec : find_exact(builtins, name, length);
+}
+
+/* Moves `*at` to the option's value if that is the next argument. */
+static const char *take_option(struct options *options, const struct option_spec *spec,
+                               const char *value, struct strings arguments, int32_t *at)
+{
     if (value == NULL && spec->value_name != NULL && *at + 1 < arguments.count &&
         ((spec->flags & OPTION_OPTIONAL_VALUE) == 0 || arguments.items[*at + 1][0] != '-')) {
         value = arguments.items[++*at];
     }
     options->wants_help |= spec == &builtins[0];
     options->wants_version |= spec == &builtins[1];
-    error = check_value(options, spec, value);
+    const char *error = check_value(options, spec, value);
     *ARRAY_PUSH(options->arena, options->given) = (struct given_option){spec, value};
     return error;
+}
+
+/* Short options, of which the last may have a value. A misspelt long name is not read so. */
+static bool is_bundle(const struct options *options, const char *letters)
+{
+    if (strlen(letters) >= MISSPELT_MIN_BYTES && nearest_name(options, letters).data != NULL) {
+        return false;
+    }
+    for (; *letters != '\0'; letters++) {
+        const struct option_spec *spec = find_known(options, letters, 1);
+        if (spec == NULL || spec->value_name != NULL) {
+            return spec != NULL;
+        }
+    }
+    return true;
+}
+
+static const char *take_bundle(struct options *options, struct strings arguments, int32_t *at)
+{
+    for (const char *letter = arguments.items[*at] + 1;; letter++) {
+        const struct option_spec *spec = find_known(options, letter, 1);
+        bool has_value = spec->value_name != NULL && letter[1] != '\0';
+        const char *error =
+            take_option(options, spec, has_value ? letter + 1 : NULL, arguments, at);
+        if (error != NULL || has_value || letter[1] == '\0') {
+            return error;
+        }
+    }
+}
+
+static const char *parse_option(struct options *options, struct strings arguments, int32_t *at)
+{
+    const char *word = arguments.items[*at];
+    assert(word[0] == '-' && word[1] != '\0');
+    const char *name = word + (word[1] == '-' ? 2 : 1);
+    const char *value = NULL;
+    if (!text_cut(options->arena, name, '=', &name, &value)) {
+        value = NULL;
+    }
+    const struct option_spec *spec = find_known(options, name, strlen(name));
+    const char *error = spec != NULL ? NULL : find_abbreviated(options, name, &spec);
+    if (error != NULL) {
+        return is_bundle(options, word + 1) ? take_bundle(options, arguments, at) : error;
+    }
+    assert(spec != NULL);
+    return take_option(options, spec, value, arguments, at);
+}
+
+void options_add(struct options *options, const char *name, const char *value)
+{
+    const struct option_spec *spec = find_exact(options->specs, name, strlen(name));
+    assert(spec != NULL);
+    *ARRAY_PUSH(options->arena, options->given) = (struct given_option){spec, value};
 }
 
 const char *options_parse(struct arena *arena, const struct option_spec *specs,

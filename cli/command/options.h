@@ -1,5 +1,6 @@
 /* The option parser of the tools. It follows jopt-simple: `--name value`, `--name=value`, the same
- * with one dash, unique abbreviations, and `--` before words that start with a dash. */
+ * with one dash, unique abbreviations, and `--` before words that start with a dash. A word with
+ * one dash that is none of these holds short options as for getopt: `-ev`, `-p3`. */
 #ifndef OTTLA_CLI_COMMAND_OPTIONS_H
 #define OTTLA_CLI_COMMAND_OPTIONS_H
 
@@ -13,6 +14,7 @@ enum option_flag {
     OPTION_INT32 = 4,          /* the value is checked to be such a number */
     OPTION_INT64 = 8,
     OPTION_HIDDEN = 16, /* not in the help text */
+    OPTION_EXACT = 32,  /* has no abbreviation, so that those of older options stay unique */
 };
 
 /* A table of these ends with a row of zeros. --help, -h and --version need no row. */
@@ -44,6 +46,9 @@ struct options {
 /* Parses the arguments behind the program name. Returns an error message, or null. */
 MUST_USE const char *options_parse(struct arena *arena, const struct option_spec *specs,
                                    struct strings arguments, struct options *options);
+
+/* Acts as if the option was given with this value. */
+void options_add(struct options *options, const char *name, const char *value);
 
 /* Checks `only_with`; `subcommand` may be null. Returns an error message, or null. */
 MUST_USE const char *options_check_scopes(const struct options *options, const char *subcommand);

@@ -140,6 +140,10 @@ static const char *open_listeners(struct service_process *process)
     const char *error = urls.count == 0 || urls.count > HTTP_SERVICE_MAX_LISTENERS
                             ? "listeners needs 1 to 4 URLs"
                             : NULL;
+    if (error == NULL) {
+        error =
+            props_take_int(&process->arena, &process->props, "idle.timeout.ms", 1, &http->idle_ms);
+    }
     for (int i = 0; error == NULL && i < urls.count; i++) {
         char *url = text_mutable(&process->arena, urls.items[i]);
         bool has_tls = strncasecmp(url, "https://", strlen("https://")) == 0;

@@ -8,14 +8,16 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "cli/shortcuts/profile_files.h"
+#include "cli/command/profile_files.h"
+#include "cli/shortcuts/report.h"
+#include "client/admin/cluster.h"
 
 bool people_load_config(struct command *command)
 {
     return people_load_config_file(command, options_value(command->options, "command-config"));
 }
 
-bool people_load_config_file(struct command *command, const char *path)
+void people_set_defaults(struct command *command)
 {
     assert(command->props.count == 0);
     const char *servers = getenv("OTTLA_BOOTSTRAP_SERVER");
@@ -23,6 +25,12 @@ bool people_load_config_file(struct command *command, const char *path)
               servers != NULL && servers[0] != '\0' ? servers : "localhost:9092");
     props_set(command->arena, &command->props, "default.api.timeout.ms", "10000");
     props_set(command->arena, &command->props, "request.timeout.ms", "10000");
+}
+
+bool people_load_config_file(struct command *command, const char *path)
+{
+    const char *servers = getenv("OTTLA_BOOTSTRAP_SERVER");
+    people_set_defaults(command);
     if (!profile_apply(command, path != NULL || (servers != NULL && servers[0] != '\0') ||
                                     options_has(command->options, "bootstrap-server"))) {
         return false;
@@ -67,9 +75,30 @@ int people_error(const struct command *command, const char *format, ...)
     return command_error(": %s", client_failure(command->client).message);
 }
 
+bool people_asks(const struct command *command)
+{
+    return !options_has(command->options, "yes") && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+}
+
 bool people_confirm(const struct command *command, const char *question)
 {
-    if (options_has(command->options, "yes") || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO)) {
+    struct cluster_info cluster;
+    if (!people_asks(command)) {
+        return true;
+    }
+    if (!admin_describe_cluster(command->client, command->arena, false, &cluster)) {
+        return people_error(command, "describe the cluster") == 0;
+    }
+    const struct address *first = client_settings(command->client)->bootstrap.items;
+    command_error("This is cluster %s at %s:%d.",
+                  report_printable(command->arena, view_text(cluster.id != NULL ? cluster.id : "")),
+                  first->host, first->port);
+    return people_ask(command, question);
+}
+
+bool people_ask(const struct command *command, const char *question)
+{
+    if (!people_asks(command)) {
         return true;
     }
     char reply[16] = "";

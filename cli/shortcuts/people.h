@@ -42,11 +42,18 @@ int people_mirror_main(int count, char **words);
 int people_acl_main(int count, char **words);
 int people_user_main(int count, char **words);
 int people_profile_main(int count, char **words);
+int people_login_main(int count, char **words);
 int people_doctor_main(int count, char **words);
 
 /* `ottla cluster recover` and `upgrade`. They return the exit code. */
 int people_recover(struct command *command);
 int people_upgrade(struct command *command);
+
+/* Applies -b, --registry, -X and --unset to a profile. Returns an error message, or null. */
+MUST_USE const char *people_edit_profile(const struct command *command, struct props *settings);
+
+/* Sets the default brokers and timeouts in command->props. */
+void people_set_defaults(struct command *command);
 
 /* Fills command->props. Prints any error. */
 MUST_USE bool people_load_config(struct command *command);
@@ -65,7 +72,13 @@ MUST_USE bool people_expect_words(const struct command *command, int min, int ma
 int people_error(const struct command *command, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Asks the question if stdin and stderr are terminals and --yes is not given. */
+/* Whether a question would be asked: stdin and stderr are terminals, and --yes is not given. */
+bool people_asks(const struct command *command);
+
+/* Asks the question then. False unless the answer is yes. */
+MUST_USE bool people_ask(const struct command *command, const char *question);
+
+/* The same, after a line that names the client's cluster. */
 MUST_USE bool people_confirm(const struct command *command, const char *question);
 
 /* A password from the terminal, without an echo, or else the first line of stdin. Null after an

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/shortcuts/profile_files.h"
+#include "cli/command/profile_files.h"
 #include "cli/shortcuts/report.h"
 
 static const struct option_spec options[] = {
@@ -121,7 +121,8 @@ static const char *apply_options(const struct command *command, struct props *se
     const struct options *given = command->options;
     struct arena *arena = command->arena;
     struct strings pairs = options_values(given, "command-property");
-    struct strings removed = options_values(given, "unset");
+    struct strings removed =
+        options_define(given, "unset") ? options_values(given, "unset") : (struct strings){0};
     char here[PATH_MAX];
     EACH(pair, pairs) {
         if (strchr(*pair, '=') == NULL) {
@@ -164,6 +165,13 @@ static const char *check_brokers(struct arena *arena, const char *servers)
     return entries.count > 0 ? NULL : "A profile needs brokers: -b HOST:PORT";
 }
 
+const char *people_edit_profile(const struct command *command, struct props *settings)
+{
+    const char *error = apply_options(command, settings);
+    return error != NULL ? error
+                         : check_brokers(command->arena, props_take(settings, "bootstrap.servers"));
+}
+
 static int done(const struct command *command, const char *member, const char *verb,
                 const char *name)
 {
@@ -182,18 +190,14 @@ static int set(struct command *command)
     const char *name = command->options->words.items[0];
     const char *file = options_value(command->options, "command-config");
     const char *user = options_value(command->options, "user");
-    struct strings names;
-    if (!profile_names(arena, &names) ||
-        (strings_contain(names, name) && !profile_load(arena, name, &settings))) {
+    if (!profile_load_if_present(arena, name, &settings)) {
         return 1;
     }
     const char *error = file != NULL ? props_load(arena, file, &settings) : NULL;
     if (error != NULL) {
         return command_error("%s", error);
     }
-    error = apply_options(command, &settings);
-    error =
-        error != NULL ? error : check_brokers(arena, props_take(&settings, "bootstrap.servers"));
+    error = people_edit_profile(command, &settings);
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
@@ -240,6 +244,7 @@ int people_profile_main(int count, char **words)
         subcommands,
         "[profile]",
         true,
-        2};
+        2,
+        .takes_no_profile = true};
     return command_main(&spec, count, words);
 }

@@ -1,23 +1,47 @@
 # shellcheck shell=bash
 # Bash completion for ottla and its Kafka tools. Commands and options come from --help; topic and
-# group names come from the broker on the command line, if it responds within a second.
+# group names come from the broker or profile of the command, if it responds within a second. The
+# completions of zsh and fish call _ottla_print.
 
 # Offers the lines of stdin that start with the current word. They are quoted, never evaluated.
 _ottla_offer() {
   local line
   while IFS= read -r line; do
     if [[ -n $line && $line == "${COMP_WORDS[COMP_CWORD]}"* ]]; then
-      printf -v line %q "$line"
+      if [ -z "${_ottla_is_plain:-}" ]; then printf -v line %q "$line"; fi
       COMPREPLY+=("$line")
     fi
   done
 }
 
+# Prints the options with which a Kafka tool reaches the cluster of the command line.
+_ottla_target() {
+  local server='' profile=${OTTLA_PROFILE:-}
+  local servers=' (-b *|--bootstrap-server[ =]+)([^ ]+)' profiles=' --profile[ =]+([^ ]+)'
+  if [[ $COMP_LINE =~ $servers ]]; then server=${BASH_REMATCH[2]}; fi
+  if [[ $COMP_LINE =~ $profiles ]]; then profile=${BASH_REMATCH[1]}; fi
+  if [ -z "$profile$server${OTTLA_BOOTSTRAP_SERVER:-}" ]; then
+    profile=$(_ottla_profiles true)
+  fi
+  if [ -n "$profile" ]; then
+    printf '%s\n' --profile "$profile"
+  else
+    server=${server:-${OTTLA_BOOTSTRAP_SERVER:-localhost:9092}}
+  fi
+  if [ -n "$server" ]; then printf '%s\n' --bootstrap-server "$server"; fi
+}
+
+# _ottla_profiles [true]: all names, or that of the one in use
+_ottla_profiles() {
+  ottla profile list --json 2>/dev/null |
+    sed -n -e 's/^ *"profile": "\(.*\)",$/\1/' -e 'T other' -e h -e ':other' \
+      -e "/^ *\"in_use\": ${1:-}/{g;p}"
+}
+
 # _ottla_names topic|group
 _ottla_names() {
-  local server=${OTTLA_BOOTSTRAP_SERVER:-localhost:9092}
-  local pattern=' (-b|--bootstrap-server)[ =]+([^ ]+)'
-  if [[ $COMP_LINE =~ $pattern ]]; then server=${BASH_REMATCH[2]}; fi
+  local target
+  mapfile -t target < <(_ottla_target)
   local tool tools=kafka-topics
   if [ "$1" = group ]; then
     case $COMP_LINE in
@@ -29,7 +53,7 @@ _ottla_names() {
     esac
   fi
   for tool in $tools; do
-    timeout 1 ottla "$tool" --bootstrap-server "$server" --list 2>/dev/null || break
+    timeout 1 ottla "$tool" "${target[@]}" --list 2>/dev/null || break
   done
 }
 
@@ -52,8 +76,8 @@ _ottla() {
   elif [[ $previous == --topic || $previous == --group ]]; then
     _ottla_offer < <(_ottla_names "${previous#--}")
   elif [[ $previous == --profile || ($command == profile && $COMP_CWORD == 3) ]]; then
-    _ottla_offer < <(ottla profile list --json | sed -n 's/^ *"profile": "\(.*\)",$/\1/p')
-  elif [[ $command != mirror && $previous =~ ^--(from|to|before)$ ]]; then
+    _ottla_offer < <(_ottla_profiles)
+  elif [[ $command != mirror && $previous =~ ^--(from|to|before|until)$ ]]; then
     _ottla_offer < <(printf '%s\n' first last)
   elif [[ $COMP_CWORD == "$first" && $help == *$'\nCommands:'* ]]; then
     _ottla_offer < <(sed -n '/^Commands:/,/^$/s/^  \([a-zA-Z-]\+\).*/\1/p' <<<"$help")
@@ -63,6 +87,13 @@ _ottla() {
       group) _ottla_offer < <(_ottla_names group) ;;
     esac
   fi
+}
+
+# _ottla_print WORD..: the completions of the last word, unquoted and one on each line
+_ottla_print() {
+  local _ottla_is_plain=1 COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE=$*
+  _ottla
+  if [ ${#COMPREPLY[@]} -gt 0 ]; then printf '%s\n' "${COMPREPLY[@]}"; fi
 }
 
 complete -o default -F _ottla ottla

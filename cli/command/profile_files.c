@@ -1,5 +1,5 @@
 /* A profile's file also works as --command-config of Kafka's tools. */
-#include "cli/shortcuts/profile_files.h"
+#include "cli/command/profile_files.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -11,6 +11,7 @@
 
 #include "io/file.h"
 #include "io/file_whole.h"
+#include "security/oauth/saved_login.h"
 
 #define SUFFIX ".properties"
 
@@ -128,6 +129,20 @@ bool profile_load(struct arena *arena, const char *name, struct props *settings)
     return path != NULL && (error == NULL || command_error("%s", error) == 0);
 }
 
+bool profile_load_if_present(struct arena *arena, const char *name, struct props *settings)
+{
+    struct strings names;
+    return profile_names(arena, &names) &&
+           (!strings_contain(names, name) || profile_load(arena, name, settings));
+}
+
+const char *profile_token_path(struct arena *arena, const char *name)
+{
+    return path_of(arena, name, false) != NULL
+               ? text_format(arena, "%s/%s.token", directory(arena), name)
+               : NULL;
+}
+
 static void append_escaped(struct buffer *out, const char *text, const char *special)
 {
     assert(text != NULL);
@@ -170,8 +185,39 @@ bool profile_save(struct arena *arena, const char *name, struct props settings)
 bool profile_delete(struct arena *arena, const char *name)
 {
     const char *path = path_of(arena, name, true);
-    return path != NULL && (unlink(path) == 0 || cannot_change(path)) &&
+    return path != NULL &&
+           ((saved_login_remove(profile_token_path(arena, name)) && unlink(path) == 0) ||
+            cannot_change(path)) &&
            (strcmp(profile_current(arena), name) != 0 || profile_use(arena, NULL));
+}
+
+bool profile_as_options(struct options *options)
+{
+    const char *name = options_value(options, "profile");
+    struct props settings = {0};
+    if (options_has(options, "command-config")) {
+        return command_error("--profile cannot be combined with --command-config.") == 0;
+    }
+    if (!profile_load(options->arena, name, &settings)) {
+        return false;
+    }
+    const char *servers = props_take(&settings, "bootstrap.servers");
+    bool has_controllers = options_define(options, "bootstrap-controller") &&
+                           options_has(options, "bootstrap-controller");
+    if (servers != NULL && !has_controllers && !options_has(options, "bootstrap-server")) {
+        options_add(options, "bootstrap-server", servers);
+    }
+    options_add(options, "command-config", path_of(options->arena, name, false));
+    return true;
+}
+
+void profile_ignore_registry(struct props *settings)
+{
+    EACH(setting, *settings) {
+        setting->is_used |= text_starts_with(setting->key, "schema.registry.") ||
+                            text_starts_with(setting->key, "basic.auth.") ||
+                            text_starts_with(setting->key, "bearer.auth.");
+    }
 }
 
 bool profile_apply(struct command *command, bool has_own_target)
@@ -195,10 +241,6 @@ bool profile_apply(struct command *command, bool has_own_target)
     if (!profile_load(command->arena, name, &command->props)) {
         return false;
     }
-    EACH(setting, command->props) { /* only some commands use the registry */
-        setting->is_used |= text_starts_with(setting->key, "schema.registry.") ||
-                            text_starts_with(setting->key, "basic.auth.") ||
-                            text_starts_with(setting->key, "bearer.auth.");
-    }
+    profile_ignore_registry(&command->props);
     return true;
 }
