@@ -19,11 +19,15 @@
 #include "broker/server/data_directory.h"
 #include "broker/server/journal_dirs.h"
 #include "cli/format_voters.h"
+#include "cli/recover_log.h"
 #include "cli/recover_state.h"
 #include "io/clock.h"
 #include "io/file.h"
+#include "io/file_whole.h"
+#include "io/random.h"
 #include "storage/checkpoint.h"
 #include "storage/dirs/dir_table.h"
+#include "storage/dirs/journal_loss.h"
 
 enum { ARENA_BYTES = 1024 * 1024, OWN_RECORDS = 3 };
 
@@ -85,23 +89,81 @@ static bool has_metadata_log(const struct recovery *recovery)
     return has_entries;
 }
 
-bool recovery_open_journal(struct recovery *recovery, bool is_new)
+/* Only `ottla recover` accepts a lost journal, and replaces only one that it writes to. Otherwise
+ * the journal stays closed. */
+static enum status open_journal(struct recovery *recovery, struct journal_settings *settings)
 {
     const struct journal_handler handler = {.context = recovery,
                                             .replay = replay,
                                             .damage = damaged,
                                             .pressure = pressed,
                                             .failed = failed};
-    struct journal_settings settings;
     enum status status =
-        journal_dirs_locate(recovery->config, recovery->dir, &recovery->link, &settings);
-    status = status == STATUS_OK ? journal_open(&settings, &handler, &recovery->journal) : status;
+        journal_dirs_locate(recovery->config, recovery->dir, &recovery->link, settings);
+    status = status == STATUS_OK ? journal_open(settings, &handler, &recovery->journal) : status;
+    if (recovery->settings == NULL ||
+        !journal_dirs_is_lost(recovery->config, recovery->link, status)) {
+        return status;
+    }
+    boot_free(&recovery->boot);
+    recovery->boot.all_damaged = false;
+    recovery->has_lost_journal = true;
+    if (!recovery->settings->accepts_loss || recovery->settings->from != NULL) {
+        return STATUS_OK;
+    }
+    status = journal_dirs_replace(recovery->config, recovery->dir,
+                                  recovery->dir_index != METADATA_DIR, &recovery->link, settings);
+    return status == STATUS_OK ? journal_open(settings, &handler, &recovery->journal) : status;
+}
+
+/* Gives a partition group that has only a checkpoint its part. */
+static bool add_part(void *context, const char *name, bool is_directory)
+{
+    struct boot *boot = context;
+    const struct journal_record vote = {
+        .kind = JOURNAL_VOTE, .group = strtoull(name, NULL, 10), .voted_for = RAFT_NO_NODE};
+    if (is_directory && boot_find(boot, vote.group) == NULL) {
+        boot_replay(boot, &vote);
+    }
+    return true;
+}
+
+/* Takes from the data directory what it has in place of a lost journal. */
+static enum status restore_lost(struct recovery *recovery)
+{
+    bool is_empty = recovery->boot.groups == NULL && !recovery->boot.all_damaged;
+    enum status status = STATUS_OK;
+    if (!recovery->has_lost_journal) {
+        status = journal_loss_find(recovery->dir, is_empty, &recovery->has_lost_journal);
+    }
+    if (status != STATUS_OK || !recovery->has_lost_journal) {
+        return status;
+    }
+    if (recovery->settings->accepts_loss && recovery->settings->from == NULL) {
+        status = journal_loss_mark(recovery->dir);
+    }
+    if (status == STATUS_OK) {
+        status =
+            file_list_if_present(log_dir_groups_path(recovery->dir), add_part, &recovery->boot);
+    }
+    return status == STATUS_OK && recovery->dir_index == METADATA_DIR
+               ? recover_log_restore(recovery->dir, &recovery->boot) : status;
+}
+
+bool recovery_open_journal(struct recovery *recovery, bool is_new)
+{
+    struct journal_settings settings;
+    enum status status = open_journal(recovery, &settings);
+    boot_replayed(&recovery->boot);
+    if (status == STATUS_OK && recovery->settings != NULL && !is_new) {
+        status = restore_lost(recovery);
+    }
     if (status != STATUS_OK) {
         fprintf(stderr, "ottla: cannot open the journal: %s\n", status_text(status));
         return false;
     }
-    boot_replayed(&recovery->boot);
-    if (cached_boot_load(&recovery->boot, settings.directory) != STATUS_OK) {
+    if (recovery->journal != NULL &&
+        cached_boot_load(&recovery->boot, settings.directory) != STATUS_OK) {
         return recovery_refuse("cannot read the cache files in the journal's directory");
     }
     return is_new || recovery->dir_index != METADATA_DIR || has_metadata_log(recovery) ||
@@ -192,6 +254,10 @@ void recovery_take(struct recovery *recovery, const struct journal_boot *part, u
                                      .term = term + 1,
                                      .voted_for = recovery->self.voters[0].node_id,
                                      .tag = (part->turn + part->is_kept) << BOOT_TURN_SHIFT};
+    if (group != METADATA_GROUP_ID && recovery->format_level >= FORMAT_LEVEL_CACHING) {
+        own[2].tag |= BOOT_CACHES; /* the log may lack a tail (recovery/lost_tail.h) */
+        own[2].index = 1 + random_below(UINT64_MAX);
+    }
     takeover->op = (struct journal_op){
         .records = takeover->records, .record_count = kept + OWN_RECORDS, .done = written};
     journal_submit(recovery->journal, &takeover->op);
@@ -278,7 +344,8 @@ static void take_secondaries(struct recovery *all, bool is_real)
     const struct dir_name *dirs = dir_table_dirs(all->table, &count);
     for (int i = METADATA_DIR + 1; i < count && all->status == STATUS_OK; i++) {
         struct recovery one = {.config = all->config, .self = all->self, .table = all->table,
-                               .dir_index = i, .members = all->members};
+                               .dir_index = i, .members = all->members,
+                               .format_level = all->format_level, .settings = all->settings};
         int group_count = (int)dir_table_count(all->table, i);
         if (!uuid_is_zero(dirs[i].id) && recovery_open_secondary(&one, dirs[i].id)) {
             take_groups(&one, is_real);
@@ -348,7 +415,7 @@ static bool leave_cluster(struct recovery *recovery)
         status =
             quorum_file_write(log_dir_path(recovery->dir), recovery->self, recovery->self);
     }
-    if (status == STATUS_OK) { /* makes the node leave a gap in the producer ids */
+    if (status == STATUS_OK) { /* makes the node leave the gaps in its ids */
         const struct history_recovery gap = {.term = (int64_t)recovery->metadata_vote + 1};
         status = recovery_file_write(log_dir_path(recovery->dir), gap, RECOVERY_COMPLETE);
     }

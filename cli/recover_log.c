@@ -1,9 +1,12 @@
-/* Verifies and copies the files of a metadata log. Its segments are small enough to read whole. */
+/* Verifies, rereads and copies a metadata log. Its segments are small enough to read whole. */
 #include "cli/recover_log.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
+#include "base/min_max.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/image.h"
 #include "broker/quorum/history_guard.h"
@@ -25,6 +28,7 @@ struct walk {
     struct checkpoint_partition covered;
     int64_t valid_records; /* within the covered offsets */
     int64_t last_ms;
+    struct buffer *later; /* if set, gets the batches after the covered ones, as Raft payloads */
     enum status status;
 };
 
@@ -61,10 +65,91 @@ static bool verify_segment(void *context, const char *name, bool is_directory)
             header.base_offset < walk->covered.next_offset) {
             walk->valid_records += header.last_offset_delta + (int64_t)1;
         }
+        if (walk->later != NULL && header.base_offset >= walk->covered.next_offset) {
+            struct block *block = block_new(GROUP_PAYLOAD_PREFIX + batch.length);
+            memset(block->bytes, 0, GROUP_PAYLOAD_PREFIX);
+            memcpy(block->bytes + GROUP_PAYLOAD_PREFIX, batch.data, batch.length);
+            const struct slice payload = slice_of(block, 0, GROUP_PAYLOAD_PREFIX + batch.length);
+            buffer_append(walk->later, &payload, sizeof payload);
+        }
         note_time(walk, &header);
     }
     buffer_free(&bytes);
     return walk->status == STATUS_OK;
+}
+
+static bool read_header(struct slice payload, struct batch_header *header)
+{
+    return payload.length > GROUP_PAYLOAD_PREFIX &&
+           batch_validate(view_slice(slice_view(payload), GROUP_PAYLOAD_PREFIX,
+                                     payload.length - GROUP_PAYLOAD_PREFIX),
+                          header) == STATUS_OK;
+}
+
+static int by_offset(const void *left, const void *right)
+{
+    uint64_t a = load_be64(((const struct slice *)left)->data + GROUP_PAYLOAD_PREFIX);
+    uint64_t b = load_be64(((const struct slice *)right)->data + GROUP_PAYLOAD_PREFIX);
+    return (a > b) - (a < b);
+}
+
+/* Sets the index and term of the last entry, and the offset after the last batch. A checkpoint at
+ * index 0 may cover batches that no entry stands for. */
+static enum status find_end(const struct log_dir *dir, const struct journal_boot *part,
+                            struct journal_record *last, int64_t *next_offset)
+{
+    struct checkpoint checkpoint;
+    struct batch_header header;
+    enum status status = checkpoint_read(log_dir_groups_path(dir), METADATA_GROUP_ID, &checkpoint);
+    last->index = checkpoint.index;
+    last->term = checkpoint.term;
+    if (checkpoint.index > 0 && checkpoint.partition_count > 0) {
+        *next_offset = checkpoint.partitions[0].next_offset;
+    }
+    checkpoint_free(&checkpoint);
+    for (size_t i = 0; part != NULL && i < part->count; i++) {
+        const struct journal_record *record = &part->records[i];
+        if (record->kind == JOURNAL_ENTRY && record->index > last->index) {
+            last->index = record->index;
+            last->term = record->term;
+        }
+        if (read_header(record->payload, &header) && batch_last_offset(&header) >= *next_offset) {
+            *next_offset = batch_last_offset(&header) + 1;
+        }
+    }
+    return status == STATUS_NOT_FOUND || status == STATUS_CORRUPT ? STATUS_OK : status;
+}
+
+enum status recover_log_restore(const struct log_dir *dir, struct boot *boot)
+{
+    char folder[FILE_PATH_MAX];
+    struct buffer later = {0};
+    struct walk walk = {.from = join(folder, log_dir_path(dir), LOG_FOLDER), .later = &later};
+    struct journal_record entry = {.kind = JOURNAL_ENTRY, .entry_kind = RAFT_ENTRY_DATA};
+    int64_t *next_offset = &walk.covered.next_offset;
+    enum status status = find_end(dir, boot_find(boot, METADATA_GROUP_ID), &entry, next_offset);
+    status = status == STATUS_OK ? file_list_if_present(walk.from, verify_segment, &walk) : status;
+    struct slice *payloads = (void *)later.data;
+    size_t count = later.length / sizeof *payloads;
+    if (count > 0) {
+        qsort(payloads, count, sizeof *payloads, by_offset);
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct batch_header header;
+        if (read_header(payloads[i], &header) && header.base_offset == *next_offset) {
+            *next_offset = batch_last_offset(&header) + 1;
+            entry.index++;
+            entry.term = (uint64_t)max_i64((int64_t)entry.term, header.leader_epoch);
+            entry.payload = payloads[i];
+            boot_replay(boot, &entry);
+            struct journal_boot *part = boot_find(boot, METADATA_GROUP_ID);
+            part->cached_from = part->cached_from == 0 ? entry.index : part->cached_from;
+            part->vote_term = max_u64(part->vote_term, entry.term);
+        }
+        block_unref(payloads[i].block);
+    }
+    buffer_free(&later);
+    return status == STATUS_OK ? walk.status : status;
 }
 
 enum status recover_log_verify(const struct log_dir *dir, const struct journal_boot *part,
@@ -82,12 +167,8 @@ enum status recover_log_verify(const struct log_dir *dir, const struct journal_b
     }
     enum status status = file_list_if_present(walk.from, verify_segment, &walk);
     for (size_t i = 0; i < part->count; i++) {
-        struct view payload = slice_view(part->records[i].payload);
         struct batch_header header;
-        if (payload.length > GROUP_PAYLOAD_PREFIX &&
-            batch_validate(
-                view_slice(payload, GROUP_PAYLOAD_PREFIX, payload.length - GROUP_PAYLOAD_PREFIX),
-                &header) == STATUS_OK) {
+        if (read_header(part->records[i].payload, &header)) {
             note_time(&walk, &header);
         }
     }

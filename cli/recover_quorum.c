@@ -24,6 +24,7 @@ struct source {
     struct journal_boot *part;
     int64_t last_ms; /* of its last batch; -1: it has none */
     struct history_recovery next;
+    bool is_copied; /* by an earlier run */
 };
 
 static bool open_existing(struct recovery *recovery, const char *path)
@@ -105,6 +106,9 @@ static void describe(const struct source *source)
            "  - failovers of partitions with two replicas, and unclean elections\n",
            log_dir_identity(dir)->node_id, log_dir_path(dir), source->next.source_term,
            source->next.source_index, when);
+    if (source->recovery->has_lost_journal) {
+        printf("Its journal is lost, so later changes are not recovered even if it had them.\n");
+    }
 }
 
 /* The voters that the node starts with: those of a static quorum, or else itself. */
@@ -134,8 +138,22 @@ static bool find_voter(struct recovery *node, struct arena *arena, struct quorum
     return is_voter || recovery_refuse("controller.quorum.voters does not name this node");
 }
 
-/* A node with data may have partition groups of another history, so its log is never replaced. */
-static bool check_empty(const char *path)
+/* Whether a run with this source has filled the directory, and the node has not led since. */
+static bool is_repeated(struct recovery *node, const char *path, const struct source *source,
+                        struct history_recovery before)
+{
+    uint64_t index;
+    uint64_t term;
+    return before.time_ms > 0 && before.source_term == source->next.source_term &&
+           before.source_index == source->next.source_index && open_existing(node, path) &&
+           recovery_find_end(node, boot_find(&node->boot, METADATA_GROUP_ID), &index, &term) &&
+           (int64_t)node->metadata_term == before.term &&
+           index == source->recovery->metadata_index + 1;
+}
+
+/* A node with data may have partition groups of another history, so its log is never replaced. An
+ * earlier run may lack only its last sync, which is then all that remains to do. */
+static bool check_empty(struct recovery *node, const char *path, struct source *source)
 {
     struct log_dir_state found;
     struct history_recovery before;
@@ -144,12 +162,17 @@ static bool check_empty(const char *path)
         recovery_file_read(path, &before, &state) != STATUS_OK) {
         return false;
     }
-    if (found.has_data && state != RECOVERY_COPYING) {
+    if (!found.has_data || state == RECOVERY_COPYING) {
+        return true;
+    }
+    source->is_copied = state == RECOVERY_COMPLETE && is_repeated(node, path, source, before);
+    if (source->is_copied) {
+        source->next = before;
+    } else {
         fprintf(stderr, "ottla: --from needs an empty directory, but %s has data; move it aside\n",
                 path);
-        return false;
     }
-    return true;
+    return source->is_copied;
 }
 
 /* The directory stays marked as incomplete, so its partition replicas recover from the others. */
@@ -182,10 +205,10 @@ static bool rebuild(struct recovery *node, const char *path, const struct source
     const struct raft_member self = {.id = node->self.voters[0].node_id, .flags = RAFT_VOTER};
     if (source->recovery == node) {
         node->status = recovery_file_write(path, source->next, RECOVERY_WRITING);
-    } else if (!copy_source(node, path, source)) {
+    } else if (!source->is_copied && !copy_source(node, path, source)) {
         return false;
     }
-    if (node->status == STATUS_OK) {
+    if (node->status == STATUS_OK && !source->is_copied) {
         node->members = raft_members_encode(&self, 1);
         recovery_take(node, source->part, source->recovery->metadata_index,
                       (uint64_t)source->next.term - 1);
@@ -193,7 +216,7 @@ static bool rebuild(struct recovery *node, const char *path, const struct source
         }
         block_unref(node->members.block);
     }
-    if (node->status == STATUS_OK && node->taken == 0) {
+    if (node->status == STATUS_OK && node->taken == 0 && !source->is_copied) {
         node->status = STATUS_NO_SPACE;
     }
     enum status status = node->status;
@@ -222,8 +245,8 @@ static bool run(struct recovery *node, const char *path, struct source *source, 
     /* A broker's dry run shows where its log ends. */
     bool needs_voter = settings->accepts_loss || settings->from != NULL;
     if ((needs_voter && !find_voter(node, arena, &listed)) ||
-        (settings->from != NULL && !check_empty(path)) || !open_existing(source->recovery, from) ||
-        !plan(source, from)) {
+        !open_existing(source->recovery, from) || !plan(source, from) ||
+        (settings->from != NULL && !check_empty(node, path, source))) {
         return false;
     }
     describe(source);

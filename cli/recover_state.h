@@ -20,7 +20,8 @@ struct recovery {
     int dir_index; /* of `dir`, in the table */
     int16_t format_level;
     struct journal_link *link;
-    struct journal *journal;
+    struct journal *journal; /* null if it is lost, and not replaced */
+    bool has_lost_journal;
     struct boot boot;
     struct slice members;    /* the new entry's payload: this node alone */
     int taken;               /* partition groups */

@@ -9,6 +9,7 @@
 
 #include "broker/config/topic_name.h"
 #include "broker/data_dir.h"
+#include "broker/metadata/snapshot_keys.h"
 #include "broker/server/data_directory.h"
 #include "cli/format_voters.h"
 #include "storage/compaction/cleaned_segment.h"
@@ -195,18 +196,17 @@ bool source_log_records(const struct source_log *log, record_visitor *visit, voi
 
 struct metadata_reading {
     struct source *source;
-    int64_t start_offset;
+    struct snapshot_reading snapshot;
 };
 
-/* A snapshot, whose records have a key, counts only at the start of the log. */
 static bool add_metadata(void *context, const struct batch_header *header,
                          const struct record *record)
 {
-    const struct metadata_reading *reading = context;
+    struct metadata_reading *reading = context;
     struct arena *arena = reading->source->arena;
     struct export_state *state = &reading->source->state;
-    if (record->value.data != NULL &&
-        (record->key.data == NULL || header->base_offset == reading->start_offset)) {
+    if (snapshot_reading_applies(&reading->snapshot, header, record) &&
+        record->value.data != NULL) {
         ARRAY_PUSH_TO(arena, state->metadata, state->metadata_count)->value =
             arena_copy(arena, record->value);
     }
@@ -223,9 +223,16 @@ static bool read_metadata(struct source *source)
     enum status status =
         stopped_replica_open(dir->dir, &dir->boot, METADATA_GROUP_ID, topic.name, &replica.stopped);
     bool is_read = files_check(status, "read the metadata log in", log_dir_path(dir->dir)) &&
-                   source_log_open(source->arena, &replica, &topic, 0, STOPPED_RECORDS, &log) &&
-                   source_log_records(&log, add_metadata,
-                                      &(struct metadata_reading){source, log.start_offset});
+                   source_log_open(source->arena, &replica, &topic, 0, STOPPED_RECORDS, &log);
+    struct metadata_reading reading = {source, {log.start_offset}};
+    is_read = is_read && source_log_records(&log, add_metadata, &reading);
+    if (is_read && reading.snapshot.is_incomplete) {
+        log_error(TAKEOVER_LOG,
+                  "The metadata snapshot in %s is incomplete. Start the cluster, and let this node "
+                  "catch up.",
+                  log_dir_path(dir->dir));
+        is_read = false;
+    }
     if (is_read) {
         source->state.metadata_term = (int64_t)raft_last_term(replica.stopped.raft);
         source->state.metadata_index = (int64_t)raft_last_index(replica.stopped.raft);

@@ -9,7 +9,8 @@ struct consume_records {
     struct subscription subscription;
     int64_t max_records; /* -1: no limit */
     int64_t idle_ms;     /* stops after so long without a record; -1: never */
-    /* Writes a record to stdout. False, after printing an error, ends the run without a commit. */
+    /* Writes a record to stdout. False, after printing an error, ends the run without a commit.
+     * It lowers `count` for a record that it leaves out. */
     bool (*print)(void *context, const struct consumed *consumed);
     void *context;
     bool names_exceptions; /* errors have Java's class, as in Kafka's tool */

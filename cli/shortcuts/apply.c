@@ -5,17 +5,11 @@
 
 #include "cli/shortcuts/balance.h"
 #include "cli/shortcuts/report.h"
-#include "cli/shortcuts/schema.h"
+#include "cli/shortcuts/people.h"
+#include "cli/shortcuts/registry_choice.h"
 #include "client/provision/apply.h"
 #include "client/provision/export.h"
 #include "client/provision/manifest_files.h"
-
-#define OPTION_OWN_REGISTRY                                                             \
-    {                                                                                   \
-        "registry", "url",                                                              \
-            "The Schema Registry; the default is $OTTLA_SCHEMA_REGISTRY_URL, else for " \
-            "localhost:9092 " PEOPLE_DEFAULT_REGISTRY "."                               \
-    }
 
 static const struct option_spec apply_options[] = {
     {"file|f", "path", "A YAML or JSON file, a directory of YAML files, or - for stdin.",
@@ -26,14 +20,14 @@ static const struct option_spec apply_options[] = {
     {"change-replication", NULL, "Change the replication factor of existing topics, on Ottla."},
     {"no-wait", NULL, "Do not wait until their replicas have moved.", 0, "change-replication"},
     {"update-passwords", NULL, "Also set the passwords of existing users."},
-    OPTION_OWN_REGISTRY,
+    OPTION_REGISTRY,
     OPTION_JSON,
     OPTIONS_PEOPLE,
     {0},
 };
 
 static const struct option_spec export_options[] = {
-    OPTION_OWN_REGISTRY,
+    OPTION_REGISTRY,
     {"no-schemas", NULL, "Leave out the schemas."},
     OPTIONS_PEOPLE,
     {0},
@@ -44,18 +38,12 @@ struct output {
     json_t *changes; /* null without --json */
 };
 
-/* The local registry must not get the schemas that are meant for another cluster. */
 static bool connect_both(struct command *command, struct remote_registry *registry)
 {
     if (!people_load_config(command)) {
         return false;
     }
-    const char *servers = options_value(command->options, "bootstrap-server");
-    servers = servers != NULL ? servers : props_take(&command->props, "bootstrap.servers");
-    bool is_local = same_text(servers, "localhost:9092") || same_text(servers, "127.0.0.1:9092");
-    *registry = remote_configure(command->arena, &command->props,
-                                 options_value(command->options, "registry"),
-                                 is_local ? PEOPLE_DEFAULT_REGISTRY : "");
+    *registry = people_registry(command);
     return command_start_client(command, "ottla");
 }
 
@@ -143,7 +131,8 @@ static int run_apply(struct command *command)
     if (!connect_both(command, &registry)) {
         return 1;
     }
-    if (manifest.schemas.count > 0 && registry.urls.count == 0) {
+    if (manifest.schemas.count > 0 &&
+        (!people_check_registry(command, &registry) || registry.urls.count == 0)) {
         return command_usage_error(command, "The file has schemas. Name their --registry.");
     }
     struct output output = {command, options_has(given, "json") ? json_array() : NULL};
@@ -173,7 +162,8 @@ static int run_export(struct command *command)
     }
     if (options_has(command->options, "no-schemas")) {
         registry.urls.count = 0;
-    } else if (registry.urls.count == 0) {
+    } else if (!people_check_registry(command, &registry) || registry.urls.count == 0) {
+        registry.urls.count = 0;
         command_error("WARN Schemas are left out. Name their --registry, or give --no-schemas.");
     }
     bool is_done =

@@ -6,13 +6,13 @@
 #include "client/admin/cluster.h"
 #include "client/admin/log_dirs.h"
 #include "client/admin/replicas.h"
-#include "client/admin/partition_counts.h"
+#include "client/admin/health.h"
 #include "cli/shortcuts/balance.h"
 #include "cli/shortcuts/cluster_rewind.h"
 #include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/report.h"
 
-enum { WAIT_INTERVAL_MS = 500 };
+enum { WAIT_INTERVAL_MS = 500, PROBE_MS = 5000 };
 
 static const struct option_spec options[] = {
     {"wait", NULL, "Show the progress until all are complete.", 0, "reassignments"},
@@ -49,12 +49,6 @@ static int64_t size_in(struct log_dir_infos dirs, const struct topic_partition *
     return bytes;
 }
 
-static bool responds(struct client *client, struct arena *arena, const struct node_info *node)
-{
-    enum { PROBE_MS = 5000 };
-    return !node->is_fenced && admin_probe_broker(client, arena, node->id, PROBE_MS);
-}
-
 /* None for a broker that is not up, or that does not describe them. */
 static struct log_dir_infos dirs_of(struct client *client, struct arena *arena,
                                     const struct node_info *node, bool is_up)
@@ -65,7 +59,7 @@ static struct log_dir_infos dirs_of(struct client *client, struct arena *arena,
 }
 
 static json_t *broker_row(struct command *command, const struct node_info *node,
-                          struct topic_infos topics, bool is_up)
+                          struct topic_infos topics, struct broker_health health)
 {
     int replicas = 0;
     int leaders = 0;
@@ -75,14 +69,13 @@ static json_t *broker_row(struct command *command, const struct node_info *node,
             leaders += partition->leader == node->id;
         }
     }
-    struct log_dir_infos dirs = dirs_of(command->client, command->arena, node, is_up);
-    const char *state = node->is_fenced ? "fenced" : is_up ? "up" : "unreachable";
+    struct log_dir_infos dirs = dirs_of(command->client, command->arena, node, health.is_up);
     const char *address =
         text_format(command->arena, "%s:%d", node->address.host, node->address.port);
     return json_pack("{sisososssisisoso}", "broker", node->id, "address", json_of_string(address),
-                     "rack", json_of_string(node->rack), "state", state, "replicas", replicas,
-                     "leaders", leaders, "size_bytes", json_of_number(size_in(dirs, NULL)),
-                     "free_bytes",
+                     "rack", json_of_string(node->rack), "state", health.state, "replicas",
+                     replicas, "leaders", leaders, "size_bytes",
+                     json_of_number(size_in(dirs, NULL)), "free_bytes",
                      json_of_number(dirs.count > 0 ? dirs.items[0].usable_bytes : -1));
 }
 
@@ -103,20 +96,29 @@ static int status(struct command *command)
         partition_counts_add(&counts, topic);
     }
     json_t *rows = json_array();
-    bool is_healthy = counts.under_replicated == 0 && counts.offline == 0;
+    json_t *problems = json_array();
+    bool is_healthy = partition_counts_are_healthy(counts);
     EACH(node, cluster.nodes) {
         people_progress("Asking broker %d", node->id);
-        bool is_up = responds(command->client, command->arena, node);
-        json_array_append_new(rows, broker_row(command, node, topics, is_up));
-        is_healthy = is_healthy && is_up;
+        const struct broker_health health =
+            admin_broker_health(command->client, command->arena, node, PROBE_MS);
+        json_array_append_new(rows, broker_row(command, node, topics, health));
+        is_healthy = is_healthy && health.is_healthy;
+        if (health.problem != NULL) {
+            json_array_append_new(problems, json_pack("{siso}", "broker", node->id, "problem",
+                                                      json_of_string(health.problem)));
+        }
     }
     people_progress("%s", "");
-    report_print(command,
-                 json_pack("{sosbsisisisiso}", "cluster", json_of_string(cluster.id), "healthy",
-                           is_healthy, "topics", topics.count, "partitions", counts.all,
-                           "under_replicated", counts.under_replicated, "offline", counts.offline,
-                           "brokers", rows),
-                 "");
+    json_t *report =
+        json_pack("{sosbsisisisiso}", "cluster", json_of_string(cluster.id), "healthy", is_healthy,
+                  "topics", topics.count, "partitions", counts.all, "under_replicated",
+                  counts.under_replicated, "offline", counts.offline, "brokers", rows);
+    if (json_array_size(problems) > 0) {
+        json_object_set(report, "problems", problems);
+    }
+    json_decref(problems);
+    report_print(command, report, "");
     return is_healthy ? 0 : 1;
 }
 
@@ -219,7 +221,8 @@ static json_t *read_reassignments(struct client *client, struct copy_progress *p
         struct log_dir_infos *dirs = ARRAY_NEW(&arena, cluster.nodes.count, struct log_dir_infos);
         for (int32_t i = 0; i < cluster.nodes.count && all.count > 0; i++) {
             const struct node_info *node = &cluster.nodes.items[i];
-            dirs[i] = dirs_of(client, &arena, node, responds(client, &arena, node));
+            bool is_up = !node->is_fenced && admin_probe_broker(client, &arena, node->id, PROBE_MS);
+            dirs[i] = dirs_of(client, &arena, node, is_up);
         }
         rows = json_array();
         EACH(moving, all) {

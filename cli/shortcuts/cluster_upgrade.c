@@ -16,6 +16,7 @@ static const struct {
     {6, "MQTT, balancing, tiered storage, backups, mirrors, several data directories"},
     {7, "write caching, topic guards, failover with two replicas, partial backups"},
     {8, "mirrors with --keep-identity, ottla.journal.dirs, groups from tokens"},
+    {9, "reassignment ids and lost tails in the partitions' logs"},
 };
 
 struct level_survey {

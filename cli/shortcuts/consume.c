@@ -8,19 +8,28 @@
 
 #include "cli/records/last_records.h"
 #include "cli/records/record_format.h"
-#include "cli/shortcuts/position.h"
+#include "cli/shortcuts/position_offsets.h"
 #include "cli/records/typed_records.h"
-#include "cli/shortcuts/schema.h"
+#include "cli/shortcuts/registry_choice.h"
+#include "cli/shortcuts/uncommitted.h"
 #include "client/records/record_json.h"
 #include "cli/shortcuts/report.h"
 #include "cli/records/consume_records.h"
 #include "io/clock.h"
+#include "services/http_api/search/where.h"
 
 static const struct option_spec options[] = {
     {"from|f", "position",
      "Where to start: " POSITION_HELP ". The default is first. A group's committed offsets win."},
     {"last|l", "count", "Start with the last so many records of each partition.", OPTION_INT32},
     {"exit-at-end|e", NULL, "Exit after the records that exist now."},
+    {"until", "position", "Exit before this position, or after the records that exist now.",
+     OPTION_EXACT},
+    {"key|k", "key", "Print only the records with this key.", OPTION_EXACT},
+    {"where", "condition", "Print only JSON values that meet it, such as 'total > 100'.",
+     OPTION_EXACT},
+    {"read-committed", NULL, "Leave out aborted transactions, and stop before open ones.",
+     OPTION_EXACT},
     {"count|n", "count", "Exit after so many records.", OPTION_INT64},
     {"group|g", "id", "Join this consumer group, and commit offsets."},
     {"partition|p", "index", "Read only this partition.", OPTION_INT32},
@@ -38,6 +47,10 @@ struct printer {
     const char *format; /* null: JSON */
     record_bytes_writer *write_bytes;
     struct typed_records typed;
+    struct view key;           /* null: any */
+    const struct where *where; /* null: any */
+    struct uncommitted uncommitted;
+    struct consume_records *run;
 };
 
 static void write_raw(FILE *out, struct view bytes)
@@ -54,30 +67,60 @@ static void write_escaped(FILE *out, struct view bytes)
     arena_free(&arena);
 }
 
-static bool print(void *context, const struct consumed *consumed)
+static void write_record(const struct printer *printer, const struct consumed *consumed)
 {
-    const struct printer *printer = context;
     if (printer->format != NULL) {
         record_format_write(stdout, printer->format, consumed, printer->write_bytes);
     } else {
         json_print_and_free(record_json_of(consumed), JSON_COMPACT);
         putchar('\n');
     }
-    return true;
 }
 
-/* A record that does not fit its schema is printed as it is. */
-static bool print_decoded(void *context, const struct consumed *consumed)
+/* A record that does not fit its schema stays as it is. */
+static bool decode(struct printer *printer, struct consumed *consumed)
 {
-    struct printer *printer = context;
-    struct consumed decoded = *consumed;
-    const char *error = typed_records_decode(&printer->typed, &decoded);
+    const char *error =
+        printer->typed.decodes[1] ? typed_records_decode(&printer->typed, consumed) : NULL;
     if (error != NULL) {
         command_error("Offset %" PRId64 " of %s-%d: %s", consumed->record.offset, consumed->topic,
                       consumed->partition, error);
     }
-    return (error == NULL || !typed_records_lacks_registry(&printer->typed)) &&
-           print(printer, &decoded);
+    return error == NULL || !typed_records_lacks_registry(&printer->typed);
+}
+
+static bool is_selected(const struct printer *printer, const struct record *record)
+{
+    return (printer->key.data == NULL ||
+            (record->key.data != NULL && view_equal(record->key, printer->key))) &&
+           (printer->where == NULL || where_matches(printer->where, record->value));
+}
+
+static bool print(void *context, const struct consumed *consumed)
+{
+    struct printer *printer = context;
+    struct consumed decoded = *consumed;
+    bool is_marker = batch_has(consumed->batch, BATCH_CONTROL);
+    if (!is_marker && !decode(printer, &decoded)) {
+        return false;
+    }
+    bool is_printed = !is_marker && is_selected(printer, &decoded.record);
+    if (is_printed) {
+        write_record(printer, &decoded);
+    } else {
+        printer->run->count--;
+    }
+    if (printer->run->settings.returns_markers && (is_printed || is_marker)) {
+        uncommitted_note(&printer->uncommitted, consumed);
+    }
+    return true;
+}
+
+static const char *read_conditions(const struct command *command, struct printer *printer)
+{
+    const char *where = options_value(command->options, "where");
+    printer->key = view_text(options_value(command->options, "key"));
+    return where != NULL ? where_parse(command->arena, where, false, &printer->where) : NULL;
 }
 
 static const char *read_format(const struct command *command, struct printer *printer)
@@ -100,17 +143,34 @@ static const char *read_format(const struct command *command, struct printer *pr
                : NULL;
 }
 
-static const char *read_options(struct command *command, struct consume_records *run)
+/* One who sets isolation.level needs no warning. */
+static const char *read_settings(struct command *command, struct consumer_settings *settings)
+{
+    const struct options *given = command->options;
+    if (options_has(given, "group")) {
+        props_set(command->arena, &command->props, "group.id", options_value(given, "group"));
+    }
+    if (options_has(given, "read-committed")) {
+        props_set(command->arena, &command->props, "isolation.level", "read_committed");
+    }
+    const char *error = consumer_settings_read(command->arena, &command->props, settings);
+    settings->returns_markers = props_take(&command->props, "isolation.level") == NULL;
+    return error;
+}
+
+static const char *read_options(struct command *command, struct consume_records *run,
+                                struct position *end)
 {
     const struct options *given = command->options;
     struct arena *arena = command->arena;
     const char *from = options_value(given, "from");
+    const char *until = options_value(given, "until");
     struct position start = {POSITION_FIRST};
-    if (options_has(given, "group")) {
-        props_set(arena, &command->props, "group.id", options_value(given, "group"));
-    }
     bool has_reset = props_take(&command->props, "auto.offset.reset") != NULL;
-    const char *error = consumer_settings_read(arena, &command->props, &run->settings);
+    const char *error = read_settings(command, &run->settings);
+    if (error == NULL && until != NULL) {
+        error = position_parse(arena, until, clock_wall_ms(), end);
+    }
     if (error == NULL && from != NULL) {
         error = position_parse(arena, from, clock_wall_ms(), &start);
     }
@@ -126,15 +186,15 @@ static const char *read_options(struct command *command, struct consume_records 
         (struct subscription){.topics = given->words,
                               .partition = (int32_t)options_number(given, "partition", -1),
                               .offset = start.kind == POSITION_OFFSET ? start.value : -1,
-                              .stops_at_end = options_has(given, "exit-at-end")};
+                              .stops_at_end = options_has(given, "exit-at-end|until")};
     strings_sort_unique(&run->subscription.topics);
     run->max_records = options_number(given, "count", -1);
     if (options_number(given, "count", 0) < 0 || options_number(given, "partition", 0) < 0 ||
         options_number(given, "last", 0) < 0) {
         return "--last, --count and --partition must not be negative.";
     }
-    if (options_count(given, "from|last") == 2) {
-        return "--last cannot be combined with --from.";
+    if (options_has(given, "last") && options_has(given, "from|until")) {
+        return "--last cannot be combined with --from or --until.";
     }
     return run->settings.group_id != NULL &&
                    (start.kind == POSITION_OFFSET || options_has(given, "partition|last"))
@@ -143,11 +203,12 @@ static const char *read_options(struct command *command, struct consume_records 
 }
 
 /* A person wants to hear of a wrong name or address, not to wait for it to become right. */
-static int check_topics(struct command *command, struct strings names)
+static int find_partitions(struct command *command, const struct subscription *subscription,
+                           struct topic_partitions *partitions)
 {
     struct topic_infos topics;
-    assert(names.count > 0);
-    if (!client_fetch_topics(command->client, &names, command->arena, &topics)) {
+    assert(subscription->topics.count > 0);
+    if (!client_fetch_topics(command->client, &subscription->topics, command->arena, &topics)) {
         return people_error(command, "consume");
     }
     EACH(topic, topics) {
@@ -155,42 +216,93 @@ static int check_topics(struct command *command, struct strings names)
             return command_error("Topic %s does not exist.", topic->name);
         }
     }
+    struct topic_partitions all = admin_partitions_of(command->arena, topics);
+    EACH(key, all) {
+        if (subscription->partition < 0 || subscription->partition == key->partition) {
+            *ARRAY_PUSH(command->arena, *partitions) = *key;
+        }
+    }
+    admin_sort_unique(partitions);
     return 0;
+}
+
+/* Checks --from, and finds --until and --last. Returns the exit code. */
+static int find_range(struct command *command, struct consume_records *run, struct position end,
+                      struct assignment *limits)
+{
+    struct topic_partitions partitions = {0};
+    struct partition_offsets offsets = {0};
+    const struct position start = {POSITION_OFFSET, run->subscription.offset};
+    if (find_partitions(command, &run->subscription, &partitions) != 0) {
+        return 1;
+    }
+    if (start.value >= 0 && !position_offsets(command, partitions, start, &offsets)) {
+        return people_error(command, "consume");
+    }
+    if (options_has(command->options, "until")) {
+        if (!position_offsets(command, partitions, end, &offsets)) {
+            return people_error(command, "consume");
+        }
+        EACH(limit, offsets) {
+            assignment_add(limits, view_text(limit->key.topic), limit->key.partition)->end =
+                limit->offset;
+        }
+        assignment_sort(limits);
+        run->subscription.limits = limits;
+    }
+    int32_t last = (int32_t)options_number(command->options, "last", -1);
+    struct consumer_settings counting = run->settings;
+    counting.returns_markers = false;
+    if (last >= 0 &&
+        !last_records_seek(command->client, command->arena, &counting, last, &run->subscription)) {
+        return people_error(command, "find the last records");
+    }
+    return 0;
+}
+
+static int consume(struct command *command, struct printer *printer, struct assignment *limits)
+{
+    struct position end = {POSITION_LAST};
+    const char *error = read_options(command, printer->run, &end);
+    error = error != NULL ? error : read_format(command, printer);
+    error = error != NULL ? error : read_conditions(command, printer);
+    if (error != NULL) {
+        return command_usage_error(command, "%s", error);
+    }
+    if (options_count(command->options, "decode|registry") > 0) {
+        printer->typed.registry = people_registry(command);
+        printer->typed.decodes[0] = printer->format == NULL || printer->key.data != NULL ||
+                                    strstr(printer->format, "%k") != NULL;
+        printer->typed.decodes[1] = true;
+    }
+    if (!command_start_client(command, "ottla") ||
+        find_range(command, printer->run, end, limits) != 0) {
+        return 1;
+    }
+    if (printer->typed.decodes[1]) {
+        people_check_registry(command, &printer->typed.registry);
+    }
+    return consume_records_run(command->client, printer->run);
 }
 
 static int run(struct command *command)
 {
     struct printer printer = {.write_bytes = isatty(STDOUT_FILENO) ? write_escaped : write_raw};
     struct consume_records records = {.idle_ms = -1, .print = print, .context = &printer};
+    struct assignment limits;
     if (!people_expect_words(command, 1, -1, "topic")) {
         return 2;
     }
     if (!people_load_config(command)) {
         return 1;
     }
-    const char *error = read_options(command, &records);
-    error = error != NULL ? error : read_format(command, &printer);
-    if (error != NULL) {
-        return command_usage_error(command, "%s", error);
-    }
+    printer.run = &records;
+    assignment_init(&limits);
     typed_records_init(&printer.typed);
-    if (options_count(command->options, "decode|registry") > 0) {
-        printer.typed.registry = people_registry(command);
-        printer.typed.decodes[0] = printer.format == NULL || strstr(printer.format, "%k") != NULL;
-        printer.typed.decodes[1] = true;
-        records.print = print_decoded;
-    }
-    if (!command_start_client(command, "ottla") ||
-        check_topics(command, records.subscription.topics) != 0) {
-        return 1;
-    }
-    int32_t last = (int32_t)options_number(command->options, "last", -1);
-    if (last >= 0 && !last_records_seek(command->client, command->arena, &records.settings, last,
-                                        &records.subscription)) {
-        return people_error(command, "find the last records");
-    }
-    int code = consume_records_run(command->client, &records);
+    int code = consume(command, &printer, &limits);
+    uncommitted_finish(&printer.uncommitted);
     typed_records_free(&printer.typed);
+    arena_free(&limits.arena);
     return code;
 }
 

@@ -1,8 +1,10 @@
 /* `ottla group`. */
 #include "cli/shortcuts/people.h"
 
+#include <inttypes.h>
+
 #include "client/admin/any_group.h"
-#include "cli/shortcuts/position.h"
+#include "cli/shortcuts/position_offsets.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/steering/ages.h"
 #include "io/clock.h"
@@ -140,7 +142,7 @@ static bool seek_group(struct command *command, const char *id, struct position 
                                             [POSITION_OFFSET] = RESET_TO_OFFSETS,
                                             [POSITION_TIME] = RESET_TO_TIME};
     int32_t partition = (int32_t)options_number(command->options, "partition", -1);
-    const struct group_seek seek = {
+    struct group_seek seek = {
         .id = id,
         .kind = kinds[to.kind],
         .value = to.value,
@@ -150,7 +152,21 @@ static bool seek_group(struct command *command, const char *id, struct position 
             partition < 0 && options_has(command->options, "partition") ? INT32_MAX : partition,
         .is_share = options_has(command->options, "share"),
         .is_forced = options_has(command->options, "force"),
-        .is_dry_run = options_has(command->options, "dry-run")};
+        .is_dry_run = true};
+    struct reset_plan trial = {0};
+    struct partition_offsets offsets;
+    if (to.kind == POSITION_OFFSET &&
+        (!admin_seek_group(command->client, command->arena, &seek, &trial) ||
+         !position_offsets(command, ADMIN_KEYS(command->arena, trial), to, &offsets))) {
+        return false;
+    }
+    EACH(step, trial) {
+        if (step->offset > to.value) {
+            command_error("WARN %s starts at offset %" PRId64 ".",
+                          admin_partition_name(command->arena, step->key), step->offset);
+        }
+    }
+    seek.is_dry_run = options_has(command->options, "dry-run");
     return admin_seek_group(command->client, command->arena, &seek, plan);
 }
 

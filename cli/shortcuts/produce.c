@@ -1,17 +1,19 @@
 /* `ottla produce`. */
 #include "cli/shortcuts/people.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/records/typed_records.h"
-#include "cli/shortcuts/schema.h"
+#include "cli/shortcuts/registry_choice.h"
 #include "client/metadata.h"
 #include "client/records/record_json.h"
 #include "cli/records/produce_lines.h"
 
 static const struct option_spec options[] = {
+    {"file|f", "path", "Read the lines of this file instead of standard input."},
     {"key|k", "key", "The key of every record."},
     {"key-separator|K", "text", "Each line is a key, this text and a value."},
     {"header|H", "key=value", "A header for every record.", OPTION_REPEATS},
@@ -85,7 +87,7 @@ static const char *prepare_schemas(struct command *command, struct typed_records
     if (options_count(given, "subject|subject-of-key") == 0) {
         return options_has(given, "registry") ? "--registry needs --subject." : NULL;
     }
-    typed->registry = people_registry(command);
+    people_check_registry(command, &typed->registry);
     typed->sides[0].source.subject = options_value(given, "subject-of-key");
     typed->sides[1].source = (struct typed_source){options_value(given, "subject"),
                                                    .message = options_value(given, "message")};
@@ -114,6 +116,13 @@ static int produce(struct command *command, struct typed_records *typed)
     if (!people_expect_words(command, 1, -1, "topic")) {
         return 2;
     }
+    const char *file = options_value(command->options, "file");
+    if (file != NULL && words.count > 1) {
+        return command_usage_error(command, "--file cannot be combined with values.");
+    }
+    if (file != NULL && freopen(file, "r", stdin) == NULL) {
+        return command_error("Cannot read %s: %s", file, strerror(errno));
+    }
     struct produce_lines lines = {.topic = words.items[0],
                                   .values = {words.items + 1, words.count - 1},
                                   .progress = isatty(STDIN_FILENO) ? NULL : show_progress};
@@ -124,11 +133,17 @@ static int produce(struct command *command, struct typed_records *typed)
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
+    if (options_has(command->options, "subject|subject-of-key")) {
+        typed->registry = people_registry(command);
+    }
+    if (!command_start_client(command, "ottla")) {
+        return 1;
+    }
     error = prepare_schemas(command, typed, &lines);
     if (error != NULL) {
         return command_error("%s", error);
     }
-    if (!command_start_client(command, "ottla") || !announce_new_topic(command, lines.topic)) {
+    if (!announce_new_topic(command, lines.topic)) {
         return 1;
     }
     client_settings(command->client)->auto_creates_topics = true;

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/shortcuts/profile_files.h"
+#include "cli/command/profile_files.h"
+#include "cli/shortcuts/people.h"
+#include "cli/shortcuts/registry_choice.h"
 #include "cli/shortcuts/report.h"
 #include "schema/schema.h"
 #include "schema/util/line_diff.h"
@@ -35,12 +37,6 @@ struct action {
     const char *argument;
     int code;
 };
-
-struct remote_registry people_registry(struct command *command)
-{
-    return remote_configure(command->arena, &command->props,
-                            options_value(command->options, "registry"), PEOPLE_DEFAULT_REGISTRY);
-}
 
 static void print_lines(const struct action *action, const char *text)
 {
@@ -225,7 +221,10 @@ static void run_delete(struct task *task, void *context)
             task, action,
             version != NULL ? task_format(task, "/versions/%s", remote_quote(task, version)) : ""),
         options_has(action->command->options, "permanent") ? "?permanent=true" : "");
-    action->code = !people_confirm(action->command, task_format(task, "Delete %s?", what));
+    action->code =
+        !people_ask(action->command,
+                    task_format(task, "Delete %s in %s?", what,
+                                strings_join(action->command->arena, action->registry.urls, ",")));
     if (action->code == 0 &&
         unless_json(task, action, remote_call(task, &action->registry, "DELETE", path, NULL)) !=
             NULL) {
@@ -243,6 +242,7 @@ static int perform(struct command *command, int min_words, int max_words,
                              min_words == 2 ? "subject and a file" : "subject")) {
         return 2;
     }
+    people_set_defaults(command);
     if (!profile_apply(command, options_has(command->options, "registry|command-config") ||
                                     getenv("OTTLA_SCHEMA_REGISTRY_URL") != NULL)) {
         return 1;
@@ -258,7 +258,13 @@ static int perform(struct command *command, int min_words, int max_words,
     struct action action = {command, people_registry(command),
                             words.count > 0 ? words.items[0] : NULL,
                             words.count > 1 ? words.items[1] : NULL};
-    props_warn_unused(command->arena, &command->props);
+    if (!people_registry_is_a_guess(command)) {
+        props_warn_unused(command->arena, &command->props);
+    } else if (command_start_client(command, "ottla")) {
+        people_check_registry(command, &action.registry);
+    } else {
+        return 1;
+    }
     task_init(&task);
     int code = task_try(&task, run, &action)
                    ? action.code

@@ -2,6 +2,7 @@
 #include "cli/shortcuts/people.h"
 
 #include <assert.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,9 +11,9 @@
 #include "client/admin/steering/clients.h"
 #include "client/admin/steering/topic_use.h"
 #include "client/admin/topics.h"
-#include "client/admin/partition_counts.h"
+#include "client/admin/health.h"
 #include "cli/shortcuts/balance.h"
-#include "cli/shortcuts/position.h"
+#include "cli/shortcuts/position_offsets.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/usage/topic_usage.h"
 #include "client/util/units.h"
@@ -35,18 +36,33 @@ static const struct option_spec options[] = {
     {0},
 };
 
+/* Keeps those that match one of the patterns, if there are any. */
+static void select_topics(struct strings patterns, struct topic_infos *topics)
+{
+    int32_t count = 0;
+    EACH(topic, *topics) {
+        bool is_match = patterns.count == 0;
+        EACH(pattern, patterns) {
+            is_match = is_match || fnmatch(*pattern, topic->name, 0) == 0;
+        }
+        if (is_match) {
+            topics->items[count++] = *topic;
+        }
+    }
+    topics->count = count;
+}
+
 static int list(struct command *command)
 {
     struct topic_infos topics;
-    if (!people_expect_words(command, 0, 0, "topic")) {
-        return 2;
-    }
+    struct strings patterns = command->options->words;
     if (!people_connect(command)) {
         return 1;
     }
     if (!client_fetch_topics(command->client, NULL, command->arena, &topics)) {
         return people_error(command, "list the topics");
     }
+    select_topics(patterns, &topics);
     const int64_t *sizes = admin_topic_sizes(command->client, command->arena, topics);
     json_t *rows = json_array();
     EACH(topic, topics) {
@@ -62,7 +78,9 @@ static int list(struct command *command)
                             counts.under_replicated, "offline", counts.offline, "size_bytes",
                             json_of_number(sizes[topic - topics.items])));
     }
-    return report_print(command, rows, "No topics. Create one with: ottla topic create NAME");
+    return report_print(command, rows,
+                        patterns.count > 0 ? "No topic matches."
+                                           : "No topics. Create one with: ottla topic create NAME");
 }
 
 /* Checks the words and connects. Returns 0, or the exit code. */
@@ -308,13 +326,47 @@ static int alter(struct command *command)
     return report_names(command, "altered", given->words);
 }
 
+/* Compaction and transaction markers make the number of records smaller. */
+static const char *describe_count(const struct command *command, int64_t count)
+{
+    return text_format(command->arena, "up to %" PRId64 " record%s", count, count == 1 ? "" : "s");
+}
+
+/* A topic that cannot be counted may still be deleted. */
+static bool confirm_deletion(struct command *command, struct strings names)
+{
+    struct arena *arena = command->arena;
+    struct strings parts = {0};
+    for (int32_t i = 0; i < names.count && people_asks(command); i++) {
+        struct topic_infos topics;
+        struct partition_offsets ends;
+        struct partition_counts counts = {0};
+        int64_t count = 0;
+        bool is_known = admin_describe_topics(command->client, arena,
+                                              (struct strings){&names.items[i], 1}, &topics) &&
+                        topics.count == 1;
+        if (is_known) {
+            struct topic_partitions partitions = admin_partitions_of(arena, topics);
+            admin_sort_unique(&partitions);
+            partition_counts_add(&counts, topics.items);
+            is_known =
+                counts.offline == 0 &&
+                position_offsets(command, partitions, (struct position){POSITION_LAST}, &ends) &&
+                position_count_before(command, ends, &count);
+        }
+        strings_add(arena, &parts,
+                    text_format(arena, "%s (%s)", names.items[i],
+                                is_known ? describe_count(command, count) : "size unknown"));
+    }
+    return people_confirm(command, text_format(arena, "Delete %s with all records?",
+                                               strings_join(arena, parts, ", ")));
+}
+
 static int delete_topics(struct command *command)
 {
     struct strings names = command->options->words;
     int code = begin(command, -1);
-    if (code != 0 ||
-        !people_confirm(command, text_format(command->arena, "Delete %s with all records?",
-                                             strings_join(command->arena, names, ", ")))) {
+    if (code != 0 || !confirm_deletion(command, names)) {
         return code != 0 ? code : 1;
     }
     struct strings deleted = {0};
@@ -331,25 +383,24 @@ static int delete_topics(struct command *command)
     return code;
 }
 
-/* The new log start offsets. The ends are read first, so that a record that arrives later stays. */
-static bool plan_truncation(struct command *command, struct topic_partitions led,
-                            struct position before, struct partition_offsets *offsets)
+static bool confirm_truncation(struct command *command, struct topic_partitions led,
+                               struct partition_offsets starts)
 {
-    struct client *client = command->client;
-    struct partition_offsets found = {0};
-    if (!admin_list_offsets(client, command->arena, led, ADMIN_LATEST, offsets) ||
-        !admin_check_offsets(client, *offsets) ||
-        (before.kind != POSITION_OFFSET && before.kind != POSITION_LAST &&
-         (!admin_list_offsets(client, command->arena, led, position_timestamp(before), &found) ||
-          !admin_check_offsets(client, found)))) {
-        return false;
+    struct partition_offsets ends;
+    int64_t count;
+    int64_t all;
+    if (!people_asks(command)) {
+        return true;
     }
-    EACH(end, *offsets) {
-        const struct partition_offset *at = ADMIN_FIND(found, end->key);
-        int64_t wanted = before.kind == POSITION_OFFSET ? before.value : at ? at->offset : -1;
-        end->offset = wanted >= 0 && wanted < end->offset ? wanted : end->offset;
+    if (!position_count_before(command, starts, &count) ||
+        !position_offsets(command, led, (struct position){POSITION_LAST}, &ends) ||
+        !position_count_before(command, ends, &all)) {
+        return people_error(command, "count the records") == 0;
     }
-    return true;
+    return people_confirm(
+        command, text_format(command->arena, "Delete %s of %s, and keep %s?",
+                             describe_count(command, count), command->options->words.items[0],
+                             all > count ? describe_count(command, all - count) : "none"));
 }
 
 static int truncate_topic(struct command *command)
@@ -368,15 +419,14 @@ static int truncate_topic(struct command *command)
     if (led.count < topic->partitions.count) {
         return command_error("Cannot truncate topic %s: a partition has no leader.", topic->name);
     }
-    if (!admin_check_unprotected(command->client, command->arena, topic->name)) {
+    if (!admin_check_unprotected(command->client, command->arena, topic->name) ||
+        !position_offsets(command, led, before, &offsets)) {
         return people_error(command, "truncate topic %s", topic->name);
     }
-    if (!people_confirm(command, text_format(command->arena, "Delete the records of %s before %s?",
-                                             topic->name, text != NULL ? text : "its end"))) {
+    if (!confirm_truncation(command, led, offsets)) {
         return 1;
     }
-    if (!plan_truncation(command, led, before, &offsets) ||
-        !admin_delete_records(command->client, command->arena, offsets) ||
+    if (!admin_delete_records(command->client, command->arena, offsets) ||
         !admin_check_offsets(command->client, offsets)) {
         return people_error(command, "truncate topic %s", topic->name);
     }
@@ -391,7 +441,7 @@ static int truncate_topic(struct command *command)
 int people_topic_main(int count, char **words)
 {
     static const struct subcommand subcommands[] = {
-        {"list", "List the topics with their sizes.", list},
+        {"list", "List the topics, or those that match a pattern such as 'shop.*'.", list},
         {"describe", "Show a topic's partitions, offsets, settings and producers.", describe},
         {"create", "Create topics.", create},
         {"alter", "Change a topic's partition count, replication factor or settings.", alter},
