@@ -392,11 +392,6 @@ void sim_disk_set_reads_failing(bool failing)
     sim_disk->reads_fail = failing;
 }
 
-bool sim_disk_fails_only_reads(void)
-{
-    return sim_disk->reads_fail && !sim_disk->failing;
-}
-
 void sim_disk_spoil(const char *path, uint64_t from, uint64_t to)
 {
     sim_disk->bad_inode = path == NULL ? NULL : sim_tree_find(&sim_disk->seen, path);

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/status.h"
+#include "tests/sim/sim_file.h"
 #include "tests/sim/sim_image.h"
 
 struct sim_name {
@@ -64,6 +65,7 @@ struct sim_disk {
     bool read_only;
     bool failing;
     bool reads_fail;
+    struct sim_lookup_fault lookups;
     const struct sim_inode *bad_inode; /* reads of it that touch [bad_from, bad_to) fail */
     uint64_t bad_from;
     uint64_t bad_to;

@@ -44,6 +44,18 @@ static bool call_fails(void)
     return ++sim_disk->calls == sim_disk->failing_call;
 }
 
+struct sim_lookup_fault sim_disk_fail_lookups(struct sim_lookup_fault fault)
+{
+    const struct sim_lookup_fault previous = sim_disk->lookups;
+    sim_disk->lookups = fault;
+    return previous;
+}
+
+static bool lookup_fails(void)
+{
+    return sim_disk->lookups.status != STATUS_OK && sim_disk_random(sim_disk->lookups.one_in) == 0;
+}
+
 static struct sim_inode *new_inode(const char *path, bool is_directory)
 {
     struct sim_inode *inode = memory_new_zero(1, sizeof *inode);
@@ -58,6 +70,9 @@ enum status file_open(const char *path, unsigned flags, struct file **file)
     *file = NULL;
     if (call_fails() || sim_disk->crashed) {
         return STATUS_IO;
+    }
+    if (lookup_fails()) {
+        return sim_disk->lookups.status;
     }
     struct sim_inode *inode = sim_tree_find(&sim_disk->seen, path);
     if (inode == NULL && (flags & FILE_CREATE) == 0) {
@@ -305,11 +320,29 @@ enum status file_size(struct file *file, uint64_t *size_bytes)
     return call_fails() || is_dead(file) ? STATUS_IO : STATUS_OK;
 }
 
-/* The simulated disk keeps no times: every file was written just now. */
-enum status file_modified_ms(struct file *file, int64_t *time_ms)
+/* The simulated disk keeps no times: every file was written just now, and its version is a hash. */
+enum status file_stat(const char *path, struct file_facts *facts)
 {
-    *time_ms = clock_wall_ms();
-    return call_fails() || is_dead(file) ? STATUS_IO : STATUS_OK;
+    struct file *file;
+    enum status status = file_open(path, FILE_READ, &file);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    *facts = (struct file_facts){.modified_ms = clock_wall_ms()};
+    status = file_size(file, &facts->size_bytes);
+    for (uint64_t at = 0; status == STATUS_OK && at < facts->size_bytes;) {
+        uint64_t words[64] = {0};
+        uint64_t left = facts->size_bytes - at;
+        size_t length = left < sizeof words ? left : sizeof words;
+        sim_image_get(&file->inode->seen, at, (uint8_t *)words, length);
+        for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+            facts->version = (facts->version ^ words[i]) * 1099511628211U;
+            facts->version ^= facts->version >> 29;
+        }
+        at += length;
+    }
+    file_unref(file);
+    return status;
 }
 
 enum status file_truncate(struct file *file, uint64_t size_bytes)
@@ -340,7 +373,8 @@ enum status file_device(struct file *file, uint64_t *device)
 
 enum status file_exists(const char *path, bool *exists)
 {
-    bool fails = call_fails() || sim_disk->crashed || sim_disk->reads_fail;
+    bool fails = call_fails() || sim_disk->crashed || sim_disk->reads_fail ||
+                 (sim_disk->lookups.status == STATUS_IO && lookup_fails());
     *exists = !fails && sim_tree_find(&sim_disk->seen, path) != NULL;
     return fails ? STATUS_IO : STATUS_OK;
 }
@@ -370,6 +404,9 @@ enum status file_list(const char *path,
     struct sim_inode *inode = sim_tree_find(&sim_disk->seen, path);
     if (call_fails() || sim_disk->crashed || sim_disk->reads_fail) {
         return STATUS_IO;
+    }
+    if (lookup_fails()) {
+        return sim_disk->lookups.status;
     }
     if (inode == NULL || !inode->is_directory) {
         return STATUS_NOT_FOUND;

@@ -50,7 +50,15 @@ void sim_disk_set_failing(bool failing);
 /* From now on every read, listing and file_exists fails with STATUS_IO, until this is taken
  * back. */
 void sim_disk_set_reads_failing(bool failing);
-bool sim_disk_fails_only_reads(void);
+
+struct sim_lookup_fault {
+    enum status status; /* STATUS_IO or STATUS_NO_FILES; STATUS_OK: none */
+    unsigned one_in;
+};
+
+/* From now on one in so many opens, listings and calls of file_exists fails. The last needs no
+ * descriptor. Returns the previous fault. */
+struct sim_lookup_fault sim_disk_fail_lookups(struct sim_lookup_fault fault);
 
 /* From now on reads of this file that touch the bytes from `from` up to `to` fail with STATUS_IO,
  * whatever it is called by then, and those of the file before do not any more. Null: none. */

@@ -17,10 +17,17 @@ enum { CREATE_VERSION = 5, DELETE_VERSION = 5, TIMEOUT_MS = 2000, TOPICS = 6, PA
 enum { HURRIED_PACE_MS = 10 };
 
 static uint64_t hurry_until_ns;
+static bool wants_growth;
 
 void admin_hurry(uint64_t for_ms)
 {
     hurry_until_ns = world.now_ns + for_ms * MS_NS;
+    wants_growth = false;
+}
+
+void admin_grow(void)
+{
+    wants_growth = true;
 }
 
 static void later(struct client *client, uint64_t most_ms)
@@ -143,6 +150,13 @@ void admin_next(struct client *client)
 {
     assert(client->kind == CLIENT_ADMIN);
     if (client->done) {
+        return;
+    }
+    bool grows = wants_growth && client->topic >= 0;
+    if (grows) {
+        wants_growth = false;
+    }
+    if (grows && mover_grow(client)) {
         return;
     }
     if (client->deletes) {

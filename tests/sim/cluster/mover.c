@@ -17,7 +17,7 @@
 
 enum {
     ALTER_VERSION = 1, LIST_VERSION = 0, ELECT_VERSION = 2, GROW_VERSION = 3,
-    TIMEOUT_MS = 2000, PACE_MS = 1500, AGAIN_MS = 600, PARTITIONS_MOST = 7,
+    TIMEOUT_MS = 2000, PACE_MS = 1500, AGAIN_MS = 600, PARTITIONS_MOST = 12,
     DOUBT_MS = 15000             /* so long may a try that nobody answered still take effect */
 };
 
@@ -180,12 +180,15 @@ static void grown(void *owner, const void *message)
     end_turn(client, &error, "CreatePartitions");
 }
 
-static void grow(struct client *client)
+bool mover_grow(struct client *client)
 {
+    if (MODEL_PARTITIONS + cluster.added_partitions == PARTITIONS_MOST) {
+        return false;
+    }
     struct create_partitions_request_create_partitions_topic topic =
         create_partitions_request_create_partitions_topic_default;
     topic.name = VIEW_LITERAL(WORK_TOPIC);
-    topic.count = ++client->mover.partition_count;
+    topic.count = MODEL_PARTITIONS + ++cluster.added_partitions;
     topic.assignments_count = -1;
     struct create_partitions_request request = create_partitions_request_default;
     request.topics = &topic;
@@ -194,6 +197,7 @@ static void grow(struct client *client)
     world_say("%d partitions are asked for", topic.count);
     caller_ask(&client->caller, client_any_node(), API_CREATE_PARTITIONS, GROW_VERSION, &request,
                grown);
+    return true;
 }
 
 /* ---- The end ------------------------------------------------------------------------------- */
@@ -272,7 +276,7 @@ void mover_next(struct client *client)
     }
     if (client->mover.repeats) {
         client->mover.repeats = false;
-        alter(client, false);
+        alter(client, world_chance(2));
         return;
     }
     client->partition = (int)world_random(MODEL_PARTITIONS);
@@ -284,11 +288,9 @@ void mover_next(struct client *client)
         elect(client);
         break;
     case 3:
-        if (client->mover.partition_count < PARTITIONS_MOST) {
-            grow(client);
-            break;
+        if (!mover_grow(client)) {
+            alter(client, false);
         }
-        alter(client, false);
         break;
     default:
         alter(client, false);

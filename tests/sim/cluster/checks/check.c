@@ -28,6 +28,7 @@
 #include "tests/sim/cluster/checks/check_records.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
+#include "tests/sim/cluster/checks/check_removals.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/voters.h"
@@ -102,6 +103,7 @@ int64_t check_committed_end(int partition)
 void check_end(void)
 {
     check_members_forget();
+    check_removals_forget();
     check_blocks_forget();
     check_strays_forget();
     check_steps_forget();
@@ -141,7 +143,7 @@ bool check_may_have(int32_t id, uint64_t group, uint64_t index)
 {
     const struct sim_node *node = node_find(id);
     const struct group *here = node == NULL ? NULL : group_on(node, group);
-    return here == NULL || here->storage != STATUS_OK || here->recovery.loss != NULL ||
+    return here == NULL || !group_is_online(here) || here->recovery.loss != NULL ||
            node->lost_disk || raft_may_lack_tail(here->raft) ||
            raft_durable_index(here->raft) >= index;
 }
@@ -523,7 +525,7 @@ static void check_group(struct roll_call *call, const struct group *group,
 {
     int32_t leader = raft_leader(group->raft);
     const struct sim_node *leading = node_find(leader);
-    if (group->storage != STATUS_OK) {
+    if (!group_is_online(group)) {
         miss(call, group, node, "its storage is offline");
         return;
     }
@@ -632,7 +634,7 @@ static void check_directory(void *context, const struct log_dir_partition *found
         dir_table_get(node->broker->dir_table, topic_image_group(topic, found->partition)->id,
                       &entry);
     }
-    if (!is_wanted || entry.dir != inventory->dir) {
+    if ((!is_wanted || entry.dir != inventory->dir) && node->strays_life != node->life) {
         inventory->call->whole = false;
         world_say("node %d still has a directory of %s-%d", node->id, found->topic,
                   found->partition);

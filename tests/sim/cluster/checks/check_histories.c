@@ -1,12 +1,16 @@
 /* Without a rollback, each log has one history, and no node may conclude otherwise. */
+#include <string.h>
+
 #include "broker/peer/histories.h"
 #include "broker/peer/liveness.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/corruption/bit_flips.h"
+#include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
+#include "tests/sim/sim_disk.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
 struct history_claim __real_histories_own_claim(struct histories *histories);
@@ -24,15 +28,28 @@ struct history_claim __wrap_histories_own_claim(struct histories *histories)
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
+/* A directory that returns during the rebuild of a replica keeps its old copy as a stray one. */
+static bool has_diverged_copy(const struct sim_node *node)
+{
+    if (data_dirs_diverged_copies(node->broker->dirs, node->broker->dir_count) == 0) {
+        return false;
+    }
+    bool has_copy = !dirs_are_several();
+    for (size_t i = 0; i < node->disk->seen.count && !has_copy; i++) {
+        const char *path = node->disk->seen.names[i].path;
+        has_copy = strstr(path, "/diverged/") != NULL && strstr(path, "/diverged/stray.") == NULL;
+    }
+    return has_copy;
+}
+
 void check_histories(const struct sim_node *node)
 {
     bit_flips_check(node);
     if (rollback_has_happened) {
         return;
     }
-    world_require(scenario.logs_may_differ ||
-                      (atomic_load(&node->broker->diverged_groups) == 0 &&
-                       data_dirs_diverged_copies(node->broker->dirs, node->broker->dir_count) == 0),
+    world_require(scenario.logs_may_differ || (atomic_load(&node->broker->diverged_groups) == 0 &&
+                                               !has_diverged_copy(node)),
                   "node %d takes one of its replicas for diverged", node->id);
     for (int i = 0; i < cluster.count; i++) {
         const struct sim_node *other = &cluster.nodes[i];

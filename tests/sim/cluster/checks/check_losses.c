@@ -8,6 +8,7 @@
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/startup.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/checks/check_removals.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -163,6 +164,7 @@ void __wrap_group_move_note(struct group *group);
 void __wrap_group_move_note(struct group *group)
 {
     __real_group_move_note(group);
+    check_removals_assigned(group);
     struct known_move *known = known_move_of(node_current(), group->id);
     if (group->move.id != 0) {
         known->order = order_of(group);

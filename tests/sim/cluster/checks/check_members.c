@@ -10,6 +10,7 @@
 #include "broker/replica/core/group.h"
 #include "broker/replica/core/group_members.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/checks/check_removals.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -90,11 +91,12 @@ void __wrap_group_members_apply(struct group *group, const struct raft_entry *en
     __real_group_members_apply(group, entry);
     assert(group->members.index == entry->index);
     note(group->id, entry->index, checksum(group));
+    check_removals_applied(group, entry->term);
 }
 
 void check_members(const struct group *group)
 {
-    if (group->storage != STATUS_OK) {
+    if (!group_is_online(group)) {
         return; /* it could not read what it knew, and takes no part */
     }
     const struct change *change = change_at(history_of(group->id), group->applied_index);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "broker/replica/core/shard_replicas.h"
+#include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -20,13 +21,16 @@ void __wrap_install_take(struct group *group, struct install_order *order)
 }
 
 void __real_group_loss_begin(struct group *group, const struct group_start *start,
-                             const struct journal_boot *boot, bool checkpoint_is_lost);
+                             const struct checkpoint *checkpoint, const struct journal_boot *boot,
+                             bool checkpoint_is_lost);
 void __wrap_group_loss_begin(struct group *group, const struct group_start *start,
-                             const struct journal_boot *boot, bool checkpoint_is_lost);
+                             const struct checkpoint *checkpoint, const struct journal_boot *boot,
+                             bool checkpoint_is_lost);
 
 /* Group ids only rise, so a group below one that an earlier process opened is not new. */
 void __wrap_group_loss_begin(struct group *group, const struct group_start *start,
-                             const struct journal_boot *boot, bool checkpoint_is_lost)
+                             const struct checkpoint *checkpoint, const struct journal_boot *boot,
+                             bool checkpoint_is_lost)
 {
     struct sim_node *node = node_current();
     if (node->opened.life != node->life) {
@@ -39,6 +43,7 @@ void __wrap_group_loss_begin(struct group *group, const struct group_start *star
     if (group->id > node->opened.max_id) {
         node->opened.max_id = group->id;
     }
-    __real_group_loss_begin(group, start, boot, checkpoint_is_lost);
+    journals_check_open(group);
+    __real_group_loss_begin(group, start, checkpoint, boot, checkpoint_is_lost);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */

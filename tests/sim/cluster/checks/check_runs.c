@@ -31,7 +31,7 @@ enum raft_result __wrap_group_step(struct group *group, const struct raft_event 
 enum raft_result __wrap_group_step(struct group *group, const struct raft_event *event)
 {
     enum raft_result result = __real_group_step(group, event);
-    if (event->kind != RAFT_EVENT_PERSISTED || group->closed || group->placing.runs == 0) {
+    if (event->kind != RAFT_EVENT_PERSISTED || group_is_closed(group) || group->placing.runs == 0) {
         return result;
     }
     for (int32_t i = 0; i < group->partition_count; i++) {
@@ -46,14 +46,17 @@ enum raft_result __wrap_group_step(struct group *group, const struct raft_event 
     return result;
 }
 
-enum status __real_placed_boot_restore(struct group *group, const struct journal_boot *boot);
-enum status __wrap_placed_boot_restore(struct group *group, const struct journal_boot *boot);
+enum status __real_placed_boot_restore(struct group *group, const struct journal_boot *boot,
+                                       bool has_logs);
+enum status __wrap_placed_boot_restore(struct group *group, const struct journal_boot *boot,
+                                       bool has_logs);
 
 /* A crash can tear a run, but only one that was never acknowledged. */
-enum status __wrap_placed_boot_restore(struct group *group, const struct journal_boot *boot)
+enum status __wrap_placed_boot_restore(struct group *group, const struct journal_boot *boot,
+                                       bool has_logs)
 {
     const struct sim_node *node = node_current();
-    enum status status = __real_placed_boot_restore(group, boot);
+    enum status status = __real_placed_boot_restore(group, boot, has_logs);
     world_require(status != STATUS_CORRUPT || node->has_had_flips || node->lost_disk,
                   "group %" PRIu64 ": node %d finds a corrupt run on a sound disk", group->id,
                   node->id);

@@ -28,6 +28,7 @@
 #include "storage/producer_state.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/delay/delay_model.h"
+#include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -325,14 +326,17 @@ static void check_copies(const struct append *append)
         voters += votes ? 1 : 0;
         copies += votes && check_may_have(members[i].id, group->id, index) ? 1 : 0;
     }
-    world_require(copies >= append->least_in_sync || copies == voters,
+    /* A pair has asked for both of its copies, although it has got a third voter since. */
+    bool is_of_pair = replication_factor == 2 && index < raft_members_index(group->raft);
+    world_require(copies >= append->least_in_sync || copies == voters ||
+                      (is_of_pair && copies == 2),
                   "partition %d: offset %" PRId64 " is acknowledged with %d copies, not %d",
                   append->partition->number, append->base_offset, copies, append->least_in_sync);
 }
 
 static void (*tell_producer)(struct append *append); /* the same for each */
 
-static void answered(struct append *append)
+static void append_answered(struct append *append)
 {
     if (append->outcome.state == APPEND_COMMITTED && append->least_in_sync > 1) {
         check_copies(append);
@@ -345,10 +349,10 @@ void __wrap_partition_append(struct partition *partition, struct append *append)
 
 void __wrap_partition_append(struct partition *partition, struct append *append)
 {
-    assert(append->done != answered || append->is_admitted); /* it had to wait, and is back */
+    assert(append->done != append_answered || append->is_admitted); /* it had to wait */
     if (append->is_client && !append->is_imported && !append->is_admitted) {
         tell_producer = append->done;
-        append->done = answered;
+        append->done = append_answered;
     }
     __real_partition_append(partition, append);
 }

@@ -9,6 +9,7 @@
 #include "storage/journal/journal.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/checks/check_removals.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -74,6 +75,9 @@ static void check_discard(const char *topic, int32_t partition)
         world_require(partition_group_has(group, node->id) || is_forgotten(node, group->id),
                       "node %d removes %s-%d, which moved away, before its journal has forgotten "
                       "group %" PRIu64, node->id, topic, (int)partition, group->id);
+        if (!partition_group_has(group, node->id)) {
+            check_removals_deleted(group->id);
+        }
     }
 }
 
