@@ -148,8 +148,7 @@ static void add(enum client_kind kind, int number)
     struct client *client = &clients[count];
     *client = (struct client){.kind = kind, .number = number, .node = 1, .producer_id = -1,
                               .committed = -1, .sent = -1, .topic = -1, .last_offset = -1,
-                              .careful = world_chance(2),
-                              .mover = {.partition_count = MODEL_PARTITIONS}};
+                              .careful = world_chance(2)};
     client->partition = number % MODEL_PARTITIONS;
     caller_start(&client->caller, CLIENT_PLACE + count, client);
     count++;

@@ -73,7 +73,6 @@ struct mover {
     int32_t asked[REPLICAS_MOST]; /* in the move under way */
     bool cancels;                /* the one under way */
     bool repeats;                /* another one comes soon, perhaps just when this one ends */
-    int partition_count;         /* that were asked for */
 };
 
 struct client {
@@ -165,6 +164,12 @@ void admin_next(struct client *client);
 
 /* For so long, admin clients barely pause between their requests. */
 void admin_hurry(uint64_t for_ms);
+
+/* The next admin client to act adds a partition to the work topic. */
+void admin_grow(void);
+
+/* Asks for that, as the client's turn. False if the topic has enough partitions. */
+bool mover_grow(struct client *client);
 void witness_next(struct client *client);
 void member_next(struct client *client);
 void mover_next(struct client *client);

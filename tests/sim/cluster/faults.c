@@ -9,6 +9,7 @@
 #include "broker/replica/core/group.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "storage/log_dir.h"
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/dirs.h"
@@ -23,7 +24,7 @@ enum fault_kind {
     FAULT_KILL, FAULT_POWER, FAULT_PAUSE, FAULT_CUT, FAULT_ONE_WAY, FAULT_ISOLATE, FAULT_SLOW_WAY,
     FAULT_SLOW_DISK, FAULT_STALL, FAULT_CLOCK, FAULT_ALL_POWER, FAULT_LOSE_DISK, FAULT_TORN,
     FAULT_HALVES, FAULT_FULL_DISK, FAULT_BAD_DISK, FAULT_WITNESS, FAULT_ROT, FAULT_RETURN,
-    FAULT_UNREAD, FAULT_ALL_STOP,
+    FAULT_UNREAD, FAULT_ALL_STOP, FAULT_CONTROLLERS, FAULT_LOOKUPS,
     FAULT_KINDS
 };
 
@@ -246,6 +247,25 @@ static void break_reads(struct sim_node *node)
     }
 }
 
+/* A running replica opens a log when its partition group grows, so that is asked for too. */
+static void break_lookups(struct sim_node *node)
+{
+    const struct sim_lookup_fault fault = {world_chance(2) ? STATUS_IO : STATUS_NO_FILES,
+                                           world_chance(2) ? 1 : 2 + (unsigned)world_random(8)};
+    node->writers_fail_lookups = fault.status == STATUS_IO && world_chance(4);
+    node->bad_disk = true;
+    world_say("node %d: one in %u lookups fails with \"%s\", in its writers too: %d", node->id,
+              fault.one_in, status_text(fault.status), node->writers_fail_lookups);
+    sim_disk_use(node->disk);
+    sim_disk_fail_lookups(fault);
+    sim_disk_use(NULL);
+    admin_grow();
+    world_after(a_while_ns(2000), press_journal, node, 0);
+    if (!world_chance(8)) {
+        world_after(a_while_ns(6000), mend_disk, node, 0);
+    }
+}
+
 static void set_clock(struct sim_node *node)
 {
     node->wall_ahead_ms = (int64_t)world_random(3000000) - 1500000;
@@ -302,7 +322,7 @@ static void lose_disk(struct sim_node *node)
         return;
     }
     bool loses_all = node->broker->dirs[METADATA_DIR].link != NULL && world_chance(4);
-    if (loses_all || !journals_lose(node)) {
+    if (loses_all || !journals_lose(node, false)) {
         node_kill(node, false);
         node_lose_disk(node);
     }
@@ -346,8 +366,10 @@ static void lose_witness(void *context, uint64_t life)
     }
     world_say("node %d forgets what it did with node %d", forgetful->id, away->id);
     node_kill(away, !caching_is_enabled); /* cached writes must survive on one of the two */
-    node_kill(forgetful, true);
-    node_lose_disk(forgetful);
+    if (!journals_lose(forgetful, false)) {
+        node_kill(forgetful, true);
+        node_lose_disk(forgetful);
+    }
     node_pause(sleeper, false);
     world_after(a_while_ns(200), start_again, forgetful, 0);
     world_after(a_while_ns(6000), start_again, away, 0);
@@ -411,6 +433,17 @@ static void cut_off_leader(void)
         uint64_t for_ns = (1500 + world_random(1500)) * MS_NS;
         isolate(leader, for_ns);
         world_after(for_ns + (300 + world_random(1000)) * MS_NS, unseat, NULL, group);
+    }
+}
+
+/* A node that was cut off may return to a cluster that cannot update its metadata. */
+static void stop_controller(void *context, uint64_t tag)
+{
+    struct sim_node *controller = leader_of(METADATA_GROUP_ID);
+    (void)context;
+    (void)tag;
+    if (active && controller != NULL) {
+        kill_node(controller, world_chance(2));
     }
 }
 
@@ -493,6 +526,13 @@ static void one_fault(enum fault_kind kind)
         admin_hurry(ALL_STOP_AFTER_MS + ALL_STOP_TAKES_MS);
         world_after((uint64_t)ALL_STOP_AFTER_MS * MS_NS, stop_all, NULL, 0);
         break;
+    case FAULT_CONTROLLERS:
+        isolate(node, a_while_ns(3000));
+        world_after(a_while_ns(3000), stop_controller, NULL, 0);
+        break;
+    case FAULT_LOOKUPS:
+        break_lookups(node);
+        break;
     case FAULT_KINDS:
         break;
     }
@@ -523,7 +563,8 @@ void faults_start(void)
         [FAULT_STALL] = 3, [FAULT_CLOCK] = 2, [FAULT_ALL_POWER] = 1, [FAULT_LOSE_DISK] = 2,
         [FAULT_TORN] = 5, [FAULT_HALVES] = 4, [FAULT_FULL_DISK] = 3,
         [FAULT_BAD_DISK] = 3, [FAULT_WITNESS] = 2, [FAULT_ROT] = 3,
-        [FAULT_RETURN] = 4, [FAULT_UNREAD] = 3, [FAULT_ALL_STOP] = 2,
+        [FAULT_RETURN] = 4, [FAULT_UNREAD] = 3, [FAULT_ALL_STOP] = 2, [FAULT_CONTROLLERS] = 2,
+        [FAULT_LOOKUPS] = 8,
     };
     active = true;
     weight_sum = 0;
@@ -540,19 +581,38 @@ void faults_start(void)
     next_fault(NULL, 0);
 }
 
+typedef void partition_visitor(void *context, const struct log_dir_partition *partition);
+
 enum status __real_checkpoint_remove(const char *groups_directory, uint64_t group);
 enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t group);
+enum status __real_log_dir_each_partition(struct log_dir *dir, partition_visitor *each,
+                                          void *context);
+enum status __wrap_log_dir_each_partition(struct log_dir *dir, partition_visitor *each,
+                                          void *context);
 
-enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t group)
+/* Stray logs that a start cannot list or remove stay until the next start. */
+static enum status note_strays(enum status status)
 {
-    enum status status = __real_checkpoint_remove(groups_directory, group);
-    if (status != STATUS_OK && sim_disk_fails_only_reads()) {
-        node_current()->leftovers_life = node_current()->life;
+    struct sim_node *node = node_current();
+    const struct replicas *replicas =
+        node->broker != NULL ? node->broker->shards[0].replicas : NULL;
+    if (status != STATUS_OK && replicas != NULL && !replicas->has_image) {
+        node->strays_life = node->life;
     }
     return status;
 }
 
-/* The operator restarts a node that has warned of files which only its next start removes. */
+enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t group)
+{
+    return note_strays(__real_checkpoint_remove(groups_directory, group));
+}
+
+enum status __wrap_log_dir_each_partition(struct log_dir *dir, partition_visitor *each,
+                                          void *context)
+{
+    return note_strays(__real_log_dir_each_partition(dir, each, context));
+}
+
 void faults_stop(void)
 {
     dirs_disturb(false);
@@ -562,10 +622,8 @@ void faults_stop(void)
         struct sim_node *node = &cluster.nodes[i];
         node->disk_us = 300;
         node->disk_stall_ns = 0;
+        node->torn_starts = 0;
         node_mend_disk(node);
-        if (node->broker != NULL && node->leftovers_life == node->life) {
-            node_kill(node, false);
-        }
         if (node->broker == NULL) {
             node_start(node);
         } else if (node->is_paused) {

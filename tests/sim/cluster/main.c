@@ -4,6 +4,8 @@
  *   sim_cluster [--jobs N] [--tiers] [--balance] [--pairs] [--caching] [--plant BUG]
  *               [SEED [COUNT [tell]]]
  *   sim_cluster --links [SEED [COUNT [tell]]]     only the scenario of links/broken_link.h
+ *   sim_cluster --lost-tails [SEED [COUNT [tell]]]  only that of rollback/lost_tails.h
+ *   sim_cluster --moves [SEED [COUNT [tell]]]     only that of reassignment/stale_leader.h
  *   sim_cluster --nodes N [SEED [COUNT [tell]]]   only that of size/large_cluster.h
  *   sim_cluster --list
  *
@@ -42,10 +44,12 @@
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/links/broken_link.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/reassignment/stale_leader.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/retention/waiting_topic.h"
 #include "tests/sim/cluster/rollback/lost_controllers.h"
 #include "tests/sim/cluster/rollback/lost_majority.h"
+#include "tests/sim/cluster/rollback/lost_tails.h"
 #include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/size/large_cluster.h"
 #include "tests/sim/cluster/transactions/ledger.h"
@@ -256,7 +260,9 @@ struct features {
 };
 
 static struct features forced;
+static bool has_only_lost_tails;
 static bool has_only_links;
+static bool has_only_moves;
 static int large_node_count; /* 0 without --nodes */
 
 /* The draws are independent, so all combinations occur. They use a random sequence of their own, so
@@ -293,6 +299,7 @@ static struct outcome run(uint64_t seed, bool tell)
     bool changes_voters = world_chance(2);
     bool has_one_voter = !changes_voters && world_chance(4);
     cluster_start(nodes, changes_voters, has_one_voter, seed);
+    cluster.shares_groups = !world_chance(4);
     cluster.joins_itself = changes_voters && world_chance(4);
     for (int i = 0; i < nodes; i++) {
         node_start(&cluster.nodes[i]);
@@ -403,6 +410,16 @@ static int take_options(int count, char **arguments)
             taken++;
             continue;
         }
+        if (strcmp(option, "--lost-tails") == 0) {
+            has_only_lost_tails = true;
+            taken++;
+            continue;
+        }
+        if (strcmp(option, "--moves") == 0) {
+            has_only_moves = true;
+            taken++;
+            continue;
+        }
         if (strcmp(option, "--caching") == 0) {
             forced.has_caching = true;
             taken++;
@@ -459,6 +476,17 @@ static void run_one(uint64_t number, struct tally *tally)
         tally->virtual_ns += world.now_ns;
         return;
     }
+    if (has_only_moves) {
+        stale_leader_run(seed, true, tells);
+        tally->virtual_ns += world.now_ns;
+        return;
+    }
+    if (has_only_lost_tails || (seed % 3 == 1 && !has_only_links)) {
+        lost_tails_run(seed, tells);
+    }
+    if (has_only_lost_tails) {
+        return;
+    }
     broken_link_run(seed, tells);
     if (has_only_links) {
         return;
@@ -467,6 +495,7 @@ static void run_one(uint64_t number, struct tally *tally)
     rollback_run(seed, tells);
     lost_majority_run(seed, tells);
     lost_controllers_run(seed, tells);
+    stale_leader_run(seed, false, tells);
     if (forced.has_caching || seed % 7 == 1) {
         power_cut_run(seed, tells);
     }

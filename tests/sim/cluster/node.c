@@ -24,6 +24,7 @@
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/dirs.h"
+#include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/loop.h"
 #include "tests/sim/cluster/settings.h"
 #include "tests/sim/cluster/world.h"
@@ -178,6 +179,16 @@ static uint64_t disk_wait_ns(const struct sim_node *node)
     return wait_ns + stall_ns;
 }
 
+/* The real log writer waits for a descriptor, so a shortage fails only what the shards open. */
+static struct sim_lookup_fault spare_writers(const struct sim_node *node)
+{
+    const struct sim_lookup_fault fault = sim_disk_fail_lookups((struct sim_lookup_fault){0});
+    if (node->writers_fail_lookups) {
+        sim_disk_fail_lookups(fault);
+    }
+    return fault;
+}
+
 static void journal_turn(void *context, uint64_t life)
 {
     struct sim_node *node = context;
@@ -192,12 +203,14 @@ static void journal_turn(void *context, uint64_t life)
     enter(node);
     node->journal_has_work = false;
     node->journal_turns++;
+    const struct sim_lookup_fault fault = spare_writers(node);
     bool any = false;
     for (int i = 0; i < node->broker->dir_count; i++) {
         struct journal *journal = node->broker->dirs[i].journal;
         any |= journal != NULL && !dirs_is_hung(node, i) &&
                journal_run_once(journal, world.now_ns / MS_NS);
     }
+    sim_disk_fail_lookups(fault);
     leave();
     if (any) {
         node->journal_has_work = true;
@@ -219,11 +232,13 @@ static void writer_turn(void *context, uint64_t life)
     }
     enter(node);
     node->writer_has_work = false;
+    const struct sim_lookup_fault fault = spare_writers(node);
     bool any = false;
     for (int i = 0; i < node->broker->dir_count; i++) {
         any |= !dirs_is_hung(node, i) &&
                log_writer_run_once(node->broker->dirs[i].writer, clock_wall_ms());
     }
+    sim_disk_fail_lookups(fault);
     leave();
     if (any) {
         node->writer_has_work = true;
@@ -413,14 +428,15 @@ static void supervisor_starts(void *context, uint64_t life)
 }
 
 /* It could not start on its disk: the process ends, and its supervisor tries again. */
-static void start_failed(struct sim_node *node, enum status status)
+static void start_failed(struct sim_node *node, enum status status, bool is_torn)
 {
     world_say("node %d does not start: %s", node->id, status_text(status));
     bool found_nobody = cluster.changes_voters && status == STATUS_CLOSED;
-    world_require(found_nobody ||
-                      (node->bad_disk && (status == STATUS_IO || status == STATUS_NO_SPACE)),
+    bool is_injected =
+        status == STATUS_IO || status == STATUS_NO_SPACE || status == STATUS_NO_FILES;
+    world_require(found_nobody || is_torn || (node->bad_disk && is_injected),
                   "node %d does not start: %s", node->id, status_text(status));
-    end_process(node, false, false);
+    end_process(node, false, is_torn && world_chance(2));
     world_after((uint64_t)SUPERVISOR_MS * MS_NS, supervisor_starts, node, node->life);
 }
 
@@ -442,14 +458,16 @@ void node_start(struct sim_node *node)
     node->is_running = true;
     settings_make(node);
     node->broker = broker_new(node->config, false);
+    journals_tear_start(node);
     enum status status = broker_open(node->broker);
+    bool is_torn = sim_disk_crashed();
     if (status == STATUS_OK && node->admitted_bytes > 0) {
         node->broker->admission->usual_bytes = node->admitted_bytes;
     }
     node->is_running = false;
     leave();
     if (status != STATUS_OK) {
-        start_failed(node, status);
+        start_failed(node, status, is_torn);
         return;
     }
     /* The clients are too few for a real backlog, so in half of the runs a small one is a load. */
@@ -563,6 +581,7 @@ void node_mend_disk(struct sim_node *node)
     enter(node);
     node->bad_disk = false;
     sim_disk_set_reads_failing(false);
+    sim_disk_fail_lookups((struct sim_lookup_fault){0});
     sim_disk_spoil(NULL, 0, 0);
     sim_disk_set_failing(false);
     sim_disk_set_capacity(0);

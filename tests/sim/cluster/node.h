@@ -34,13 +34,16 @@ struct sim_node {
     unsigned controller_port;
     unsigned journal_choice;     /* journals.h */
     char lost_journals[80];      /* their ids */
+    struct uuid lost_dirs[3];    /* by index: whose journal is lost, until its mark is removed */
+    unsigned torn_starts;        /* so many of its next starts lose their power */
     struct broker *broker;       /* null: it is down */
     unsigned life;               /* counts starts and ends */
     uint64_t start_ns;           /* of the process */
     bool is_paused;
     bool is_off;                 /* the whole machine */
     uint64_t journal_turns;
-    unsigned leftovers_life;     /* the last one in which a read error ended a removal */
+    unsigned strays_life;        /* the last one whose start could not list or remove its strays */
+    bool writers_fail_lookups;   /* the journal and the log writer too, not only the shards */
     unsigned snapshot_life;      /* the last one whose registration caused a snapshot */
     struct {
         unsigned life;
@@ -84,6 +87,8 @@ struct cluster {
     bool changes_voters;         /* on metadata: at the beginning the first node votes alone */
     bool has_one_voter;          /* and never another one: the others are brokers around it */
     bool joins_itself;           /* who does not vote asks for it (controller.quorum.auto.join) */
+    bool shares_groups;          /* partitions that are added join existing partition groups */
+    int added_partitions;        /* that were asked for, in the work topic */
     int64_t first_batch_ms;      /* of the metadata log; 0 until it is committed */
 };
 

@@ -23,7 +23,7 @@
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
 
-enum { LINE = 200, OWN = 15, ADMITTED_MOST = 2000 };
+enum { LINE = 200, OWN = 16, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=4",
@@ -126,6 +126,8 @@ void settings_make(struct sim_node *node)
     snprintf(own[12], LINE, "offsets.topic.replication.factor=%d", replication_factor);
     snprintf(own[13], LINE, "transaction.state.log.replication.factor=%d", replication_factor);
     snprintf(own[14], LINE, "ottla.write.caching=%s", caching_is_enabled ? "true" : "false");
+    snprintf(own[15], LINE, "ottla.topic.partition.groups=%d",
+             cluster.shares_groups ? MODEL_PARTITIONS : 64);
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }

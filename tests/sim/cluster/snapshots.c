@@ -1,5 +1,6 @@
 /* In one seed of eight, the active controller takes a metadata snapshot as soon as a starting node
- * has registered. That node may then find its registration only in the snapshot. */
+ * has registered. That node may then find its registration only in the snapshot. In every third
+ * seed, snapshots have many small batches. */
 #include "broker/node.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/core/group.h"
@@ -29,6 +30,9 @@ void __wrap_metadata_snapshot_consider(struct metadata_log *log)
     if (world.seed % 8 == 5 && log->group != NULL && log->group->leads &&
         has_new_registration(log)) {
         log->snapshot_bytes = 0;
+    }
+    if (world.seed % 3 == 2) {
+        log->snapshot_part_bytes = 100;
     }
     __real_metadata_snapshot_consider(log);
 }

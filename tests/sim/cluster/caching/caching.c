@@ -18,7 +18,7 @@ bool caching_lacks_tail(struct sim_node *node)
     for (int i = 0; i < node->broker->shard_count; i++) {
         const struct group *group = node->broker->shards[i].replicas->groups;
         for (; group != NULL; group = group->by_id.next) {
-            if (raft_may_lack_tail(group->raft) || group->storage != STATUS_OK ||
+            if (raft_may_lack_tail(group->raft) || !group_is_online(group) ||
                 group->recovery.loss != NULL) {
                 return true;
             }

@@ -50,27 +50,6 @@ static bool has_other_copies(const struct group *group)
     return voters >= MIN_VOTERS;
 }
 
-/* No checksum covers a base offset, so it can move unnoticed within a gap (docs/internals/
- * storage.md, "Verification"). Only its last byte can move it by so little. */
-static bool may_move_within_gap(const char *path, uint64_t position)
-{
-    struct buffer file = {0};
-    struct view batch;
-    struct batch_header header;
-    bool may_move = true;
-    struct view rest =
-        file_read_whole(path, INT32_MAX, &file) == STATUS_OK ? buffer_view(&file) : VIEW_EMPTY;
-    while (batch_next(&rest, &batch, &header) == STATUS_OK) {
-        uint64_t start = (uint64_t)(batch.data - file.data);
-        if (position < start + batch.length) {
-            may_move = position == start + sizeof header.base_offset - 1;
-            break;
-        }
-    }
-    buffer_free(&file);
-    return may_move;
-}
-
 /* The position of the last batch's leader epoch, which no CRC covers and no later batch confirms.
  * Few random positions would hit it. */
 static uint64_t last_epoch_position(const char *path, uint64_t synced_bytes)
@@ -110,8 +89,7 @@ static void flip_in(const struct partition *partition)
         position = last_epoch_position(path, segment->synced_bytes) +
                    position / EPOCH_FLIP_RARITY % sizeof(int32_t);
     }
-    if ((log_may_have_gaps(log) && may_move_within_gap(path, position)) ||
-        !sim_disk_flip(path, position, bit)) {
+    if (!sim_disk_flip(path, position, bit)) {
         return;
     }
     world_say("node %d: bit %u of byte %" PRIu64 " flips in %s", victim->id, bit, position, path);

@@ -84,8 +84,8 @@ static enum status get(struct object_store *store, const char *name, struct obje
     return draw_fault(error);
 }
 
-static enum status list(struct object_store *store, const char *folder, const char *before,
-                        struct buffer *names, struct store_error *error)
+static enum status list(struct object_store *store, const char *folder,
+                        struct object_listing *listing, struct store_error *error)
 {
     size_t length = strlen(folder);
     (void)store;
@@ -98,12 +98,12 @@ static enum status list(struct object_store *store, const char *folder, const ch
         bool is_new = true;
         if (slash != NULL) {
             slash[1] = '\0';
-            EACH_OBJECT(name, names) {
+            EACH_OBJECT(name, listing->names) {
                 is_new &= strcmp(name, entry.text + length) != 0;
             }
         }
         if (is_new) {
-            object_listing_add(names, entry.text + length, before);
+            object_listing_add(listing, entry.text + length);
         }
     }
     return draw_fault(error);

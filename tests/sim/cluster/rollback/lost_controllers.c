@@ -1,7 +1,7 @@
-/* Three controllers and three brokers. The controllers fail while all nodes have the same metadata,
- * so nothing may be lost, and all checks of the main run apply. The command loses its power at
- * random operations. Afterwards the nodes start in a random order, old controller disks among them,
- * and some crash. */
+/* One or three controllers, and three brokers. The controllers lose their disks or their journals
+ * while all nodes have the same metadata, so nothing may be lost, and all checks of the main run
+ * apply. The command loses its power at random operations. Afterwards the nodes start in a random
+ * order, old controller disks among them, and some crash. */
 #include "tests/sim/cluster/rollback/lost_controllers.h"
 
 #include <inttypes.h>
@@ -12,9 +12,9 @@
 #include "base/memory.h"
 #include "broker/quorum/history_guard.h"
 #include "broker/quorum/metadata_state.h"
-#include "broker/quorum/recovery/recovery_file.h"
 #include "cli/recover.h"
 #include "io/file_whole.h"
+#include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_disk.h"
@@ -22,7 +22,7 @@
 
 #define COPY_PATH "/copy"
 
-enum { CONTROLLERS = 3, NODES = 6, MAX_OPERATIONS = 150 };
+enum { BROKERS = 3, MAX_OPERATIONS = 150, EARLY_STEPS = 80 };
 
 static struct contents acked[PARTITIONS];
 
@@ -36,14 +36,18 @@ static void acknowledged(int64_t offset)
 /* Stands in for the main thread of a real process. */
 static void restart_joining_nodes(void)
 {
-    for (int i = 0; i < NODES; i++) {
+    for (int i = 0; i < cluster.count; i++) {
         struct sim_node *node = &cluster.nodes[i];
         if (node->broker == NULL || !world_chance(10)) {
             continue;
         }
         node_enter_place(node->id);
         enum recovery_verdict verdict = recovered_quorum_poll(node->broker);
+        bool has_lost_power = sim_disk_crashed(); /* in a torn start, which ends the process */
         node_leave_place(node->id);
+        if (has_lost_power) {
+            continue;
+        }
         world_require(verdict != RECOVERY_STOP && !history_guard_must_stop(node->broker),
                       "node %d stops, although no metadata was lost", node->id);
         if (verdict == RECOVERY_RESTART) {
@@ -84,15 +88,6 @@ static void copy_directory(const struct sim_node *from, const char *journal,
     node_leave_place(to->id);
 }
 
-/* A crash in the last sync of a copy may leave it complete. */
-static bool is_recovered(void)
-{
-    struct history_recovery recovery;
-    enum recovery_state state;
-    return recovery_file_read("/data", &recovery, &state) == STATUS_OK && recovery.time_ms > 0 &&
-           state == RECOVERY_COMPLETE;
-}
-
 /* The operator repeats the command until it exits with 0. */
 static void run_command(const struct sim_node *node, const char *from)
 {
@@ -117,27 +112,61 @@ static void run_command(const struct sim_node *node, const char *from)
         free(said);
         sim_disk_crash();
         sim_disk_restart();
-        status = from != NULL && is_recovered() ? 0 : status;
         node_leave_place(node->id);
+    }
+}
+
+/* Controllers that have lost their journals run before the recovery, and elect no leader. */
+static void start_too_early(const bool *has_lost_journal)
+{
+    for (int i = 0; i < cluster.controller_count; i++) {
+        if (has_lost_journal[i]) {
+            node_start(&cluster.nodes[i]);
+        }
+    }
+    for (int step = 0; step < EARLY_STEPS; step++) {
+        scenario_step();
+        for (int i = 0; i < cluster.controller_count; i++) {
+            const struct broker *broker = cluster.nodes[i].broker;
+            const struct group *log = broker != NULL ? broker->metadata->group : NULL;
+            world_require(log == NULL || !log->leads, "node %d leads without its journal", i + 1);
+        }
+    }
+    for (int i = 0; i < cluster.controller_count; i++) {
+        if (cluster.nodes[i].broker != NULL) {
+            node_kill(&cluster.nodes[i], world_chance(2));
+        }
+        cluster.nodes[i].life++; /* ends a pending restart */
     }
 }
 
 static void lose_controllers(void)
 {
-    struct sim_node *first = &cluster.nodes[world_random(CONTROLLERS)];
-    struct sim_node *source = &cluster.nodes[CONTROLLERS + world_random(NODES - CONTROLLERS)];
-    bool copies = world_chance(2);
+    int controllers = cluster.controller_count;
+    struct sim_node *first = &cluster.nodes[world_random((uint64_t)controllers)];
+    struct sim_node *source = &cluster.nodes[controllers + world_random(BROKERS)];
+    bool copies = world_chance(2) || controllers == 1;
     bool brokers_run = world_chance(2);
+    bool has_lost_journal[NODES_MAX] = {false};
     char journal[FILE_PATH_MAX];
     snprintf(journal, sizeof journal, "%s", source->broker->dirs[METADATA_DIR].journal_path);
-    for (int i = 0; i < NODES; i++) {
+    for (int i = 0; i < cluster.count; i++) {
         struct sim_node *node = &cluster.nodes[i];
-        if (i < CONTROLLERS || !brokers_run || (copies && node == source)) {
+        bool loses = i < controllers && (node == first ? copies : !world_chance(3));
+        has_lost_journal[i] = loses && journals_lose(node, true);
+        if (node->broker != NULL &&
+            (i < controllers || !brokers_run || (copies && node == source))) {
             node_kill(node, world_chance(2));
         }
-        if (i < CONTROLLERS && (node == first ? copies : !world_chance(3))) {
+        if (loses && !has_lost_journal[i]) {
             node_lose_disk(node);
         }
+    }
+    if (world_chance(2) || controllers == 1) {
+        start_too_early(has_lost_journal);
+    }
+    if (has_lost_journal[first->id - 1]) {
+        node_lose_disk(first);
     }
     scenario_work(40, false);
     if (copies) {
@@ -152,7 +181,7 @@ static void lose_controllers(void)
 static void check_partition(int partition)
 {
     static struct contents own;
-    for (int i = CONTROLLERS; i < NODES; i++) {
+    for (int i = cluster.controller_count; i < cluster.count; i++) {
         const struct sim_node *node = &cluster.nodes[i];
         scenario_read_log(node, scenario_replica_on(node, partition)->log, &own);
         for (int at = 0; at < MAX_RECORDS; at++) {
@@ -165,7 +194,7 @@ static void check_partition(int partition)
 
 static void check_voters(void)
 {
-    for (int i = 0; i < NODES; i++) {
+    for (int i = 0; i < cluster.count; i++) {
         size_t count;
         const struct raft_member *members =
             raft_members(cluster.nodes[i].broker->metadata->group->raft, &count);
@@ -173,31 +202,33 @@ static void check_voters(void)
         for (size_t k = 0; k < count; k++) {
             voters += members[k].flags == RAFT_VOTER;
         }
-        world_require(voters == CONTROLLERS, "node %d knows %d voters", i + 1, voters);
+        world_require(voters == cluster.controller_count, "node %d knows %d voters", i + 1, voters);
     }
 }
 
 static void run_cluster(void)
 {
     memset(acked, 0, sizeof acked);
-    cluster_start(NODES, false, false, world.seed);
-    cluster.controller_count = CONTROLLERS;
-    scenario.replication_factor = NODES - CONTROLLERS;
+    int controllers = world.seed / 32 % 3 == 1 ? 1 : 3;
+    cluster_start(controllers + BROKERS, false, controllers == 1, world.seed);
+    cluster.controller_count = controllers;
+    scenario.replication_factor = BROKERS;
     scenario.acknowledged = acknowledged;
     scenario.stepped = restart_joining_nodes;
-    for (int i = 0; i < NODES; i++) {
+    for (int i = 0; i < cluster.count; i++) {
         node_start(&cluster.nodes[i]);
     }
     scenario_settle();
     for (uint64_t rounds = 1 + world_random(2); rounds > 0; rounds--) {
-        for (int i = world_chance(2) ? NODES : 0; i < NODES; i++) {
+        for (int i = world_chance(2) ? cluster.count : 0; i < cluster.count; i++) {
             scenario_set_clock(&cluster.nodes[i]);
         }
         scenario_work(120, world_chance(2));
         scenario_settle();
         lose_controllers();
-        for (uint64_t i = 0, start = world_random(NODES); i < NODES; i++) {
-            struct sim_node *node = &cluster.nodes[(start + i) % NODES];
+        int start = (int)world_random((uint64_t)cluster.count);
+        for (int i = 0; i < cluster.count; i++) {
+            struct sim_node *node = &cluster.nodes[(start + i) % cluster.count];
             if (node->broker == NULL) {
                 node_start(node);
                 scenario_work(world_chance(2) ? 1 : 40, world_chance(2));
