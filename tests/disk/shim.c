@@ -17,9 +17,10 @@
  * seventh sync from now on. "HOLD history": the replacement of metadata.history waits.
  * "STALL on PART": only writes and syncs of paths with that part stall. "HOLD checkpoint": opening
  * a checkpoint waits, as a shard does for each new partition group. "SLOW checkpoint": it takes
- * 20 ms.
+ * 20 ms. "EMFILE list": as "EMFILE open", and listings fail too.
  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -260,4 +261,13 @@ int open64(const char *path, int flags, ...)
         return -1;
     }
     return REAL(open64)(path, flags, mode);
+}
+
+DIR *opendir(const char *path)
+{
+    if (is_under(path) && is_set("EMFILE", "list") && strstr(path, read_trigger().part) != NULL) {
+        errno = EMFILE;
+        return NULL;
+    }
+    return REAL(opendir)(path);
 }

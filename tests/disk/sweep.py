@@ -21,8 +21,12 @@ from log_dirs import SMALL
 from ottla import Broker
 
 SHIM = str(Path(__file__).with_name("sweep_shim.c"))
-# The ids in a name that differ between runs: of a deleted log, a store, a backup and its segments.
-RANDOM = re.compile(r"[\w-]+(?=-delete)|(?<=/v1/)[^/]+|\d{8}T[\d.]+(?=Z)|(?<=\.)[0-9a-f]{16}(?=\.)")
+# The ids in a name that differ between runs: of a deleted or stray log, a journal, a store, a
+# backup and its segments.
+RANDOM = re.compile(
+    r"[\w-]+(?=-delete)|(?<=/v1/)[^/]+|\d{8}T[\d.]+(?=Z)|(?<=\.)[0-9a-f]{16}(?=\.)"
+    r"|(?<=stray\.)[\w-]+|(?<=journal-)[\w-]{22}"
+)
 SAMPLE_CALLS = 16
 WORKERS = 3
 KILL = -1  # in place of an errno
@@ -99,11 +103,12 @@ def sample(faults):
     return sorted(turns, key=turns.get)[:SAMPLE_CALLS]
 
 
-def sweep(template, scenario, error=errno.EIO):
-    """Runs `scenario(node)` on copies of the template's disks."""
+def sweep(template, scenario, error=errno.EIO, only=""):
+    """Runs `scenario(node)` on copies of the template's disks. It fails the calls whose path has
+    the text `only`."""
     with Node(template) as node:
         scenario(node)
-    faults = [one._replace(error=error) for one in faults_of(node.calls)]
+    faults = [one._replace(error=error) for one in faults_of(node.calls) if only in one[1]]
     chosen = faults if tiers.tier() == "full" else sample(faults)
 
     def run(part):

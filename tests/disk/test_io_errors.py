@@ -15,14 +15,18 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import delayed
 import kafka_files
 import log_dirs
-from client import LOST, NONE, STORAGE_ERROR, Client, batch, read_batches, until
+from client import LOST, NONE, STORAGE_ERROR, Client, Tail, batch, read_batches, until
+from log_dirs import SMALL
 from sweep import KILL, Fault, Node, sweep
 
 PARTITIONS = (0, 1)
 COUNT = 5
 PRODUCER = (0, 0)
+TOPIC = 2
+LARGE = Tail(bytes(500_001))
 
 
 def values(count=COUNT):
@@ -154,6 +158,80 @@ def test_a_move_keeps_a_source_whose_listing_fails_or_is_wrongly_empty():
             with Node(template, Fault("readdir64", "a/t-0", error=error)) as node:
                 move(node)
                 assert node.has_logged("Cannot move")
+
+
+LOGS = "/open"  # the metadata log's first checkpoint runs at any time meanwhile
+
+
+def open_log(change, is_done, configs=None):
+    """The scenario of an operation that opens a log of a running replica. Whichever call fails,
+    the replica serves again without help, and does not pin the journal."""
+
+    def has_applied(node):
+        with contextlib.suppress(*LOST), Client(node.port) as client:
+            if is_done(client):
+                return True
+            change(client)
+        return False
+
+    def scenario(node):
+        node.overrides |= {"ottla.journal.bypass.bytes": 0, "ottla.topic.partition.groups": 1}
+        node.overrides["ottla.remote.url"] = f"file://{node.own_dir}/store"
+        node.overrides["remote.log.storage.system.enable"] = "true"
+        node.overrides["remote.log.manager.task.interval.ms"] = 20
+        node.start()
+        with Client(node.port) as client:
+            client.create_topic("other", retention_bytes=1 << 20, segment_bytes=1 << 20)
+            client.create_topic("open", **(configs or {}))
+            assert client.produce("open", 0, batch([b"old"])) == (NONE, 0)
+        with node.faults():
+            until("the operation", lambda: node.hit.exists() or has_applied(node))
+        until("the operation", lambda: has_applied(node))
+        for _ in range(2 * SMALL["journal.size.bytes"] // len(LARGE.data) + 1):
+            until("a write", lambda: write_large(node))
+        until("the old record", lambda: b"old" in (first_records(node) or b""))
+        node.kill9()
+
+    return scenario
+
+
+def write_large(node):
+    with Client(node.port) as client:
+        return client.produce("other", 0, batch([b"x"], tail=LARGE))[0] == NONE
+
+
+def first_records(node):
+    with Client(node.port) as client:
+        return client.fetch_partition("open", 0, 0)["records"]
+
+
+def test_each_call_of_a_new_partition_in_a_shared_group():
+    def grow(client):
+        topics = [{"name": "open", "count": 2, "assignments": None}]
+        client.call("CreatePartitions", 0, topics=topics, timeoutMs=30000)
+
+    sweep(None, open_log(grow, lambda client: client.list_offset("open", 1)[0] == NONE), only=LOGS)
+
+
+@cases.tag("ci")
+def test_each_call_of_a_first_delayed_record():
+    def is_stored(client):
+        return client.produce("open", 0, delayed.batch([(b"later", delayed.after(1))]))[0] == NONE
+
+    configs = {"ottla.delayed.delivery.enable": "true"}
+    sweep(None, open_log(lambda client: None, is_stored, configs), only=LOGS)
+
+
+@cases.tag("ci")
+def test_each_call_of_a_new_tier_log():
+    def enable(client):
+        client.alter_configs(TOPIC, "open", {"remote.storage.enable": "true"})
+
+    def has_tier_log(client):
+        dirs = client.call("DescribeLogDirs", 1, topics=None)["results"]
+        return any(os.path.exists(f"{one['logDir']}/open-0/remote-segments") for one in dirs)
+
+    sweep(None, open_log(enable, has_tier_log), only=LOGS)
 
 
 def command(node, *words):

@@ -482,7 +482,7 @@ def test_a_leader_whose_data_disk_stands_still_transfers_its_leadership():
         for _ in range(20):
             cluster.produce("t", 0, batch([b"x"], tail=LARGE), timeout_s=60)
         wait_for("the transfer", lambda: cluster.leader("t") != 1)
-        assert "which makes no progress" in cluster[1].log()
+        assert "makes no progress; transferring" in cluster[1].log()
 
 
 if __name__ == "__main__":

@@ -14,9 +14,11 @@ import os
 import shutil
 import struct
 import subprocess
+import sys
 import tempfile
 import time
 
+import health
 from ottla import TOP, Broker
 
 DISK_SHIM = os.path.join(TOP, "tests", "disk", "shim.c")
@@ -90,6 +92,19 @@ class Triggered:
 class Faulty(Triggered, Broker):
     """A broker on a disk that can be made to fail."""
 
+    checks_health = True
+
     def __init__(self, *arguments, **named):
         super().__init__(*arguments, **named)
         self.preload(os.path.join(self.own_dir, "fault"), self.data_dir)
+
+    def heal(self):
+        """Unless the test is failing already, a fault that has lasted must show in the verdict."""
+        try:
+            has_lasted = time.time() - os.path.getmtime(self.trigger) >= health.LASTING_S
+            if has_lasted and sys.exc_info()[0] is None:
+                health.check([self])
+        except FileNotFoundError:
+            pass
+        finally:
+            super().heal()
