@@ -145,8 +145,9 @@ def test_a_delegation_token_has_no_groups():
     cluster = shared()
     cluster.create_on("delegated", [1])
     grant(cluster, of_group("owners", WRITE, TOPIC, "delegated"))
-    with member("owners").kafka() as client:
-        made = client.call("CreateDelegationToken", 2, renewers=[], maxLifetimeMs=-1)
+    owner = {"ownerPrincipalType": "User", "ownerPrincipalName": "ann"}
+    with member("owners", "/ops", user="operator").kafka() as client:
+        made = client.call("CreateDelegationToken", 3, renewers=[], maxLifetimeMs=-1, **owner)
     secret = base64.b64encode(made["hmac"]).decode()
     login = (made["tokenId"], secret, "SCRAM-SHA-256", ",tokenauth=true")
     with session(cluster[1].sasl_port, *login) as client:

@@ -2,10 +2,12 @@
 """A record that the REST Proxy or the HTTP API accepts is stored once, whatever its body's size and
 pace, and within its user's login and quota."""
 
+import itertools
 import json
 import os
 import random
 import socket
+import statistics
 import subprocess
 import sys
 import time
@@ -17,6 +19,8 @@ from http.client import HTTPResponse
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import kafka_peer
+import metrics
 from client import Client, wait_for
 from cluster import Cluster
 from http_api import Api
@@ -28,6 +32,14 @@ from sasl import password_of, plain_users
 OPTIONS = None
 MIB = 1 << 20
 CHUNKED = "Transfer-Encoding: chunked"
+# Each pattern with a text that has it, and one that does not.
+PATTERNS = {
+    r"^[\w-\.]+@([\w-]+\.)+[\w-]{2,4}$": ("a.b@example.com", "a b@example.com"),
+    r"^[\u0020-\uD7FF\uD800\uDC00-\uDBFF\uDFFF]*$": ("a\U0001f600", "\ue000"),
+    r"^\p{Alnum}+$": ("a1", "\xe9"),
+    r"^\p{IsLatin}+$": ("\xe9", "\u0416"),
+    r"^[a-z&&[^b]]+$": ("ac", "ab"),
+}
 
 
 def stored(broker, topic, layout="%s"):
@@ -143,8 +155,63 @@ def test_a_write_without_a_response_is_repeated_and_stored_once():
         assert stored(cluster[1], "t") == ["0", "1", "2"]
 
 
+def test_records_without_a_key_change_their_partition_after_each_batch_size():
+    with in_broker({"num.partitions": 12}) as (_, proxy):
+        values = ["x" * 1000] * 1700
+        _, lines = proxy.send(
+            "POST", proxy.cluster() + "/topics/t/records", b"".join(map(line_of, values))
+        )
+        of_v2 = [one["partition"] for one in proxy.produce("t", *values)["offsets"]]
+        for partitions in ([one["partition_id"] for one in lines], of_v2):
+            assert len(set(partitions)) > 6
+            assert all(len(set(partitions[at : at + 17])) == 1 for at in range(0, 1700, 17))
+
+
+def test_the_idle_time_of_connections_is_set():
+    """The defaults would keep both connections for 30 s."""
+    settings = {PROPERTIES: "idle.timeout.ms=1000", "ottla.http.idle.timeout.ms": 1000}
+    with in_broker(settings) as (broker, proxy):
+        for port, path in ((proxy.port, "/topics"), (metrics.address(broker)[1], "/health/live")):
+            with socket.create_connection(("127.0.0.1", port), 20) as connection:
+                connection.sendall(f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+                assert connection.makefile("rb").read().startswith(b"HTTP/1.1 200")
+
+
+def test_json_schemas_take_javas_patterns_and_confluents_defaults():
+    def passes(schema, value):
+        body = {"value_schema": json.dumps(schema), "records": [{"value": value}] * 2000}
+        return proxy.send("POST", f"/topics/t{os.urandom(4).hex()}", body, "jsonschema")[0] == 200
+
+    with in_broker() as (_, proxy):
+        for pattern, (good, bad) in PATTERNS.items():
+            schema = {"type": "string", "pattern": pattern}
+            assert passes(schema, good) and not passes(schema, bad), pattern
+        many = {f"^p{i}_[a-z]+$": {"type": "number"} for i in range(10)}
+        assert passes({"patternProperties": many}, {f"p{i}_abc": 1 for i in range(10)})
+        defaulted = {"properties": {"a": {"default": 1}}, "required": ["a"]}
+        assert passes(defaulted, {})
+        assert not passes(
+            defaulted | {"$schema": "https://json-schema.org/draft/2020-12/schema"}, {}
+        )
+
+
+@cases.tag("ci")
+def test_java_agrees_on_the_patterns_and_on_the_runs_of_a_partition():
+    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "BesideTheProxy.java")
+    lines = [f"{pattern}\t{text}" for pattern, texts in PATTERNS.items() for text in texts]
+    with Broker({"num.partitions": 12}) as broker:
+        command = kafka_peer.java_command(source, broker.bootstrap)
+        done = subprocess.run(
+            command, input="\n".join(lines), capture_output=True, encoding="utf-8"
+        )
+    matches, partitions = map(json.loads, done.stdout.splitlines())
+    assert matches == [True, False] * len(PATTERNS), done
+    runs = [len(list(run)) for _, run in itertools.groupby(partitions)]
+    assert len(set(partitions)) > 6 and 15 <= statistics.median(runs) <= 34, runs
+
+
 def test_a_large_body_is_stored_in_its_order():
-    with in_broker({"num.partitions": 3}) as (broker, proxy):
+    with in_broker() as (broker, proxy):
         values = [[n, "x" * 200] for n in range(25000)]
         body = body_of(values)
         with begin(proxy.port, "/topics/t", f"Content-Length: {len(body)}",

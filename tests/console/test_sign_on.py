@@ -3,6 +3,8 @@
 
 import atexit
 import functools
+import os
+import re
 import subprocess
 import tempfile
 import time
@@ -16,12 +18,13 @@ import debian_packages
 import metrics
 from acls import ALL, DENY, READ, TOPIC, WRITE, acl
 from client import NONE, wait_for
+from commands import run_ottla
 from deployment import Deployment
 from http_api import Api
-from keycloak import CLIENT, PUBLIC_CLIENT, SECRET, TOKEN_S, Keycloak
+from keycloak import CLIENT, COMMAND_CLIENT, PUBLIC_CLIENT, SECRET, TOKEN_S, Keycloak
 from leash import on_leash
 from mqtt import accepts
-from ottla import free_port
+from ottla import BINARY, free_port
 from sasl import alter_users, upsertion
 from token_users import TokenUser, grant, of_group, settings_for, with_proxies
 
@@ -139,6 +142,7 @@ def test_a_deep_link_outlives_its_token_and_a_rolling_restart(tab):
     tab.screenshot("sign-in")
     body = {"refresh_token": renewal["refreshToken"]}
     assert Api(cluster[2]).error("POST", "/sign-on/refresh", body)[0] == 403
+    page.evaluate("sessionStorage.clear()")  # as in a new tab
     tab.button(COMPANY).click()
     expect(page.locator("#password")).to_be_visible()
 
@@ -219,6 +223,34 @@ def test_an_id_token_of_a_public_client_signs_in(tab):
     go_to_provider(tab, origin=tab.origin)
     enter_password(tab.page, "bob")
     expect(tab.button("2 groups")).to_be_visible()
+
+
+@flow(COMPANY_MODE)
+def test_the_command_line_signs_in_by_a_code_and_by_a_browser(tab):
+    tab.other_origin = keycloak().origin
+    with tempfile.TemporaryDirectory() as home:
+        env = os.environ | {"XDG_CONFIG_HOME": home, "BROWSER": "true"}
+        words = [BINARY, "login", "work", "-b", f"127.0.0.1:{tab.cluster[1].sasl_port}"]
+        words += ["-Xsecurity.protocol=SASL_PLAINTEXT", "--issuer", keycloak().issuer]
+        words += ["--client-id", COMMAND_CLIENT]
+        for more in ([], ["--browser"]):
+            with (
+                tab.page.context.browser.new_context() as browser,
+                subprocess.Popen(
+                    words + more, env=env, stderr=subprocess.PIPE, text=True, preexec_fn=on_leash()
+                ) as command,
+            ):
+                try:
+                    page = browser.new_page()
+                    page.goto(re.search(r"http://\S+", command.stderr.readline())[0])
+                    enter_password(page, "ann")
+                    if not more:
+                        page.locator("[name=accept]").click()
+                    assert command.wait(120) == 0, command.stderr.read()
+                finally:
+                    command.kill()
+            Path(home, "ottla/profiles/work.token").write_text("")  # so that it must refresh
+            run_ottla("topic", "list", "--profile", "work", env=env)
 
 
 def with_other_issuer():

@@ -21,6 +21,7 @@ from ottla import free_port
 VERSION = "26.7.3"
 CLIENT, SECRET = "console", "a secret/with:signs"
 PUBLIC_CLIENT = "plain"  # without a secret, and without the mapper of the audience
+COMMAND_CLIENT = "cli"  # public, with the device grant
 TOKEN_S = 20
 
 
@@ -61,7 +62,11 @@ def realm(members):
         "directAccessGrantsEnabled": True,
         "attributes": {"pkce.code.challenge.method": "S256"},
     }
-    person = {"enabled": True, "firstName": "A", "lastName": "B"}
+    device = {
+        "attributes": common["attributes"] | {"oauth2.device.authorization.grant.enabled": "true"}
+    }
+    device |= {"clientId": COMMAND_CLIENT, "publicClient": True}
+    person = {"enabled": True, "firstName": "A", "lastName": "B", "realmRoles": ["offline_access"]}
     return {
         "realm": "main",
         "enabled": True,
@@ -77,6 +82,7 @@ def realm(members):
         "clients": [
             common | {"clientId": CLIENT, "secret": SECRET, "protocolMappers": [groups, audience]},
             common | {"clientId": PUBLIC_CLIENT, "publicClient": True, "protocolMappers": [groups]},
+            common | device | {"protocolMappers": [groups, audience]},
         ],
     }
 

@@ -20,7 +20,8 @@ def media_type(form=None):
 class Proxy:
     """A body is bytes, or a value for JSON. `form` is the format of its records."""
 
-    def __init__(self, port, headers=None, source="127.0.0.1"):
+    def __init__(self, port, headers=None, source="127.0.0.1", context=None):
+        self.context = context
         self.port, self.headers, self.source = port, headers or {}, source
         self.url = f"http://127.0.0.1:{port}"
 
@@ -29,6 +30,9 @@ class Proxy:
         kind = "application/json" if path.startswith("/v3") else media_type(form)
         data = body if body is None or isinstance(body, bytes) else json.dumps(body)
         connection = http.client.HTTPConnection("127.0.0.1", self.port, 90, (self.source, 0))
+        if self.context is not None:
+            connection.connect()
+            connection.sock = self.context.wrap_socket(connection.sock, server_hostname="localhost")
         connection.request(
             method, path, data, {"Content-Type": kind, "Accept": kind} | self.headers
         )
