@@ -49,48 +49,50 @@ PACK = {
 SIZES = {"gzip": 700 * MIB, "lz4": 450 * MIB, "zstd": GIB, "snappy": 450 * MIB}
 
 
-def offset_by_time(codec, data):
-    with Watched({"message.max.bytes": 32 * MIB}, memory_mib=400, slowest_s=20) as watched:
-        with Client(watched.port, 60) as client:
-            client.create_topic("bombs", retention_ms=-1)
-            made = batch([b""], records=data, codec=codec, timestamp_ms=1700000000000)
-            print("%s: a batch of %d bytes" % (codec, len(made)))
-            error, offset = client.produce("bombs", 0, made)
-            if error != 0:
-                print("produce: error %d" % error)
-                return
-            for _ in range(3):
-                error, time_ms, offset = client.list_offset("bombs", 0, 1699999999999)
-                print("ListOffsets: error %d, offset %d" % (error, offset))
-            with Client(watched.port) as other:
-                assert other.list_offset("watched", 0)[0] == 0
+TOO_LARGE, STORAGE_ERROR, INVALID_RECORD = 10, 56, 87
 
 
-def run(codec):
-    offset_by_time(codec, PACK[codec](plain(SIZES[codec])))
+def offset_by_time(codec, data, produce_error):
+    """Validation answers with `produce_error`. Stored without it, the batch fails ListOffsets."""
+    made = batch([b""], records=data, codec=codec, timestamp_ms=1700000000000)
+    for validated in ("true", "false") if produce_error else ("true",):
+        config = {"message.max.bytes": 32 * MIB, "ottla.validate.compressed.records": validated}
+        expected = produce_error if validated == "true" else 0
+        with Watched(config, memory_mib=400, slowest_s=20) as watched:
+            with Client(watched.port, 60) as client:
+                client.create_topic("bombs", retention_ms=-1)
+                assert client.produce("bombs", 0, made)[0] == expected, (codec, validated)
+                for _ in range(3):
+                    error, _, offset = client.list_offset("bombs", 0, 1699999999999)
+                    assert (error, offset) == (0 if expected else STORAGE_ERROR, -1), (codec, error)
+                with Client(watched.port) as other:
+                    assert other.list_offset("watched", 0)[0] == 0
+
+
+def run(codec, produce_error):
+    offset_by_time(codec, PACK[codec](plain(SIZES[codec])), produce_error)
 
 
 def test_gzip_bomb():
-    run("gzip")
+    run("gzip", 0)
 
 
 def test_snappy_bomb():
-    run("snappy")
+    run("snappy", TOO_LARGE)
 
 
 def test_lz4_bomb():
-    run("lz4")
+    run("lz4", INVALID_RECORD)  # its blocks depend on each other, which Kafka rejects too
 
 
 def test_zstd_bomb():
-    run("zstd")
+    run("zstd", 0)
 
 
 def test_damaged_compressed_data_is_an_error_only():
     for codec in PACK:
-        data = bytearray(PACK[codec](plain(10000)))
-        data[len(data) // 2] ^= 0xFF
-        offset_by_time(codec, bytes(data))
+        data = PACK[codec](plain(10000))
+        offset_by_time(codec, data[:len(data) // 2], INVALID_RECORD)
 
 
 OPTIONS = None

@@ -1,9 +1,16 @@
 #!/usr/bin/env python3
-"""The tools for nodes, features, the quorum and elections beside Kafka's, on one broker."""
+"""The tools for nodes, features, the quorum and elections beside Kafka's."""
 
 import re
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from functools import partial
 
-from harness import file_with, main, same, server, succeeds
+from harness import file_with, java, main, same, server, succeeds, tag
+
+from client import until
+from relay import Relay
+from separate_roles import SeparateRoles
 
 TAGS = {"*": "jvm"}
 
@@ -41,6 +48,36 @@ def test_quorum():
     quorum(*remove, "AAAAAAAAAAAAAAAAAAAAAw", "--dry-run", "--unregister")
     quorum(*remove, "AAAAAAAAAAAAAAAAAAAAAw", code=1)
     quorum(*remove, "not-an-id", code=1)
+
+
+@tag("realtime")
+def test_java_stalls_on_a_controller_without_a_leader():
+    """The election follows the first response, long before the tool's timeout."""
+    java("kafka-metadata-quorum", "--help")  # starts the JVM
+    cluster = SeparateRoles(3, 0)
+    timeouts = file_with("default.api.timeout.ms=20000\nrequest.timeout.ms=20000\n")
+    with Relay() as relay, ThreadPoolExecutor() as pool, closing(cluster):
+        cluster.start(2)
+        cluster.pause(2)
+        relay.target_port, relay.streams = cluster.start(1).port, []
+        words = ("--bootstrap-controller", f"127.0.0.1:{relay.port}", "--command-config", timeouts)
+        describe = partial(java, "kafka-metadata-quorum", *words, "describe", "--status")
+        first = pool.submit(describe)
+        response = cluster.cluster_id.encode()
+        until("the first response", lambda: first.done() or relay.has_carried(response))
+        assert relay.has_carried(response), first.result()
+        cluster.resume(2)
+
+        def knows_the_leader():
+            with cluster.connect(1) as client:
+                return client.call("DescribeCluster", 1, endpointType=2)["controllerId"] > 0
+
+        until("the election", knows_the_leader)
+        is_waiting = not first.done()
+        result = first.result()
+        assert is_waiting, f"the tool ended before the election: {result}"
+        assert result.code == 1 and "Timed out waiting for a node" in result.err, result
+        assert "LeaderId" in describe().out
 
 
 def test_features():

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """The tools over SASL, and kafka-acls and kafka-delegation-tokens beside Kafka's tools."""
 
+import os
 import re
+import subprocess
 
-from harness import fails, file_with, java, main, ours, same, sorted_lines, succeeds, tag
+from harness import BINARY, fails, file_with, java, main, ours, same, sorted_lines, succeeds, tag
 
 # isort: split
 from client import wait_for
@@ -44,6 +46,31 @@ def test_wrong_credentials_fail_at_once():
     words = (*login("PLAIN", is_wrong=True), "--topic", "open")
     fails("Authentication failed", PRODUCER, *words, stdin=b"a\n")
     fails("Authentication failed", CONSUMER, *words)
+
+
+def test_a_new_deny_reaches_a_kerberos_login_and_its_delegation_token():
+    words, topic = login("GSSAPI"), "open-until-denied"
+    create = ("--create", "--max-life-time-period", -1)
+    made = succeeds("kafka-delegation-tokens", *words, *create, env=kerberos())
+    name, hmac = re.search(r"(?m)^(\S{22}) +(\S{40,}) +User:alice", made).groups()
+    text = jaas("SCRAM-SHA-256", username=name, password=hmac, tokenauth="true")
+    delegated = login("SCRAM-SHA-256", **{"sasl.jaas.config": text})
+    succeeds("produce", topic, "first", *delegated)
+    with subprocess.Popen(
+        [BINARY, "produce", topic, *words],
+        stdin=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        env=os.environ | kerberos(),
+        bufsize=0,
+    ) as running:
+        running.stdin.write(b"second\n")
+        wait_for("the record", lambda: "second" in secured().admin("consume", topic, "-e"))
+        secured().admin("acl", "deny", "alice", "--operation", "write", "--topic", topic)
+        assert b"uthoriz" in running.communicate(b"third\n", 120)[1]
+    fails("uthoriz", "produce", topic, "fourth", *delegated)
+    assert secured().admin("consume", topic, "-e") == "first\nsecond\n"
+    expire = ("--expire", "--expiry-time-period", -1, "--hmac", hmac)
+    succeeds("kafka-delegation-tokens", *words, *expire, env=kerberos())
 
 
 def test_wrong_settings_name_the_key():
