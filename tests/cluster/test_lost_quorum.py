@@ -407,8 +407,8 @@ def kill_at_each_sync(cluster, *options):
         assert status == -signal.SIGKILL, said
         if os.path.exists(file):
             with open(file) as text:
-                if "state=0" in text.read():
-                    break
+                if "state=0" in text.read():  # only the last sync is missing
+                    continue
             assert "Run the same command again" in refusal(cluster[1])[0]
             if options:
                 assert recover(cluster, 1, "--accept-loss")[0] == 1, "a partial copy is no source"

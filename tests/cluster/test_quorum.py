@@ -320,6 +320,17 @@ def lags(cluster, node):
             for one in part["currentVoters"] + part["observers"]}
 
 
+def wait_listed_controllers(cluster, expected):
+    """Until DescribeCluster on every controller listener has exactly these nodes."""
+    def listed(node):
+        with Client(controller_of(cluster, node)[1]) as client:
+            response = client.call("DescribeCluster", 1, endpointType=2)
+        return sorted(one["brokerId"] for one in response["brokers"])
+
+    wait_for("the controllers %s" % expected,
+             lambda: all(listed(node) == expected for node in cluster))
+
+
 def test_a_controller_learns_before_it_votes():
     """It is seen to catch up, is made a voter then, and learns again when it is none any more."""
     def case(cluster):
@@ -328,6 +339,7 @@ def test_a_controller_learns_before_it_votes():
         wait_members(cluster, [1], [2, 3])
         wait_for("3 to have caught up", lambda: lags(cluster, 1)[3] <= 0)
         assert directories(cluster, 1)[3] == directory_id(cluster[3])
+        wait_listed_controllers(cluster, [1])
         cluster.restart(1)
         wait_members(cluster, [1], [2, 3])
         answer = add_voter(cluster, 1, 3, directory=directory_id(cluster[2]))
@@ -335,7 +347,9 @@ def test_a_controller_learns_before_it_votes():
             answer["errorMessage"], answer
         assert add_voter(cluster, 1, 3)["errorCode"] == NONE
         assert members(cluster, 1) == ([1, 3], [2])
+        wait_listed_controllers(cluster, [1, 3])
         assert remove_voter(cluster, 1, 3)["errorCode"] == NONE
+        wait_listed_controllers(cluster, [1])
         with cluster.connect(2, 20.0) as client:
             client.create_topic("later")
         wait_members(cluster, [1], [2, 3])

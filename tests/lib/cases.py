@@ -11,6 +11,7 @@ import sys
 import time
 import traceback
 
+import ottla
 import tiers
 from results import add_row
 
@@ -81,6 +82,8 @@ def main(layer, scope, options=()):
         sys.exit("scripts/test found %d of %d cases: see tests/runner/catalog.py"
                  % (listed, len(cases)))
     print("seed %d" % chosen.seed)
+    ottla.Broker.checks_health = layer == "disk"
+    ottla.Broker.checks_jobs = layer in ("cluster", "aged") and "sanitize" not in ottla.BINARY
     stem = stem_of(sys.argv[0])
     good = [run_case(layer, "%s:%s" % (stem, name), cases[name], chosen.seed)
             for name in chosen.cases or cases]

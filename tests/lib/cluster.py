@@ -26,7 +26,7 @@ import uuid
 from base64 import urlsafe_b64encode
 
 from client import DEADLINE_S, LOST, Client, until, wait_for
-from ottla import Broker, free_port
+from ottla import Broker, check_health, free_port
 
 NO_LEADER = -1
 # With this, the loss of one of two replicas is the loss of a majority.
@@ -173,6 +173,7 @@ class Cluster:
             if kind is None:
                 for node in list(self.paused):
                     self.resume(node)
+                check_health(self.nodes.values())
                 for broker in self.nodes.values():
                     broker.stop()
                 failed = False

@@ -29,6 +29,9 @@ from leash import on_leash
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"))
+# Of CPU time. A worker's includes the kernel's, which may write back the whole file system.
+MAX_TURN_MS, MAX_JOB_MS = 1000, 5000
+LONG_JOB = re.compile(r"A (\S+) thread spent (\d+) ms of CPU time")
 SANITIZER = re.compile(r"(ERROR: \w+Sanitizer|runtime error:|Assertion .* failed)")
 REFERENCE = os.environ.get("OTTLA_TEST_REFERENCE") == "kafka"
 # Of all test processes of this user, wherever their data is.
@@ -113,6 +116,8 @@ class Broker:
 
     kind = "ottla"
     binary = None  # the program of the next start, if not OTTLA_BIN
+    checks_health = False  # at its end (health.py)
+    checks_jobs = False  # their CPU time, in its log
     start_timeout_s = 30
     stop_timeout_s = 30
 
@@ -253,6 +258,9 @@ class Broker:
             for line in log:
                 if SANITIZER.search(line):
                     self.fail("log: " + line.strip())
+                job = self.checks_jobs and LONG_JOB.search(line)
+                if job and int(job[2]) > (MAX_TURN_MS if job[1] == "shard" else MAX_JOB_MS):
+                    self.fail("worked too long at a time: " + line.strip())
 
     def fail(self, why):
         self.failed = True
@@ -268,12 +276,20 @@ class Broker:
     def __exit__(self, kind, error, trace):
         try:
             if kind is None:
+                check_health([self])
                 self.stop()
             else:
                 self.failed = True
         finally:
             self.close()
         return False
+
+
+def check_health(brokers):
+    """Runs health.check on the nodes of a cluster, if one of them asks for it."""
+    if any(broker.checks_health for broker in brokers):
+        import health  # which imports this module
+        health.check(brokers)
 
 
 def new_broker(**arguments):

@@ -44,6 +44,7 @@ LAYERS = {
     "clients": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "restarts": Layer("full"),
     "scale": Layer("full"),
+    "aged": Layer("full", CLIENTS, uses_java=False),
     "apps": Layer("full", f"{CLIENTS} strace"),
     "tools": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "testkit": Layer("full"),

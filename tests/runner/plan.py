@@ -13,7 +13,7 @@ from layer_table import BUILD, LAYERS, build_dir, is_within
 
 CORE = 3  # the slots of a task that keeps one core busy
 # These run several programs at once and measure time, or share one container store.
-ALONE = ("scale", "suites", "kafka", "containers", "release", "search")
+ALONE = ("scale", "aged", "suites", "kafka", "containers", "release", "search")
 
 
 @dataclass

@@ -1,4 +1,4 @@
-"""Workloads on topics with write.caching (docs/write-caching.md, "What can be lost")."""
+"""Workloads on topics with write.caching (docs/durability.md)."""
 
 import itertools
 import time

@@ -1,13 +1,26 @@
 // The probe of ../test_seek.py for Kafka's Java client: Members MODE SERVERS.
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 public class Members {
+    // Without a listener, a fenced member of the consumer protocol drops its partitions on the
+    // network thread, and a concurrent poll() can throw IllegalStateException.
+    static class Listener implements ConsumerRebalanceListener {
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+    }
+
     static void consume(int member, String mode, String servers) {
         var settings = new Properties();
         settings.put("bootstrap.servers", servers);
@@ -28,7 +41,11 @@ public class Members {
         }
         var text = new StringDeserializer();
         try (var consumer = new KafkaConsumer<>(settings, text, text)) {
-            consumer.subscribe(List.of("t"));
+            if (mode.equals("consumer")) {
+                consumer.subscribe(List.of("t"), new Listener());
+            } else {
+                consumer.subscribe(List.of("t"));
+            }
             while (true) {
                 for (var record : consumer.poll(Duration.ofSeconds(1))) {
                     System.out.println(member + " " + record.partition() + " " + record.offset());
