@@ -24,7 +24,11 @@ SASL = {"sasl": {**ON, "secret": "passwords"}}
 OAUTH = {"issuer": "https://login.example.com/", "audience": "kafka"}
 PROXIED = {**ON, "type": "ClusterIP", "host": "kafka-{id}.example.com"}
 CHART = "packaging/helm/ottla"
-RELEASES = ("dd67d6515780aa3e8c95dbc045acfc40d37ebe54", "8c2a3f33c608faa862dc5a305e371ecd9db659ca")
+RELEASES = (
+    "dd67d6515780aa3e8c95dbc045acfc40d37ebe54",
+    "8c2a3f33c608faa862dc5a305e371ecd9db659ca",
+    "7029478c586ef55a9b860950b836a9525a7100aa",
+)
 BLANK = re.compile(r"\bnull\b|<nil>|<no value>|[:,] [\]},]|(: |=)$")
 MISTAKES = [
     ({"replica": 3}, "'replica'"),

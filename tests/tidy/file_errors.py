@@ -11,7 +11,7 @@ DIRECT_LOOKUPS = {
     # They report the error, or tell it from ENOENT.
     "io/config_file.c": "access",
     "cli/container/volume.c": "access glob stat",
-    "cli/shortcuts/profile_files.c": "access",
+    "cli/command/profile_files.c": "access",
     "cli/tools/records/dump_log.c": "fstat",
     "cli/tools/server_start.c": "access",
     "cli/tools/storage.c": "access stat",

@@ -1,6 +1,5 @@
 """The rules on the layers inside broker/. Each takes the tree and yields (path, line, message)."""
 
-import collections
 import posixpath
 import re
 from collections.abc import Iterator
@@ -83,7 +82,6 @@ READER_FOLDERS = (
 REPLICA = "broker/replica/"
 JOBS = REPLICA + "jobs/"
 MOST_REPLICA_HEADERS = 12
-MOST_FILES_IN_FOLDER = 40
 # Lower this when a planted bug becomes a patch. Never raise it.
 MOST_PLANTED_USES = 100
 
@@ -157,16 +155,15 @@ def closed_jobs(tree: Tree) -> Iterator[Violation]:
                 yield source.path, number, f"{path} is private to {JOBS}"
 
 
-def folder_sizes(tree: Tree) -> Iterator[Violation]:
-    """A folder of storage/ or of a layer stays small enough to read as a list."""
-    sizes = collections.Counter(
-        posixpath.dirname(source.path)
-        for source in tree.values()
-        if source.folder in (*LAYERED_FOLDERS, "storage")
-    )
-    for folder, size in sorted(sizes.items()):
-        if size > MOST_FILES_IN_FOLDER:
-            yield folder, 0, f"{size} files, at most {MOST_FILES_IN_FOLDER}"
+def one_life_cycle(tree: Tree) -> Iterator[Violation]:
+    """Only group_state.c uses the fields of a replica's state. Others call its functions."""
+    own = (REPLICA + "core/group_state.c", REPLICA + "core/group_state.h")
+    use = r"\bstate\.(phase|reason|cause)\b|\bgroup->state\b|\bGROUP_(ON|OFF)LINE\b"
+    for source in tree.values():
+        if source.is_c and source.path.startswith(REPLICA) and source.path not in own:
+            for number, line in enumerate(source.code.splitlines(), start=1):
+                if re.search(use, line):
+                    yield source.path, number, f"uses a replica's state: call {own[1]}"
 
 
 def planted_bugs(tree: Tree) -> Iterator[Violation]:

@@ -2,7 +2,7 @@
 import re
 
 from file_errors import direct_file_lookups, folded_file_errors
-from layers import closed_jobs, closed_replica, folder_sizes, layer_order, one_read, planted_bugs
+from layers import closed_jobs, closed_replica, layer_order, one_life_cycle, one_read, planted_bugs
 
 LONGEST_FILE = 800
 LONGEST_LINE = 100
@@ -43,6 +43,7 @@ BANNED_CALL_EXCEPTIONS |= {("base/log.c", "gettimeofday"), ("base/log.c", "time"
 MUTABLE_STATICS = {"base/log.c"}
 # So is the heap, with its counter and its depot of freed memory.
 MUTABLE_STATICS |= {"base/memory.c", "base/memory_cache.c"}
+MUTABLE_STATICS |= {"broker/coordinator/common/state_memory.c"}  # counts of its thread
 # So is a loaded library: these are set once, under pthread_once.
 MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/http_client.c"}
 MUTABLE_STATICS |= {"broker/store/xml.c"}
@@ -52,6 +53,7 @@ MUTABLE_STATICS |= {"io/kept_files.c"}
 MUTABLE_STATICS |= {"io/file.c"}
 # So are the counts of system calls in flight, which may outlast the broker that made them.
 MUTABLE_STATICS |= {"io/file_watch.c"}
+MUTABLE_STATICS |= {"io/work_watch.c"}  # figures of the process's threads
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")
 MACHINE_PATH = re.compile(r"(?<![\w./-])/(" + "|".join(("wo" + "rk", "ro" + "ot")) + r")/[\w.]")
 MARKER = re.compile(r"\[(disk|wire)\]")
@@ -312,5 +314,6 @@ RULES = [file_lengths, line_shape, function_lengths, function_length_spread, ope
          header_guards, own_header_first, include_paths, include_direction, pure_rooms,
          include_cycles, banned_calls, conditions_inside_functions, hiding_typedefs,
          mutable_statics, marked_layouts, packed_structs, documented_headers, half_done,
-         machine_paths, settings_that_count, layer_order, folder_sizes, planted_bugs,
-         one_read, closed_replica, closed_jobs, direct_file_lookups, folded_file_errors]
+         machine_paths, settings_that_count, layer_order, planted_bugs,
+         one_read, closed_replica, closed_jobs, one_life_cycle, direct_file_lookups,
+         folded_file_errors]

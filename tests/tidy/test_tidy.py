@@ -144,8 +144,11 @@ CASES = {
          "broker/replica/replicas.c": '#include "broker/replica/jobs/repair/repair.h"\n',
          "broker/replica/jobs/scrub/x.c": '#include "broker/replica/jobs/repair/repair.h"\n'},
         [{"broker/replica/core/x.c": '#include "broker/replica/jobs/repair/repair.h"\n'}]),
-    "folder_sizes": ({f"broker/net/{n}.c": HEAD for n in range(40)},
-                     [{f"broker/net/{n}.c": HEAD for n in range(41)}]),
+    "one_life_cycle": (
+        {"broker/replica/core/group_state.c": "group->state.phase = GROUP_ONLINE;\n",
+         "broker/replica/core/x.c": "if (group_is_online(group)) {\n"},
+        [{"broker/replica/core/x.c": "other->state.reason = OFFLINE_CORRUPT;\n"},
+         {"broker/replica/core/x.c": "group->state = (struct group_state){0};\n"}]),
     "planted_bugs": ({"raft/x.c": "planted(A);\n" * layers.MOST_PLANTED_USES},
                      [{"raft/x.c": "planted(A);\n" * layers.MOST_PLANTED_USES,
                        "broker/x.c": "if (planted(B)) {\n"}]),

@@ -38,6 +38,7 @@ SETTINGS = {
 }
 UNSTABLE_OFFSET_COMMIT = 88
 JOURNAL_BYTES = "ottla_journal_written_bytes_total"
+RUN_BYTES = "ottla_log_run_bytes_total"
 RUNS_LEVEL = 6
 PLACED_PADDING = bytes(140000)  # above ottla.journal.bypass.bytes
 
@@ -348,15 +349,17 @@ class PlacedBatches:
         self.written.append(text + (PLACED_PADDING if tail else b""))
 
     def send_placed(self):
-        """True if the leader's journal grew by less than the batch, or if the leader is an
-        upgraded node that places nothing until the format level rises."""
+        """True if the leader placed the batch, or is an upgraded node that places nothing until
+        the format level rises. Release 0.2.0 shows it only by the growth of its journal, to which
+        other load adds."""
         leader = self.cluster[self.cluster.wait_leader(self.topic)]
-        scrape = metrics.Scrape(leader)
-        before = scrape.total(JOURNAL_BYTES)
+        before = metrics.Scrape(leader)
         self.send(self.tail)
-        if scrape.select("ottla_log_runs_total") and stored_level(leader) < RUNS_LEVEL:
-            return True
-        return metrics.Scrape(leader).total(JOURNAL_BYTES) - before < len(PLACED_PADDING)
+        after = metrics.Scrape(leader)
+        if not before.select(RUN_BYTES):
+            return after.total(JOURNAL_BYTES) - before.total(JOURNAL_BYTES) < len(PLACED_PADDING)
+        placed = after.total(RUN_BYTES) - before.total(RUN_BYTES)
+        return placed >= len(PLACED_PADDING) or stored_level(leader) < RUNS_LEVEL
 
     def check(self):
         for node in self.cluster:  # reads each replica, as the leader

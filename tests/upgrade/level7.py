@@ -30,6 +30,7 @@ INVALID_REPLICA_ASSIGNMENT, INVALID_REQUEST = 39, 42
 UNCLEAN = 1
 SETTINGS = {
     **past_producers.SETTINGS,
+    "producer.id.expiration.ms": past_producers.HOUR_MS,
     **level6.SETTINGS,
     "checkpoint.interval.ms": delayed.HOUR_MS,  # a checkpoint would sync the cached records
 }
@@ -86,7 +87,7 @@ class Grants:
             self.logs[topic].check_replicas((3, 2))
         cluster.kill(3)
         self.logs["granted"].append()
-        cluster.produce("unclean", 0, batch([self.LOST]))
+        self.write_lost()
         cluster.kill(2)
         cluster.start(3)
         self.wait_leaderless({"granted": 3, "unclean": 3})
@@ -95,6 +96,9 @@ class Grants:
             response = client.call("ElectLeaders", 2, electionType=UNCLEAN, topicPartitions=wanted)
         expect(response["replicaElectionResults"][0]["partitionResult"][0]["errorCode"], NONE)
         self.logs["unclean"].append()
+
+    def write_lost(self):
+        self.cluster.produce("unclean", 0, batch([self.LOST]))
 
     def wait_leaderless(self, survivors):
         """Until exactly these topics need an operator, each with this surviving replica."""

@@ -11,7 +11,7 @@ import releases
 from client import wait_for
 from cluster import Cluster
 
-TAGS = {"*_from_8ff5503": "slow", "*_from_84aa620": "slow"}
+TAGS = {"*_from_8ff5503": "slow", "*_from_84aa620": "slow", "*_from_8c2a3f3": "slow"}
 
 
 def with_an_old_controller(release):

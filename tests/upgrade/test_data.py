@@ -21,8 +21,9 @@ TAGS = {
     "*_stopped_*": "slow",
     "a_rollback_*": "slow",
     "three_*_84aa620": "slow",
-    "three_*_8c2a3f3": "slow",
+    "three_*_7029478": "slow",
     "*_dd67d65": "slow",
+    "*_8c2a3f3": "slow",
 }
 
 

@@ -13,7 +13,7 @@ import releases
 import wire
 from client import NONE, batch, wait_for
 from cluster import Cluster
-from format_level import FORMAT_LEVEL, PEER_VERSIONS, level_of, stored_level
+from format_level import FORMAT_LEVEL, PEER_PROTOCOL, PEER_VERSIONS, level_of, stored_level
 from ottla import Broker
 from state import read_log, values
 
@@ -227,7 +227,7 @@ def announced_level(release):
                                       (FORMAT_LEVEL, TOO_OLD, FORMAT_LEVEL)):
             link = wire.Conn(address)
             accepted = link.call("PeerHello", 1, **hello, formatLevel=1)
-            assert (accepted["errorCode"], accepted["version"]) == (NONE, 5), accepted
+            assert (accepted["errorCode"], accepted["version"]) == (NONE, PEER_PROTOCOL), accepted
             link.send("PeerFormatLevel", 0, level=level)
             wait_logged(cluster[1], logged)
             assert stored_level(cluster[1]) == stored

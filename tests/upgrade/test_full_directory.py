@@ -19,7 +19,13 @@ from full_disk import LARGE, SMALL
 from mounts import Mounted, enter_namespace
 from ottla import Broker
 
-TAGS = {"*_on_ext4_*": "slow", "*_on_xfs_*": "slow", "*_84aa620": "slow", "*_dd67d65": "slow"}
+TAGS = {
+    "*_on_ext4_*": "slow",
+    "*_on_xfs_*": "slow",
+    "*_84aa620": "slow",
+    "*_dd67d65": "slow",
+    "*_8c2a3f3": "slow",
+}
 
 
 def get_out(kind, mib, size, way_out, release):

@@ -14,6 +14,7 @@ import cases
 import features
 import level6
 import level7
+import level8
 import mirroring
 import releases
 import state
@@ -34,9 +35,16 @@ from test_level6 import check, new_cluster, start_over
 from test_rolling import under_load, upgrade_node, wait_in_sync
 from tiering import Log, numbered
 
-TAGS = {"*_under_load_*": "slow", "killed_level6_*": "slow"}
+TAGS = {"*_under_load_*": "slow", "killed_level[67]_*": "slow", "finalize_*_8c2a3f3": "slow"}
 
 HELD = {"ottla.format.level.auto": "false"}
+UNSIGNED_TOKENS = {
+    "sasl.enabled.mechanisms": "OAUTHBEARER",
+    "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config": jaas(
+        "OAUTHBEARER", unsecuredLoginStringClaim_sub="node"
+    ),
+    token_users.CLAIM: "groups",
+}
 DAY_MS = 86400000
 INVALID_UPDATE_VERSION = 95
 
@@ -144,8 +152,9 @@ def finalize(release):
     for node in cluster:
         cluster[node].binary = release
     with cluster:
-        assert "already 7" in upgrade_command(cluster[1], "--finalize")
-        for node, obstacle in ((2, "the active controller reads no higher"), (1, "node 3 reads")):
+        assert f"already {release.level}" in upgrade_command(cluster[1], "--finalize")
+        controller = "the active controller" if release.level < 8 else "node 1"
+        for node, obstacle in ((2, f"{controller} reads no higher"), (1, "node 3 reads")):
             replace(cluster, node, None)
             until("the obstacle", lambda text=obstacle: text in upgrade_command(cluster[2]))
             assert obstacle in upgrade_command(cluster[2], "--finalize", status=1)
@@ -155,9 +164,12 @@ def finalize(release):
         wait_log(cluster[1], "until you run `ottla cluster upgrade --finalize`")
         shown = json.loads(upgrade_command(cluster[2], "--json"))
         assert "--finalize" in shown["next_step"] and shown["max_level"] == FORMAT_LEVEL, shown
-        assert "--keep-identity" in shown["waiting"][0]["waiting_features"], shown
-        mirror = mirroring.Mirror(cluster)
-        assert "format level 8" in mirror.run("create", "--from", "x:1", "--keep-identity", code=1)
+        waiting = {one["level"]: one["waiting_features"] for one in shown["waiting"]}
+        expect(list(waiting), list(range(release.level + 1, FORMAT_LEVEL + 1)))
+        if release.level < 8:
+            assert "--keep-identity" in waiting[8], shown
+            words = ("create", "--from", "127.0.0.1:1", "--keep-identity")
+            assert "format level 8" in mirroring.Mirror(cluster).run(*words, code=1)
         expect(update_level(cluster, 2, FORMAT_LEVEL + 1)["errorCode"], INVALID_UPDATE_VERSION)
         restart_all(cluster, Cluster.stop, None)
         assert "--finalize" in reminders(cluster, 8)[0] and not reminders(cluster, 6)
@@ -193,13 +205,7 @@ def single_node(release):
 
 def groups(release):
     """The older controller could not take them, so no node applies them yet."""
-    unsigned = jaas("OAUTHBEARER", unsecuredLoginStringClaim_sub="node")
-    settings = {
-        "sasl.enabled.mechanisms": "OAUTHBEARER",
-        "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config": unsigned,
-        token_users.CLAIM: "groups",
-    }
-    cluster = Deployment(True, HELD | settings, 2, voters=1)
+    cluster = Deployment(True, HELD | UNSIGNED_TOKENS, 2, voters=1)
     for node in cluster:
         cluster[node].binary = release
     user = token_users.TokenUser(cluster[2], unsigned_token("ann", groups=["dev"]))
@@ -231,9 +237,11 @@ def test_a_new_cluster_has_the_latest_level():
 
 
 if __name__ == "__main__":
-    scenarios = {one.__name__: one for one in (backup, finalize, groups, single_node)}
+    scenarios = {one.__name__: one for one in (backup, single_node)}
     scenarios["level5_under_load"] = older_features
-    for one in (level6, level7):
+    for one in (level6, level7, level8):
         scenarios[f"killed_{one.__name__}"] = partial(newer_features, one, 1)
         scenarios[f"{one.__name__}_under_load"] = partial(newer_features, one, 3)
-    cases.main("upgrade", globals() | releases.cases_for(releases.commits()[-1:], scenarios))
+    chosen = releases.cases_for(releases.commits()[-1:], scenarios)
+    chosen |= releases.for_levels(7, finalize=finalize) | releases.for_levels(7, 7, groups=groups)
+    cases.main("upgrade", globals() | chosen)

@@ -97,7 +97,8 @@ def output(binary, *words):
 
 
 def flags(release):
-    names = re.findall(r"^  (?:ottla |(?=kafka-))([a-z][a-z-]+)", output(release, "--help"), re.M)
+    listing = output(release, "help", "all") if release.level >= 8 else output(release, "--help")
+    names = re.findall(r"^  (?:ottla |(?=kafka-))([a-z][a-z-]+)", listing, re.M)
     overview = output(CURRENT, "help", "all")
     assert "server" in names and not [name for name in names if name not in overview]
     count = 0

@@ -17,8 +17,6 @@ TAGS = {"*_from_8ff5503": "slow", "*_from_84aa620": "slow", "*_from_dd67d65": "s
 
 
 def the_journal_moves_once_the_level_has_risen(release):
-    if release.level >= 8:
-        raise cases.Skip("the release has the key")
     cluster = Cluster(3, {"ottla.format.level.auto": "false"})
     broker = cluster[1]
     root = broker.own_dir + "/fast"
@@ -57,4 +55,5 @@ def the_journal_moves_once_the_level_has_risen(release):
 
 
 if __name__ == "__main__":
-    cases.main("upgrade", releases.for_each(moves=the_journal_moves_once_the_level_has_risen))
+    scenario = the_journal_moves_once_the_level_has_risen
+    cases.main("upgrade", releases.for_levels(1, 7, moves=scenario))

@@ -32,6 +32,7 @@ TAGS = {
     "balancer_*": "slow",
     "rolling_*": "slow",
     "*_dd67d65": "slow",
+    "*_8c2a3f3": "slow",
 }
 
 # The contents of a backup, beside topics and group offsets.
@@ -164,8 +165,6 @@ def balancer(end, release):
         data = batch([b"x"], tail=Tail(padding + b"\0"))
         for _ in range(count):
             cluster.produce("moving", 0, data)
-        # The throttle does not apply to entries that a leader has replayed from its journal.
-        restart_all(cluster, Cluster.stop, release)
         cluster.alter_configs(BROKER, "", {rate: "16384"})
         ottla(cluster, "topic", "alter", "moving", "-r", 2, "--no-wait")
         until("the balancer's reassignment", reassigning)

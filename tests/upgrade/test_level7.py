@@ -26,6 +26,7 @@ TAGS = {
     "mixed_*": "slow",
     "rolling_*": "slow",
     "grants_*": "slow",
+    "*_8c2a3f3": "slow",
 }
 
 
