@@ -37,6 +37,7 @@ MISTAKES = [
     ("fence", "orders", 9100, "transactional.id=billing-1"),
     ("stall", "orders", 9100, "group.id=kitchen|auto.offset.reset=earliest|" + SLOW),
     ("seek", "orders", 9100, "group.id=billing|{reset}"),
+    ("abandon", "orders", 9120, "client.id=shop|enable.auto.commit=false"),
 ]
 
 
@@ -61,8 +62,10 @@ def check(client, program, **own):
         terminal.start(shlex.join(map(str, program + arguments)))
         try:
             terminal.read_until(has_all)
+        except AssertionError as error:
+            raise AssertionError(f"Not seen: {quoted}") from error
         finally:
-            print(*terminal.lines(), f"Not seen: {quoted}", sep="\n")
+            print(*terminal.lines(), sep="\n")
 
 
 @cases.tag("ci")

@@ -1,7 +1,9 @@
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -52,6 +54,14 @@ public class Mistakes {
           consumer.assign(List.of(partition));
           consumer.seek(partition, 40);
           consumer.poll(Duration.ofHours(1));
+        }
+        case "abandon" -> {
+          for (int number = 0; number < 1000; number++) {
+            settings.put("group.id", number + "x".repeat(20_000));
+            try (var consumer = consumer(settings)) {
+              consumer.commitSync(Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0)));
+            }
+          }
         }
         default -> producer(settings).send(record).get();
       }

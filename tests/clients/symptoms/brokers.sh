@@ -22,6 +22,9 @@ END
 ottla server server.properties >server.log 2>&1 &
 ottla dev --brokers 3 --port 9110 --http-port 9410 --keep-running --topic orders \
   -o min.insync.replicas=3 >dev.log 2>&1 &
+ottla dev --port 9120 --http-port 9420 --keep-running --topic orders \
+  -o ottla.memory.bytes=33554432 >small.log 2>&1 &
+until grep -qs Ready small.log; do sleep 0.2; done
 until grep -qs Ready dev.log && ottla cluster status -b localhost:9100; do sleep 0.2; done
 
 curl -fsS -X POST localhost:9410/api/v1/nodes/3/stop

@@ -47,6 +47,14 @@ def seek(topic, settings):
     consumer.poll()
 
 
+def abandon(topic, settings):
+    """Long group ids fill the broker's share soon."""
+    for number in range(1000):
+        consumer = Consumer(settings | {"group.id": f"{number:020000}"})
+        consumer.commit(offsets=[TopicPartition(topic, 0, 0)], asynchronous=False)
+        consumer.close()
+
+
 def attempt(action, topic, *settings):
     try:
         globals()[action](topic, dict(one.split("=", 1) for one in settings))
