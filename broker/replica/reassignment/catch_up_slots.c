@@ -12,14 +12,7 @@
 enum { SLOTS = 16, WAIT_ENDS_MS = 2000 };
 enum { SIZE_CLASSES = 5, SMALL_BYTES = 1024 * 1024, SIZE_FACTOR = 32 };
 
-enum need {
-    NEED_WRITES,
-    NEED_INTERNAL,
-    NEED_VOTER,
-    NEED_LEARNER,
-    NEED_THROTTLED_VOTER,
-    NEED_THROTTLED_LEARNER
-};
+enum need { NEED_WRITES, NEED_INTERNAL, NEED_VOTER, NEED_LEARNER };
 
 static double lacking_bytes(const struct group *group, const struct raft_peer_info *peer)
 {
@@ -40,12 +33,8 @@ static enum need need_of(const struct group *group, const struct raft_peer_info 
     if (group->topic == NULL) {
         return NEED_WRITES;
     }
-    bool is_throttled = throttle_applies(group, peer->id);
     if ((peer->flags & RAFT_VOTER) == 0) {
-        return is_throttled ? NEED_THROTTLED_LEARNER : NEED_LEARNER;
-    }
-    if (is_throttled) {
-        return NEED_THROTTLED_VOTER;
+        return NEED_LEARNER;
     }
     int32_t voters = 0;
     for (size_t i = 0; i < group->members.count; i++) {
@@ -58,14 +47,15 @@ static enum need need_of(const struct group *group, const struct raft_peer_info 
     return topic_is_internal(group->topic->name) ? NEED_INTERNAL : NEED_VOTER;
 }
 
-/* Whether a running catch-up counts against a new one: it is as needed, and no larger. */
-static bool precedes(int running, int wanted)
+/* Whether a running catch-up counts against a new one: it is as needed, no larger and no slower. */
+static bool precedes(const struct catch_up_slot *running, const struct catch_up_slot *wanted)
 {
-    return running / SIZE_CLASSES <= wanted / SIZE_CLASSES &&
-           running % SIZE_CLASSES <= wanted % SIZE_CLASSES;
+    return running->node == wanted->node && running->need <= wanted->need &&
+           running->size_class <= wanted->size_class &&
+           running->is_throttled <= wanted->is_throttled;
 }
 
-static int rank_of(const struct group *group, int32_t node)
+static struct catch_up_slot slot_for(const struct group *group, int32_t node)
 {
     struct raft_peer_info peer = {.id = node, .next_index = 1};
     (void)raft_peer_info(group->raft, node, &peer);
@@ -74,7 +64,11 @@ static int rank_of(const struct group *group, int32_t node)
     for (; bytes > SMALL_BYTES && size < SIZE_CLASSES - 1; size++) {
         bytes /= SIZE_FACTOR;
     }
-    return (int)need_of(group, &peer) * SIZE_CLASSES + size;
+    bool is_throttled = group->topic != NULL && throttle_applies(group, node);
+    return (struct catch_up_slot){.node = node,
+                                  .need = (int)need_of(group, &peer),
+                                  .size_class = size,
+                                  .is_throttled = is_throttled};
 }
 
 bool catch_up_slots_take(struct group *group, int32_t node, struct catch_up_slot *slot)
@@ -82,10 +76,9 @@ bool catch_up_slots_take(struct group *group, int32_t node, struct catch_up_slot
     struct replicas *replicas = group->shard->replicas;
     struct list *taken = &replicas->catch_ups.taken;
     int ahead = 0;
-    *slot = (struct catch_up_slot){.node = node, .rank = rank_of(group, node)};
+    *slot = slot_for(group, node);
     for (struct list_link *at = list_first(taken); at != NULL; at = list_next(taken, at)) {
-        const struct catch_up_slot *other = container_of(at, struct catch_up_slot, link);
-        ahead += other->node == node && precedes(other->rank, slot->rank);
+        ahead += precedes(container_of(at, struct catch_up_slot, link), slot);
     }
     bool was_waiting = list_contains(&group->catch_up_wait.link);
     catch_up_slots_end_wait(group);

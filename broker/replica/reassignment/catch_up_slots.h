@@ -1,9 +1,8 @@
 /* Decides which catch-ups a leader's shard starts.
  *
- * A catch-up has a rank: by who needs the replica, and then by the bytes that it lacks. It waits
- * only while 16 others to the same node have its rank or a more urgent one. So it never waits for a
- * copy that is much larger, throttled, or for a node that is slow. There is no queue: Raft asks
- * again at each heartbeat. */
+ * A catch-up waits only while 16 others to the same node are at least as urgent, no larger, and
+ * throttled only if it is too. So it never waits for a copy that is less needed, much larger or
+ * slower, or for a node that is slow. There is no queue: Raft asks again at each heartbeat. */
 #ifndef OTTLA_BROKER_REPLICA_REASSIGNMENT_CATCH_UP_SLOTS_H
 #define OTTLA_BROKER_REPLICA_REASSIGNMENT_CATCH_UP_SLOTS_H
 
@@ -23,7 +22,9 @@ struct catch_up_slots {
 struct catch_up_slot {
     struct list_link link;
     int32_t node;
-    int rank;
+    int need; /* the most urgent is 0 */
+    int size_class;
+    bool is_throttled;
 };
 
 /* A part of each partition group. */
