@@ -9,7 +9,6 @@
 #include "broker/api/groups/offsets_group.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/features/share/state_call.h"
-#include "broker/config/topic_name.h"
 #include "broker/metadata/group_config.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
@@ -80,15 +79,7 @@ static bool may_describe(void *owner, void *token, struct view topic)
 static void finish(struct remote *remote, const void *response)
 {
     assert(remote->ticket != 0);
-    const struct topic_image *topic =
-        metadata_topic(remote->shard->metadata, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
-    struct coordinator *coordinator = NULL;
-    if (topic != NULL && topic->partition_count > 0) {
-        int32_t partition =
-            coordinator_partition_of_group(remote->shard, remote->group, topic->partition_count);
-        coordinator = offsets_group_coordinator(remote->shard,
-                                                topic_image_group(topic, partition)->id, partition);
-    }
+    struct coordinator *coordinator = offsets_coordinator_of_group(remote->shard, remote->group);
     if (coordinator != NULL) {
         struct hosted *hosted = coordinator_owner(coordinator);
         coordinator_call_done(coordinator, remote->group, remote->ticket, response,

@@ -15,4 +15,7 @@ extern const struct coordinator_type group_coordinator_type;
 struct coordinator *offsets_group_coordinator(struct shard *shard, uint64_t group_id,
                                               int32_t partition);
 
+/* The same for the partition of a consumer group. */
+struct coordinator *offsets_coordinator_of_group(struct shard *shard, struct view group);
+
 #endif

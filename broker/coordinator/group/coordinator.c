@@ -164,6 +164,7 @@ void coordinator_loaded(struct coordinator *coordinator, int64_t now_ms)
     }
     coordinator_timer_start(&coordinator->timers, &coordinator->retention.check, TIMER_RETENTION,
                             now_ms + coordinator->config.offsets_retention_check_interval_ms);
+    retention_check_metadata(coordinator);
 }
 
 static void refuse_group(struct coordinator *coordinator, struct consumer_group *group)
@@ -328,6 +329,13 @@ void coordinator_topic_deleted(struct coordinator *coordinator, struct view name
     }
 }
 
+void coordinator_metadata_checked(struct coordinator *coordinator, bool is_current, int64_t now_ms)
+{
+    assert(coordinator->active);
+    begin(coordinator, now_ms);
+    retention_metadata_checked(coordinator, is_current);
+}
+
 void coordinator_tails_changed(struct coordinator *coordinator, int64_t now_ms)
 {
     assert(coordinator->active);
@@ -365,6 +373,8 @@ static void fire(struct coordinator *coordinator, struct coordinator_timer *time
     case TIMER_RETENTION:
         if (timer == &coordinator->retention.check) {
             retention_check(coordinator);
+        } else if (timer == &coordinator->retention.metadata) {
+            retention_check_metadata(coordinator);
         } else {
             retention_step(coordinator);
         }

@@ -39,6 +39,7 @@ struct fetching {
     struct view group_id;
     const struct stored_group *stored; /* null: nothing is committed */
     bool require_stable;
+    bool *is_in_doubt; /* set if an offset may be of a deleted topic */
 };
 
 static enum kafka_error find_topic(const struct fetching *fetching, struct view name,
@@ -70,11 +71,15 @@ static void fill_partition(const struct fetching *fetching, struct view topic, i
     const struct coordinator *coordinator = fetching->request->coordinator;
     assert(topic.data != NULL);
     struct coordinator_offset stored;
+    enum offset_topic state = OFFSET_TOPIC_DELETED;
+    if (offset_store_find(fetching->stored, topic, partition, &stored)) {
+        state = retention_topic_of(coordinator, fetching->stored, topic, partition);
+    }
+    *fetching->is_in_doubt |= state == OFFSET_TOPIC_IN_DOUBT;
     if (fetching->require_stable &&
         offset_store_is_open(&coordinator->store, fetching->group_id, topic, partition)) {
         fill_none(out, partition, KAFKA_UNSTABLE_OFFSET_COMMIT);
-    } else if (!offset_store_find(fetching->stored, topic, partition, &stored) ||
-               retention_is_deleted(coordinator, fetching->stored, topic, partition)) {
+    } else if (state != OFFSET_TOPIC_EXISTS) {
         fill_none(out, partition, KAFKA_NONE);
     } else {
         const struct coordinator_offset valid = rewind_check(coordinator, topic, partition, stored);
@@ -154,19 +159,20 @@ static void fetch_all(const struct fetching *fetching, struct OUT_GROUP *out)
 }
 
 static struct fetching start(const struct request_context *request, struct view group_id,
-                             bool require_stable)
+                             bool require_stable, bool *is_in_doubt)
 {
     return (struct fetching){
         .request = request,
         .group_id = group_id,
         .stored = offset_store_group(&request->coordinator->store, group_id),
         .require_stable = require_stable,
+        .is_in_doubt = is_in_doubt,
     };
 }
 
 static void fetch_groups(const struct request_context *request,
                          const struct offset_fetch_request *message,
-                         struct offset_fetch_response *response)
+                         struct offset_fetch_response *response, bool *is_in_doubt)
 {
     struct arena *arena = request->context->arena;
     response->groups = coordinator_answer_list(
@@ -176,7 +182,8 @@ static void fetch_groups(const struct request_context *request,
     for (int32_t i = 0; i < response->groups_count; i++) {
         const struct offset_fetch_request_offset_fetch_request_group *in = &message->groups[i];
         struct OUT_GROUP *out = &response->groups[i];
-        struct fetching fetching = start(request, in->group_id, message->require_stable);
+        struct fetching fetching =
+            start(request, in->group_id, message->require_stable, is_in_doubt);
         const struct modern_group *modern = modern_find(request->coordinator->modern, in->group_id);
         out->group_id = in->group_id;
         if (modern != NULL) {
@@ -210,9 +217,10 @@ static void use_old_shape(struct OLD_OUT_TOPIC *old, const struct OUT_TOPIC *top
 
 static void fetch_old(const struct request_context *request,
                       const struct offset_fetch_request *message,
-                      struct offset_fetch_response *response)
+                      struct offset_fetch_response *response, bool *is_in_doubt)
 {
-    struct fetching fetching = start(request, message->group_id, message->require_stable);
+    struct fetching fetching =
+        start(request, message->group_id, message->require_stable, is_in_doubt);
     struct OUT_GROUP all = offset_fetch_response_offset_fetch_response_group_default;
     assert(message->groups_count <= 0);
     if (message->topics_count < 0) {
@@ -238,10 +246,16 @@ void coordinator_handle_fetch(const struct request_context *request, const void 
 {
     const struct offset_fetch_request *in = message;
     struct offset_fetch_response response = offset_fetch_response_default;
+    bool is_in_doubt = false;
     if (request->context->version >= GROUPS_VERSION) {
-        fetch_groups(request, in, &response);
+        fetch_groups(request, in, &response, &is_in_doubt);
     } else {
-        fetch_old(request, in, &response);
+        fetch_old(request, in, &response, &is_in_doubt);
+    }
+    if (is_in_doubt) {
+        response = offset_fetch_response_default;
+        coordinator_refuse(API_OFFSET_FETCH, request->context->version, in,
+                           KAFKA_COORDINATOR_LOAD_IN_PROGRESS, request->context->arena, &response);
     }
     coordinator_answer(request->coordinator, request->context->token, API_OFFSET_FETCH, &response);
 }

@@ -14,6 +14,7 @@
 /* A visit is one unit of work, and so is each offset. All coordinators of a shard may step in one
  * turn. */
 enum { WORK_PER_STEP = 256, BATCH_WORK = 16, STEP_MS = 1, WAIT_MS = 10, REPEAT_MS = 100 };
+enum { METADATA_RETRY_MS = 1000 };
 
 struct deleted_topic {
     UT_hash_handle hh;
@@ -134,6 +135,9 @@ static struct deleted_topic *find_deleted(const struct coordinator *coordinator,
 
 static bool had_id(const struct deleted_topic *deleted, struct uuid id)
 {
+    if (deleted == NULL) {
+        return false;
+    }
     const struct uuid *ids = (const void *)deleted->ids.data;
     for (size_t i = 0; i < deleted->ids.length / sizeof *ids; i++) {
         if (uuid_equal(ids[i], id)) {
@@ -143,19 +147,37 @@ static bool had_id(const struct deleted_topic *deleted, struct uuid id)
     return false;
 }
 
-static bool is_of(const struct deleted_topic *deleted, const struct stored_topic *topic,
-                  size_t index)
+/* The topic is deleted, or newer than this node's metadata. */
+static bool is_unknown(const struct coordinator *coordinator, struct uuid id)
 {
-    struct uuid id = offset_store_value(topic, index).topic_id;
-    return uuid_is_zero(id) ? topic->offsets[index].order <= deleted->order : had_id(deleted, id);
+    struct coordinator_topic topic;
+    return coordinator->host.check_metadata != NULL && !uuid_is_zero(id) &&
+           !modern_topic_by_id(coordinator->modern, id, &topic);
 }
 
-bool retention_is_deleted(const struct coordinator *coordinator, const struct stored_group *group,
-                          struct view name, int32_t partition)
+/* `deleted` is the entry of the topic's name, or null. */
+static enum offset_topic topic_of(const struct coordinator *coordinator,
+                                  const struct deleted_topic *deleted,
+                                  const struct stored_topic *topic, size_t index)
 {
-    const struct deleted_topic *deleted = find_deleted(coordinator, name);
-    const struct stored_topic *topic = deleted != NULL ? offset_store_topic(group, name) : NULL;
-    return topic != NULL && is_of(deleted, topic, offset_store_index(topic, partition));
+    struct uuid id = offset_store_value(topic, index).topic_id;
+    bool is_older = deleted != NULL && topic->offsets[index].order <= deleted->order;
+    if (uuid_is_zero(id) ? is_older : had_id(deleted, id)) {
+        return OFFSET_TOPIC_DELETED;
+    }
+    if (!is_unknown(coordinator, id)) {
+        return OFFSET_TOPIC_EXISTS;
+    }
+    return coordinator->retention.doubts_metadata ? OFFSET_TOPIC_IN_DOUBT : OFFSET_TOPIC_DELETED;
+}
+
+enum offset_topic retention_topic_of(const struct coordinator *coordinator,
+                                     const struct stored_group *group, struct view name,
+                                     int32_t partition)
+{
+    const struct stored_topic *topic = offset_store_topic(group, name);
+    return topic_of(coordinator, find_deleted(coordinator, name), topic,
+                    offset_store_index(topic, partition));
 }
 
 /* A tombstone would also remove the offset of a commit in flight for a new topic of that name. */
@@ -175,13 +197,16 @@ static size_t drop_deleted(struct coordinator *coordinator, const struct stored_
     struct batch *batch = NULL;
     for (const struct stored_topic *topic = stored->topics; topic != NULL; topic = topic->hh.next) {
         struct deleted_topic *deleted = find_deleted(coordinator, topic->name);
-        work += deleted != NULL || coordinator->retention.expires ? topic->count : 1;
-        for (size_t i = 0; deleted != NULL && i < topic->count; i++) {
-            if (!is_of(deleted, topic, i)) {
+        size_t count = deleted != NULL || coordinator->retention.expires ? topic->count : 0;
+        work += count > 0 ? count : 1;
+        for (size_t i = 0; i < count; i++) {
+            if (topic_of(coordinator, deleted, topic, i) != OFFSET_TOPIC_DELETED) {
                 continue;
             }
             if (must_wait(coordinator, stored->id, topic->name)) {
-                deleted->needs_pass = true;
+                if (deleted != NULL) { /* otherwise its id hides the offset until the next check */
+                    deleted->needs_pass = true;
+                }
                 break;
             }
             batch = batch != NULL ? batch : coordinator_batch_new(BATCH_EXPIRY, stored->id);
@@ -232,7 +257,7 @@ static size_t visit_modern(struct coordinator *coordinator, struct modern_group 
         const struct share_topic *topic = next;
         const struct deleted_topic *deleted = find_deleted(coordinator, topic->name);
         next = topic->hh.next;
-        if (deleted != NULL && had_id(deleted, topic->id)) {
+        if (had_id(deleted, topic->id)) {
             share_forget_topic(group, topic->id);
         }
     }
@@ -336,10 +361,71 @@ void retention_add_deleted(struct coordinator *coordinator, struct view name, st
     }
 }
 
+/* Topics that were deleted before the load ---------------------------------------------------- */
+
+struct search {
+    const struct coordinator *coordinator;
+    struct view group; /* one that has an offset of an unknown topic */
+};
+
+static void search_open(void *owner, const struct coordinator_key *key,
+                        const struct coordinator_offset *offset)
+{
+    struct search *search = owner;
+    if (is_unknown(search->coordinator, offset->topic_id)) {
+        search->group = key->group;
+    }
+}
+
+static bool has_unknown_topic(const struct coordinator *coordinator,
+                              const struct stored_group *group)
+{
+    for (const struct stored_topic *topic = group->topics; topic != NULL; topic = topic->hh.next) {
+        struct uuid checked = {{0}};
+        for (size_t i = 0; i < topic->count; i++) {
+            struct uuid id = offset_store_value(topic, i).topic_id;
+            if (!uuid_equal(id, checked) && is_unknown(coordinator, id)) {
+                return true;
+            }
+            checked = id;
+        }
+    }
+    return false;
+}
+
+/* Later commits are only for topics that this node knows. So if it knows those of all loaded
+ * offsets too, any that it misses from then on has been deleted. */
+void retention_check_metadata(struct coordinator *coordinator)
+{
+    struct search search = {coordinator, VIEW_NULL};
+    offset_store_each_open_offset(&coordinator->store, search_open, &search);
+    const struct stored_group *group = coordinator->store.groups;
+    for (; group != NULL && search.group.data == NULL; group = group->hh.next) {
+        search.group = has_unknown_topic(coordinator, group) ? group->id : VIEW_NULL;
+    }
+    coordinator->retention.doubts_metadata = search.group.data != NULL;
+    if (coordinator->retention.doubts_metadata) {
+        coordinator->host.check_metadata(coordinator->host.owner, search.group);
+    }
+}
+
+void retention_metadata_checked(struct coordinator *coordinator, bool is_current)
+{
+    struct retention *retention = &coordinator->retention;
+    if (is_current) {
+        retention->doubts_metadata = false;
+        retention_check(coordinator);
+    } else {
+        coordinator_timer_start(&coordinator->timers, &retention->metadata, TIMER_RETENTION,
+                                coordinator->now_ms + METADATA_RETRY_MS);
+    }
+}
+
 void retention_stop(struct coordinator *coordinator)
 {
     coordinator_timer_stop(&coordinator->timers, &coordinator->retention.check);
     coordinator_timer_stop(&coordinator->timers, &coordinator->retention.step);
+    coordinator_timer_stop(&coordinator->timers, &coordinator->retention.metadata);
     forget_deleted(&coordinator->retention, true);
     coordinator->retention = (struct retention){0};
 }
