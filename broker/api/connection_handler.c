@@ -13,6 +13,7 @@
 #include "broker/peer/routes/reverse.h"
 #include "broker/request/request.h"
 #include "broker/request/request_order.h"
+#include "broker/request/watch_set.h"
 #include "protocol/api_table.h"
 
 static void frame_received(struct connection *connection, struct block *frame, size_t length,
@@ -35,6 +36,10 @@ static void closed(struct connection *connection)
     reverse_connection_closed(connection);
     requests_forget(connection);
     share_sessions_connection_closed(connection);
+    watch_set_end(connection->watches, connection->shard);
+    watch_set_end(connection->share_watches, connection->shard);
+    connection->watches = NULL;
+    connection->share_watches = NULL;
     requests_cancel(connection);
     sasl_login_close(connection);
 }

@@ -32,6 +32,7 @@ struct peer_link;
 struct probation;
 struct sasl_login;
 struct transport;
+struct watch_set;
 
 enum {
     CONNECTION_ADDRESS_BYTES = 64,  /* "[IPv6]:port" and a final zero */
@@ -95,6 +96,9 @@ struct connection {
     struct mail move;
     int32_t session_id;          /* of the fetch session used last here; 0: none */
     struct fetch_session *session; /* that one, while it goes over with the connection; owned */
+    struct watch_set *watches;   /* of its Fetch requests without a session; null during one */
+    struct watch_set *share_watches; /* likewise, of ShareFetch */
+    uint64_t share_holder;       /* of the share session that has left those */
     struct evbuffer *out;
     size_t unsent_bytes;         /* its charge (broker/net/response_budget.h) */
     struct unsent_records records; /* likewise */

@@ -579,6 +579,10 @@ static void close_shards(struct broker *broker)
     cluster_close_links(broker); /* groups that still live would send */
     thread_pool_free(broker->workers);
     drain_shards(broker);
+    for (int i = 0; i < broker->shard_count && broker->shards[i].base != NULL; i++) {
+        fetch_sessions_free(broker->shards[i].sessions);
+    }
+    drain_shards(broker); /* their watches end on other shards */
     mqtt_free(broker);
     for (int i = 0; i < broker->shard_count; i++) {
         struct shard *shard = &broker->shards[i];
@@ -588,7 +592,6 @@ static void close_shards(struct broker *broker)
         if (shard->replicas != NULL) {
             replicas_close(shard->replicas);
         }
-        fetch_sessions_free(shard->sessions);
         acl_cache_free(shard->acl_cache);
         controller_calls_close(shard);
         validator_close(shard);

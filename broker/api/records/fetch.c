@@ -1,9 +1,8 @@
 /* Fetch: reads committed batches, waits until there is enough of them (sessions of KIP-227).
  *
- * A read round visits the groups' shards and takes what there is. When that is too little, a watch
- * round leaves a watch at every partition that has not moved since; a partition that moves, or the
- * deadline, starts the next read round, which also takes the watches away. So nothing is watched
- * when the answer is given, and nobody polls.
+ * A read round visits the partitions that their watches cannot serve (fetch_watch.h), takes what
+ * there is, and arms the watches. When that is too little, a partition that changes, or the
+ * deadline, starts the next round. Nobody polls.
  *
  * While a partition's read is pending, the request's later partitions on that shard queue behind
  * it, so no more is loaded than fits the response. A slow read delays no other: its partition is
@@ -11,6 +10,7 @@
  */
 #include <assert.h>
 
+#include "base/memory.h"
 #include "base/min_max.h"
 #include "broker/api/records/fetch_replica.h"
 #include "broker/api/records/fetch_state.h"
@@ -18,9 +18,11 @@
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/legacy/versions.h"
+#include "broker/api/records/fetch_watch.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/replica/status.h"
+#include "broker/request/watch_set.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
@@ -34,8 +36,11 @@ static void read_round(struct fetch *fetch);
 
 static void release_read(struct fetch_part *part)
 {
-    read_result_release(&part->read);
-    part->mark.is_slow = false;
+    if (part->is_visited) {
+        read_result_release(&part->read);
+        part->mark.is_slow = false;
+        part->is_visited = false;
+    }
 }
 
 /* KIP-595: a reader whose last batch is of an epoch that ended earlier here is told where. One
@@ -99,13 +104,6 @@ static bool read_batches(struct fetch_part *part, struct partition *partition,
     return outcome != READ_PENDING || reader->is_slow;
 }
 
-static void unwatch(struct fetch_part *part)
-{
-    if (list_contains(&part->watch.link)) {
-        list_remove(&part->watch.link);
-    }
-}
-
 static void read_part(struct shard *shard, struct part *base);
 
 static void still_leads(struct confirm *confirm, bool leads)
@@ -117,6 +115,7 @@ static void still_leads(struct confirm *confirm, bool leads)
         read_part(part->confirm_shard, &part->part);
     } else {
         part->part.error = KAFKA_NOT_LEADER_OR_FOLLOWER;
+        fetch_watch_arm(part, NULL);
         part_done(part->confirm_shard, &part->part);
     }
 }
@@ -184,6 +183,7 @@ static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_pa
         part->last_stable = replica_end(partition, READ_COMMITTED);
         part->log_start = partition_start_offset(partition);
     }
+    fetch_watch_arm(part, partition);
     part_done(shard, base);
 }
 
@@ -208,7 +208,6 @@ static void read_part(struct shard *shard, struct part *base)
 {
     struct fetch_part *part = container_of(base, struct fetch_part, part);
     struct fetch_leg *leg = &part->fetch->legs[shard->number];
-    unwatch(part);
     if (leg->loading != NULL) {
         list_push_back(&leg->queue, &part->queued);
     } else {
@@ -216,73 +215,18 @@ static void read_part(struct shard *shard, struct part *base)
     }
 }
 
-static void wake_up(struct fetch *fetch)
-{
-    fetch->woken = true;
-    if (fetch->waiting) {
-        read_round(fetch);
-    }
-}
-
 static void wake_deferred(struct shard_task *task)
 {
     struct fetch *fetch = container_of(task, struct fetch, wake);
     if (!shard_postpones(fetch->request->home, task)) {
-        wake_up(fetch);
+        read_round(fetch);
     }
-}
-
-/* At home: a partition on another shard moved. This mail is never under way when the answer is
- * given, since the leg that takes the watches away comes home behind it. */
-static void woken(struct shard *shard, struct mail *mail)
-{
-    struct fetch_leg *leg = container_of(mail, struct fetch_leg, mail);
-    struct fetch *fetch = leg->fetch;
-    assert(shard == fetch->request->home);
-    (void)shard;
-    atomic_store(&leg->posted, false);
-    wake_deferred(&fetch->wake);
-}
-
-/* On the partition's shard. */
-static void partition_moved(struct watch *watch)
-{
-    struct fetch_part *part = container_of(watch, struct fetch_part, watch);
-    struct fetch *fetch = part->fetch;
-    struct shard *home = fetch->request->home;
-    /* Not from `part->part`, which the origin shard may be preparing for the next round. */
-    struct shard *here =
-        broker_shard_of(home->broker, topic_image_group(part->topic, part->asked.partition)->id);
-    struct fetch_leg *leg = &fetch->legs[here->number];
-    if (here == home) {
-        shard_defer(home, &fetch->wake);
-        return;
-    }
-    if (!atomic_exchange(&leg->posted, true)) {
-        leg->mail.run = woken;
-        shard_post_batched(home, &leg->mail);
-    }
-}
-
-static void watch_part(struct shard *shard, struct part *base)
-{
-    struct fetch_part *part = container_of(base, struct fetch_part, part);
-    struct partition *partition =
-        replicas_partition(shard->replicas, base->group_id, base->partition);
-    assert(!list_contains(&part->watch.link));
-    part->watch.wake = partition_moved;
-    if (partition == NULL || fetch_replica_error(part->fetch, partition) != KAFKA_NONE) {
-        partition_moved(&part->watch);
-    } else {
-        replica_watch(partition, part->mark, &part->watch);
-    }
-    part_done(shard, base);
 }
 
 static void give_up_waiting(struct fetch *fetch)
 {
     fetch->timed_out = true;
-    if (fetch->waiting) {
+    if (fetch->watches != NULL && watch_set_interrupt(fetch->watches)) {
         read_round(fetch);
     }
 }
@@ -301,40 +245,9 @@ static void cancelled(struct request *request)
     }
 }
 
-static void add_parts(struct fetch *fetch)
-{
-    for (int32_t i = 0; i < fetch->part_count; i++) {
-        struct fetch_part *part = &fetch->parts[i];
-        if (part->topic != NULL) {
-            fan_out_add(fetch->fan, &part->part, part->topic, part->asked.partition);
-        }
-    }
-}
-
 static struct fetch *fetch_of(struct request *request)
 {
     return request->state;
-}
-
-static void watch_done(struct request *request)
-{
-    struct fetch *fetch = fetch_of(request);
-    assert(!fetch->waiting);
-    fetch->waiting = true;
-    if (fetch->woken || fetch->timed_out) {
-        read_round(fetch);
-    }
-}
-
-static void watch_round(struct fetch *fetch)
-{
-    fetch->woken = false;
-    for (int32_t i = 0; i < fetch->part_count; i++) {
-        read_result_release(&fetch->parts[i].read); /* the next round reads them again */
-    }
-    fan_out_reset(fetch->fan, watch_part, watch_done);
-    add_parts(fetch);
-    fan_out_go(fetch->fan);
 }
 
 /* Bytes that count towards min_bytes: those available within the partition's limit. The read itself
@@ -364,16 +277,15 @@ static bool is_satisfied(const struct fetch *fetch, bool *has_slow_read)
     if (*has_slow_read && bytes == 0) {
         return false;
     }
-    return fetch->part_count == 0 || message->max_wait_ms <= 0 ||
+    bool is_empty =
+        fetch->session != NULL ? fetch->session->partitions == NULL : fetch->part_count == 0;
+    return is_empty || message->max_wait_ms <= 0 ||
            bytes >= bytes_of(message->min_bytes) || bytes >= fetch->max_bytes;
 }
 
 static void respond(struct fetch *fetch)
 {
     shard_timer_stop(&fetch->timer);
-    if (list_contains(&fetch->wake.link)) {
-        list_remove(&fetch->wake.link);
-    }
     fetch_answer(fetch);
 }
 
@@ -391,7 +303,7 @@ static void read_done(struct request *request)
     struct fetch *fetch = fetch_of(request);
     bool has_slow_read = false;
     if (is_satisfied(fetch, &has_slow_read) || fetch->timed_out || request->connection->closed ||
-        (fetch->timer.run == NULL && !waiting_admits(request))) {
+        (!fetch->is_admitted && !waiting_admits(request))) {
         if (fetch->conversion != NULL) {
             fetch_conversion_start(fetch);
         } else {
@@ -399,6 +311,7 @@ static void read_done(struct request *request)
         }
         return;
     }
+    fetch->is_admitted = true;
     if (fetch->timer.run == NULL) {
         const struct fetch_request *message = request->message;
         const struct remote_node *remote = request->home->broker->remote;
@@ -407,23 +320,35 @@ static void read_done(struct request *request)
         fetch->timer.run = deadline_passed;
         shard_timer_set(request->home, &fetch->timer, (uint64_t)wait_ms);
     }
-    watch_round(fetch);
+    for (int32_t i = 0; i < fetch->part_count; i++) {
+        release_read(&fetch->parts[i]); /* the next round reads them again */
+    }
+    watch_set_wait(fetch->watches, request->home, &fetch->wake);
 }
+
+static void take_parts_of_session(struct fetch *fetch);
 
 static void read_round(struct fetch *fetch)
 {
     assert(!fetch->request->answered);
-    fetch->waiting = false;
+    watch_set_collect(fetch->watches, fetch_session_activate, fetch->session);
+    if (fetch->session != NULL && !list_is_empty(&fetch->session->active)) {
+        take_parts_of_session(fetch);
+    }
     fetch->room_bytes = response_budget_room(fetch->request->home);
     for (int i = 0; i < fetch->request->home->broker->shard_count; i++) {
         fetch->legs[i].bytes = 0;
     }
-    for (int32_t i = 0; i < fetch->part_count; i++) {
-        release_read(&fetch->parts[i]);
-        fetch->parts[i].diverging.epoch = -1;
-    }
     fan_out_reset(fetch->fan, read_part, read_done);
-    add_parts(fetch);
+    for (int32_t i = 0; i < fetch->part_count; i++) {
+        struct fetch_part *part = &fetch->parts[i];
+        release_read(part);
+        part->diverging.epoch = -1;
+        if (part->topic != NULL && !fetch_watch_serves(part)) {
+            part->is_visited = true;
+            fan_out_add(fetch->fan, &part->part, part->topic, part->asked.partition);
+        }
+    }
     fan_out_go(fetch->fan);
 }
 
@@ -464,6 +389,7 @@ static void find_topic(struct fetch *fetch, struct fetch_part *part, bool by_id)
     }
     if (part->part.error == KAFKA_NONE) {
         part->topic = topic_refs_take(&fetch->request->home->metadata->topic_refs, topic);
+        fetch_watch_hold(part);
     }
 }
 
@@ -502,13 +428,26 @@ static void take_parts_of_request(struct fetch *fetch)
     }
 }
 
+/* Adds the active partitions. Between rounds the parts hold no records, so they may move. */
 static void take_parts_of_session(struct fetch *fetch)
 {
     struct fetch_session *session = fetch->session;
-    size_t count = HASH_COUNT(session->partitions);
-    fetch->parts = request_take(fetch->request, count, sizeof *fetch->parts);
-    for (struct session_partition *partition = session->partitions; partition != NULL;
-         partition = partition->hh.next) {
+    size_t count;
+    struct session_partition **listed = fetch_session_list(session, &count);
+    size_t before = (size_t)fetch->part_count;
+    if (before + count > fetch->part_capacity) {
+        const struct fetch_part *old = fetch->parts;
+        fetch->part_capacity = 2 * before + count;
+        fetch->parts = request_take(fetch->request, fetch->part_capacity, sizeof *fetch->parts);
+        fetch->is_admitted = false;
+        for (size_t i = 0; i < before; i++) {
+            fetch->parts[i] = old[i];
+            fetch->parts[i].read = (struct read_result){0};
+        }
+    }
+    fetch->authorized_topic = VIEW_NULL;
+    for (size_t i = 0; i < count; i++) {
+        struct session_partition *partition = listed[i];
         struct fetch_part *part = next_part(fetch, &partition->asked);
         part->remembered = partition;
         part->topic_id = partition->key.topic_id;
@@ -516,20 +455,35 @@ static void take_parts_of_session(struct fetch *fetch)
         part->topic_name = arena_copy(&fetch->request->arena, view_text(partition->topic));
         find_topic(fetch, part, session->uses_ids);
     }
+    memory_free(listed);
 }
 
 static void fetch_release(struct request *request)
 {
     struct fetch *fetch = fetch_of(request);
     for (int32_t i = 0; i < fetch->part_count; i++) {
-        release_read(&fetch->parts[i]);
-        topic_refs_return(&request->home->metadata->topic_refs, fetch->parts[i].topic);
+        struct fetch_part *part = &fetch->parts[i];
+        release_read(part);
+        fetch_watch_release(part);
+        topic_refs_return(&request->home->metadata->topic_refs, part->topic);
+        if (part->remembered != NULL) {
+            part->remembered->is_listed = false;
+        }
+        if (part->remembered != NULL && !part->is_settled) {
+            fetch_session_activate(fetch->session, part->remembered);
+        }
     }
     if (fetch->conversion != NULL) {
         fetch_conversion_release(fetch);
     }
+    if (fetch->watches != NULL) {
+        fetch_watches_return(fetch);
+    }
     if (fetch->session != NULL) {
         fetch->session->busy = false;
+    }
+    if (fetch->ends_session) {
+        fetch_session_end(request->home->sessions, fetch->session);
     }
 }
 
@@ -599,6 +553,19 @@ static int16_t update_session(struct fetch *fetch)
     return fetch->new_session ? KAFKA_NONE : KAFKA_FETCH_SESSION_ID_NOT_FOUND;
 }
 
+/* An injected fault may hit any partition. */
+static void set_session_terms(const struct fetch *fetch)
+{
+    const struct request *request = fetch->request;
+    const struct session_terms terms = {
+        .connection = request->connection,
+        .groups_id = request_principal(request)->groups_id,
+        .metadata_version = request->home->metadata->version,
+        .period = request->injection != NULL ? request->started_ns : fetch->period,
+        .mode = (uint64_t)(fetch->reads_committed | fetch->any_replica << 1 | fetch->nearer << 2)};
+    fetch_session_set_terms(fetch->session, &terms);
+}
+
 /* The shard that all of it is for; the one it came to when there is no such shard. */
 static struct shard *shard_of_all(const struct fetch *fetch)
 {
@@ -660,7 +627,10 @@ void fetch_handle(struct request *request)
         fetch_answer_error(request, error);
         return;
     }
+    fetch_watches_take(fetch);
     if (fetch->session != NULL) {
+        set_session_terms(fetch);
+        watch_set_collect(fetch->watches, fetch_session_activate, fetch->session);
         take_parts_of_session(fetch);
     } else {
         take_parts_of_request(fetch);
@@ -670,7 +640,6 @@ void fetch_handle(struct request *request)
     }
     fetch->legs = request_take(request, (size_t)shard_count, sizeof *fetch->legs);
     for (int i = 0; i < shard_count; i++) {
-        fetch->legs[i].fetch = fetch;
         fetch->legs[i].reader.wake = read_woken;
         list_init(&fetch->legs[i].queue);
     }

@@ -5,6 +5,7 @@
 
 #include "broker/api/legacy/fetch_conversion.h"
 #include "broker/api/records/fetch_state.h"
+#include "broker/api/records/fetch_watch.h"
 #include "broker/api/records/splice.h"
 #include "broker/diagnostics/topic_traffic.h"
 #include "broker/request/accounting.h"
@@ -118,9 +119,9 @@ static void remember(struct fetch *fetch, struct fetch_part *part)
     remembered->sent_log_start = part->log_start;
     remembered->sent_error = part->part.error != KAFKA_NONE;
     if (part->read.batches.total_bytes > 0) {
-        HASH_DEL(fetch->session->partitions, remembered);
-        HASH_ADD(hh, fetch->session->partitions, key, sizeof remembered->key, remembered);
+        remembered->order = fetch->session->next_order++;
     }
+    part->is_settled = part->part.error == KAFKA_NONE && fetch_watch_serves(part);
 }
 
 static void fill_partition(struct fetch *fetch, const struct fetch_part *part,
@@ -204,8 +205,22 @@ static void answer(struct request *request, struct fetch_response *response)
     request_answer(request, request->home, response);
 }
 
+/* A partition of a session also counts the requests that have not listed it. */
+static uint64_t new_fetches(const struct fetch_part *part)
+{
+    if (part->remembered == NULL) {
+        return 1;
+    }
+    uint64_t counted = part->remembered->counted_fetches;
+    part->remembered->counted_fetches = part->fetch->session->fetches;
+    return part->fetch->session->fetches - counted;
+}
+
 static void count_traffic(const struct fetch *fetch)
 {
+    if (fetch->session != NULL) {
+        fetch->session->fetches++;
+    }
     const struct topic_image *topic = NULL;
     uint64_t *counters = NULL;
     for (int32_t i = 0; i < fetch->part_count; i++) {
@@ -215,8 +230,9 @@ static void count_traffic(const struct fetch *fetch)
             counters =
                 topic != NULL ? topic_traffic_get(fetch->request->home, topic->id) : NULL;
         }
+        uint64_t fetches = new_fetches(part);
         if (counters != NULL) {
-            counters[TRAFFIC_FETCHES]++;
+            counters[TRAFFIC_FETCHES] += fetches;
             counters[TRAFFIC_FAILED_FETCHES] += part->part.error != KAFKA_NONE ? 1 : 0;
             accounting_read(fetch->request, topic->id, counters, records_bytes(part));
         }
@@ -227,11 +243,9 @@ static void count_traffic(const struct fetch *fetch)
 static void answer_throttled(struct fetch *fetch)
 {
     struct fetch_response response = fetch_response_default;
-    if (fetch->session != NULL && fetch->new_session) {
-        fetch_session_end(fetch->request->home->sessions, fetch->session);
-        fetch->session = NULL;
-    }
-    response.session_id = fetch->session != NULL ? fetch->session->id : FETCH_SESSION_NONE;
+    fetch->ends_session = fetch->session != NULL && fetch->new_session;
+    response.session_id =
+        fetch->session != NULL && !fetch->ends_session ? fetch->session->id : FETCH_SESSION_NONE;
     answer(fetch->request, &response);
 }
 

@@ -22,13 +22,9 @@ void fetch_replica_begin(struct fetch *fetch)
                                                                : message->replica_state.replica_id;
     fetch->any_replica = version >= FIRST_RACK_VERSION && replica_id < 0;
     fetch->nearer = fetch->any_replica && message->rack_id.length > 0 &&
+                    !view_equal(view_text(fetch->request->home->broker->rack), message->rack_id) &&
                     view_is(config_text(config, CONFIG_REPLICA_SELECTOR_CLASS),
                             RACK_AWARE_SELECTOR);
-}
-
-int16_t fetch_replica_error(const struct fetch *fetch, const struct partition *partition)
-{
-    return fetch->any_replica ? partition_follower_error(partition) : partition_error(partition);
 }
 
 int32_t fetch_replica_nearer(const struct fetch_part *part, const struct partition *partition)

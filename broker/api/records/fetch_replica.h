@@ -11,9 +11,6 @@
 /* What of this a fetch takes part in; sets fetch->any_replica and fetch->nearer. */
 void fetch_replica_begin(struct fetch *fetch);
 
-/* Whether the partition may be read here for this fetch, as a Kafka error code. On its shard. */
-int16_t fetch_replica_error(const struct fetch *fetch, const struct partition *partition);
-
 /* The replica that the consumer shall read from instead of this one, -1 for none. On the
  * partition's shard. */
 int32_t fetch_replica_nearer(const struct fetch_part *part, const struct partition *partition);

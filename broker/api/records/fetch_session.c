@@ -1,4 +1,4 @@
-/* A bounded cache of sessions, each a hash of partitions that keeps their order. */
+/* A bounded cache of sessions, each a hash of partitions. */
 #include "broker/api/records/fetch_session.h"
 
 #include <assert.h>
@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
+#include "broker/request/watch_set.h"
 #include "io/clock.h"
 #include "io/random.h"
 
@@ -48,6 +49,10 @@ static void drop_partition(struct fetch_session *session, struct session_partiti
 {
     session->bytes -= bytes_of(partition);
     HASH_DEL(session->partitions, partition);
+    if (list_contains(&partition->active)) {
+        list_remove(&partition->active);
+    }
+    standing_watch_release(partition->watch);
     free(partition->topic);
     free(partition);
 }
@@ -59,6 +64,7 @@ static void release(const struct fetch_sessions *sessions, struct fetch_session 
     HASH_ITER(hh, session->partitions, partition, next) {
         drop_partition(session, partition);
     }
+    watch_set_end(session->watches, sessions->shard);
     if (sessions->shard != NULL) {
         client_memory_add(sessions->shard, CLIENT_SESSIONS, -(int64_t)session->admitted_bytes);
         client_memory_unclaim(sessions->shard, CLIENT_SESSIONS, &session->claim);
@@ -128,6 +134,7 @@ struct fetch_session *fetch_session_new(struct fetch_sessions *sessions, bool us
     do {
         session->id = (int32_t)random_below(INT32_MAX - 1) + 1;
     } while (fetch_session_find(sessions, session->id) != NULL);
+    list_init(&session->active);
     session->epoch = 1;
     session->used_ms = now_ms;
     session->uses_ids = uses_ids;
@@ -188,10 +195,13 @@ static void put_partition(struct fetch_session *session,
         partition->topic = session->uses_ids ? NULL : view_copy_text(topic->topic);
         partition->sent_high_watermark = -1;
         partition->sent_log_start = -1;
+        partition->order = session->next_order++;
+        partition->counted_fetches = session->fetches;
         HASH_ADD(hh, session->partitions, key, sizeof partition->key, partition);
         session->bytes += bytes_of(partition);
     }
     partition->asked = *asked;
+    fetch_session_activate(session, partition);
 }
 
 void fetch_session_update(struct fetch_sessions *sessions, struct fetch_session *session,
@@ -232,6 +242,57 @@ bool fetch_session_admit(struct fetch_sessions *sessions, struct fetch_session *
     client_memory_add(sessions->shard, CLIENT_SESSIONS, (int64_t)demand.bytes);
     session->admitted_bytes = session->bytes;
     return true;
+}
+
+void fetch_session_activate(void *session, void *partition)
+{
+    struct session_partition *changed = partition;
+    if (!changed->is_listed && !list_contains(&changed->active)) {
+        list_push_back(&((struct fetch_session *)session)->active, &changed->active);
+    }
+}
+
+void fetch_session_set_terms(struct fetch_session *session, const struct session_terms *terms)
+{
+    if (memcmp(&session->terms, terms, sizeof *terms) == 0) {
+        return;
+    }
+    session->terms = *terms;
+    for (struct session_partition *at = session->partitions; at != NULL; at = at->hh.next) {
+        fetch_session_activate(session, at);
+    }
+}
+
+static int by_order(const void *left, const void *right)
+{
+    const struct session_partition *a = *(struct session_partition *const *)left;
+    const struct session_partition *b = *(struct session_partition *const *)right;
+    return (a->order > b->order) - (a->order < b->order);
+}
+
+struct session_partition **fetch_session_list(struct fetch_session *session, size_t *count)
+{
+    struct list *active = &session->active;
+    *count = 0;
+    for (struct list_link *at = list_first(active); at != NULL; at = list_next(active, at)) {
+        ++*count;
+    }
+    struct session_partition **listed = memory_new(*count * sizeof(struct session_partition *));
+    for (size_t i = 0; i < *count; i++) {
+        listed[i] = container_of(list_pop_front(active), struct session_partition, active);
+        listed[i]->is_listed = true;
+    }
+    qsort(listed, *count, sizeof(struct session_partition *), by_order);
+    return listed;
+}
+
+void fetch_session_release_watches(struct fetch_session *session)
+{
+    for (struct session_partition *at = session->partitions; at != NULL; at = at->hh.next) {
+        standing_watch_release(at->watch);
+        at->watch = NULL;
+        fetch_session_activate(session, at);
+    }
 }
 
 int32_t fetch_session_next_epoch(int32_t epoch)

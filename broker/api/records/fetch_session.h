@@ -22,7 +22,11 @@
 enum { FETCH_SESSION_NONE = 0, FETCH_EPOCH_FULL = 0, FETCH_EPOCH_FINAL = -1 };
 enum { FETCH_SESSION_STALE_MS = 120000 };
 
-/* A partition of a session. Its name is the session's own copy. */
+struct standing_watch;
+struct watch_set;
+
+/* A partition of a session. Its name is the session's own copy. It is active unless the client
+ * knows all about it, and its watch is armed. A request lists only the active ones. */
 struct session_partition {
     UT_hash_handle hh;               /* in the session, in the order of being added */
     struct session_key {
@@ -36,6 +40,20 @@ struct session_partition {
     int64_t sent_high_watermark;     /* what the client was told last */
     int64_t sent_log_start;
     bool sent_error;
+    bool is_listed;                  /* the running request has a part for it */
+    struct list_link active;
+    uint64_t order;                  /* the lowest is served first */
+    uint64_t counted_fetches;        /* those of the session that the topic's metric has */
+    struct standing_watch *watch;    /* held, or null */
+};
+
+/* What decides about a partition's errors, besides the request and the replica. */
+struct session_terms {
+    const void *connection;
+    uint64_t groups_id;
+    uint64_t metadata_version;
+    uint64_t period;
+    uint64_t mode;
 };
 
 struct fetch_session {
@@ -47,6 +65,11 @@ struct fetch_session {
     bool uses_ids;
     bool busy;                       /* a request of it is under way */
     struct session_partition *partitions;
+    struct list active;
+    struct session_terms terms; /* of its last request */
+    struct watch_set *watches;  /* null while a request has them, or without memory */
+    uint64_t next_order;
+    uint64_t fetches; /* responses that were not throttled */
     size_t bytes;          /* of those */
     size_t admitted_bytes; /* the most that it has had */
     struct client_claim claim;
@@ -92,6 +115,18 @@ void fetch_session_update(struct fetch_sessions *sessions, struct fetch_session 
 /* After an update: counts the session's growth. False if that is rejected; it must then end. */
 bool fetch_session_admit(struct fetch_sessions *sessions, struct fetch_session *session,
                          const struct client_origin *origin);
+
+/* Makes a partition active, unless it is listed. Its arguments suit watch_set_collect. */
+void fetch_session_activate(void *session, void *partition);
+
+/* Makes all partitions active if the terms have changed. */
+void fetch_session_set_terms(struct fetch_session *session, const struct session_terms *terms);
+
+/* Takes the active partitions as listed, in their order. The caller frees the array. */
+struct session_partition **fetch_session_list(struct fetch_session *session, size_t *count);
+
+/* Before the end of its watch set. */
+void fetch_session_release_watches(struct fetch_session *session);
 
 /* The epoch that follows; it skips 0 and negative ones. */
 int32_t fetch_session_next_epoch(int32_t epoch);

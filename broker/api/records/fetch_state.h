@@ -5,7 +5,6 @@
 
 #include <event2/event.h>
 #include <event2/event_struct.h>
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -22,11 +21,13 @@ struct fetch;
 /* One partition that is asked for. Filled at home, read on the group's shard. */
 struct fetch_part {
     struct part part;
-    struct watch watch;
+    struct fetch_watch *watch; /* fetch_watch.h; null without a topic */
     struct list_link queued; /* in its leg's queue */
     struct confirm confirm;  /* before an answer that moves the reader */
     struct shard *confirm_shard;
     bool is_confirmed;
+    bool is_visited; /* in the last round; otherwise `read` is empty */
+    bool is_settled; /* its session need not list it until it changes */
     struct fetch *fetch;
     struct fetch_request_fetch_partition asked;
     size_t max_bytes;          /* partition_max_bytes, at least 0 */
@@ -43,11 +44,8 @@ struct fetch_part {
     struct read_mark mark; /* of that read; the error of a slow one is sent only after the wait */
 };
 
-/* What one shard does for a fetch. Its fields are touched by that shard only, but for `posted`. */
+/* What one shard does for a fetch. Its fields are touched by that shard only. */
 struct fetch_leg {
-    struct mail mail; /* tells home that a watched partition moved */
-    struct fetch *fetch;
-    atomic_bool posted;
     size_t bytes;                 /* read so far in this round */
     struct fetch_part *loading;   /* its read is pending; null if there is none */
     struct replica_reader reader; /* of that part */
@@ -55,7 +53,7 @@ struct fetch_leg {
 };
 
 struct fetch {
-    struct shard_task wake; /* a watched partition of the home shard moved */
+    struct shard_task wake; /* a watched partition has changed */
     struct request *request;
     struct fetch_session *session; /* null: none, or none yet */
     size_t max_bytes;              /* of the response: the request's limit or the broker's */
@@ -64,13 +62,16 @@ struct fetch {
     bool nearer;                   /* it wants a replica in its own rack */
     bool reads_committed;          /* the isolation level */
     bool new_session;
-    bool waiting;
+    bool ends_session;
+    bool is_admitted; /* it may wait, with the parts that it has room for */
     bool timed_out;
-    bool woken;
     bool is_topic_allowed;
     struct view authorized_topic; /* the last one, while the parts are being listed */
     struct fetch_part *parts;     /* in the order they are answered */
-    int32_t part_count;
+    int32_t part_count;           /* in a session, only its active partitions have a part */
+    size_t part_capacity;
+    struct watch_set *watches;
+    uint64_t period;        /* of the watches, at the request's start */
     struct fetch_leg *legs; /* one for each shard */
     struct fan_out *fan;
     struct shard_timer timer;

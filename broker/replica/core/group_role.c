@@ -182,6 +182,9 @@ void group_role_changed(struct group *group, enum raft_role role)
               role == RAFT_LEADER ? "the leader"
                                   : role == RAFT_FOLLOWER ? "a follower" : "a candidate",
               raft_term(group->raft), leader);
+    for (int32_t i = 0; i < group->partition_count && !group->leads; i++) {
+        partition_wake(group->partitions[i]); /* a follower's readers know another epoch */
+    }
     if (role == RAFT_LEADER) {
         group->role.lead_index = raft_last_index(group->raft);
         group_tell_role(group); /* nobody leads yet, until all that came before is applied */

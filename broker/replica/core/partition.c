@@ -607,6 +607,7 @@ enum status partition_restart(struct partition *partition, int64_t offset)
         log_role_of(partition->number) == LOG_RECORDS) {
         machine->restarted(partition->group, partition);
     }
+    partition_wake(partition);
     return status;
 }
 

@@ -117,7 +117,10 @@ void tier_retention_expire(struct partition *partition, int64_t now_ms)
 void tier_retention_run(struct partition *partition, int64_t now_ms)
 {
     if (!partition_is_tiered(partition)) {
-        partition_log_retention(partition->log, now_ms);
+        int64_t start = partition_log_start(partition->log);
+        if (partition_log_retention(partition->log, now_ms) != start) {
+            partition_wake(partition);
+        }
         return;
     }
     struct shard *shard = partition->group->shard;

@@ -1,0 +1,27 @@
+/* What a consumer's last read of a partition has shown. While its watch is armed, that serves a
+ * Fetch at the partition's end without a visit (broker/request/watch_set.h).
+ *
+ * The watches stay with the fetch session, or else with the connection. One fires before its
+ * partition's change is acknowledged, so a later Fetch cannot miss that change. */
+#ifndef OTTLA_BROKER_API_RECORDS_FETCH_WATCH_H
+#define OTTLA_BROKER_API_RECORDS_FETCH_WATCH_H
+
+#include "broker/api/records/fetch_state.h"
+
+/* Gives the fetch its watches. Call it when the session is known. */
+void fetch_watches_take(struct fetch *fetch);
+
+/* Keeps them for the next request if there is memory. Call it after fetch_watch_release. */
+void fetch_watches_return(struct fetch *fetch);
+
+/* For a part with a topic. */
+void fetch_watch_hold(struct fetch_part *part);
+void fetch_watch_release(struct fetch_part *part);
+
+/* On the partition's shard, after each read. `partition` may be null. */
+void fetch_watch_arm(struct fetch_part *part, struct partition *partition);
+
+/* Whether a read would find neither records nor an error. If so, the part gets its offsets. */
+bool fetch_watch_serves(struct fetch_part *part);
+
+#endif
