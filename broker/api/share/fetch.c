@@ -2,8 +2,10 @@
  *
  * A probe round applies the acknowledgements, waits until they are durable, and estimates the bytes
  * that can be acquired. Acquire rounds then visit one shard at a time, because they share the
- * request's limits. If they find nothing, a watch round leaves a waiter at each share partition. A
- * change or the deadline starts the next probe round, which also removes the waiters. */
+ * request's limits. If they find nothing, a change or the deadline starts the next probe round.
+ *
+ * A probe that finds nothing arms a watch (broker/request/watch_set.h), and later rounds and
+ * requests skip that partition. Before a wait, a watch round arms the others. */
 #include <assert.h>
 
 #include "base/min_max.h"
@@ -36,6 +38,28 @@ struct share_leader *share_part_leader(struct shard *shard, struct share_part *p
 static bool wants_records(const struct share_part *part)
 {
     return part->is_fetched && part->part.error == KAFKA_NONE;
+}
+
+static void changed(struct share_waiter *waiter, int16_t error)
+{
+    struct share_watch *watch = container_of(waiter, struct share_watch, waiter);
+    watch->error = error;
+    standing_watch_fire(&watch->standing);
+}
+
+/* Without a leader the watch fires at once. */
+static void arm(struct share_part *part, struct share_leader *leader, bool is_idle)
+{
+    struct share_watch *watch = part->watch;
+    assert(watch != NULL);
+    watch->idle_period = is_idle ? part->fetch->period : 0;
+    watch->waiter.wake = changed;
+    standing_watch_arm(&watch->standing, &watch->waiter.link);
+    if (leader != NULL) {
+        share_leader_watch(leader, &watch->waiter);
+    } else {
+        changed(&watch->waiter, KAFKA_NONE);
+    }
 }
 
 /* ---- The probe round, on the partition's shard ---------------------------------------------- */
@@ -128,6 +152,9 @@ static bool estimate(struct shard *shard, struct share_part *part)
     part->seen_end = share_leader_end(leader, partition);
     if (is_current) {
         part->available_bytes = available_bytes(part, leader, partition);
+        if (part->available_bytes == 0) {
+            arm(part, leader, true);
+        }
         return false;
     }
     part->has_loaded |= leader->state != SHARE_LEADER_ACTIVE;
@@ -138,8 +165,12 @@ static bool estimate(struct shard *shard, struct share_part *part)
 static void probe_part(struct shard *shard, struct part *base)
 {
     struct share_part *part = container_of(base, struct share_part, part);
-    if (list_contains(&part->waiter.link)) {
-        list_remove(&part->waiter.link);
+    if (part->watch != NULL) {
+        if (part->fetch->has_waited && part->watch->error != KAFKA_NONE) {
+            part->wait_error = part->watch->error;
+        }
+        part->watch->error = KAFKA_NONE;
+        part->watch->idle_period = 0;
     }
     part->available_bytes = 0;
     if (part->acknowledgement_count > 0 && !part->is_acknowledged && acknowledge(shard, part)) {
@@ -155,48 +186,6 @@ static void probe_part(struct shard *shard, struct part *base)
 
 /* ---- The watch round ------------------------------------------------------------------------ */
 
-/* The next round starts from a timer, so a request that only skips records yields to the loop. */
-static void wake(struct share_fetch *fetch)
-{
-    fetch->is_woken = true;
-    if (fetch->is_waiting && !fetch->wake.set) {
-        shard_timer_set(fetch->request->home, &fetch->wake, 0);
-    }
-}
-
-static void wake_due(struct shard_timer *timer)
-{
-    probe_round(container_of(timer, struct share_fetch, wake));
-}
-
-/* This message is never in flight when the response is given, because the probe round that removes
- * the waiters returns behind it. */
-static void signalled(struct shard *shard, struct mail *mail)
-{
-    struct share_signal *signal = container_of(mail, struct share_signal, mail);
-    assert(shard == signal->fetch->request->home);
-    (void)shard;
-    atomic_store(&signal->is_posted, false);
-    wake(signal->fetch);
-}
-
-/* On the partition's shard. */
-static void changed(struct share_waiter *waiter, int16_t error)
-{
-    struct share_part *part = container_of(waiter, struct share_part, waiter);
-    struct share_fetch *fetch = part->fetch;
-    struct shard *home = fetch->request->home;
-    struct share_signal *signal = &fetch->signals[part->shard->number];
-    part->wait_error = error;
-    if (part->shard == home) {
-        wake(fetch);
-    } else if (!atomic_exchange(&signal->is_posted, true)) {
-        signal->mail.run = signalled;
-        signal->fetch = fetch;
-        shard_post_batched(home, &signal->mail);
-    }
-}
-
 static void watch_part(struct shard *shard, struct part *base)
 {
     struct share_part *part = container_of(base, struct share_part, part);
@@ -204,17 +193,12 @@ static void watch_part(struct shard *shard, struct part *base)
     int16_t error;
     struct share_leader *leader = share_part_leader(shard, part, false, &partition, &error);
     int64_t below;
-    part->waiter.wake = changed;
-    part->is_confirmed = false;
     bool is_ready = leader != NULL && share_leader_is_current(leader, false) &&
                     share_leader_next(leader, partition, 1, &below) >= 0;
     /* Records that the last probe has counted were too few for min_bytes. */
-    if (leader == NULL || (is_ready && (part->available_bytes == 0 ||
-                                        share_leader_end(leader, partition) != part->seen_end))) {
-        changed(&part->waiter, KAFKA_NONE);
-    } else {
-        share_leader_watch(leader, &part->waiter);
-    }
+    bool has_changed = is_ready && (part->available_bytes == 0 ||
+                                    share_leader_end(leader, partition) != part->seen_end);
+    arm(part, has_changed ? NULL : leader, false);
     part_done(shard, base);
 }
 
@@ -226,15 +210,38 @@ static void add_part(struct share_fetch *fetch, struct share_part *part)
     fan_out_add(fetch->fan, &part->part, part->topic, part->key.partition);
 }
 
+/* A watch fires at the end of its shard's turn, which may be after a write is acknowledged. So a
+ * request that does not wait trusts none. */
+static bool is_idle(const struct share_part *part)
+{
+    const struct share_watch *watch = part->watch;
+    return watch != NULL && watch->idle_period == part->fetch->period && !part->key.is_new &&
+           part->fetch->max_wait_ms > 0 && standing_watch_is_armed(&watch->standing);
+}
+
+static void wake_due(struct shard_timer *timer)
+{
+    probe_round(container_of(timer, struct share_fetch, wake));
+}
+
+/* The next round starts from a timer, so a request that only skips records yields to the loop. */
+static void woken(struct shard_task *task)
+{
+    struct share_fetch *fetch = container_of(task, struct share_fetch, woken);
+    if (fetch->is_timed_out) {
+        probe_round(fetch);
+    } else {
+        shard_timer_set(fetch->request->home, &fetch->wake, 0);
+    }
+}
+
 static void watch_done(struct request *request)
 {
     struct share_fetch *fetch = request->state;
-    assert(!fetch->is_waiting);
-    fetch->is_waiting = true;
     if (fetch->is_timed_out) {
         probe_round(fetch);
-    } else if (fetch->is_woken) {
-        wake(fetch);
+    } else {
+        watch_set_wait(fetch->watches, request->home, &fetch->woken);
     }
 }
 
@@ -243,7 +250,7 @@ static void stop_waiting(struct request *request)
 {
     struct share_fetch *fetch = request->state;
     fetch->is_timed_out = true;
-    if (fetch->is_waiting) {
+    if (fetch->wake.set || (fetch->watches != NULL && watch_set_interrupt(fetch->watches))) {
         probe_round(fetch);
     }
 }
@@ -274,10 +281,10 @@ static bool may_wait(const struct share_fetch *fetch)
 
 static void wait_or_respond(struct share_fetch *fetch)
 {
-    assert(!fetch->is_waiting && !fetch->wake.set);
+    assert(!fetch->wake.set);
     struct shard *home = fetch->request->home;
     if (fetch->record_count > 0 || !may_wait(fetch) ||
-        (fetch->signals == NULL && !waiting_admits(fetch->request))) {
+        (!fetch->has_waited && !waiting_admits(fetch->request))) {
         shard_timer_stop(&fetch->deadline);
         fetch->request->cancel = NULL;
         /* The end of the session may have overtaken this request's acquisitions. */
@@ -287,16 +294,16 @@ static void wait_or_respond(struct share_fetch *fetch)
         share_fetch_respond(fetch);
         return;
     }
-    if (fetch->signals == NULL) {
-        fetch->signals =
-            request_take(fetch->request, (size_t)home->broker->shard_count, sizeof *fetch->signals);
+    if (!fetch->has_waited) {
+        fetch->has_waited = true;
         shard_timer_set(home, &fetch->deadline, (uint64_t)fetch->max_wait_ms);
     }
-    fetch->is_woken = false;
     fan_out_reset(fetch->fan, watch_part, watch_done);
     for (size_t i = 0; i < fetch->part_count; i++) {
-        if (wants_records(&fetch->parts[i])) {
-            add_part(fetch, &fetch->parts[i]);
+        struct share_part *part = &fetch->parts[i];
+        part->is_confirmed = false;
+        if (wants_records(part) && !is_idle(part)) {
+            add_part(fetch, part);
         }
     }
     fan_out_go(fetch->fan);
@@ -373,15 +380,58 @@ static void probe_done(struct request *request)
 static void probe_round(struct share_fetch *fetch)
 {
     assert(!fetch->request->answered && fetch->record_count == 0);
-    fetch->is_waiting = false;
+    if (fetch->watches != NULL) {
+        watch_set_collect(fetch->watches, NULL, NULL);
+    }
     shard_timer_stop(&fetch->wake);
     fan_out_reset(fetch->fan, probe_part, probe_done);
     for (size_t i = 0; i < fetch->part_count; i++) {
-        if (fetch->parts[i].topic != NULL) {
-            add_part(fetch, &fetch->parts[i]);
+        struct share_part *part = &fetch->parts[i];
+        bool acknowledges = part->acknowledgement_count > 0 && !part->is_acknowledged;
+        if (part->topic != NULL && (acknowledges || !is_idle(part))) {
+            add_part(fetch, part);
         }
     }
     fan_out_go(fetch->fan);
+}
+
+/* The watches of another session may be at the share partitions of another group. */
+static void hold_watch(struct share_part *part, uint64_t group)
+{
+    struct share_fetch *fetch = part->fetch;
+    struct request *request = fetch->request;
+    struct connection *connection = request->connection;
+    if (fetch->watches == NULL) {
+        if (connection->share_holder != fetch->session->holder) {
+            watch_set_end(connection->share_watches, request->home);
+            connection->share_watches = NULL;
+        }
+        fetch->watches =
+            watch_set_take(&connection->share_watches, request->home, sizeof(struct share_watch));
+        fetch->period = watch_set_period(fetch->watches, request->started_ns / 1000000);
+    }
+    part->watch = container_of(watch_set_hold(fetch->watches, group, part->key.partition),
+                               struct share_watch, standing);
+}
+
+void share_fetch_release_watches(struct share_fetch *fetch)
+{
+    struct request *request = fetch->request;
+    struct connection *connection = request->connection;
+    if (fetch->watches == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < fetch->part_count; i++) {
+        if (fetch->parts[i].watch != NULL) {
+            standing_watch_release(&fetch->parts[i].watch->standing);
+        }
+    }
+    if (!connection->closed &&
+        watch_set_return(fetch->watches, &connection->share_watches, request->home)) {
+        connection->share_holder = fetch->session->holder;
+    } else {
+        watch_set_end(fetch->watches, request->home);
+    }
 }
 
 void share_fetch_run(struct share_fetch *fetch)
@@ -395,6 +445,9 @@ void share_fetch_run(struct share_fetch *fetch)
             uint64_t group = topic_image_group(part->topic, part->key.partition)->id;
             part->shard = broker_shard_of(request->home->broker, group);
             only = only == NULL || only == part->shard ? part->shard : request->home;
+            if (part->is_fetched) {
+                hold_watch(part, group);
+            }
         }
     }
     if (only != NULL && !request->connection->closed) {
@@ -402,6 +455,7 @@ void share_fetch_run(struct share_fetch *fetch)
     }
     request->cancel = stop_waiting;
     fetch->deadline.run = deadline_due;
+    fetch->woken.run = woken;
     fetch->wake.run = wake_due;
     fetch->fan = fan_out_begin(request, probe_part, probe_done);
     probe_round(fetch);

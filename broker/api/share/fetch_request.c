@@ -167,6 +167,7 @@ static void find_topics(struct share_fetch *fetch)
 static void release(struct request *request)
 {
     struct share_fetch *fetch = request->state;
+    share_fetch_release_watches(fetch);
     for (size_t i = 0; i < fetch->part_count; i++) {
         share_part_drop_records(&fetch->parts[i]);
         topic_image_unref(fetch->parts[i].topic);

@@ -154,7 +154,7 @@ static void respond_to_acknowledge(struct share_fetch *fetch)
 
 void share_fetch_respond(struct share_fetch *fetch)
 {
-    assert(!fetch->is_waiting && !fetch->wake.set && !fetch->deadline.set);
+    assert(!fetch->wake.set && !fetch->deadline.set);
     if (fetch->request->api_key == API_SHARE_FETCH) {
         respond_to_fetch(fetch);
     } else {

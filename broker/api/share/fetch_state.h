@@ -8,6 +8,15 @@
 #include "broker/features/share/leader.h"
 #include "broker/features/share/session.h"
 #include "broker/request/fan_out.h"
+#include "broker/request/watch_set.h"
+
+/* Stays with the connection. While it is armed and idle, its partition needs no probe. */
+struct share_watch {
+    struct standing_watch standing;
+    struct share_waiter waiter;
+    uint64_t idle_period; /* in which it was armed with nothing to acquire; else 0 */
+    int16_t error;        /* with which it has fired */
+};
 
 /* One partition. During a round only its shard touches it. */
 struct share_part {
@@ -29,8 +38,9 @@ struct share_part {
     bool has_loaded;      /* it has waited for the share partition to load */
     bool is_confirmed;    /* this node has just proven to be the leader */
 
+    struct share_watch *watch; /* held if it is fetched; else null */
     struct share_waiter waiter;
-    int16_t wait_error;       /* with which its watch has ended */
+    int16_t wait_error;       /* with which a wait has ended */
     uint64_t available_bytes; /* an estimate; 0: nothing can be acquired */
     int64_t seen_end;         /* of the log, at that estimate */
 
@@ -40,13 +50,6 @@ struct share_part {
     struct read_result read; /* holds references while acquisition.record_count is above 0 */
     size_t skipped_bytes;    /* of `read`, before the first batch with acquired records */
     size_t record_bytes;     /* from there to the end of the last such batch */
-};
-
-/* The message that tells the request's shard of a change on another one. */
-struct share_signal {
-    struct mail mail;
-    struct share_fetch *fetch;
-    atomic_bool is_posted;
 };
 
 struct share_fetch {
@@ -71,17 +74,21 @@ struct share_fetch {
     size_t byte_count;
 
     struct fan_out *fan;
-    struct share_signal *signals; /* one for each shard */
+    struct watch_set *watches; /* null if it fetches nothing */
+    uint64_t period;           /* of the watches, at the request's start */
     struct shard_timer deadline;
+    struct shard_task woken;
     struct shard_timer wake;
-    bool is_waiting;
-    bool is_woken;
+    bool has_waited;
     bool is_timed_out;
     struct share_part **sent; /* the parts behind the response's gaps */
 };
 
 /* Applies the acknowledgements, acquires records, and responds. */
 void share_fetch_run(struct share_fetch *fetch);
+
+/* Keeps the watches for the connection's next request. */
+void share_fetch_release_watches(struct share_fetch *fetch);
 
 /* The part's share partition, and its partition. Null if this node does not lead it, and then
  * `error` is set, or if there is none and `create` is false. */
