@@ -243,6 +243,10 @@ static bool is_default(const struct message_field *field, int16_t version,
 {
     int16_t seen_in = field_exists(field, version) ? version : field->last_version;
     const uint8_t *defaults = structure->defaults;
+    if (field->kind == FIELD_STRUCT && !(field->flags & (FIELD_ARRAY | FIELD_POINTER)) &&
+        memcmp(from + field->offset, defaults + field->offset, field_value_size(field)) == 0) {
+        return true; /* the usual case, and much cheaper than a walk through its fields */
+    }
     return field_equal(field, seen_in, from + field->offset, defaults + field->offset);
 }
 
