@@ -22,7 +22,8 @@ from brokers import Broker, BrokerError, Kafka, Ottla, end_on_sigterm, running
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOP = os.path.dirname(HERE)
 CFLAGS = ["-std=gnu17", "-O2", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE"]
-LIBRARIES = {"load": ["-lrdkafka", "-lpthread"], "sustained_load": ["-lpthread"]}
+LIBRARIES = {"load": ["-lrdkafka", "-lpthread"], "sustained_load": ["-lpthread"],
+             "cost_load": ["-lrdkafka"]}
 TOUCH_BYTES = 4 << 30
 SETTLE_S = 0.5   # after a load: what a broker still does for it (page cache, logs) counts too
 SHAPES = {       # how librdkafka batches, how many records, how often they are read
