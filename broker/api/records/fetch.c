@@ -2,7 +2,7 @@
  *
  * A read round visits the partitions that their watches cannot serve (fetch_watch.h), takes what
  * there is, and arms the watches. When that is too little, a partition that changes, or the
- * deadline, starts the next round. Nobody polls.
+ * deadline, starts the next round.
  *
  * While a partition's read is pending, the request's later partitions on that shard queue behind
  * it, so no more is loaded than fits the response. A slow read delays no other: its partition is

@@ -47,7 +47,7 @@ struct session_partition {
     struct standing_watch *watch;    /* held, or null */
 };
 
-/* What decides about a partition's errors, besides the request and the replica. */
+/* The inputs that partitions' errors depend on, besides the request and the replica. */
 struct session_terms {
     const void *connection;
     uint64_t groups_id;

@@ -44,7 +44,7 @@ struct fetch_part {
     struct read_mark mark; /* of that read; the error of a slow one is sent only after the wait */
 };
 
-/* What one shard does for a fetch. Its fields are touched by that shard only. */
+/* A fetch's state on one shard. Only that shard uses it during a round. */
 struct fetch_leg {
     size_t bytes;                 /* read so far in this round */
     struct fetch_part *loading;   /* its read is pending; null if there is none */

@@ -1,4 +1,4 @@
-/* What a consumer's last read of a partition has shown. While its watch is armed, that serves a
+/* The offsets from a consumer's last read of a partition. While its watch is armed, they serve a
  * Fetch at the partition's end without a visit (broker/request/watch_set.h).
  *
  * The watches stay with the fetch session, or else with the connection. One fires before its
