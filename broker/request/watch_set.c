@@ -30,6 +30,10 @@ struct watch_set {
     atomic_bool is_waiting; /* whoever clears it ends the wait */
     struct shard *waiter;
     struct shard_task *task;
+    early_read_fn *read_early;
+    struct shard *early_shard;
+    struct shard_task early_task;
+    struct standing_watch *early; /* it is in the queue */
     struct mail wake;
     atomic_int open_endings;
     struct ending endings[]; /* one for each shard */
@@ -187,18 +191,21 @@ void watch_set_collect(struct watch_set *set, void (*fired)(void *context, void 
         struct standing_watch *watch = next;
         next = watch->next; /* before it can be queued again */
         bool is_armed = (atomic_fetch_and(&watch->state, ~(unsigned)QUEUED) & ARMED) != 0;
-        if (!is_armed && watch->owner != NULL) {
+        if ((!is_armed || watch == set->early) && watch->owner != NULL) {
             fired(context, watch->owner);
         }
         free_if_unused(watch);
     }
+    set->early = NULL;
 }
 
 /* The queue is read after the flag is set, and a shard reads the flag after it has pushed. So one
  * of the two sees the other. */
-void watch_set_wait(struct watch_set *set, struct shard *here, struct shard_task *task)
+void watch_set_wait(struct watch_set *set, struct shard *here, struct shard_task *task,
+                    early_read_fn *read_early)
 {
     count_memory(set, here);
+    set->read_early = read_early;
     set->waiter = here;
     set->task = task;
     atomic_store(&set->is_waiting, true);
@@ -231,6 +238,21 @@ static void woken(struct shard *shard, struct mail *mail)
     shard_defer(shard, container_of(mail, struct watch_set, wake)->task);
 }
 
+static void wake_other_shard(struct shard_task *task)
+{
+    struct watch_set *set = container_of(task, struct watch_set, early_task);
+    struct standing_watch *watch = set->read_early != NULL ? atomic_load(&set->queue) : NULL;
+    while (watch != NULL && (shard_of(watch) != set->early_shard || watch->holds == 0)) {
+        watch = watch->next;
+    }
+    if (watch != NULL && !standing_watch_is_armed(watch)) {
+        set->early = watch;
+        set->read_early(set->task, watch);
+    }
+    set->wake.run = woken;
+    shard_post_batched(set->waiter, &set->wake);
+}
+
 /* Once the watch is in the queue, the set's user may free it. */
 void standing_watch_fire(struct standing_watch *watch)
 {
@@ -248,7 +270,8 @@ void standing_watch_fire(struct standing_watch *watch)
     if (set->waiter == here) {
         shard_defer(here, set->task);
     } else {
-        set->wake.run = woken;
-        shard_post_batched(set->waiter, &set->wake);
+        set->early_shard = here;
+        set->early_task.run = wake_other_shard;
+        shard_defer(here, &set->early_task);
     }
 }

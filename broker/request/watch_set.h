@@ -20,9 +20,10 @@ struct watch_set;
 
 /* The first member of a reader's own struct, which starts zeroed. */
 struct standing_watch {
-    void *owner; /* the reader's to use; null while nothing holds the watch */
-
-    /* Private. */
+    /* Private. Every request uses the last members, which share a cache line. */
+    struct watch_set *set;
+    struct standing_watch *next; /* in the queue, or among those to free */
+    struct list_link *link;      /* in the partition's list; only its shard uses it */
     UT_hash_handle hh;
     struct standing_key {
         uint64_t group_id;
@@ -30,9 +31,8 @@ struct standing_watch {
     } key;
     atomic_uint state;
     unsigned holds;
-    struct watch_set *set;
-    struct standing_watch *next; /* in the queue, or among those to free */
-    struct list_link *link;      /* in the partition's list; only its shard uses it */
+
+    void *owner; /* the reader's to use; null while nothing holds the watch */
 };
 
 /* Takes the set from its place, or makes one with watches of this size. */
@@ -59,8 +59,15 @@ void standing_watch_release(struct standing_watch *watch);
 void watch_set_collect(struct watch_set *set, void (*fired)(void *context, void *owner),
                        void *context);
 
-/* Runs the task once, in a later phase of `here`, when the queue is not empty. */
-void watch_set_wait(struct watch_set *set, struct shard *here, struct shard_task *task);
+/* Runs on the shard of a watch that has ended a wait on another shard, before the wait's task. The
+ * set and its request are its own meanwhile. It may read the partition and arm the watch again,
+ * which saves the request a round trip. watch_set_collect reports that watch all the same. */
+typedef void early_read_fn(struct shard_task *task, struct standing_watch *watch);
+
+/* Runs the task once, in a later phase of `here`, when the queue is not empty. `read_early` may be
+ * null. */
+void watch_set_wait(struct watch_set *set, struct shard *here, struct shard_task *task,
+                    early_read_fn *read_early);
 
 /* Ends that wait. False if the task is on its way, and still runs. */
 bool watch_set_interrupt(struct watch_set *set);

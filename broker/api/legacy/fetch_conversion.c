@@ -127,7 +127,7 @@ static enum status copy_batch(struct fetch_converter *converter, struct batch_he
                               int64_t *credit)
 {
     struct buffer *batch = &converter->batch;
-    const struct log_read *read = &converter->part->read.batches;
+    const struct log_read *read = &converter->part->read->batches;
     size_t size = BATCH_HEADER_BYTES;
     assert(converter->position < read->total_bytes);
     if (batch->length > 0) {
@@ -201,7 +201,7 @@ static enum status convert_part(struct fetch_converter *converter, int64_t *cred
     if (is_over && down->start_bytes > 0) {
         converter->output.length = down->start_bytes;
     }
-    bool is_last = converter->position == converter->part->read.batches.total_bytes;
+    bool is_last = converter->position == converter->part->read->batches.total_bytes;
     return is_over || is_last || down->is_cut ? STATUS_OK : STATUS_BUSY;
 }
 
@@ -272,12 +272,12 @@ static void begin_part(struct fetch_converter *converter, struct fetch_part *par
     const struct fetch_conversion *conversion = part->fetch->conversion;
     bool is_first = conversion->total_bytes == 0;
     assert(converter->part == NULL);
-    if (part->read.batches.total_bytes == 0 || part->part.error != KAFKA_NONE ||
+    if (part->read->batches.total_bytes == 0 || part->part.error != KAFKA_NONE ||
         *set_of(part) != NULL ||
         (!is_first && conversion->total_bytes >= converter->response_limit)) {
         return;
     }
-    if (!is_first && part->read.batches.total_bytes > part->max_bytes &&
+    if (!is_first && part->read->batches.total_bytes > part->max_bytes &&
         part->fetch->request->api_version >= FETCH_SOFT_LIMIT_VERSION) {
         return;
     }
@@ -420,7 +420,7 @@ void fetch_conversion_start(struct fetch *fetch)
     bool has_batches = false;
     assert(!list_contains(&conversion->link));
     for (int32_t i = 0; i < fetch->part_count; i++) {
-        has_batches |= fetch->parts[i].read.batches.total_bytes > 0;
+        has_batches |= fetch->parts[i].read->batches.total_bytes > 0;
     }
     if (!has_batches || fetch->request->connection->closed) {
         conversion->done(fetch, false);

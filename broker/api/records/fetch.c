@@ -34,10 +34,18 @@
 
 static void read_round(struct fetch *fetch);
 
+static void make_room_for_read(struct fetch *fetch, struct fetch_part *part)
+{
+    if (part->read == &fetch->no_read) {
+        part->read = request_take(fetch->request, 1, sizeof *part->read);
+        fetch->is_admitted = false;
+    }
+}
+
 static void release_read(struct fetch_part *part)
 {
     if (part->is_visited) {
-        read_result_release(&part->read);
+        read_result_release(part->read);
         part->mark.is_slow = false;
         part->is_visited = false;
     }
@@ -95,12 +103,12 @@ static bool read_batches(struct fetch_part *part, struct partition *partition,
         .max_bytes = limit < left ? limit : left,
         .whole_first = whole_first};
     struct replica_reader *reader = &leg->reader;
-    enum read_outcome outcome = replica_read(reader, partition, &request, &part->read);
+    enum read_outcome outcome = replica_read(reader, partition, &request, part->read);
     part->part.error = reader->error == KAFKA_OFFSET_OUT_OF_RANGE
                            ? fetch_replica_out_of_range(part, partition)
                            : reader->error;
     part->mark.is_slow = reader->is_slow;
-    leg->bytes += part->read.batches.total_bytes;
+    leg->bytes += part->read->batches.total_bytes;
     return outcome != READ_PENDING || reader->is_slow;
 }
 
@@ -156,6 +164,13 @@ static bool try_read(struct fetch_leg *leg, struct fetch_part *part, struct part
     return true;
 }
 
+static void note_offsets(struct fetch_part *part, const struct partition *partition)
+{
+    part->high_watermark = replica_end(partition, READ_UNCOMMITTED);
+    part->last_stable = replica_end(partition, READ_COMMITTED);
+    part->log_start = partition_start_offset(partition);
+}
+
 /* Ending the leg's last part may free the fetch. */
 static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_part *part)
 {
@@ -179,9 +194,7 @@ static void read_now(struct shard *shard, struct fetch_leg *leg, struct fetch_pa
         return;
     }
     if (base->error == KAFKA_NONE) {
-        part->high_watermark = replica_end(partition, READ_UNCOMMITTED);
-        part->last_stable = replica_end(partition, READ_COMMITTED);
-        part->log_start = partition_start_offset(partition);
+        note_offsets(part, partition);
     }
     fetch_watch_arm(part, partition);
     part_done(shard, base);
@@ -213,6 +226,36 @@ static void read_part(struct shard *shard, struct part *base)
     } else {
         read_now(shard, leg, part);
     }
+}
+
+/* Errors and pending reads are left to the next round. */
+static void read_early(struct shard_task *task, struct standing_watch *watch)
+{
+    struct fetch *fetch = container_of(task, struct fetch, wake);
+    struct fetch_part *part = &fetch->early;
+    if (!fetch_watch_begin_early(fetch, watch)) {
+        return;
+    }
+    struct shard *shard = broker_shard_of(fetch->request->home->broker, part->part.group_id);
+    struct partition *partition =
+        replicas_partition(shard->replicas, part->part.group_id, part->part.partition);
+    if (partition == NULL || partition_read_error(partition, -1, fetch->any_replica) != KAFKA_NONE ||
+        shard_slice_is_over(shard)) {
+        return;
+    }
+    struct fetch_leg *leg = &fetch->legs[shard->number];
+    struct quota_span span;
+    quota_span_begin(&span, fetch->request, shard);
+    leg->bytes = 0;
+    part->is_visited =
+        read_batches(part, partition, leg) && part->part.error == KAFKA_NONE && !part->mark.is_slow;
+    replica_reader_cancel(&leg->reader);
+    if (part->is_visited) {
+        part->mark = replica_mark(partition, false);
+        note_offsets(part, partition);
+        fetch_watch_arm(part, partition);
+    }
+    quota_span_end(&span);
 }
 
 static void wake_deferred(struct shard_task *task)
@@ -254,9 +297,9 @@ static struct fetch *fetch_of(struct request *request)
  * may be shorter, because it ends at a batch boundary. */
 static size_t countable_bytes(const struct fetch_part *part)
 {
-    uint64_t available = part->read.batches.available_bytes;
+    uint64_t available = part->read->batches.available_bytes;
     size_t bytes = available < part->max_bytes ? (size_t)available : part->max_bytes;
-    return bytes > part->read.batches.total_bytes ? bytes : part->read.batches.total_bytes;
+    return bytes > part->read->batches.total_bytes ? bytes : part->read->batches.total_bytes;
 }
 
 /* As in Kafka, a fetch from an old segment never waits: that segment cannot grow. */
@@ -269,7 +312,7 @@ static bool is_satisfied(const struct fetch *fetch, bool *has_slow_read)
         *has_slow_read |= part->mark.is_slow;
         if ((part->part.error != KAFKA_NONE && !part->mark.is_slow) ||
             part->diverging.epoch >= 0 ||
-            part->preferred_replica >= 0 || part->read.batches.is_in_old_segment) {
+            part->preferred_replica >= 0 || part->read->batches.is_in_old_segment) {
             return true;
         }
         bytes += countable_bytes(part);
@@ -323,7 +366,7 @@ static void read_done(struct request *request)
     for (int32_t i = 0; i < fetch->part_count; i++) {
         release_read(&fetch->parts[i]); /* the next round reads them again */
     }
-    watch_set_wait(fetch->watches, request->home, &fetch->wake);
+    watch_set_wait(fetch->watches, request->home, &fetch->wake, read_early);
 }
 
 static void take_parts_of_session(struct fetch *fetch);
@@ -344,11 +387,20 @@ static void read_round(struct fetch *fetch)
         struct fetch_part *part = &fetch->parts[i];
         release_read(part);
         part->diverging.epoch = -1;
-        if (part->topic != NULL && !fetch_watch_serves(part)) {
+        if (part->topic == NULL || fetch_watch_serves(part)) {
+            continue;
+        }
+        make_room_for_read(fetch, part);
+        if (fetch_watch_takes_early(part)) {
+            struct shard *shard =
+                broker_shard_of(fetch->request->home->broker, part->part.group_id);
+            fetch->legs[shard->number].bytes = part->read->batches.total_bytes;
+        } else {
             part->is_visited = true;
             fan_out_add(fetch->fan, &part->part, part->topic, part->asked.partition);
         }
     }
+    release_read(&fetch->early);
     fan_out_go(fetch->fan);
 }
 
@@ -371,11 +423,15 @@ static bool may_read(struct fetch *fetch, struct view topic)
     return fetch->is_topic_allowed;
 }
 
-static void find_topic(struct fetch *fetch, struct fetch_part *part, bool by_id)
+/* `may_reuse`: the previous part is of the same topic, and was looked up in this turn. */
+static void find_topic(struct fetch *fetch, struct fetch_part *part, bool by_id, bool may_reuse)
 {
     const struct metadata_cache *metadata = fetch->request->home->metadata;
-    struct topic_image *topic = by_id ? metadata_topic_by_id(metadata, part->topic_id)
-                                      : metadata_topic(metadata, part->topic_name);
+    struct topic_image *topic = part > fetch->parts ? part[-1].topic : NULL;
+    if (!may_reuse || topic == NULL) {
+        topic = by_id ? metadata_topic_by_id(metadata, part->topic_id)
+                      : metadata_topic(metadata, part->topic_name);
+    }
     if ((topic != NULL || !by_id) && !may_read(fetch, by_id ? topic->name : part->topic_name)) {
         part->part.error = KAFKA_TOPIC_AUTHORIZATION_FAILED;
     } else if (topic == NULL) {
@@ -399,6 +455,7 @@ static struct fetch_part *next_part(struct fetch *fetch,
     assert(fetch->parts != NULL);
     struct fetch_part *part = &fetch->parts[fetch->part_count++];
     part->fetch = fetch;
+    part->read = &fetch->no_read;
     part->asked = *asked;
     part->max_bytes = bytes_of(asked->partition_max_bytes);
     part->part.partition = asked->partition;
@@ -423,12 +480,12 @@ static void take_parts_of_request(struct fetch *fetch)
             struct fetch_part *part = next_part(fetch, &topic->partitions[p]);
             part->topic_name = topic->topic;
             part->topic_id = topic->topic_id;
-            find_topic(fetch, part, fetch->request->api_version >= 13);
+            find_topic(fetch, part, fetch->request->api_version >= 13, p > 0);
         }
     }
 }
 
-/* Adds the active partitions. Between rounds the parts hold no records, so they may move. */
+/* Adds the active partitions. Between rounds no other shard has a part, so they may move. */
 static void take_parts_of_session(struct fetch *fetch)
 {
     struct fetch_session *session = fetch->session;
@@ -442,7 +499,6 @@ static void take_parts_of_session(struct fetch *fetch)
         fetch->is_admitted = false;
         for (size_t i = 0; i < before; i++) {
             fetch->parts[i] = old[i];
-            fetch->parts[i].read = (struct read_result){0};
         }
     }
     fetch->authorized_topic = VIEW_NULL;
@@ -453,7 +509,7 @@ static void take_parts_of_session(struct fetch *fetch)
         part->topic_id = partition->key.topic_id;
         /* The session may change before the answer is written: the name is copied. */
         part->topic_name = arena_copy(&fetch->request->arena, view_text(partition->topic));
-        find_topic(fetch, part, session->uses_ids);
+        find_topic(fetch, part, session->uses_ids, false);
     }
     memory_free(listed);
 }
@@ -612,6 +668,7 @@ void fetch_handle(struct request *request)
     fetch->request = request;
     fetch->reads_committed = message->isolation_level == READ_COMMITTED;
     fetch->wake.run = wake_deferred;
+    fetch->early.read = request_take(request, 1, sizeof *fetch->early.read);
     request->state = fetch;
     request->release = fetch_release;
     request->cancel = cancelled;

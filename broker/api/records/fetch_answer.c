@@ -29,7 +29,7 @@ static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
         fetch_conversion_send(part, out);
         return;
     }
-    const struct log_read *batches = &part->read.batches;
+    const struct log_read *batches = &part->read->batches;
     splice_log_read(request->connection, batches, 0, batches->total_bytes, part->part.group_id);
 }
 
@@ -38,7 +38,7 @@ static size_t records_bytes(const struct fetch_part *part)
     if (part->fetch->conversion != NULL) {
         return fetch_conversion_bytes(part);
     }
-    return part->read.batches.total_bytes;
+    return part->read->batches.total_bytes;
 }
 
 /* The conversion has applied the limits. Legacy clients do not know KAFKA_STORAGE_ERROR, and retry
@@ -68,15 +68,15 @@ static size_t keep_to_limit(struct fetch *fetch, size_t room_bytes, size_t *held
     *held = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {
         struct fetch_part *part = &fetch->parts[i];
-        if (part->read.batches.total_bytes == 0) {
+        if (part->read->batches.total_bytes == 0) {
             continue;
         }
-        size_t bytes = part->read.batches.total_bytes;
-        bool is_held = splice_takes_memory(fetch->request->connection, &part->read.batches);
+        size_t bytes = part->read->batches.total_bytes;
+        bool is_held = splice_takes_memory(fetch->request->connection, &part->read->batches);
         bool lacks_room = is_held && *held + bytes > room_bytes && (total > 0 || room_bytes == 0);
         if (lacks_room ||
             (total > 0 && (total + bytes > fetch->max_bytes || bytes > part->max_bytes))) {
-            read_result_release(&part->read);
+            read_result_release(part->read);
             continue;
         }
         total += bytes;
@@ -102,7 +102,7 @@ static size_t keep_to_memory(struct fetch *fetch)
 static bool worth_telling(const struct fetch_part *part)
 {
     const struct session_partition *remembered = part->remembered;
-    bool has_bytes = part->read.batches.total_bytes > 0;
+    bool has_bytes = part->read->batches.total_bytes > 0;
     return has_bytes || part->part.error != KAFKA_NONE || part->diverging.epoch >= 0 ||
            part->preferred_replica >= 0 ||
            remembered->sent_error || remembered->sent_high_watermark != part->high_watermark ||
@@ -118,7 +118,7 @@ static void remember(struct fetch *fetch, struct fetch_part *part)
     remembered->sent_high_watermark = part->high_watermark;
     remembered->sent_log_start = part->log_start;
     remembered->sent_error = part->part.error != KAFKA_NONE;
-    if (part->read.batches.total_bytes > 0) {
+    if (part->read->batches.total_bytes > 0) {
         remembered->order = fetch->session->next_order++;
     }
     part->is_settled = part->part.error == KAFKA_NONE && fetch_watch_serves(part);
@@ -140,9 +140,9 @@ static void fill_partition(struct fetch *fetch, const struct fetch_part *part,
     out->diverging_epoch.end_offset = part->diverging.epoch >= 0 ? part->diverging.end_offset : -1;
     out->records.external_length = (uint32_t)records_bytes(part);
     if (fetch->reads_committed) {
-        out->aborted_transactions = (void *)part->read.aborted.data;
+        out->aborted_transactions = (void *)part->read->aborted.data;
         out->aborted_transactions_count =
-            (int32_t)(part->read.aborted.length / sizeof *out->aborted_transactions);
+            (int32_t)(part->read->aborted.length / sizeof *out->aborted_transactions);
     }
     bool moved = part->part.error == KAFKA_NOT_LEADER_OR_FOLLOWER ||
                  part->part.error == KAFKA_FENCED_LEADER_EPOCH;
@@ -165,12 +165,16 @@ static void fill_topics(struct fetch *fetch, struct fetch_response *response,
 {
     struct fetch_response_partition_data *data =
         request_take(fetch->request, (size_t)told_count, sizeof *data);
-    response->responses =
-        request_take(fetch->request, (size_t)told_count, sizeof *response->responses);
+    size_t topics = 0;
+    for (int32_t i = 0; i < told_count; i++) {
+        told[i]->begins_topic = i == 0 || !same_topic(told[i - 1], told[i]);
+        topics += told[i]->begins_topic;
+    }
+    response->responses = request_take(fetch->request, topics, sizeof *response->responses);
     size_t sent = 0;
     for (int32_t i = 0; i < told_count; i++) {
         struct fetch_part *part = told[i];
-        if (i == 0 || !same_topic(told[i - 1], part)) {
+        if (part->begins_topic) {
             struct fetch_response_fetchable_topic_response *topic =
                 &response->responses[response->responses_count++];
             topic->topic = part->topic_name;

@@ -28,6 +28,7 @@ struct fetch_part {
     bool is_confirmed;
     bool is_visited; /* in the last round; otherwise `read` is empty */
     bool is_settled; /* its session need not list it until it changes */
+    bool begins_topic; /* in the response */
     struct fetch *fetch;
     struct fetch_request_fetch_partition asked;
     size_t max_bytes;          /* partition_max_bytes, at least 0 */
@@ -40,7 +41,7 @@ struct fetch_part {
     int64_t log_start;
     int32_t preferred_replica;      /* where it shall be read instead; -1: here */
     struct log_epoch_end diverging; /* epoch -1: it does not diverge */
-    struct read_result read;
+    struct read_result *read; /* until its first visit, an empty one that all parts share */
     struct read_mark mark; /* of that read; the error of a slow one is sent only after the wait */
 };
 
@@ -70,6 +71,8 @@ struct fetch {
     struct fetch_part *parts;     /* in the order they are answered */
     int32_t part_count;           /* in a session, only its active partitions have a part */
     size_t part_capacity;
+    struct read_result no_read;
+    struct fetch_part early; /* read by the shard that ended the wait, if `is_visited` */
     struct watch_set *watches;
     uint64_t period;        /* of the watches, at the request's start */
     struct fetch_leg *legs; /* one for each shard */

@@ -8,13 +8,14 @@
 
 struct fetch_watch {
     struct standing_watch standing;
-    struct watch watch;
     uint64_t period; /* of the read; 0: the rest is not valid */
     int64_t log_start;
     int64_t last_stable;
     int64_t high_watermark;
+    size_t max_bytes;
     int32_t leader_epoch;
     bool is_leader;
+    struct watch watch;
 };
 
 static struct watch_set **place_of(const struct fetch *fetch)
@@ -82,6 +83,7 @@ void fetch_watch_arm(struct fetch_part *part, struct partition *partition)
         watch->log_start = part->log_start;
         watch->last_stable = part->last_stable;
         watch->high_watermark = part->high_watermark;
+        watch->max_bytes = part->max_bytes;
         watch->leader_epoch = partition_epoch(partition);
         watch->is_leader = partition_error(partition) == KAFKA_NONE;
     }
@@ -90,7 +92,8 @@ void fetch_watch_arm(struct fetch_part *part, struct partition *partition)
     replica_watch(partition, part->mark, &watch->watch);
 }
 
-bool fetch_watch_serves(struct fetch_part *part)
+/* Whether the partition is unchanged since its last read, which this part could have made too. */
+static bool is_current(const struct fetch_part *part)
 {
     const struct fetch *fetch = part->fetch;
     const struct fetch_watch *watch = part->watch;
@@ -99,16 +102,62 @@ bool fetch_watch_serves(struct fetch_part *part)
         !standing_watch_is_armed(&watch->standing)) {
         return false;
     }
-    int64_t end = fetch->reads_committed ? watch->last_stable : watch->high_watermark;
-    bool is_at_end = asked->fetch_offset >= end && asked->fetch_offset <= watch->high_watermark;
     bool is_right_replica = watch->is_leader ? !fetch->nearer : fetch->any_replica;
     bool is_right_epoch =
         asked->current_leader_epoch < 0 || asked->current_leader_epoch == watch->leader_epoch;
-    if (!is_at_end || !is_right_replica || !is_right_epoch || asked->last_fetched_epoch >= 0) {
+    return is_right_replica && is_right_epoch && asked->last_fetched_epoch < 0;
+}
+
+static int64_t end_of(const struct fetch_watch *watch, const struct fetch *fetch)
+{
+    return fetch->reads_committed ? watch->last_stable : watch->high_watermark;
+}
+
+static void take_offsets(struct fetch_part *part)
+{
+    part->log_start = part->watch->log_start;
+    part->last_stable = part->watch->last_stable;
+    part->high_watermark = part->watch->high_watermark;
+}
+
+bool fetch_watch_serves(struct fetch_part *part)
+{
+    int64_t offset = part->asked.fetch_offset;
+    if (!is_current(part) || offset < end_of(part->watch, part->fetch) ||
+        offset > part->watch->high_watermark) {
         return false;
     }
-    part->log_start = watch->log_start;
-    part->last_stable = watch->last_stable;
-    part->high_watermark = watch->high_watermark;
+    take_offsets(part);
+    return true;
+}
+
+bool fetch_watch_begin_early(struct fetch *fetch, struct standing_watch *fired)
+{
+    struct fetch_watch *watch = container_of(fired, struct fetch_watch, standing);
+    fetch->early = (struct fetch_part){
+        .part = {.group_id = fired->key.group_id, .partition = (int32_t)fired->key.partition},
+        .watch = watch,
+        .fetch = fetch,
+        .read = fetch->early.read,
+        .asked.fetch_offset = end_of(watch, fetch),
+        .max_bytes = watch->max_bytes};
+    return watch->period == fetch->period && !fetch->nearer;
+}
+
+bool fetch_watch_takes_early(struct fetch_part *part)
+{
+    struct fetch_part *early = &part->fetch->early;
+    if (part->watch != early->watch || !early->is_visited || !is_current(part) ||
+        part->asked.fetch_offset != early->asked.fetch_offset ||
+        part->max_bytes != early->max_bytes) {
+        return false;
+    }
+    take_offsets(part);
+    struct read_result *empty = part->read;
+    part->read = early->read;
+    early->read = empty;
+    part->part.group_id = early->part.group_id;
+    part->is_visited = true;
+    early->is_visited = false;
     return true;
 }

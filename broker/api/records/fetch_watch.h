@@ -24,4 +24,13 @@ void fetch_watch_arm(struct fetch_part *part, struct partition *partition);
 /* Whether a read would find neither records nor an error. If so, the part gets its offsets. */
 bool fetch_watch_serves(struct fetch_part *part);
 
+struct standing_watch;
+
+/* Makes the fetch's early part the read that a consumer at the watch's end needs next. False if
+ * that is not known. */
+bool fetch_watch_begin_early(struct fetch *fetch, struct standing_watch *fired);
+
+/* Whether the early read is the one that this part needs. If so, the part gets its result. */
+bool fetch_watch_takes_early(struct fetch_part *part);
+
 #endif

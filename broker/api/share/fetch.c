@@ -241,7 +241,7 @@ static void watch_done(struct request *request)
     if (fetch->is_timed_out) {
         probe_round(fetch);
     } else {
-        watch_set_wait(fetch->watches, request->home, &fetch->woken);
+        watch_set_wait(fetch->watches, request->home, &fetch->woken, NULL);
     }
 }
 
