@@ -23,7 +23,7 @@
 #include "storage/bypass/log_places.h"
 
 enum { TRIM_AT_ONCE = 64, JOB_BATCHES_MAX = 4096, JOB_BYTES_MAX = 8 * 1024 * 1024,
-    UNREAD_PATIENCE = 16, PLACED_PATIENCE = 4, GATHERED_PART = 4 };
+    UNREAD_PATIENCE = 16, PLACED_PATIENCE = 4, GATHERED_PART = 4, SPREAD_LOGS = 4 };
 
 /* A snapshot costs as much as its table is large. A large table is therefore saved only after so
  * many appended bytes for each producer; recovery replays those. A batch counts with a min size. */
@@ -560,12 +560,23 @@ static struct log_content *first_due(struct log_shard *shard, struct list *logs,
     return content != NULL && content->dirty_since_ms + wait_ms <= shard->now_ms ? content : NULL;
 }
 
+static bool has_several(const struct list *logs)
+{
+    struct list_link *link = list_first(logs);
+    for (int i = 1; i < SPREAD_LOGS && link != NULL; i++) {
+        link = list_next(logs, link);
+    }
+    return link != NULL;
+}
+
 /* A write past the page cache holds up the journal's on the same disk: those are to be few. A
  * load that is spread over many logs would cost many small writes, so logs with readers gather
  * too. */
 static bool may_gather(const struct partition_log *log)
 {
-    bool is_spread = log->shard->unwritten_bytes > log->shard->settings.write_after_bytes;
+    const struct log_shard *shard = log->shard;
+    bool is_spread = shard->unwritten_bytes > shard->settings.write_after_bytes
+        || has_several(&shard->dirty) || has_several(&shard->gathering);
     return (patience(log) > 1 || is_spread) && log->content->directory_made
         && !wants_job(log->content)
         && log->settings->flush_ms == INT64_MAX && log->settings->flush_messages == INT64_MAX;
