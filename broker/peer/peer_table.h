@@ -24,6 +24,7 @@ struct peers {
     struct shard_timer beat;     /* on shard 0, when there are others */
     uint64_t beat_ms;            /* the last one */
     struct shard_timer shard_beat; /* shard_beats.h */
+    uint64_t shard_beat_ms; /* when it is due */
     struct list watches;         /* likewise */
     struct peer_link *hints[PEERS_HINTS]; /* by node id modulo the size: a main link, or null */
 };

@@ -465,4 +465,5 @@ void peers_tick(struct shard *shard, uint64_t now_ms)
 {
     peer_calls_tick(shard->peers, now_ms);
     detours_tick(shard->peers, now_ms);
+    shard_beats_tick(shard->peers, now_ms);
 }

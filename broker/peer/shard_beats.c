@@ -105,7 +105,16 @@ static void start_timer(struct peers *peers)
 {
     if (!peers->shard_beat.set) {
         peers->shard_beat.run = timer_due;
+        peers->shard_beat_ms = clock_monotonic_ms() + LIVENESS_BEAT_MS;
         shard_timer_set(peers->shard, &peers->shard_beat, LIVENESS_BEAT_MS);
+    }
+}
+
+void shard_beats_tick(struct peers *peers, uint64_t now_ms)
+{
+    if (peers->shard_beat.set && now_ms + SHARD_TICK_MS / 2 >= peers->shard_beat_ms) {
+        shard_timer_stop(&peers->shard_beat);
+        timer_due(&peers->shard_beat);
     }
 }
 

@@ -36,6 +36,9 @@ bool shard_beats_are_watched(const struct shard *shard);
 /* Starts or extends the heartbeats to the node of this main link. */
 void shard_beats_extend(struct peer_link *main);
 
+/* A heartbeat that is nearly due goes now, so it shares the wake-up and frames of Raft's tick. */
+void shard_beats_tick(struct peers *peers, uint64_t now_ms);
+
 /* Takes a message of SHARD_BEAT_KIND, which had this number in place of a group id. */
 void shard_beats_receive(struct shard *shard, uint64_t number, const struct raft_message *beat);
 
