@@ -5,6 +5,7 @@ import os
 import random
 import sys
 import time
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -118,6 +119,37 @@ def test_a_reader_sees_the_same_as_a_new_connection():
             check_against_a_new_connection(broker, random.choice(readers))
 
 
+def test_a_waiting_reader_gets_what_a_new_connection_would():
+    count = 12
+    with new_broker() as broker, Client(broker.port) as client:
+        client.create_topic("t", count)
+        producer = TransactionalProducer(client, "p")
+        readers = [
+            Reader(Client(broker.port), count, has_session, isolationLevel=level)
+            for has_session in (False, True)
+            for level in (0, 1)
+        ]
+        for _ in range(100):
+            number, data = random.randrange(count), batch([b"x"])
+            min_bytes = random.choice([1, len(data) + 1])
+            for reader in readers:
+                while reader.fetch():
+                    pass
+                reader.send(maxWaitMs=LONG_WAIT_MS, minBytes=min_bytes)
+            if random.random() < 0.5:
+                producer.send("t", number, [b"y"])
+                producer.end(random.random() < 0.5)
+            for _ in range(2):
+                client.produce("t", number, data)
+            for reader in readers:
+                with Client(broker.port) as other:
+                    fresh = Reader(other, 0, False, **reader.fields)
+                    fresh.offsets = dict(reader.offsets)
+                    records, whole = reader.receive(), fresh.fetch()
+                assert list(records) == [number] and len(records[number]) >= min_bytes
+                assert whole[number].startswith(records[number])
+
+
 def test_retention_and_a_new_deny_show_in_the_next_fetch():
     settings = {"log.retention.check.interval.ms": 20, "log.initial.task.delay.ms": 0}
     with acls.users() as users, users.secure(new_broker(**settings)) as broker:
@@ -204,7 +236,35 @@ def test_a_record_costs_few_messages_with_many_shards():
                 assert list(reader.receive()) == [number]
 
             messages = messages_for_a_record(broker, pass_one)
-            assert messages < 2 * SHARDS, messages
+            # To the shard, from the journal, back, and one that wakes the Fetch with its records.
+            assert messages < 5.2, messages
+
+
+def log_writes(broker):
+    tasks = Path(f"/proc/{broker.pid}/task").iterdir()
+    writers = [task for task in tasks if (task / "comm").read_text() == "log-writer\n"]
+    return sum(int((task / "io").read_text().split("syscw:")[1].split()[0]) for task in writers)
+
+
+def test_a_light_load_on_many_partitions_shares_its_log_writes():
+    count, rounds, gathered_s, calls_of_a_job = 16, 10, 3.2, 2
+    with new_broker(**{"ottla.shards": 1}) as broker, Client(broker.port) as client:
+        client.create_topic("t", count)
+        for number in range(count):
+            client.produce("t", number, batch([b"x"]))
+        logs = [Path(broker.data_dir, f"t-{number}") for number in range(count)]
+        until("the first writes", lambda: all(list(log.glob("*.timeindex")) for log in logs))
+        reader = Reader(client, count, False)
+        started, before = time.monotonic(), log_writes(broker)
+        for _ in range(rounds):
+            for number in range(count):
+                client.produce("t", number, batch([b"x"]))
+            assert len(reader.fetch()) == count
+            time.sleep(0.3)  # the load's pace: a log alone is written after 200 ms
+        calls = log_writes(broker) - before
+        jobs = count * ((time.monotonic() - started) / gathered_s + 1.5)
+        print(calls, "calls")
+        assert calls < jobs * calls_of_a_job, calls
 
 
 def test_a_queued_record_costs_few_messages_with_many_shards():
