@@ -224,7 +224,7 @@ bool rpk_confirm(struct rpk_call *call, const char *question)
 void rpk_add_cells(struct rpk_call *call, struct strings *cells, const char *const *row)
 {
     for (; *row != NULL; row++) {
-        strings_add(call->arena, cells, report_printable(call->arena, view_text(*row)));
+        strings_add(call->arena, cells, text_printable(call->arena, view_text(*row)));
     }
 }
 

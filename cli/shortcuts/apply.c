@@ -49,7 +49,7 @@ static bool connect_both(struct command *command, struct remote_registry *regist
 
 static int print_error(struct arena *arena, const char *text)
 {
-    return command_error("%s", report_printable(arena, view_text(text)));
+    return command_error("%s", text_printable(arena, view_text(text)));
 }
 
 static void report(struct apply *apply, enum apply_event event, const char *place, int code,
@@ -69,7 +69,7 @@ static void report(struct apply *apply, enum apply_event event, const char *plac
         json_array_append_new(output->changes, json_pack("{soso}", "place", json_of_string(place),
                                                          "change", json_of_string(text)));
     } else {
-        puts(report_printable(apply->arena, view_text(text)));
+        puts(text_printable(apply->arena, view_text(text)));
     }
 }
 

@@ -41,7 +41,7 @@ static void show_progress(struct watched *watched, const char *text)
 static void show_problem(struct command *command, struct watched *watched, struct view problem)
 {
     if (problem.length > 0 && watched->problem == NULL) {
-        watched->problem = report_printable(command->arena, problem);
+        watched->problem = text_printable(command->arena, problem);
         people_progress("%s", "");
         fprintf(stderr, "Retrying: %s.\n", watched->problem);
     }
@@ -64,7 +64,7 @@ static bool follow_operation(struct command *command, struct arena *arena, struc
                           text_format(arena, "%s so far", report_bytes(arena, watched->bytes)));
             return true;
         }
-        watched->backup = report_printable(command->arena, operation->backup);
+        watched->backup = text_printable(command->arena, operation->backup);
         watched->is_lossy = operation->is_lossy && operation->losses_count > 0;
         EACH_FIELD(loss, operation->losses) {
             losses_add(&watched->losses, "%.*s", VIEW_PRINT(*loss));
@@ -78,7 +78,7 @@ static bool follow_operation(struct command *command, struct arena *arena, struc
         }
         return operation->error.length == 0 || watched->is_lossy ||
                client_check(command->client, FAILURE_ARGUMENT,
-                            view_text(report_printable(arena, operation->error)));
+                            view_text(text_printable(arena, operation->error)));
     }
     return client_check(
         command->client, FAILURE_ARGUMENT,
@@ -96,7 +96,7 @@ static bool confirm_restore(struct command *command, struct arena *arena,
         if (uuid_equal(operation->id, watched->request.id)) {
             return operation->error.length == 0 ||
                    client_check(command->client, FAILURE_ARGUMENT,
-                                view_text(report_printable(arena, operation->error)));
+                                view_text(text_printable(arena, operation->error)));
         }
     }
     const char *name = text_of(arena, watched->request.new_name);
@@ -116,7 +116,7 @@ static bool follow_restore(struct command *command, struct arena *arena, struct 
         watched->is_lossy = restore->is_blocked;
         if (restore->is_blocked) {
             return client_check(command->client, FAILURE_ARGUMENT,
-                                view_text(report_printable(arena, restore->error)));
+                                view_text(text_printable(arena, restore->error)));
         }
         show_problem(command, watched, restore->error);
         show_progress(watched,
@@ -159,7 +159,7 @@ static bool run(struct command *command, struct watched *watched)
 static int show_notes(const struct command *command, const struct watched *watched, int code)
 {
     EACH(note, watched->notes) {
-        command_error("Note: %s", report_printable(command->arena, *note));
+        command_error("Note: %s", text_printable(command->arena, *note));
     }
     return code;
 }

@@ -28,7 +28,7 @@ static void print_warnings(struct command *command, struct arena *scratch,
                            const struct describe_balance_response *status, struct strings *printed)
 {
     EACH_FIELD(warning, status->warnings) {
-        const char *text = report_printable(scratch, *warning);
+        const char *text = text_printable(scratch, *warning);
         if (!strings_contain(*printed, text)) {
             strings_add(command->arena, printed, text_mutable(command->arena, text));
             people_progress("%s", "");

@@ -126,7 +126,7 @@ static int finish(const struct command *command, const struct client_list *clien
 {
     int code = 0;
     EACH(hint, clients->hints) {
-        command_error("%s", report_printable(command->arena, view_text(*hint)));
+        command_error("%s", text_printable(command->arena, view_text(*hint)));
     }
     if (clients->omitted > 0) {
         code = command_error("%" PRId64

@@ -63,7 +63,7 @@ static void write_escaped(FILE *out, struct view bytes)
 {
     struct arena arena;
     array_arena_init(&arena);
-    fputs(bytes.data != NULL ? report_printable(&arena, bytes) : "null", out);
+    fputs(bytes.data != NULL ? text_printable(&arena, bytes) : "null", out);
     arena_free(&arena);
 }
 

@@ -25,7 +25,7 @@ static void print_finding(struct arena *arena, const struct finding *finding)
            : count == 1 ? ", broker "
                         : "",
            ints_join(arena, finding->brokers, ", "),
-           report_printable(arena, view_text(finding->problem)), finding->remedy);
+           text_printable(arena, view_text(finding->problem)), finding->remedy);
 }
 
 static int run(struct command *command)

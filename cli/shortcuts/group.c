@@ -49,7 +49,7 @@ static int list(struct command *command)
         if (code == 0 && !is_known &&
             client_failure(command->client).code != KAFKA_GROUP_ID_NOT_FOUND) {
             code = people_error(command, "read the lag of group %s",
-                                report_printable(command->arena, view_text(listing->id)));
+                                text_printable(command->arena, view_text(listing->id)));
         }
         int64_t seconds =
             is_known

@@ -85,8 +85,8 @@ static json_t *device_login(const struct command *command, const struct oidc *oi
         return NULL;
     }
     command_error("Open %s and confirm the code %s",
-                  report_printable(command->arena, view_text(device.url)),
-                  report_printable(command->arena, view_text(device.user_code)));
+                  text_printable(command->arena, view_text(device.url)),
+                  text_printable(command->arena, view_text(device.user_code)));
     while (device.is_pending) {
         poll(NULL, 0, device.interval_ms);
         tokens = oidc_poll_device(oidc, &device, call);
@@ -114,7 +114,7 @@ static bool sign_in(struct command *command, const char *token_path)
     bool is_done = tokens != NULL && saved_login_store(token_path, tokens, &call.failure);
     if (!is_done) {
         command_error("Cannot sign in: %s.",
-                      report_printable(command->arena, view_text(call.failure.text)));
+                      text_printable(command->arena, view_text(call.failure.text)));
     } else if (!json_is_string(json_object_get(tokens, "refresh_token"))) {
         command_error(
             "WARN The provider gave no refresh token, so this login ends with its token.");

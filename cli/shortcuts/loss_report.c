@@ -14,7 +14,7 @@ int loss_report(const struct command *command, const char *heading, const struct
     fflush(stdout);
     command_error("%s", heading);
     for (int32_t i = 0; i < count; i++) {
-        command_error("  - %s", report_printable(command->arena, losses[i]));
+        command_error("  - %s", text_printable(command->arena, losses[i]));
     }
     if (!is_accepted && options_define(command->options, "accept-loss")) {
         command_error("Remove the causes, or give --accept-loss.");

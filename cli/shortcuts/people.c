@@ -91,7 +91,7 @@ bool people_confirm(const struct command *command, const char *question)
     }
     const struct address *first = client_settings(command->client)->bootstrap.items;
     command_error("This is cluster %s at %s:%d.",
-                  report_printable(command->arena, view_text(cluster.id != NULL ? cluster.id : "")),
+                  text_printable(command->arena, view_text(cluster.id != NULL ? cluster.id : "")),
                   first->host, first->port);
     return people_ask(command, question);
 }

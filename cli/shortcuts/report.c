@@ -12,36 +12,6 @@
 
 #define BYTES_SUFFIX "_bytes"
 
-const char *report_printable(struct arena *arena, struct view text)
-{
-    size_t plain = 0;
-    while (plain < text.length && text.data[plain] >= ' ' && text.data[plain] <= '~') {
-        plain++;
-    }
-    if (plain == text.length) {
-        return text_of(arena, text);
-    }
-    struct buffer out = {0};
-    for (size_t at = 0; at < text.length;) {
-        const uint8_t *start = text.data + at;
-        size_t length = utf8_character_length(start, text.length - at);
-        bool is_control = start[0] < ' ' || start[0] == 0x7f ||
-                          (length == 2 && start[0] == 0xc2 && start[1] < 0xa0);
-        if (length == 0 || is_control) {
-            char escape[sizeof "\\xff"];
-            snprintf(escape, sizeof escape, "\\x%02x", start[0]);
-            buffer_append(&out, escape, strlen(escape));
-            at++;
-        } else {
-            buffer_append(&out, start, length);
-            at += length;
-        }
-    }
-    const char *printable = text_of(arena, buffer_view(&out));
-    buffer_free(&out);
-    return printable;
-}
-
 const char *report_bytes(struct arena *arena, int64_t bytes)
 {
     static const char *const units[] = {"KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
@@ -113,7 +83,7 @@ static const char *cell_of(struct arena *arena, const char *key, const json_t *v
     }
     if (json_string_length(value) > 0) {
         const uint8_t *text = (const uint8_t *)json_string_value(value);
-        return report_printable(arena, (struct view){text, json_string_length(value)});
+        return text_printable(arena, (struct view){text, json_string_length(value)});
     }
     struct strings parts = {0};
     for (size_t i = 0; i < json_array_size(value); i++) {
@@ -262,7 +232,7 @@ int report_done(const struct command *command, json_t *report, const char *sente
     if (options_has(command->options, "json")) {
         return report_print(command, report, "");
     }
-    puts(report_printable(command->arena, view_text(sentence)));
+    puts(text_printable(command->arena, view_text(sentence)));
     json_decref(report);
     return 0;
 }

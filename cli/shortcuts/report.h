@@ -29,9 +29,6 @@ void report_end_rows(const struct command *command, const struct report_rows *ro
 /* Prints the sentence, or with --json the value. Drops the reference, and returns 0. */
 int report_done(const struct command *command, json_t *report, const char *sentence);
 
-/* The text with control characters and invalid UTF-8 as \xNN, so that it is safe on a terminal. */
-const char *report_printable(struct arena *arena, struct view text);
-
 /* "45s", "12m", "3h" or "9d", rounded down. */
 const char *report_duration(struct arena *arena, int64_t ms);
 

@@ -42,8 +42,7 @@ static void print_lines(const struct action *action, const char *text)
 {
     for (size_t length; *text != 0; text += length + (text[length] != 0)) {
         length = strcspn(text, "\n");
-        puts(
-            report_printable(action->command->arena, (struct view){(const uint8_t *)text, length}));
+        puts(text_printable(action->command->arena, (struct view){(const uint8_t *)text, length}));
     }
 }
 
@@ -268,7 +267,7 @@ static int perform(struct command *command, int min_words, int max_words,
     task_init(&task);
     int code = task_try(&task, run, &action)
                    ? action.code
-                   : command_error("%s", report_printable(command->arena, view_text(task.message)));
+                   : command_error("%s", text_printable(command->arena, view_text(task.message)));
     task_free(&task);
     return code;
 }

@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/buffer.h"
+#include "base/utf8.h"
+
 const char *text_of(struct arena *arena, struct view view)
 {
     struct view copy = arena_copy(arena, view.data != NULL ? view : VIEW_EMPTY);
@@ -200,4 +203,34 @@ struct view *text_views(struct arena *arena, struct strings strings)
         views[i] = view_text(strings.items[i]);
     }
     return views;
+}
+
+const char *text_printable(struct arena *arena, struct view text)
+{
+    size_t plain = 0;
+    while (plain < text.length && text.data[plain] >= ' ' && text.data[plain] <= '~') {
+        plain++;
+    }
+    if (plain == text.length) {
+        return text_of(arena, text);
+    }
+    struct buffer out = {0};
+    for (size_t at = 0; at < text.length;) {
+        const uint8_t *start = text.data + at;
+        size_t length = utf8_character_length(start, text.length - at);
+        bool is_control = start[0] < ' ' || start[0] == 0x7f ||
+                          (length == 2 && start[0] == 0xc2 && start[1] < 0xa0);
+        if (length == 0 || is_control) {
+            char escape[sizeof "\\xff"];
+            snprintf(escape, sizeof escape, "\\x%02x", start[0]);
+            buffer_append(&out, escape, strlen(escape));
+            at++;
+        } else {
+            buffer_append(&out, start, length);
+            at += length;
+        }
+    }
+    const char *printable = text_of(arena, buffer_view(&out));
+    buffer_free(&out);
+    return printable;
 }

@@ -61,6 +61,9 @@ MUST_USE bool text_to_ints(struct arena *arena, const char *text, char separator
 /* The number of characters of UTF-8 text, for column widths. */
 int text_width(const char *text);
 
+/* The text with control characters and invalid UTF-8 as \xNN, so that it is safe on a terminal. */
+const char *text_printable(struct arena *arena, struct view text);
+
 /* Views of the strings, for a protocol message. */
 struct view *text_views(struct arena *arena, struct strings strings);
 

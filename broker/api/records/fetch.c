@@ -239,8 +239,8 @@ static void read_early(struct shard_task *task, struct standing_watch *watch)
     struct shard *shard = broker_shard_of(fetch->request->home->broker, part->part.group_id);
     struct partition *partition =
         replicas_partition(shard->replicas, part->part.group_id, part->part.partition);
-    if (partition == NULL || partition_read_error(partition, -1, fetch->any_replica) != KAFKA_NONE ||
-        shard_slice_is_over(shard)) {
+    if (partition == NULL || shard_slice_is_over(shard) ||
+        partition_read_error(partition, -1, fetch->any_replica) != KAFKA_NONE) {
         return;
     }
     struct fetch_leg *leg = &fetch->legs[shard->number];
