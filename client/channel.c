@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "broker/version.h"
 #include "client/login.h"
+#include "client/origin.h"
 #include "io/clock.h"
 #include "messages/header.h"
 #include "messages/peer_controller.h"
@@ -72,16 +73,6 @@ void channel_trim(struct channel *channel)
     channel->input_taken = 0;
 }
 
-static bool is_ottla(const struct channel *channel)
-{
-    EACH_FIELD(feature, channel->versions.supported_features) {
-        if (view_is(feature->name, API_FORMAT_LEVEL_FEATURE)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The version that channel_send would use; -1 when there is no common one. */
 static int16_t channel_version(const struct channel *channel, const struct channel_request *request)
 {
@@ -89,7 +80,9 @@ static int16_t channel_version(const struct channel *channel, const struct chann
     assert(api != NULL);
     if (api_is_private(api->key)) {
         /* Not advertised: an older Ottla closes the connection, and Kafka would log an error. */
-        return (int16_t)(api_is_for_peers(api->key) || is_ottla(channel) ? api->first_version : -1);
+        bool is_known =
+            api_is_for_peers(api->key) || cluster_origin_of(&channel->versions).is_ottla;
+        return (int16_t)(is_known ? api->first_version : -1);
     }
     EACH_FIELD(range, channel->versions.api_keys) {
         if (range->api_key != api->key) {

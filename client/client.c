@@ -163,6 +163,27 @@ static struct channel *open_channel(struct client *client, struct channel *chann
     return NULL;
 }
 
+static bool is_same_address(struct address one, struct address other)
+{
+    return one.port == other.port && strcmp(one.host, other.host) == 0;
+}
+
+static bool is_foreign(const struct client *client, const struct channel *channel)
+{
+    return !client->config.follows_switch &&
+           cluster_origins_differ(client->named, cluster_origin_of(&channel->versions));
+}
+
+static struct channel *reject_foreign(struct client *client, struct channel *channel)
+{
+    channel_close(channel);
+    failure_set(&client->failure, FAILURE_OTHER_CLUSTER,
+                "The advertised address %s:%d leads to another cluster than the bootstrap address. "
+                "Use a listener that advertises this cluster's own addresses.",
+                channel->address.host, channel->address.port);
+    return NULL;
+}
+
 /* The bootstrap servers come first, because they are known to be meant for this client. */
 static struct channel *connect_any(struct client *client, uint64_t deadline)
 {
@@ -185,7 +206,30 @@ static struct channel *connect_any(struct client *client, uint64_t deadline)
     client->bootstrap_rotation = (client->bootstrap_rotation + 1) % count;
     struct channel *channel = open_channel(client, client->any, candidates, deadline);
     free(candidates.items);
-    return channel;
+    if (channel == NULL) {
+        return NULL;
+    }
+    EACH(address, bootstrap) {
+        if (is_same_address(*address, channel->address)) {
+            client->named = cluster_origin_of(&channel->versions);
+        }
+    }
+    return is_foreign(client, channel) ? reject_foreign(client, channel) : channel;
+}
+
+/* The bootstrap address may have been switched too, so it is asked again. */
+static struct channel *confirm_cluster(struct client *client, struct channel *channel,
+                                       uint64_t deadline)
+{
+    if (!is_foreign(client, channel)) {
+        return channel;
+    }
+    channel_close(client->any);
+    client->bootstrap_rotation = 0;
+    if (connect_any(client, deadline) == NULL) {
+        return NULL;
+    }
+    return is_foreign(client, channel) ? reject_foreign(client, channel) : channel;
 }
 
 struct channel *client_connect(struct client *client, struct target target, int lane,
@@ -204,8 +248,8 @@ struct channel *client_connect(struct client *client, struct target target, int 
         return NULL;
     }
     struct channel *any = client->any;
-    if (lane == 0 && any != NULL && channel_is_open(any) && any->address.port == address.port &&
-        strcmp(any->address.host, address.host) == 0) {
+    if (lane == 0 && any != NULL && channel_is_open(any) &&
+        is_same_address(any->address, address)) {
         return any;
     }
     struct channel *channel = open_channel(client, pooled_channel(client, address, lane),
@@ -217,8 +261,9 @@ struct channel *client_connect(struct client *client, struct target target, int 
                         "%s (the address is from the broker's advertised.listeners)",
                         client->failure.message);
         }
+        return NULL;
     }
-    return channel;
+    return confirm_cluster(client, channel, deadline);
 }
 
 static bool is_routing_error(enum target_kind kind, int code)

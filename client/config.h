@@ -51,6 +51,7 @@ struct client_config {
     /* Returns a socket that stands for every broker and needs no login, or -1. May be null. */
     int (*connect_tunnel)(void *tunnel);
     void *tunnel;
+    bool follows_switch;       /* like a stock client, it uses an address wherever that leads */
     bool is_quiet;             /* prints no warning about retries */
     size_t max_response_bytes; /* 0: CHANNEL_MAX_RESPONSE_BYTES */
 };

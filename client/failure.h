@@ -14,6 +14,7 @@ enum {
     FAILURE_PROTOCOL,           /* the response is malformed */
     FAILURE_UNRESOLVED,         /* the host name has no address */
     FAILURE_TLS,                /* a certificate or the TLS settings are not accepted */
+    FAILURE_OTHER_CLUSTER,      /* an advertised address leads to another cluster */
     FAILURE_INTERRUPTED,        /* client_config.interrupt_fd is readable */
 };
 

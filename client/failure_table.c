@@ -298,6 +298,7 @@ const struct failure_row failure_rows[] = {
     {FAILURE_PROTOCOL, "org.apache.kafka.common.KafkaException", "Malformed response."},
     {FAILURE_TLS, CLASS(SslAuthentication), "SSL handshake failed"},
     {FAILURE_UNRESOLVED, "java.net.UnknownHostException", "The host name has no address."},
+    {FAILURE_OTHER_CLUSTER, CLASS(InconsistentClusterId), "The address leads to another cluster."},
     {FAILURE_INTERRUPTED, CLASS(Interrupt), "Interrupted."},
     {0, NULL, NULL},
 };

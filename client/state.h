@@ -3,6 +3,7 @@
 #define OTTLA_CLIENT_STATE_H
 
 #include "client/metadata.h"
+#include "client/origin.h"
 
 struct client_channel;
 struct cached_topic;
@@ -11,8 +12,9 @@ struct client {
     struct client_config config;
     struct last_failure failure;
     struct client_channel *channels;
-    struct channel *any;        /* the channel of TARGET_ANY; null before the first connection */
-    int32_t bootstrap_rotation; /* the bootstrap address that is tried first */
+    struct channel *any;         /* the channel of TARGET_ANY; null before the first connection */
+    int32_t bootstrap_rotation;  /* the bootstrap address that is tried first */
+    struct cluster_origin named; /* where a bootstrap address led last */
     uint64_t next_warning_ms;
     int32_t throttle_ms;
     struct arena cluster_arena;

@@ -134,12 +134,12 @@ static void print_problems(const struct command *command, const struct mirror_st
     struct arena *arena = command->arena;
     fflush(stdout);
     EACH_FIELD(warning, mirror->findings->warnings) {
-        command_error("Warning: %s", report_printable(arena, *warning));
+        command_error("Warning: %s", text_printable(arena, *warning));
     }
     EACH(problem, mirror->problems) {
-        command_error("%s%s%s", report_printable(arena, problem->topic),
+        command_error("%s%s%s", text_printable(arena, problem->topic),
                       problem->topic.length > 0 ? ": " : "",
-                      report_printable(arena, problem->message));
+                      text_printable(arena, problem->message));
     }
 }
 
@@ -203,9 +203,9 @@ static void show_progress(struct arena *arena, const struct mirror_status *mirro
         detail = mirror->findings->pending[0];
     }
     int64_t lag = mirror_lag(mirror);
-    const char *line = text_format(arena, "Waiting; the lag is %s. %s",
-                                   lag >= 0 ? text_number(arena, lag) : "unknown",
-                                   report_printable(arena, detail));
+    const char *line =
+        text_format(arena, "Waiting; the lag is %s. %s",
+                    lag >= 0 ? text_number(arena, lag) : "unknown", text_printable(arena, detail));
     people_progress("%.79s", line);
     if (!isatty(STDERR_FILENO) && clock_monotonic_ms() >= *line_ms) {
         command_error("%s", line);
@@ -378,9 +378,15 @@ static int rehearse(struct command *command)
                           : found->losses_count > 0
                               ? "can be promoted only with a loss"
                               : "can be promoted without a loss once it has drained";
+    const char *pause =
+        is_compared && found->pause_ms > 0
+            ? text_format(command->arena, " Without a lag, a promotion takes about %.1f s.",
+                          found->pause_ms / 1000.0)
+            : "";
     report_done(command, mirror_status_json(mirror, false),
-                text_format(command->arena, "Mirror %s is %s, and %s. Nothing was changed.",
-                            mirror->name, mirror_state_name(mirror->definition->state), verdict));
+                text_format(command->arena, "Mirror %s is %s, and %s. Nothing was changed.%s",
+                            mirror->name, mirror_state_name(mirror->definition->state), verdict,
+                            pause));
     print_problems(command, mirror);
     print_pending(command, mirror);
     code = loss_report(command,

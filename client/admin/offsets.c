@@ -7,12 +7,15 @@
 #include "messages/delete_records.h"
 #include "messages/list_offsets.h"
 
+enum { DEBUGGING_REPLICA = -2 };
+
 struct round {
     struct client *client;
     struct arena *arena;
     struct partition_offsets rows;
     int64_t timestamp;
     bool reads_committed;
+    bool reads_log_end;
     uint64_t deadline;
     /* Sends one request for `batch` and stores the response with set_result. */
     bool (*send)(struct round *round, int32_t leader, struct partition_offsets batch);
@@ -141,10 +144,10 @@ static bool send_list_offsets(struct round *round, int32_t leader, struct partit
                                            [-ADMIN_LATEST_TIERED] = 9,
                                            [-ADMIN_EARLIEST_PENDING_UPLOAD] = 11};
     struct arena *arena = round->arena;
-    struct list_offsets_request request = {.replica_id = -1,
-                                           .isolation_level = round->reads_committed ? 1 : 0,
-                                           .timeout_ms =
-                                               client_settings(round->client)->request_timeout_ms};
+    struct list_offsets_request request = {
+        .replica_id = round->reads_log_end ? DEBUGGING_REPLICA : -1,
+        .isolation_level = round->reads_committed ? 1 : 0,
+        .timeout_ms = client_settings(round->client)->request_timeout_ms};
     struct list_offsets_response response;
     EACH(row, batch) {
         struct list_offsets_request_list_offsets_topic *topic =
@@ -186,6 +189,13 @@ bool admin_list_offsets(struct client *client, struct arena *arena,
                         struct partition_offsets *offsets)
 {
     return list_offsets((struct round){client, arena, .timestamp = timestamp}, partitions, offsets);
+}
+
+bool admin_list_log_ends(struct client *client, struct arena *arena,
+                         struct topic_partitions partitions, struct partition_offsets *offsets)
+{
+    const struct round round = {client, arena, .timestamp = ADMIN_LATEST, .reads_log_end = true};
+    return list_offsets(round, partitions, offsets);
 }
 
 bool admin_list_stable_offsets(struct client *client, struct arena *arena,

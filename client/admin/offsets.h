@@ -37,6 +37,11 @@ MUST_USE bool admin_list_stable_offsets(struct client *client, struct arena *are
                                         struct topic_partitions partitions,
                                         struct partition_offsets *offsets);
 
+/* The same for the leaders' log end offsets, which may be above their high watermarks. */
+MUST_USE bool admin_list_log_ends(struct client *client, struct arena *arena,
+                                  struct topic_partitions partitions,
+                                  struct partition_offsets *offsets);
+
 /* Deletes the records before each offset (-1: the high watermark) of the sorted partitions, and
  * replaces the offset with the new log start offset. */
 MUST_USE bool admin_delete_records(struct client *client, struct arena *arena,

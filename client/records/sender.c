@@ -429,6 +429,11 @@ static uint64_t serve_queue(struct producer *producer, struct produce_queue *que
                 pipeline_tolerates(&producer->pipeline);
                 producer->delayed = *client_last_failure(client);
             }
+            if (has_failed && producer->delayed.code == FAILURE_OTHER_CLUSTER &&
+                queue->in_flight == 0) {
+                drop_batch(producer, batch_at(list_first(&queue->batches)), client_failure(client));
+                return now;
+            }
             producer->is_metadata_stale = true;
             return after_backoff;
         }

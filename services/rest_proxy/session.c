@@ -74,6 +74,7 @@ struct rest_session *rest_session_new(const struct rest_exchange *exchange)
     session->holds_login = exchange->call->holds_login;
     session->proxy.context = session;
     config.proxy = &session->proxy;
+    config.follows_switch = true;
     session->client = client_new(&config);
     return session;
 }

@@ -38,6 +38,9 @@ void store_init(struct store *store, const struct registry_settings *settings)
     reset_image(&store->image);
     reset_image(&store->loading);
     store->client = settings->client != NULL ? client_new(settings->client) : NULL;
+    if (store->client != NULL) {
+        client_settings(store->client)->follows_switch = true;
+    }
 }
 
 void store_destroy(struct store *store)

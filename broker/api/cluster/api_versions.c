@@ -5,6 +5,7 @@
  */
 #include <assert.h>
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "broker/metadata/cache/metadata_cache.h"
@@ -12,6 +13,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/versions.h"
 #include "broker/node.h"
+#include "broker/peer/histories.h"
 #include "broker/request/request.h"
 #include "broker/api/dispatch.h"
 #include "broker/config/listeners.h"
@@ -19,6 +21,7 @@
 #include "messages/api_versions.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
+#include "storage/log_dir.h"
 
 /* [a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])? as Kafka has it. */
 static bool is_software_name(struct view name)
@@ -88,6 +91,20 @@ static void list_features(struct request *request, struct api_versions_response 
     assert(response->supported_features_count <= FEATURE_COUNT);
 }
 
+/* The first batch of the metadata log, or in single-node mode the directory id. */
+static struct view cluster_origin(struct request *request)
+{
+    const struct broker *broker = request->home->broker;
+    if (broker->histories == NULL) {
+        const struct uuid *id = &log_dir_identity(broker->log_dir)->directory_id;
+        return arena_copy(&request->arena, (struct view){id->bytes, sizeof id->bytes});
+    }
+    const struct history_mark first = histories_own_claim(broker->histories).first;
+    return first.offset == 0
+               ? arena_format(&request->arena, "%" PRIx64 "-%x", first.timestamp_ms, first.crc)
+               : VIEW_EMPTY;
+}
+
 static void answer_future_version(struct request *request)
 {
     struct api_versions_response response;
@@ -133,6 +150,9 @@ void api_versions_handle(struct request *request)
                  VIEW_PRINT(message->client_software_version));
         list_services(request, &response);
         list_features(request, &response);
+        if (view_is(message->client_software_name, "ottla")) {
+            response.cluster_origin = cluster_origin(request);
+        }
     }
     request_answer(request, request->home, &response);
 }

@@ -43,6 +43,7 @@ static void ask_broker(struct client *client, struct arena *arena, struct broker
         broker->unknown = "The time for the checks ran out.";
     } else if (!admin_probe_broker(client, arena, broker->node.id, settings->api_timeout_ms)) {
         broker->unreachable = last_failure(client, arena);
+        broker->leads_elsewhere = client_failure(client).code == FAILURE_OTHER_CLUSTER;
     } else {
         bool has_dirs = admin_describe_logs(client, arena, broker->node.id, &none, &broker->dirs);
         const char *no_dirs = has_dirs ? NULL : last_failure(client, arena);

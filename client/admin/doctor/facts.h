@@ -10,6 +10,7 @@
 struct broker_facts {
     struct node_info node;
     const char *unreachable;            /* null, or why its advertised address does not respond */
+    bool leads_elsewhere;               /* its address is that of another cluster */
     struct log_dir_infos dirs;          /* without their logs; none if they are unknown */
     struct describe_load_response load; /* with history and setup, if it has_sections */
     const char *unknown;                /* null, or why some of these two is missing */

@@ -63,7 +63,15 @@ static void check_address(struct exam *exam)
     const struct node_info *node = &exam->broker->node;
     const char *address = text_format(exam->arena, "%s:%d", node->address.host, node->address.port);
     assert(!node->is_fenced);
-    if (exam->broker->unreachable != NULL) {
+    if (exam->broker->leads_elsewhere) {
+        report(exam, SEVERITY_ERROR, "address",
+               text_format(exam->arena,
+                           "The advertised address %s leads to another cluster, so this broker was "
+                           "not checked.",
+                           address),
+               "Before a switch that is as it should be, but operators need a listener that "
+               "advertises this cluster's own addresses. See docs/mirror.md.");
+    } else if (exam->broker->unreachable != NULL) {
         report(
             exam, SEVERITY_ERROR, "address",
             text_format(

@@ -199,8 +199,13 @@ static bool list_mirrors(struct client *client, struct arena *arena,
         const struct call call = {
             TO_NODE(node->id), {API_DESCRIBE_MIRRORS, &request}, &response, arena};
         uint64_t now_ms = clock_monotonic_ms();
-        if (now_ms < end_ms && client_call_once(client, &call, now_ms + ADMIN_BROKER_WAIT_MS)) {
+        if (now_ms >= end_ms) {
+            break;
+        }
+        if (client_call_once(client, &call, now_ms + ADMIN_BROKER_WAIT_MS)) {
             add_broker(arena, &response, mirrors);
+        } else if (client_failure(client).code == FAILURE_OTHER_CLUSTER) {
+            return false;
         }
     }
     return true;
@@ -218,7 +223,10 @@ static struct mirror_status *describe(struct client *client, struct arena *arena
     assert(name != NULL);
     const struct describe_mirrors_request request = {view_text(name), check_id};
     struct mirror_statuses mirrors;
-    if (list_mirrors(client, arena, request, &mirrors) && mirrors.count == 0) {
+    if (!list_mirrors(client, arena, request, &mirrors)) {
+        return NULL;
+    }
+    if (mirrors.count == 0) {
         client_check(client, KAFKA_RESOURCE_NOT_FOUND, VIEW_LITERAL("The mirror does not exist."));
     }
     return mirrors.items;
