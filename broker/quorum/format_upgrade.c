@@ -70,11 +70,14 @@ static struct common_level find_common_level(const struct metadata_log *log)
     return common;
 }
 
-/* A node whose own level has risen cannot go back, so an interrupted rise is completed. */
+/* A hold that the metadata records outlasts the key. A node whose own level has risen cannot go
+ * back, so an interrupted rise is completed. */
 static bool is_held(const struct metadata_log *log)
 {
-    return !config_bool(log->broker->config, CONFIG_OTTLA_FORMAT_LEVEL_AUTO) &&
-           log->reader.offset > 0 && node_level(log->broker) <= image_format_level(log->image);
+    bool is_wanted = !config_bool(log->broker->config, CONFIG_OTTLA_FORMAT_LEVEL_AUTO) ||
+                     image_level_held_since_ms(log->image) != 0;
+    return is_wanted && log->reader.offset > 0 &&
+           node_level(log->broker) <= image_format_level(log->image);
 }
 
 /* Returns whether the image differs from the record that it should have. */
@@ -82,9 +85,10 @@ static bool find_change(const struct metadata_log *log, struct format_level_reco
 {
     int16_t level = image_format_level(log->image);
     int16_t common = find_common_level(log).level;
-    bool is_noted = image_level_held_since_ms(log->image) != 0;
+    bool is_noted = image_level_held_since_ms(log->image) > 0;
     *record = (struct format_level_record){.level = level};
     if (common <= level) {
+        record->held_since_ms = -1;
         return common == level && is_noted; /* a node has gone back */
     }
     if (is_held(log)) {

@@ -171,6 +171,7 @@ def finalize(release):
             words = ("create", "--from", "127.0.0.1:1", "--keep-identity")
             assert "format level 8" in mirroring.Mirror(cluster).run(*words, code=1)
         expect(update_level(cluster, 2, FORMAT_LEVEL + 1)["errorCode"], INVALID_UPDATE_VERSION)
+        del cluster[1].overrides["ottla.format.level.auto"]  # the recorded hold is enough
         restart_all(cluster, Cluster.stop, None)
         assert "--finalize" in reminders(cluster, 8)[0] and not reminders(cluster, 6)
         replace(cluster, 3, release)
