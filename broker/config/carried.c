@@ -4,18 +4,12 @@
 #include <assert.h>
 #include <string.h>
 
-#include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
 
 bool carried_key(enum config_key key)
 {
     assert(config_keys[key].scope == CONFIG_SCOPE_TOPIC);
-    return config_keys[key].status == CONFIG_STATUS_SUPPORTED &&
-           key != TOPIC_CONFIG_MIN_INSYNC_REPLICAS &&
-           key != TOPIC_CONFIG_OTTLA_TOPIC_PARTITION_GROUPS &&
-           config_keys[key].check != CONFIG_CHECK_THROTTLED && !remote_key_is_for_topics(key) &&
-           key != TOPIC_CONFIG_OTTLA_READ_ONLY &&
-           key != TOPIC_CONFIG_OTTLA_DELETION_PROTECTION_ENABLE;
+    return config_keys[key].in_mirror == FATE_CARRIED;
 }
 
 bool carried_default(enum config_key key)

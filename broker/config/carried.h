@@ -13,8 +13,9 @@ enum carried {
     CARRIED_INVALID, /* the value is not allowed here, or the arena is full */
 };
 
-/* Whether the topic key travels. The keys of replication and tiers belong to a cluster, and so do
- * deletion protection and ottla.read.only, which a cutover sets on its source alone. */
+/* Whether the topic key travels as it is (moves.txt). The keys of replication and tiers belong to a
+ * cluster, and so do deletion protection and ottla.read.only, which a cutover sets on its source
+ * alone. */
 bool carried_key(enum config_key key);
 
 /* Whether the key's default travels too. That of write.caching would weaken a durable cluster. */

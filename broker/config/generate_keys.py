@@ -3,11 +3,16 @@
 
   generate_keys.py header|source|docs keys.tsv OUTPUT
 
-A new key is one line in keys.tsv. Fails with the line's number when a column makes no sense.
+A new key is one line in keys.tsv, and if it is dynamic a word in moves.txt.
+Fails with the line's number when a column makes no sense.
 """
 import csv
 import re
 import sys
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+import key_moves
 
 TYPES = ("boolean", "string", "int", "short", "long", "double", "list", "class", "password")
 SCOPES = {
@@ -35,6 +40,7 @@ def fail(line, text):
 def read_keys(path):
     with open(path, encoding="utf-8") as file:
         keys = list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE))
+    moves = key_moves.read_moves(Path(__file__).with_name("moves.txt"))
     for line, key in enumerate(keys, start=2):
         key["line"] = line
         if key["scope"] not in SCOPES or key["type"] not in TYPES or key["status"] not in STATUSES:
@@ -45,6 +51,8 @@ def read_keys(path):
             key["default"], key["default"])
         key["doc"] = None if key["doc"] == "-" else key["doc"]
         key["check"] = read_check(key)
+        key["fates"] = key_moves.fates_of_key(moves, key["group"].lower(), key["name"],
+                                              not key["update"].startswith("read-only"))
     groups = [key["group"] for key in keys]
     if groups != sorted(groups, key=list(dict.fromkeys(groups)).index):
         fail(1, "keys of one scope must stand together")
@@ -150,6 +158,8 @@ def row(key):
         "update": "CONFIG_UPDATE_" + UPDATES.get(key["update"], "ALWAYS"),
         "check": "CONFIG_CHECK_" + kind,
         "status": "CONFIG_STATUS_" + key["status"].upper(),
+        "in_mirror": "FATE_" + key["fates"].mirror.upper(),
+        "in_export": "FATE_" + key["fates"].export.upper(),
         "importance": IMPORTANCE[key["importance"]],
         "internal": "true" if is_unlisted(key) else "false",
         "required": "true" if key["default"] == "(required)" else "false",
@@ -169,7 +179,6 @@ def row(key):
 
 def docs(keys):
     # Imported here, so that the build does not depend on the manual's generator.
-    sys.dont_write_bytecode = True
     import key_docs
     key_docs.print_page(keys)
 

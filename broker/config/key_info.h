@@ -55,6 +55,9 @@ enum config_status {
     CONFIG_STATUS_REJECTED  /* any value but the default or an empty one is an error */
 };
 
+/* What becomes of the key when its cluster is moved; see moves.txt. */
+enum move_fate { FATE_NONE, FATE_CARRIED, FATE_TRANSLATED, FATE_LISTED, FATE_LOSS };
+
 /* How a value is checked once its type fits. */
 enum config_check {
     CONFIG_CHECK_NONE,
@@ -88,6 +91,8 @@ struct config_key_info {
     uint8_t update;     /* enum config_update */
     uint8_t check;      /* enum config_check */
     uint8_t status;     /* enum config_status */
+    uint8_t in_mirror;  /* enum move_fate */
+    uint8_t in_export;  /* enum move_fate */
     uint8_t importance; /* 0 high, 1 medium, 2 low */
     bool has_or;
     bool internal;      /* accepted, but not listed by DescribeConfigs */

@@ -1,11 +1,12 @@
 # One table of keys; the enum and the rows are made from it.
 generate_keys = files('generate_keys.py')
+key_inputs = [generate_keys, files('key_moves.py', 'moves.txt')]
 config_keys_tsv = files('keys.tsv')
 config_keys_h = custom_target('config_keys_h', output: 'keys.h',
-  input: config_keys_tsv, depend_files: generate_keys,
+  input: config_keys_tsv, depend_files: key_inputs,
   command: [python, generate_keys, 'header', '@INPUT@', '@OUTPUT@'])
 config_keys_c = custom_target('config_keys_c', output: 'keys.c',
-  input: config_keys_tsv, depend_files: generate_keys,
+  input: config_keys_tsv, depend_files: key_inputs,
   command: [python, generate_keys, 'source', '@INPUT@', '@OUTPUT@'])
 config_lib = static_library('config', config_keys_h, config_keys_c,
   'carried.c',

@@ -8,3 +8,5 @@ test('configuration_page_is_current', find_program('test_docs.sh'),
   args: [meson.project_source_root()], suite: ['unit', 'broker'])
 test('key_status_matches_the_code', python,
   args: ['-B', files('test_key_status.py'), meson.project_source_root()], suite: ['unit', 'broker'])
+test('moves_are_declared', python,
+  args: ['-B', files('test_moves.py'), meson.project_source_root()], suite: ['unit', 'broker'])
