@@ -37,6 +37,7 @@ enum {
     FORMAT_LEVEL_LOST_TAILS = 9,     /* lost tails in partition logs, metadata and group state */
     FORMAT_LEVEL_LOGIN_TERMS = 9,    /* PeerForward version 3 */
     FORMAT_LEVEL_SNAPSHOT_PARTS = 9, /* metadata snapshots of several batches */
+    FORMAT_LEVEL_IMPORTS = 9,        /* transactional ids and SCRAM keys of another cluster */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

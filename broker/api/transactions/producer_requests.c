@@ -6,6 +6,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/transactions/calls.h"
 #include "broker/config/topic_name.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/connection.h"
 #include "broker/net/transport.h"
@@ -42,6 +43,19 @@ static void respond_to_init(struct request *request)
     request_answer(request, request->home, &response);
 }
 
+static bool is_valid_import(const struct request *request)
+{
+    const struct init_producer_id_request *message = request->message;
+    int8_t state = message->imported_state;
+    return request->connection != NULL && request->connection->is_service &&
+           (state <= TRANSACTION_ONGOING || state == TRANSACTION_COMPLETE_COMMIT ||
+            state == TRANSACTION_COMPLETE_ABORT) &&
+           message->producer_id >= 0 &&
+           message->producer_id < request->home->metadata->cluster->next_producer_id &&
+           message->producer_epoch >= 0 && message->producer_epoch < TRANSACTION_LAST_EPOCH &&
+           message->transaction_timeout_ms > 0;
+}
+
 void init_transactional_producer_handle(struct request *request)
 {
     const struct init_producer_id_request *message = request->message;
@@ -53,7 +67,11 @@ void init_transactional_producer_handle(struct request *request)
                                           .producer_id = message->producer_id,
                                           .epoch = message->producer_epoch,
                                           .timeout_ms = message->transaction_timeout_ms};
-    if (asked->id.length > 0 && (asked->timeout_ms <= 0 || asked->timeout_ms > most_ms)) {
+    if (message->imported_state >= 0) {
+        asked->operation = TRANSACTION_IMPORT;
+        asked->state = (uint8_t)message->imported_state;
+        asked->error = is_valid_import(request) ? KAFKA_NONE : KAFKA_INVALID_REQUEST;
+    } else if (asked->id.length > 0 && (asked->timeout_ms <= 0 || asked->timeout_ms > most_ms)) {
         asked->error = KAFKA_INVALID_TRANSACTION_TIMEOUT;
     }
     transaction_calls_go(request);

@@ -66,6 +66,7 @@ enum transaction_operation {
     TRANSACTION_ADD,    /* AddPartitionsToTxn, AddOffsetsToTxn */
     TRANSACTION_VERIFY, /* AddPartitionsToTxn with verifyOnly */
     TRANSACTION_END,
+    TRANSACTION_IMPORT, /* the id as a mirror's source has it */
     TRANSACTION_DESCRIBE,
     TRANSACTION_LIST,
 };
@@ -98,6 +99,7 @@ struct transaction_request {
     const struct transaction_filter *filter; /* LIST */
     struct arena *arena;                     /* for the result */
     bool commit;                             /* END */
+    uint8_t state;                           /* IMPORT: enum transaction_state */
 
     int16_t next_epoch;
     enum kafka_error error;

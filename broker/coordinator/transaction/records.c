@@ -41,6 +41,7 @@ void transaction_value_write(struct buffer *out, const struct transaction_value 
     message.transaction_last_update_timestamp_ms = value->update_ms;
     message.transaction_start_timestamp_ms = value->start_ms;
     message.client_transaction_version = value->version;
+    message.is_interrupted = value->is_interrupted;
     write_message(out, VALUE_VERSION, &transaction_log_value_type, &message);
 }
 
@@ -91,6 +92,7 @@ bool transaction_value_read(struct view bytes, struct transaction_value *value)
             .version = message.client_transaction_version,
             .timeout_ms = message.transaction_timeout_ms,
             .state = (enum transaction_state)message.transaction_status,
+            .is_interrupted = message.is_interrupted,
             .start_ms = message.transaction_start_timestamp_ms,
             .update_ms = message.transaction_last_update_timestamp_ms,
         };

@@ -23,7 +23,8 @@ struct transaction_value {
     int16_t version; /* of transactions, with which the last change was made */
     int32_t timeout_ms;
     enum transaction_state state;
-    int64_t start_ms; /* of the last transaction; -1: none */
+    bool is_interrupted; /* by a switch: the producer of the epoch before may abort, and go on */
+    int64_t start_ms;    /* of the last transaction; -1: none */
     int64_t update_ms;
     struct partition_set partitions;
 };

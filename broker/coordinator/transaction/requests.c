@@ -53,6 +53,20 @@ static int check_producer(const struct transaction *transaction,
                : KAFKA_INVALID_PRODUCER_ID_MAPPING;
 }
 
+static bool is_interrupted(const struct transaction *transaction,
+                           const struct transaction_request *request)
+{
+    return transaction != NULL && transaction->value.is_interrupted &&
+           is_one_behind(transaction, request);
+}
+
+/* Clients abort after these. Before version 2 they then ask for the next epoch. */
+static int abortable_error(const struct transaction_request *request)
+{
+    return request->version >= TRANSACTION_VERSION_2 ? KAFKA_TRANSACTION_ABORTABLE
+                                                     : KAFKA_UNKNOWN_PRODUCER_ID;
+}
+
 static void enter_empty(struct transaction_coordinator *coordinator,
                         struct transaction *transaction, const struct transaction_request *request)
 {
@@ -135,6 +149,35 @@ static int init(struct transaction_coordinator *coordinator, struct transaction 
     return succeed(transaction, request);
 }
 
+/* An open transaction arrives as an aborted one with the next epoch, so no reader of the log can
+ * let its rest commit. An id that a producer here has used stays as it is. */
+static int import(struct transaction_coordinator *coordinator, struct transaction *transaction,
+                  struct transaction_request *request)
+{
+    bool is_open = request->state == TRANSACTION_ONGOING;
+    int16_t epoch = (int16_t)(request->epoch + is_open);
+    if (transaction == NULL) {
+        if (!transaction_make_room(coordinator, request->id)) {
+            return KAFKA_COORDINATOR_NOT_AVAILABLE;
+        }
+        transaction = transaction_new(coordinator, request->id);
+    } else if (transaction->value.producer_id != request->producer_id ||
+               transaction->value.state == TRANSACTION_ONGOING ||
+               transaction->value.epoch - transaction->value.is_interrupted > request->epoch) {
+        return KAFKA_PRODUCER_FENCED;
+    }
+    struct transaction_value *value = &transaction->value;
+    transaction_enter(coordinator, transaction,
+                      is_open ? TRANSACTION_COMPLETE_ABORT : request->state);
+    value->producer_id = request->producer_id;
+    value->epoch = epoch;
+    value->timeout_ms = request->timeout_ms;
+    value->version = TRANSACTION_VERSION_2; /* the last EndTxn may be repeated */
+    value->is_interrupted = is_open;
+    transaction->last_epoch = (int16_t)(is_open ? request->epoch : -1);
+    return succeed(transaction, request);
+}
+
 /* An upper bound of what the request adds to the record; 0 if the set has all of it. */
 static size_t added_bytes(const struct partition_set *set,
                           const struct transaction_request *request)
@@ -159,7 +202,7 @@ static int add(struct transaction_coordinator *coordinator, struct transaction *
 {
     int error = check_producer(transaction, request);
     if (error != KAFKA_NONE) {
-        return error;
+        return is_interrupted(transaction, request) ? abortable_error(request) : error;
     }
     struct transaction_value *value = &transaction->value;
     size_t more_bytes = added_bytes(&value->partitions, request);
@@ -185,7 +228,8 @@ static int add(struct transaction_coordinator *coordinator, struct transaction *
 
 static int verify(const struct transaction *transaction, struct transaction_request *request)
 {
-    int error = check_producer(transaction, request);
+    int error =
+        is_interrupted(transaction, request) ? KAFKA_NONE : check_producer(transaction, request);
     bool *next = request->is_included;
     for (int32_t t = 0; t < request->topic_count && error == KAFKA_NONE; t++) {
         const struct TRANSACTION_TOPIC *topic = &request->topics[t];
@@ -213,6 +257,9 @@ static int end(struct transaction_coordinator *coordinator, struct transaction *
     int error = check_producer(transaction, request);
     if (transaction == NULL) {
         return error;
+    }
+    if (is_interrupted(transaction, request)) {
+        return request->commit ? abortable_error(request) : succeed(transaction, request);
     }
     enum transaction_state state = transaction->value.state;
     bool bumps = request->version >= TRANSACTION_VERSION_2;
@@ -246,6 +293,8 @@ static int serve(struct transaction_coordinator *coordinator, struct transaction
         return verify(transaction, request);
     case TRANSACTION_END:
         return end(coordinator, transaction, request);
+    case TRANSACTION_IMPORT:
+        return import(coordinator, transaction, request);
     case TRANSACTION_DESCRIBE:
         return describe_transaction(transaction, request);
     case TRANSACTION_LIST:

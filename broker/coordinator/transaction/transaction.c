@@ -149,6 +149,7 @@ void transaction_enter(struct transaction_coordinator *coordinator, struct trans
     } else {
         changes_put(coordinator, transaction); /* the log shows every state */
         value->state = state;
+        value->is_interrupted = false;
         value->update_ms = coordinator->now_ms;
         value->start_ms = state == TRANSACTION_ONGOING ? coordinator->now_ms : value->start_ms;
         transaction_sort_in(coordinator, transaction);
