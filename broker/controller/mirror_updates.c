@@ -22,6 +22,7 @@ struct update {
     struct update_mirror_response *response;
     struct refusal refusal;
     struct view overrides[TOPIC_CONFIG_COUNT]; /* by key; null: none */
+    int64_t min_isr;                           /* of the source */
 };
 
 struct refusal mirror_check_change(const struct controller *controller,
@@ -46,6 +47,9 @@ static bool take_config(struct update *update, const struct update_mirror_reques
     struct arena *arena = update->command.arena;
     struct topic_override override;
     enum config_key key;
+    if (view_is(config->name, "min.insync.replicas")) {
+        return config_number_parse(config->value, &update->min_isr);
+    }
     enum carried carried =
         carried_topic_config(controller_config(update->command.controller), config->name,
                              config->value, config->is_override, arena, &override);
@@ -88,6 +92,16 @@ static int16_t replication_factor(const struct command *command)
                : -1;
 }
 
+/* The source's value is cut to the replicas here, and never lowers this cluster's. */
+static void raise_min_isr(struct update *update, int32_t replicas, int32_t current)
+{
+    int64_t wanted = update->min_isr < replicas ? update->min_isr : replicas;
+    if (wanted > current) {
+        update->overrides[TOPIC_CONFIG_MIN_INSYNC_REPLICAS - TOPIC_CONFIG_FIRST] =
+            arena_format(update->command.arena, "%d", (int)wanted);
+    }
+}
+
 /* The files and objects of a deleted topic are known by its id, so that is never used again. A
  * producer of the source may continue in a partition whose copy has none of its batches. */
 static void keep_identity(const struct update *update, struct topic_plan *plan)
@@ -110,6 +124,12 @@ static enum status create_topic(struct update *update)
         .num_partitions = request->partition_count,
         .replication_factor = replication_factor(&update->command),
         .configs = configs};
+    const struct config *defaults = controller_config(update->command.controller);
+    raise_min_isr(update,
+                  topic.replication_factor > 0
+                      ? topic.replication_factor
+                      : config_int(defaults, CONFIG_DEFAULT_REPLICATION_FACTOR),
+                  config_int(defaults, CONFIG_MIN_INSYNC_REPLICAS));
     for (int i = 0; i < TOPIC_CONFIG_COUNT; i++) {
         if (update->overrides[i].data != NULL) {
             configs[topic.configs_count++] = (struct create_topics_request_creatable_topic_config){
@@ -136,10 +156,12 @@ static enum status change_topic(struct update *update, const struct topic_image 
     struct command *command = &update->command;
     struct config_wish changes[TOPIC_CONFIG_COUNT];
     int32_t count = 0;
+    raise_min_isr(update, topic->groups[0].replica_count,
+                  topic_image_settings(topic)->min_insync_replicas);
     for (int i = 0; i < TOPIC_CONFIG_COUNT; i++) {
         enum config_key key = (enum config_key)(TOPIC_CONFIG_FIRST + i);
         struct view value = update->overrides[i];
-        if (carried_key(key)) {
+        if (carried_key(key) || value.data != NULL) {
             changes[count++] = (struct config_wish){view_text(config_keys[key].name), value,
                                                     value.data != NULL ? CONFIG_OPERATION_SET
                                                                        : CONFIG_OPERATION_DELETE};

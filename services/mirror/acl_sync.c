@@ -1,7 +1,8 @@
-/* Copies the ACLs of topics, groups and transactional ids. Those of the cluster stay local, so that
- * the source cannot lock out this cluster's nodes and operators. An ACL is deleted here only if an
- * earlier round saw it at the source. */
+/* Copies the ACLs of topics, groups and transactional ids. An ACL is deleted here only if an
+ * earlier round saw it at the source. The others follow only in a switch, and only if the nodes are
+ * super users, whom the source cannot lock out. */
 #include <assert.h>
+#include <stdlib.h>
 
 #include "client/admin/acls.h"
 #include "services/mirror/coordinator.h"
@@ -20,8 +21,9 @@ static uint64_t hash_of(const struct binding *acl)
     return memo_hash(hash, view_text(acl->host));
 }
 
+/* `others` gets those of the cluster, of tokens and of users. */
 static bool list_acls(struct client *client, struct arena *arena, struct bindings *acls,
-                      struct buffer *memo)
+                      struct buffer *memo, struct bindings *others)
 {
     const struct binding any = {BINDING_ANY, NULL,        BINDING_ANY, NULL,
                                 NULL,        BINDING_ANY, BINDING_ANY};
@@ -35,6 +37,8 @@ static bool list_acls(struct client *client, struct arena *arena, struct binding
             acl->resource_type == RESOURCE_TRANSACTIONAL_ID) {
             *ARRAY_PUSH(arena, *acls) = *acl;
             memo_add(&hashes, hash_of(acl));
+        } else {
+            *ARRAY_PUSH(arena, *others) = *acl;
         }
     }
     memo_replace(memo, &hashes);
@@ -53,7 +57,33 @@ static bool change(struct client *client, struct arena *arena, struct bindings a
     return true;
 }
 
-static bool apply(struct mirror_round *round, struct bindings source, struct buffer *at_source)
+static bool add_others(struct mirror_round *round, struct bindings source, struct bindings local)
+{
+    struct mirror_host *host = round->session->host;
+    struct bindings added = {0};
+    bool copies = host->mirror->keeps_identity && host->takes_cluster_acls(host);
+    ARRAY_SORT(local, binding_compare);
+    EACH(acl, source) {
+        if (local.count > 0 &&
+            bsearch(acl, local.items, (size_t)local.count, sizeof *acl, binding_compare) != NULL) {
+            continue;
+        }
+        *ARRAY_PUSH(round->arena, added) = *acl;
+        if (!copies) {
+            losses_add(
+                &round->session->report.warnings, "The ACL %s %s of %s on %s %s is not copied%s",
+                binding_name(binding_permissions, acl->permission),
+                binding_name(binding_operations, acl->operation), acl->principal,
+                binding_name(binding_resource_types, acl->resource_type), acl->name,
+                host->mirror->keeps_identity ? ", because super.users is not set here." : ".");
+        }
+    }
+    return !copies || !round->is_final ||
+           change(round->session->local, round->arena, added, admin_create_acls);
+}
+
+static bool apply(struct mirror_round *round, struct bindings source, struct buffer *at_source,
+                  struct bindings source_others)
 {
     struct mirror_session *session = round->session;
     struct arena *arena = round->arena;
@@ -62,7 +92,10 @@ static bool apply(struct mirror_round *round, struct bindings source, struct buf
     struct bindings deleted = {0};
     struct buffer here = {0};
     struct buffer *earlier = &session->host->memos.acls;
-    if (!list_acls(session->local, arena, &local, &here)) {
+    struct bindings others = {0};
+    if (!list_acls(session->local, arena, &local, &here, &others) ||
+        (round->is_thorough && !add_others(round, source_others, others))) {
+        buffer_free(&here);
         return false;
     }
     EACH(acl, source) {
@@ -103,12 +136,13 @@ void mirror_sync_acls(struct mirror_round *round)
 {
     struct mirror_session *session = round->session;
     struct bindings source = {0};
+    struct bindings others = {0};
     struct buffer at_source = {0};
     assert(session->host->mirror->copies_acls);
-    if (!list_acls(session->source, round->arena, &source, &at_source) ||
+    if (!list_acls(session->source, round->arena, &source, &at_source, &others) ||
         !mirror_confirm_source(round, round->witness)) {
         report_failure(round, "Cannot read the source's ACLs", client_failure(session->source));
-    } else if (!apply(round, source, &at_source)) {
+    } else if (!apply(round, source, &at_source, others)) {
         report_failure(round, "Cannot write the ACLs", client_failure(session->local));
     }
     buffer_free(&at_source);
@@ -124,7 +158,8 @@ bool mirror_opens_access(struct mirror_round *round)
     if (unenforced.count == 0) {
         return false;
     }
-    bool is_listed = list_acls(session->source, round->arena, &acls, &hashes);
+    bool is_listed =
+        list_acls(session->source, round->arena, &acls, &hashes, &(struct bindings){0});
     buffer_free(&hashes);
     return is_listed ? acls.count > 0
                      : client_failure(session->source).code == KAFKA_CLUSTER_AUTHORIZATION_FAILED;

@@ -184,6 +184,12 @@ static void sync_rest(struct mirror_round *round)
     if (round->session->host->mirror->copies_acls) {
         mirror_sync_acls(round);
     }
+    if (round->is_thorough) {
+        mirror_sync_settings(round);
+    }
+    if (round->is_final) {
+        mirror_copy_transactions(round);
+    }
 }
 
 /* The losses are published only if nothing else keeps the mirror from its promotion. */
@@ -191,8 +197,10 @@ static void sync_all(struct mirror_coordinator *self, struct mirror_round *round
 {
     const struct mirror_record *mirror = self->session.host->mirror;
     struct losses *losses = &self->session.report.losses;
+    round->lists_rest = mirror->state == MIRROR_DRAINING;
     if (begin_sync(self, round)) {
         round->is_thorough = mirror->state == MIRROR_DRAINING && is_drained(self, round);
+        round->is_final = round->is_thorough;
         sync_rest(round);
     }
     if (!round->is_thorough || !is_drained(self, round)) {
@@ -220,6 +228,8 @@ static void check(struct mirror_coordinator *self, struct mirror_round *round)
 {
     struct mirror_report *report = &self->session.report;
     uint64_t hash;
+    uint64_t started_ms = clock_monotonic_ms();
+    round->lists_rest = true;
     bool is_compared = begin_sync(self, round);
     bool repeats = round->status == NULL;
     round->is_thorough = true;
@@ -241,6 +251,7 @@ static void check(struct mirror_coordinator *self, struct mirror_round *round)
         losses_add(&report->pending, MIRROR_NOT_COMPARED);
     }
     report->check_id = self->check_id;
+    report->pause_ms = (int32_t)(QUIET_MS + 2 * (clock_monotonic_ms() - started_ms));
     self->check_deadline_ms = 0;
 }
 

@@ -3,6 +3,7 @@
 #ifndef OTTLA_SERVICES_MIRROR_COORDINATOR_H
 #define OTTLA_SERVICES_MIRROR_COORDINATOR_H
 
+#include "client/admin/transactions.h"
 #include "services/mirror/session.h"
 
 /* The thread's function. */
@@ -15,11 +16,15 @@ struct mirror_round {
     const struct mirror_status *status;
     bool is_read_only; /* the check of a paused mirror */
     bool is_thorough;  /* a check, or the mirror is drained */
+    bool is_final;     /* it is drained, so the settings of a switch are copied */
+    bool lists_rest;   /* a check, or it drains: settings that stay behind become warnings */
 
     struct view source_id;
     struct topic_infos topics; /* of the source */
     const char *witness;       /* a mirrored topic that the source still has; null: none */
-    int32_t lasting_problems;  /* those of the report that are losses too */
+    struct strings groups;     /* of the source, after mirror_sync_groups */
+    struct transaction_infos transactions; /* likewise, after mirror_await_commits */
+    int32_t lasting_problems;              /* those of the report that are losses too */
 };
 
 /* Adds a problem that no retry removes. A promotion can accept it as a loss. */
@@ -41,6 +46,16 @@ const struct mirror_topic_status *mirror_followed_topic(const struct mirror_roun
 void mirror_sync_topics(struct mirror_round *round, struct buffer *synced);
 void mirror_sync_groups(struct mirror_round *round);
 void mirror_sync_acls(struct mirror_round *round);
+
+/* settings_sync.c: quotas, group configs and the brokers' defaults. A mirror that keeps the
+ * identity copies them in a final round. All that stays behind becomes a warning. */
+void mirror_sync_settings(struct mirror_round *round);
+
+/* transaction_sync.c: for a final round. An id that is not copied yet is pending. */
+void mirror_copy_transactions(struct mirror_round *round);
+
+/* switch_check.c: whether this cluster's format level takes transactional ids. */
+bool mirror_can_import(struct mirror_round *round);
 
 /* acl_sync.c: whether the source restricts access and this node does not. */
 bool mirror_opens_access(struct mirror_round *round);

@@ -79,6 +79,26 @@ static void report_unreadable(struct mirror_round *round, struct partition_offse
     }
 }
 
+/* Kafka acknowledges acks=1 above the high watermark, which stands still below
+ * min.insync.replicas. No consumer can read those records, so neither can the mirror. */
+static void compare_log_end(struct mirror_round *round, const struct partition_offset *watermark,
+                            int64_t log_end)
+{
+    struct mirror_report *report = &round->session->report;
+    const struct partition_info *partition = client_find_partition(
+        ARRAY_FIND(round->topics, watermark->key.topic), watermark->key.partition);
+    bool is_degraded = partition != NULL && partition->isr.count < partition->replicas.count;
+    if (round->is_thorough || !is_degraded) {
+        losses_add(is_degraded ? &report->losses : &report->pending,
+                   "%s-%d: offsets %" PRId64 " to %" PRId64
+                   " are above the source's high watermark%s",
+                   watermark->key.topic, watermark->key.partition, watermark->offset, log_end - 1,
+                   is_degraded ? ". Bring its replicas back, or lower its min.insync.replicas and "
+                                 "write one more record."
+                               : ".");
+    }
+}
+
 /* Waiting records are listed first: one that is delivered in between is below the end offset. */
 bool mirror_compare_ends(struct mirror_round *round, uint64_t *ends_hash)
 {
@@ -87,12 +107,14 @@ bool mirror_compare_ends(struct mirror_round *round, uint64_t *ends_hash)
     struct client *source = session->source;
     struct topic_partitions keys = followed_partitions(round);
     struct partition_offsets waiting = {0};
+    struct partition_offsets log_ends;
     struct partition_offsets ends;
     if (keys.count > 0 &&
         !delayed_source_list(session, round->arena, keys.items->topic, &waiting)) {
         return mirror_problem(session, NULL, no_delayed, client_failure(source).message);
     }
-    if (!admin_list_offsets(source, round->arena, keys, ADMIN_LATEST, &ends) ||
+    if (!admin_list_log_ends(source, round->arena, keys, &log_ends) ||
+        !admin_list_offsets(source, round->arena, keys, ADMIN_LATEST, &ends) ||
         !admin_check_offsets(source, ends)) {
         return mirror_problem(session, NULL, "Cannot read the source's end offsets",
                               client_failure(source).message);
@@ -103,7 +125,16 @@ bool mirror_compare_ends(struct mirror_round *round, uint64_t *ends_hash)
     *ends_hash = 0;
     EACH(end, ends) {
         const struct mirror_topic_status *topic = mirror_followed_topic(round, end->key.topic);
+        const struct partition_offset *log_end = &log_ends.items[end - ends.items];
         assert(topic != NULL);
+        if (kafka_error_is_retriable(log_end->failure.code)) {
+            return mirror_problem(session, topic->name, "Cannot read the source's log end offset",
+                                  log_end->failure.message);
+        }
+        if (log_end->failure.code == KAFKA_NONE && log_end->offset > end->offset) {
+            compare_log_end(round, end, log_end->offset);
+            *ends_hash = memo_hash_number(*ends_hash, log_end->offset);
+        }
         if (!round->status->definition->has_level7 || ADMIN_FIND(waiting, end->key) == NULL) {
             compare_log(round, end, &topic->partitions[end->key.partition]);
         } else if (!compare_delayed(round, topic, end)) {

@@ -8,8 +8,9 @@
 struct group_sync {
     struct mirror_round *round;
     struct buffer copied; /* the next memo */
-    struct arena arena;   /* this and the rest: of one group */
-    const char *group;
+    int timeouts;
+    struct arena arena; /* of one batch of groups */
+    const char *group;  /* the current one */
 };
 
 /* The offset to write for a partition of a followed topic, or -1. Both given offsets may be -1. */

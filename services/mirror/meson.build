@@ -15,11 +15,13 @@ mirror_lib = static_library('mirror',
   'memo.c',
   'service.c',
   'session.c',
+  'settings_sync.c',
   'share_state.c',
   'share_sync.c',
   'source_identity.c',
   'source_positions.c',
   'switch_check.c',
   'topic_sync.c',
+  'transaction_sync.c',
   include_directories: root, dependencies: [client_dep, config_dep, xxhash])
 mirror_dep = declare_dependency(link_with: mirror_lib, dependencies: client_dep)

@@ -1,9 +1,12 @@
 /* The checks for a switch of the clients' address from the source to this cluster. */
 #include <string.h>
 
+#include "client/admin/cluster.h"
 #include "client/admin/transactions.h"
 #include "client/admin/users.h"
 #include "services/mirror/coordinator.h"
+
+enum { IMPORTS_FORMAT_LEVEL = 9 };
 
 /* Cluster id and topic ids are equal on both sides, so the mirror looks for itself at the source.
  * Its copy would otherwise seem complete once the source's address leads here. */
@@ -48,8 +51,16 @@ static bool list_transactions(struct mirror_round *round, struct transaction_inf
     return admin_list_transactions(round->session->source, round->arena, &all, found);
 }
 
-/* The lookup creates __transaction_state. Without it, a producer of transaction version 2 would get
- * retriable errors until its delivery timeout. A failed attempt is repeated in the next round. */
+bool mirror_can_import(struct mirror_round *round)
+{
+    struct node_versions versions = {0};
+    bool is_read =
+        admin_node_versions(round->session->local, round->arena, TO_ANY, true, &versions);
+    const struct feature_range *range = ARRAY_FIND(versions.features, API_FORMAT_LEVEL_FEATURE);
+    return is_read && range != NULL && range->finalized_level >= IMPORTS_FORMAT_LEVEL;
+}
+
+/* The lookup creates __transaction_state. A failed attempt is repeated in the next round. */
 static void start_coordinators(struct client *local, const char *transactional_id)
 {
     client_connect(local, TO_TRANSACTION(transactional_id), 0, client_retry_start(local).deadline);
@@ -69,6 +80,7 @@ bool mirror_await_commits(struct mirror_round *round)
                mirror_problem(session, NULL, "Cannot list the source's transactions",
                               failure.message);
     }
+    round->transactions = found;
     if (found.count > 0) {
         start_coordinators(session->local, found.items->id);
     }
@@ -130,8 +142,9 @@ static void list_users(struct mirror_round *round, struct losses *restarts)
         const struct scram_user *local = ARRAY_FIND(ours, user->name);
         EACH(credential, user->credentials) {
             if (local == NULL || !has_mechanism(local, credential->mechanism)) {
-                losses_add(restarts, "User %s: it has no %s credential here.", user->name,
-                           admin_scram_name(credential->mechanism));
+                losses_add(restarts,
+                           "User %s: it has no %s credential here. See `ottla user import`.",
+                           user->name, admin_scram_name(credential->mechanism));
             }
         }
     }
@@ -150,7 +163,7 @@ void mirror_list_restarts(struct mirror_round *round)
     if (!list_transactions(round, &found) || !found.is_complete) {
         losses_add(restarts, "Any transactional producers. The source does not list them all.");
     }
-    EACH(transaction, found) {
-        losses_add(restarts, "The producer with transactional id %s.", transaction->id);
+    if (found.count > 0 && !mirror_can_import(round)) {
+        losses_add(restarts, "All transactional producers: their ids need cluster format level 9.");
     }
 }

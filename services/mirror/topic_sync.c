@@ -50,6 +50,23 @@ static bool is_known_same(const struct mirror_topic_status *local, const struct 
     return is_compared || mirror_topic_identity(local->definition, topic) == IDENTITY_SAME;
 }
 
+static void list_rest(struct mirror_round *round, struct arena *arena,
+                      const struct resource_config *config)
+{
+    struct strings keys = {0};
+    EACH(entry, config->entries) {
+        if (entry->source == ADMIN_SOURCE_TOPIC &&
+            round->session->host->key_fate(ADMIN_TOPIC, entry->name, entry->value) ==
+                MIRROR_KEY_STAYS) {
+            strings_add(arena, &keys, entry->name);
+        }
+    }
+    if (keys.count > 0) {
+        losses_add(&round->session->report.warnings, "%s: the configs %s are not copied.",
+                   config->name, strings_join(arena, keys, ", "));
+    }
+}
+
 /* False if the source has failed. */
 static bool sync_topic(struct topic_sync *sync, struct arena *arena,
                        const struct resource_config *config)
@@ -74,6 +91,9 @@ static bool sync_topic(struct topic_sync *sync, struct arena *arena,
             *ADMIN_PUSH(arena, request.configs) = copy;
             hash = memo_hash(memo_hash(hash + copy.is_override, copy.name), copy.value);
         }
+    }
+    if (round->lists_rest) {
+        list_rest(round, arena, config);
     }
     if (memo_has(sync->synced, hash) && local != NULL) {
         memo_add(&sync->next_synced, hash);

@@ -56,6 +56,7 @@ struct mirror_report {
 
     /* As in DescribeMirrors. */
     int64_t check_id;
+    int32_t pause_ms;
     bool is_incomplete;
     struct losses losses;
     struct losses pending;
@@ -68,6 +69,14 @@ struct mirror_memos {
     struct buffer offsets;
     struct buffer acls;
     uint64_t source_hash; /* of the id of the cluster that both are about */
+};
+
+/* What a mirror does with a config of its source. */
+enum mirror_key {
+    MIRROR_KEY_STAYS,   /* behind, and is named */
+    MIRROR_KEY_IS_MOOT, /* it arrives in another way, or has no effect */
+    MIRROR_KEY_TRAVELS,
+    MIRROR_KEY_GUARDS_RECORDS, /* it travels, and may delete records */
 };
 
 struct mirror_host {
@@ -93,6 +102,10 @@ struct mirror_host {
     bool (*end_appends)(struct mirror_host *host, struct mirror_append *appends);
     /* carried_check_acls for this node. */
     void (*check_acls)(struct mirror_host *host, size_t acl_count, struct losses *losses);
+    /* By broker/config/moves.txt. The resource type is that of DescribeConfigs. */
+    enum mirror_key (*key_fate)(int resource_type, const char *name, const char *value);
+    /* Whether the nodes keep their rights beside any ACL on the cluster resource. */
+    bool (*takes_cluster_acls)(struct mirror_host *host);
     /* Replaces the thread's report, and takes over its arena. */
     void (*publish)(struct mirror_host *host, enum mirror_role role, struct mirror_report report);
 };

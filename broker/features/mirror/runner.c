@@ -8,6 +8,8 @@
 
 #include "base/memory.h"
 #include "broker/config/carried.h"
+#include "broker/config/describe.h"
+#include "broker/config/value.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/local_socket.h"
 #include "broker/replica/import.h"
@@ -150,6 +152,31 @@ static void check_acls(struct mirror_host *host, size_t acl_count, struct losses
     }
 }
 
+static enum mirror_key key_fate(int resource_type, const char *name, const char *value)
+{
+    enum config_scope scope = CONFIG_SCOPE_BROKER;
+    enum config_key key;
+    if (resource_type != CONFIG_RESOURCE_BROKER) {
+        scope = resource_type == CONFIG_RESOURCE_TOPIC ? CONFIG_SCOPE_TOPIC : CONFIG_SCOPE_GROUP;
+    }
+    if (!config_key_find(scope, view_text(name), &key)) {
+        return MIRROR_KEY_STAYS;
+    }
+    const struct config_key_info *info = &config_keys[key];
+    if (info->in_mirror == FATE_CARRIED) {
+        return carried_guards_records(key) ? MIRROR_KEY_GUARDS_RECORDS : MIRROR_KEY_TRAVELS;
+    }
+    bool is_default = view_equal(view_text(value), view_text(info->default_text));
+    return info->in_mirror == FATE_LISTED && !is_default ? MIRROR_KEY_STAYS : MIRROR_KEY_IS_MOOT;
+}
+
+/* Otherwise they connect only because the cluster resource has no ACL. */
+static bool takes_cluster_acls(struct mirror_host *host)
+{
+    const struct config *config = runner_of(host)->node->broker->config;
+    return config_trim(config_text(config, CONFIG_SUPER_USERS)).length > 0;
+}
+
 static void publish(struct mirror_host *host, enum mirror_role role, struct mirror_report report)
 {
     struct mirror_runner *runner = runner_of(host);
@@ -182,6 +209,8 @@ struct mirror_runner *mirror_runner_new(struct mirror_node *node)
         .begin_appends = begin_appends,
         .end_appends = end_appends,
         .check_acls = check_acls,
+        .key_fate = key_fate,
+        .takes_cluster_acls = takes_cluster_acls,
         .publish = publish};
     return runner;
 }
