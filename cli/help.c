@@ -113,6 +113,8 @@ static const char reference[] =
     "      -T, --to DIR[,DIR]...       empty directories: one, or one for each of log.dirs\n"
     "      -n, --dry-run               only lists the topics and the losses; needs no --to\n"
     "      -a, --accept-loss           goes ahead without the items that are listed as losses\n"
+    "      -A, --accept-settings       the same only for settings, not for records or rights\n"
+    "      -b, --bootstrap-server H:P  with --dry-run: checks a running cluster instead\n"
     "      -C, --copy                  copies the segments instead\n"
     "      -W, --save-state DIR        the first step on each node of a cluster; exports nothing\n"
     "      -R, --states DIR            the second step: DIR has the saved states of all nodes\n"

@@ -54,7 +54,7 @@ static const struct {
     [COMMAND_RECOVER] = {"recover", "tcam"},
     [COMMAND_TAKEOVER] = {"takeover", "cnUF"},
     [COMMAND_RANDOM_UUID] = {"random-uuid", ""},
-    [COMMAND_EXPORT_KAFKA] = {"export-kafka", "cnaTCWRX"},
+    [COMMAND_EXPORT_KAFKA] = {"export-kafka", "cnaATCWRX"},
 };
 
 struct arguments {
@@ -124,6 +124,7 @@ static int take_option(int option, struct arguments *arguments)
     case 'n':
     case 'U':
     case 'F':
+    case 'A':
     case 'C':
         return -1;
     case 'T':
@@ -252,6 +253,7 @@ static int parse(int count, char **words, struct arguments *arguments)
         {"initial-controllers", required_argument, NULL, 'I'},
         {"print-settings", no_argument, NULL, 'p'},
         {"accept-loss", no_argument, NULL, 'a'},
+        {"accept-settings", no_argument, NULL, 'A'},
         {"no-initial-controllers", no_argument, NULL, 'N'},
         {"dry-run", no_argument, NULL, 'n'},
         {"undo", no_argument, NULL, 'U'},
@@ -266,7 +268,7 @@ static int parse(int count, char **words, struct arguments *arguments)
         {NULL, 0, NULL, 0},
     };
     int option;
-    const char *letters = "o:t:c:gr:f:sI:NS:apnUFT:CW:R:X:hV";
+    const char *letters = "o:t:c:gr:f:sI:NS:aApnUFT:CW:R:X:hV";
     while ((option = getopt_long(count, words, letters, options, NULL)) != -1) {
         if (option == '?') {
             suggest_option(words[optind - 1], options);
@@ -278,6 +280,7 @@ static int parse(int count, char **words, struct arguments *arguments)
     }
     arguments->export.is_dry_run = arguments->has['n'];
     arguments->export.accepts_loss = arguments->accepts_loss;
+    arguments->export.accepts_settings = arguments->has['A'];
     arguments->export.copies = arguments->has['C'];
     return take_words(count - optind, words + optind, arguments);
 }

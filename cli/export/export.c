@@ -4,15 +4,20 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "broker/config/describe.h"
 #include "broker/config/topic_name.h"
 #include "cli/export/coordinators.h"
+#include "cli/export/kafka_properties.h"
 #include "cli/export/kafka_snapshot.h"
 #include "cli/export/log_export.h"
 #include "cli/export/target.h"
 #include "io/clock.h"
+
+#define PROPERTIES "server.properties"
 
 enum { PROGRESS_MS = 1000 };
 
@@ -23,6 +28,7 @@ struct export
     struct source source;
     struct plan plan;
     struct targets targets;
+    struct props properties;
     int64_t replica_count; /* that this node gets */
     int64_t done_count;
     int64_t size_bytes;
@@ -58,7 +64,8 @@ const char *export_check_settings(const struct export_settings *settings)
                    : "one of --to, --dry-run and --save-state is required";
     }
     bool has_other = to != NULL || settings->states != NULL || settings->without_nodes != NULL ||
-                     settings->is_dry_run || settings->accepts_loss || settings->copies;
+                     settings->is_dry_run || settings->accepts_loss || settings->accepts_settings ||
+                     settings->copies;
     return has_other ? "--save-state is a step of its own, and takes no other option" : NULL;
 }
 
@@ -148,7 +155,8 @@ static bool export_partition(struct export *export, const struct source_topic *t
     array_arena_init(&scratch);
     struct log_export folder = {
         text_format(&scratch, "%s/%s-%d", target->path, topic->name, number), topic->image->id,
-        export->settings->copies || may_be_truncated(export, topic->image, number)};
+        export->settings->copies || may_be_truncated(export, topic->image, number),
+        mirror_image_switch_epoch(image_mirrors(export->plan.image), topic->image->id)};
     bool is_done =
         open_log(export, &scratch, topic, number, &log) && log_export(&scratch, &log, &folder);
     buffer_free(&log.tail);
@@ -176,6 +184,24 @@ static bool is_assigned(const struct export *export, const struct source_topic *
                                export->source.state.node_id);
 }
 
+/* Only its owner may read the file, because it has the node's passwords. */
+static bool write_properties(struct export *export)
+{
+    struct arena *arena = &export->arena;
+    struct strings paths = {0};
+    EACH(target, export->targets) {
+        char *path = realpath(target->path, NULL);
+        strings_add(arena, &paths, text_of(arena, view_text(path != NULL ? path : target->path)));
+        free(path);
+    }
+    props_set(arena, &export->properties, "log.dirs", strings_join(arena, paths, ","));
+    mode_t mask = umask(S_IRWXG | S_IRWXO);
+    bool is_written = files_write(PATH_IN(export->targets.items->path, PROPERTIES),
+                                  view_text(kafka_properties_text(arena, export->properties)));
+    umask(mask);
+    return is_written;
+}
+
 static bool write_all(struct export *export, const char *snapshot_name, struct view snapshot)
 {
     bool is_done = targets_begin(&export->arena, export->targets);
@@ -184,7 +210,8 @@ static bool write_all(struct export *export, const char *snapshot_name, struct v
             is_done = !is_assigned(export, topic, i) || export_partition(export, topic, i);
         }
     }
-    return (is_done && targets_commit(&export->source, export->targets, snapshot_name, snapshot)) ||
+    return (is_done && write_properties(export) &&
+            targets_commit(&export->source, export->targets, snapshot_name, snapshot)) ||
            TAKEOVER_FAIL("The export is incomplete, and Ottla's data is unchanged. Remove the "
                          "cause above, and repeat the command.");
 }
@@ -213,23 +240,6 @@ static void list_topics(struct export *export)
     }
 }
 
-static bool accept_losses(const struct export *export)
-{
-    const struct losses *losses = &export->plan.losses;
-    if (losses->count == 0) {
-        return true;
-    }
-    fflush(stdout);
-    fputs("Kafka does not get these:\n", stderr);
-    EACH(loss, *losses) {
-        fprintf(stderr, "  - %.*s\n", VIEW_PRINT(*loss));
-    }
-    if (!export->settings->accepts_loss) {
-        fputs("Nothing was exported. Remove the causes, or give --accept-loss.\n", stderr);
-    }
-    return export->settings->accepts_loss;
-}
-
 static void report(struct export *export, uint64_t elapsed_ms)
 {
     const struct export_settings *settings = export->settings;
@@ -244,10 +254,10 @@ static void report(struct export *export, uint64_t elapsed_ms)
         printf("Node %d can be exported: %s. Nothing was written.\n", state->node_id, contents);
     } else {
         printf("Exported node %d in %" PRIu64 " ms: %s. %s of %s had to be copied.\n"
-               "Start Apache Kafka 4.4 with node.id=%d and log.dirs=%s, and do not format it.\n",
+               "Start Apache Kafka 4.4 with %s/" PROPERTIES ", and do not format it.\n",
                state->node_id, elapsed_ms, contents,
                files_size_text(&export->arena, export->copied_bytes),
-               files_size_text(&export->arena, export->size_bytes), state->node_id, settings->to);
+               files_size_text(&export->arena, export->size_bytes), export->targets.items->path);
     }
     if (settings->states != NULL) {
         printf("Every node must print the same plan: %08x.\n", export->plan.states.checksum);
@@ -261,8 +271,14 @@ static bool run(struct export *export)
     struct source *source = &export->source;
     struct plan *plan = &export->plan;
     uint64_t started_ms = clock_monotonic_ms();
-    if (!source_open(source) ||
-        (settings->to != NULL &&
+    if (!source_open(source)) {
+        fputs(settings->is_dry_run
+                  ? "To check a running cluster, use: ottla export-kafka --dry-run -b HOST:PORT\n"
+                  : "",
+              stderr);
+        return false;
+    }
+    if ((settings->to != NULL &&
          !targets_check(source, text_split(arena, settings->to, ','), &export->targets))) {
         return false;
     }
@@ -285,8 +301,10 @@ static bool run(struct export *export)
     struct buffer snapshot = {0};
     const char *name = kafka_snapshot_make(plan, &snapshot);
     list_topics(export);
-    bool is_done = accept_losses(export) &&
-                   (settings->is_dry_run || write_all(export, name, buffer_view(&snapshot)));
+    bool is_done =
+        kafka_properties_make(plan, &export->properties) &&
+        review_report(&plan->review, settings->accepts_loss, settings->accepts_settings) &&
+        (settings->is_dry_run || write_all(export, name, buffer_view(&snapshot)));
     buffer_free(&snapshot);
     if (is_done) {
         report(export, clock_monotonic_ms() - started_ms);

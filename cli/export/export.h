@@ -15,6 +15,7 @@ struct export_settings {
     const char *without_nodes;
     bool is_dry_run;
     bool accepts_loss;
+    bool accepts_settings;
     bool copies;
 };
 

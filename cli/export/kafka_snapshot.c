@@ -4,15 +4,14 @@
 #include "cli/export/kafka_snapshot.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "base/bytes.h"
+#include "broker/config/carried.h"
 #include "broker/config/describe.h"
-#include "broker/config/remote/remote_keys.h"
-#include "broker/config/topic_name.h"
 #include "broker/metadata/feature_levels.h"
 #include "broker/metadata/format_level.h"
 #include "cli/takeover/kraft_log.h"
+#include "client/admin/acls.h"
 #include "messages/control_records.h"
 #include "protocol/codec.h"
 
@@ -27,12 +26,6 @@ struct snapshot {
 
 /* Records ------------------------------------------------------------------------------------- */
 
-static bool is_ottlas(const char *key)
-{
-    return text_starts_with(key, "ottla.") || text_starts_with(key, "confluent.") ||
-           strstr(key, ".confluent.") != NULL || strcmp(key, "write.caching") == 0;
-}
-
 static void add_config(struct snapshot *snapshot, int8_t type, struct view resource,
                        const char *key, struct view value)
 {
@@ -40,44 +33,10 @@ static void add_config(struct snapshot *snapshot, int8_t type, struct view resou
                     &(struct config_record){type, resource, view_text(key), value});
 }
 
-/* Kafka writes updates to __share_group_state under the key of their snapshot, and prunes it with
- * DeleteRecords. Compaction would lose them. */
-static void add_topic_configs(struct snapshot *snapshot, const struct source_topic *topic)
-{
-    const struct topic_image *image = topic->image;
-    struct arena *arena = snapshot->plan->arena;
-    struct strings lost = {0};
-    bool is_share_state = strcmp(topic->name, TOPIC_SHARE_GROUP_STATE) == 0;
-    EACH_OF(override, image->overrides, (int32_t)image->override_count) {
-        const struct config_key_info *key = &config_keys[override->key];
-        if (is_ottlas(key->name) || remote_key_is_for_topics(override->key) ||
-            override->key == TOPIC_CONFIG_MESSAGE_FORMAT_VERSION ||
-            topic_override_is_legacy(*override)) {
-            if (override->key != TOPIC_CONFIG_OTTLA_TOPIC_PARTITION_GROUPS &&
-                (key->default_text == NULL || !view_is(override->value, key->default_text))) {
-                strings_add(arena, &lost, key->name);
-            }
-        } else if (!is_share_state || (override->key != TOPIC_CONFIG_CLEANUP_POLICY &&
-                                       override->key != TOPIC_CONFIG_RETENTION_MS)) {
-            add_config(snapshot, CONFIG_RESOURCE_TOPIC, image->name, key->name, override->value);
-        }
-    }
-    if (is_share_state) {
-        add_config(snapshot, CONFIG_RESOURCE_TOPIC, image->name, "cleanup.policy",
-                   view_text("delete"));
-        add_config(snapshot, CONFIG_RESOURCE_TOPIC, image->name, "retention.ms", view_text("-1"));
-    }
-    if (lost.count > 0) {
-        losses_add(&snapshot->plan->losses, "%s: the configs %s.", topic->name,
-                   strings_join(arena, lost, ", "));
-    }
-}
-
 static void add_other_configs(struct snapshot *snapshot)
 {
     const struct record_table *groups = image_group_configs(snapshot->plan->image);
     struct arena *arena = snapshot->plan->arena;
-    struct strings lost = {0};
     struct image_config config;
     size_t cursor = 0;
     size_t index = 0;
@@ -89,18 +48,55 @@ static void add_other_configs(struct snapshot *snapshot)
         } else if (!image_next_config(snapshot->plan->image, &cursor, &config)) {
             break;
         }
+        if (config.resource_type > CONFIG_RESOURCE_GROUP) {
+            continue; /* the state of the remote store or the balancer */
+        }
         const char *key = text_of(arena, config.name);
-        if (is_ottlas(key)) {
-            strings_add(arena, &lost, key);
-        } else {
-            add_config(snapshot, config.resource_type, config.resource, key, config.value);
+        enum config_scope scope = config.resource_type == CONFIG_RESOURCE_GROUP
+                                      ? CONFIG_SCOPE_GROUP
+                                      : CONFIG_SCOPE_BROKER;
+        const char *value =
+            review_config(&snapshot->plan->review, scope, key, text_of(arena, config.value));
+        if (value != NULL) {
+            add_config(snapshot, config.resource_type, config.resource, key, view_text(value));
         }
     }
-    strings_sort_unique(&lost);
-    if (lost.count > 0) {
-        losses_add(&snapshot->plan->losses, "Brokers and groups: the dynamic configs %s.",
-                   strings_join(arena, lost, ", "));
+}
+
+struct kafka_acl {
+    struct binding binding;
+    struct access_control_entry_record record;
+};
+
+/* Two spellings of an address become one ACL, because Kafka loads no ACL beside a duplicate. */
+static void add_security(struct snapshot *snapshot)
+{
+    struct plan *plan = snapshot->plan;
+    struct security_image others = *image_security(plan->image);
+    struct {
+        struct kafka_acl *items;
+        int32_t count;
+    } acls = {0};
+    for (size_t i = 0; i < record_table_count(others.acls); i++) {
+        const struct access_control_entry_record *own = record_table_at(others.acls, i);
+        struct kafka_acl *acl = ARRAY_PUSH(plan->arena, acls);
+        *acl = (struct kafka_acl){{own->resource_type, text_of(plan->arena, own->resource_name),
+                                   own->pattern_type, text_of(plan->arena, own->principal),
+                                   text_of(plan->arena, own->host), own->operation,
+                                   own->permission_type},
+                                  *own};
+        acl->binding.host =
+            review_acl(&plan->review, &acl->binding, carried_acls_are_enforced(plan->config));
+        acl->record.host = view_text(acl->binding.host);
     }
+    ARRAY_SORT(acls, binding_compare);
+    EACH(acl, acls) {
+        if (acl == acls.items || binding_compare(acl - 1, acl) != 0) {
+            record_list_add(&snapshot->records, &access_control_entry_record_type, 0, &acl->record);
+        }
+    }
+    others.acls = NULL;
+    security_image_snapshot(&others, &snapshot->records);
 }
 
 /* Kafka goes on with a pending reassignment. */
@@ -154,7 +150,7 @@ static void add_records(struct snapshot *snapshot)
     add_feature(snapshot, first);
     EACH_OF(feature, features, FEATURE_COUNT) {
         if (feature != first && feature->level > 0 &&
-            !is_ottlas(text_of(snapshot->plan->arena, feature->name))) {
+            !text_starts_with(text_of(snapshot->plan->arena, feature->name), "ottla.")) {
             add_feature(snapshot, feature);
         }
     }
@@ -164,10 +160,13 @@ static void add_records(struct snapshot *snapshot)
         for (int32_t i = 0; i < topic->image->partition_count; i++) {
             add_partition(snapshot, topic->image, i);
         }
-        add_topic_configs(snapshot, topic);
+        EACH(config, topic->configs) {
+            add_config(snapshot, CONFIG_RESOURCE_TOPIC, topic->image->name, config->key,
+                       view_text(config->value));
+        }
     }
     add_other_configs(snapshot);
-    security_image_snapshot(image_security(image), &snapshot->records);
+    add_security(snapshot);
     if (image_next_producer_id(image) > 0) {
         record_list_add(&snapshot->records, &producer_ids_record_type, 0,
                         &(struct producer_ids_record){-1, -1, image_next_producer_id(image)});

@@ -168,6 +168,19 @@ static bool write_snapshot(struct conversion *conversion)
     return import_write_file(import->to, offset, ".snapshot", buffer_view(&import->scratch));
 }
 
+/* For Kafka, an epoch below the first entry ends where that entry begins, which is the end of the
+ * copy. A consumer may still have any such epoch from the mirror's source. */
+static void drop_epochs_below(struct log_epochs *epochs, int32_t first_epoch)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < epochs->count; i++) {
+        if (epochs->entries[i].epoch >= first_epoch) {
+            epochs->entries[count++] = epochs->entries[i];
+        }
+    }
+    epochs->count = count;
+}
+
 bool log_export(struct arena *arena, const struct source_log *log, struct log_export *export)
 {
     struct imported_log result;
@@ -183,6 +196,7 @@ bool log_export(struct arena *arena, const struct source_log *log, struct log_ex
     while (is_done && tail.length > 0) {
         is_done = export_tail(&conversion, &tail, &base);
     }
+    drop_epochs_below(&import->epochs, export->first_epoch);
     is_done = is_done && replay_producers(&conversion) && write_aborted(&conversion) &&
               write_snapshot(&conversion) &&
               (export->to == NULL ||

@@ -8,7 +8,8 @@
 struct log_export {
     const char *to; /* the new folder; null: the log is only checked */
     struct uuid topic_id;
-    bool copies; /* instead of hard links */
+    bool copies;         /* instead of hard links */
+    int32_t first_epoch; /* of a switched topic, or 0 */
 
     /* The results. */
     int64_t size_bytes;

@@ -3,9 +3,9 @@
 #include "cli/export/plan.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <string.h>
 
+#include "broker/config/describe.h"
 #include "broker/config/topic_name.h"
 #include "storage/log_epochs.h"
 
@@ -90,42 +90,37 @@ int64_t plan_common_end(const struct export_state_replica *leader,
     return common >= replica->files_end ? common : -1;
 }
 
-static void list_topic_losses(struct plan *plan, const struct source_topic *topic)
+static int32_t default_min_isr(const struct plan *plan)
 {
-    struct ints doubtful = {0};
-    int64_t remote = 0;
-    int64_t delayed = 0;
-    bool has_records = false;
-    for (int32_t i = 0; i < topic->image->partition_count; i++) {
-        const struct partition_plan partition = plan_partition(plan, topic->image, i);
-        remote += partition.replica->remote_offsets;
-        delayed += partition.replica->delayed;
-        has_records |= partition.replica->end_offset > partition.replica->start_offset;
+    const struct view dynamic = image_config(plan->image, CONFIG_RESOURCE_BROKER, VIEW_EMPTY,
+                                             VIEW_LITERAL("min.insync.replicas"));
+    int32_t number;
+    return text_to_int32(text_of(plan->arena, dynamic), &number) ? number : plan->latest->min_isr;
+}
+
+static struct props plan_topic(struct plan *plan, const struct source_topic *topic)
+{
+    const struct topic_image *image = topic->image;
+    struct topic_review review = {
+        topic->name, .replicas = INT32_MAX, .default_min_isr = default_min_isr(plan),
+        .is_mirrored = mirror_image_topic(image_mirrors(plan->image), image->id) != NULL};
+    for (int32_t i = 0; i < image->partition_count; i++) {
+        const struct partition_plan partition = plan_partition(plan, image, i);
+        int32_t replicas;
+        partition_group_target(topic_image_group(image, i), &replicas);
+        review.replicas = replicas < review.replicas ? replicas : review.replicas;
+        review.remote_offsets += partition.replica->remote_offsets;
+        review.delayed += partition.replica->delayed;
+        review.has_records |= partition.replica->end_offset > partition.replica->start_offset;
         if (partition.may_lack_records) {
-            ints_add(plan->arena, &doubtful, i);
+            ints_add(plan->arena, &review.doubtful, i);
         }
     }
-    if (doubtful.count > 0) {
-        losses_add(&plan->losses,
-                   "%s: no majority of the replicas can be read, so records may be missing in the "
-                   "partitions %s.",
-                   topic->name, ints_join(plan->arena, doubtful, ", "));
+    EACH_OF(override, image->overrides, (int32_t)image->override_count) {
+        props_set(plan->arena, &review.overrides, config_keys[override->key].name,
+                  text_of(plan->arena, override->value));
     }
-    if (remote > 0) {
-        losses_add(&plan->losses, "%s: %" PRId64 " offsets are only in the remote store.",
-                   topic->name, remote);
-    }
-    if (delayed > 0) {
-        losses_add(&plan->losses, "%s: %" PRId64 " delayed records are not delivered yet.",
-                   topic->name, delayed);
-    }
-    if (mirror_image_topic(image_mirrors(plan->image), topic->image->id) != NULL) {
-        losses_add(&plan->losses, "%s: its mirror is not promoted, and copies nothing more.",
-                   topic->name);
-    }
-    if (strcmp(topic->name, TOPIC_MQTT_STATE) == 0 && has_records) {
-        losses_add(&plan->losses, "MQTT: the sessions, subscriptions and retained messages.");
-    }
+    return review_topic(&plan->review, &review);
 }
 
 static struct ints list_voters(const struct plan *plan)
@@ -160,8 +155,8 @@ static bool check_nodes(struct plan *plan, struct source_topics topics)
         }
     }
     if (lost_voters > 0 && 2 * lost_voters >= ids.count) {
-        losses_add(&plan->losses, "Metadata: no majority of the controllers can be read, so the "
-                                  "latest topics and settings may be missing.");
+        losses_add(&plan->review.losses, "Metadata: no majority of the controllers can be read, so "
+                                         "the latest topics and settings may be missing.");
     }
     for (int i = 0; i < image_broker_count(plan->image); i++) {
         ints_add(plan->arena, &ids, image_broker(plan->image, i)->broker_id);
@@ -189,7 +184,7 @@ static bool check_nodes(struct plan *plan, struct source_topics topics)
 bool plan_export(struct plan *plan)
 {
     assert(plan->states.count > 0);
-    plan->losses = (struct losses){plan->arena};
+    plan->review = review_begin(plan->arena);
     plan->latest = plan->states.items;
     EACH(state, plan->states) {
         if (is_later(state->metadata_term, state->metadata_index, plan->latest->metadata_term,
@@ -206,7 +201,7 @@ bool plan_export(struct plan *plan)
         return false;
     }
     EACH(topic, topics) {
-        list_topic_losses(plan, topic);
+        topic->configs = plan_topic(plan, topic);
         if (strcmp(topic->name, TOPIC_MQTT_STATE) != 0) {
             *ARRAY_PUSH(plan->arena, plan->topics) = *topic;
         }

@@ -3,8 +3,8 @@
 #ifndef OTTLA_CLI_EXPORT_PLAN_H
 #define OTTLA_CLI_EXPORT_PLAN_H
 
-#include "base/losses.h"
 #include "cli/export/node_state.h"
+#include "cli/export/review.h"
 
 struct plan {
     struct arena *arena;
@@ -16,7 +16,7 @@ struct plan {
     const struct export_state *latest; /* has the most recent metadata */
     struct image *image;               /* of that; the caller frees it */
     struct source_topics topics;       /* that are exported */
-    struct losses losses;
+    struct review review;
 };
 
 struct partition_plan {

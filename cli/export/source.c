@@ -343,6 +343,7 @@ static bool describe_node(struct source *source)
         config_list(source->config, CONFIG_CONTROLLER_LISTENER_NAMES, &count);
     *state = (struct export_state){view_text(identity->cluster_id), identity->node_id,
                                    identity->directory_id, VIEW_EMPTY, VIEW_EMPTY};
+    state->min_isr = config_int(source->config, CONFIG_MIN_INSYNC_REPLICAS);
     if (voters > 0 || servers == 0 || count == 0) {
         return true;
     }

@@ -7,6 +7,7 @@
 #include "broker/replica/stopped.h"
 #include "cli/recover_state.h"
 #include "cli/takeover/segments.h"
+#include "client/util/props.h"
 #include "messages/export.h"
 
 struct source_replica {
@@ -18,6 +19,7 @@ struct source_topic {
     const char *name;
     const struct topic_image *image;
     struct source_replica *replicas; /* for each partition group; only in a `struct source` */
+    struct props configs;            /* for Kafka; only in a plan */
 };
 
 struct source_topics {
