@@ -91,6 +91,16 @@ static void export_kerberos_file(bool is_broker)
     arena_free(&arena);
 }
 
+static bool names_cluster(int count, char **words)
+{
+    bool is_named = false;
+    for (int i = 2; i < count; i++) {
+        is_named |= text_starts_with(words[i], "-b") || text_starts_with(words[i], "--bootstrap") ||
+                    text_starts_with(words[i], "--profile");
+    }
+    return is_named;
+}
+
 static int run_command(int count, char **words)
 {
     const struct tool *tool = count > 1 ? tools_find(words[1]) : NULL;
@@ -101,6 +111,9 @@ static int run_command(int count, char **words)
         if (strcmp(words[1], commands[i].name) == 0) {
             return commands[i].main(count - 1, words + 1);
         }
+    }
+    if (count > 1 && strcmp(words[1], "export-kafka") == 0 && names_cluster(count, words)) {
+        return people_export_check_main(count - 1, words + 1);
     }
     if (count > 1 && words[1][0] != '-' && !node_command_exists(words[1])) {
         return help_unknown_command(words[1]);

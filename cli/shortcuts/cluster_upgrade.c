@@ -16,7 +16,8 @@ static const struct {
     {6, "MQTT, balancing, tiered storage, backups, mirrors, several data directories"},
     {7, "write caching, topic guards, failover with two replicas, partial backups"},
     {8, "mirrors with --keep-identity, ottla.journal.dirs, groups from tokens"},
-    {9, "reassignment ids and lost tails in the partitions' logs"},
+    {9, "reassignment ids and lost tails in the partitions' logs, a switch of transactional ids, "
+        "ottla user import"},
 };
 
 struct level_survey {
@@ -64,7 +65,7 @@ static int finalize(struct command *command, const struct level_survey *survey)
     }
     if (failure.code != KAFKA_NONE) {
         return command_error("Cannot finalize the upgrade. %s",
-                             report_printable(command->arena, view_text(failure.message)));
+                             text_printable(command->arena, view_text(failure.message)));
     }
     return report_done(
         command, json_pack("{sisi}", "level", survey->max_level, "previous_level", survey->level),

@@ -49,6 +49,10 @@ int people_doctor_main(int count, char **words);
 int people_recover(struct command *command);
 int people_upgrade(struct command *command);
 
+/* `ottla user import`, and `ottla export-kafka --dry-run` for a running cluster. */
+int people_import_users(struct command *command);
+int people_export_check_main(int count, char **words);
+
 /* Applies -b, --registry, -X and --unset to a profile. Returns an error message, or null. */
 MUST_USE const char *people_edit_profile(const struct command *command, struct props *settings);
 

@@ -14,8 +14,10 @@ static const struct option_spec options[] = {
      0, "create|password|delete"},
     {"iterations", "count", "From 4096, the default for a new credential, to 16384.", OPTION_INT32,
      "create|password"},
-    {"force", NULL, "Also change the user as which the brokers log in to each other.", 0,
-     "password|delete"},
+    {"force", NULL,
+     "Also change the user as which the brokers log in to each other. For import: replace the "
+     "credentials that exist, except that user's.",
+     0, "password|delete|import"},
     OPTION_YES,
     OPTION_JSON,
     OPTIONS_PEOPLE,
@@ -159,6 +161,7 @@ int people_user_main(int count, char **words)
         {"list", "List the SCRAM users.", list},
         {"create", "Create a user.", create},
         {"password", "Change a user's password.", set_password},
+        {"import", "Copy the users from a Kafka node's metadata directory.", people_import_users},
         {"delete", "Delete a user. Its ACLs, quotas and tokens stay.", delete_user},
         {0},
     };
@@ -168,7 +171,7 @@ int people_user_main(int count, char **words)
         options,
         NULL,
         subcommands,
-        "[user]",
+        "[user or directory]",
         true,
         2};
     return command_main(&spec, count, words);

@@ -156,7 +156,7 @@ bool kraft_log_read(const char *path, int32_t node_id, struct kafka_metadata *me
     struct reader reader = {.metadata = metadata, .node_id = node_id, .other_voter = -1};
     struct arena arena;
     struct kafka_log log;
-    assert(node_id >= 0 && metadata->topics == NULL);
+    assert(metadata->topics == NULL);
     array_arena_init(&arena);
     arena_init(&reader.scratch, MAX_DECODED_BYTES);
     bool is_read = segments_list(&arena, path, &log) && read_snapshot(&reader, &arena, &log);
@@ -172,7 +172,7 @@ bool kraft_log_read(const char *path, int32_t node_id, struct kafka_metadata *me
     }
     arena_free(&reader.scratch);
     arena_free(&arena);
-    if (is_read && reader.other_voter >= 0) {
+    if (is_read && node_id >= 0 && reader.other_voter >= 0) {
         return TAKEOVER_FAIL("This node is part of a larger cluster: node %d is a controller.",
                              reader.other_voter);
     }

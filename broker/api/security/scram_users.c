@@ -144,8 +144,15 @@ upsert(struct request *request,
         return refusal_of(KAFKA_UNACCEPTABLE_CREDENTIAL,
                           "A user name has at most 512 bytes, and a salt 1 to 1024.");
     }
-    if (!openssl_load(&failure) ||
-        !credential_set_keys(&record, wanted->salted_password, &request->arena)) {
+    if (wanted->stored_key.length > 0) {
+        size_t key_bytes = wanted->mechanism == SASL_SCRAM_SHA_256 ? 32 : 64;
+        if (wanted->stored_key.length != key_bytes || wanted->server_key.length != key_bytes) {
+            return refusal_of(KAFKA_UNACCEPTABLE_CREDENTIAL, "A key has the wrong length.");
+        }
+        record.stored_key = wanted->stored_key;
+        record.server_key = wanted->server_key;
+    } else if (!openssl_load(&failure) ||
+               !credential_set_keys(&record, wanted->salted_password, &request->arena)) {
         return refusal_of(KAFKA_UNKNOWN_SERVER_ERROR, "The controller cannot use OpenSSL.");
     }
     record_list_add(records, &user_scram_credential_record_type, 0, &record);
