@@ -7,7 +7,7 @@ import re
 import signal
 import subprocess
 import tempfile
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 
 import harness  # isort: skip
@@ -20,6 +20,7 @@ import mounts
 import registry
 from client import Client, wait_for
 from cluster import Cluster
+from exported_kafka import Exported, running
 from exporting import (
     GROUP,
     SETTINGS,
@@ -32,51 +33,14 @@ from exporting import (
     segments,
     targets,
 )
-from kafka_releases import CLUSTER_ID, SMALL, Kafka, assert_same
+from kafka_releases import CLUSTER_ID, Kafka, assert_same
 from leash import on_leash
 from ottla import BINARY, TOP, Broker, free_port
 from separate_roles import SeparateRoles
 
 MEMBER = "member-of-both-groupsA"
 NAMES = [f"members{number}" * 3 for number in range(20)]
-REPAIRS = re.compile("not find offset index|corrupted index|Corruption|Truncating to offset|FATAL")
 OPTIONS = None
-
-
-class Exported(Kafka):
-    """Kafka with the settings of a stopped Ottla node, on its export."""
-
-    def __init__(self, node):
-        super().__init__()
-        self.port, self.login_port = node.port, getattr(node, "login_port", None)
-        self.dirs = targets(node)
-        self.overrides = {**SMALL, "process.roles": "broker,controller", **node.overrides}
-        self.overrides["controller.listener.names"] = "CONTROLLER"
-        self.overrides["log.dirs"] = ",".join(map(str, self.dirs))
-        # Without a delay, Kafka's cleaner closes a segment that its coordinator is still loading.
-        self.overrides["log.segment.delete.delay.ms"] = 60000
-
-    def wait_ready(self, timeout_s=None):
-        if "broker" in self.overrides["process.roles"]:
-            return super().wait_ready(timeout_s)
-        return Broker.wait_ready(self, timeout_s)
-
-
-@contextmanager
-def running(nodes):
-    """Starts them together, and kills them at the end. None may have rebuilt or cut a segment."""
-    with ExitStack() as stack:
-        for node in nodes:
-            stack.callback(node.close)
-            node.failed = True
-            node.spawn()
-        yield Brokers(
-            one for one in nodes if "broker" in one.wait_ready().overrides["process.roles"]
-        )
-        for node in nodes:
-            lines = [one for one in node.log().splitlines() if REPAIRS.search(one)]
-            assert not [one for one in lines if "__cluster_metadata" not in one], lines[:5]
-            node.failed = False
 
 
 def stop_all(nodes):
@@ -203,7 +167,6 @@ class Members:
 def test_kafka_starts_on_a_killed_node_as_the_manual_says():
     page = Path(TOP, "docs", "export-kafka.md").read_text()
     commands = re.findall(r"```sh\n(.*?)```", page, re.S)[0]
-    (properties,) = re.findall(r"```properties\n(.*?)```", page, re.S)
     with add_login(Broker(SETTINGS)) as ottla:
         with registry.Standalone(ottla.bootstrap) as own:
             assert own.api.register("orders-value", '"int"') == 1
@@ -214,15 +177,13 @@ def test_kafka_starts_on_a_killed_node_as_the_manual_says():
         view = load.view(brokers)
         ottla.kill9()
         before = segments(ottla.data_dir)
-        Path(ottla.own_dir, "server.properties").write_text(f"log.dirs={ottla.data_dir}\n")
+        own = {"log.dirs": ottla.data_dir, **ottla.overrides}
+        text = "".join(f"{key}={value}\n" for key, value in own.items())
+        Path(ottla.own_dir, "server.properties").write_text(text)
         script = commands.replace("/var/lib/kafka", str(targets(ottla)[0]))
         path = os.path.dirname(BINARY) + ":" + os.environ["PATH"]
         subprocess.check_output(["bash", "-ec", script], cwd=ottla.own_dir, env={"PATH": path})
         kafka = Exported(ottla)
-        properties = properties.replace("9092", str(ottla.port)).replace("9093", str(free_port()))
-        properties = properties.replace("/var/lib/kafka", kafka.overrides["log.dirs"])
-        kafka.overrides |= dict(line.split("=", 1) for line in properties.split())
-        kafka.overrides["listeners"] += f",SASL_PLAINTEXT://127.0.0.1:{ottla.login_port}"
         with running([kafka]) as theirs:
             members.carry_on(theirs)
             assert_same(load.view(theirs), view)

@@ -196,7 +196,8 @@ class Transactions:
         return self.lines("fatal")
 
     def check(self, target):
-        print(f"{self.name}: {self.wait_outcome() or 'goes on'}; aborted {self.lines('aborted')}")
+        assert not self.wait_outcome(), (self.name, self.lines("fatal"))
+        print(f"{self.name}: aborted {self.lines('aborted')}")
         committed = set(self.lines("committed"))
         self.process.kill()
         with target.connect() as client:  # ends the last transaction
@@ -227,7 +228,7 @@ def move(source, relays, identity, commands, new_producers):
         mirror.run("create", "--from", source.bootstrap, "--keep-identity", topics)
         wait_progress(source, applications)
         listed = mirror.run("promote", "--dry-run", "--json")
-        assert all(f"with transactional id {one.name}." in listed for one in producers), listed
+        assert "transactional" not in listed, listed
         for application in applications:
             application.take_errors()  # of their start
 

@@ -4,8 +4,9 @@ clients."""
 
 import json
 import os
+import struct
 import sys
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -15,6 +16,7 @@ import sasl
 import tiering
 from client import NONE, Client, batch, produce_one, read_batches, until
 from cluster import Cluster, new_cluster_id
+from commands import run_ottla
 from histories import SNAPSHOTS
 from http_api import Api
 from mirroring import SMALL, Mirror, commit
@@ -26,6 +28,7 @@ TAGS = {"three_nodes_*": "ci", "a_*": "ci", "another_*": "ci"}
 
 UNKNOWN_MEMBER_ID, OUT_OF_ORDER_SEQUENCE = 25, 45
 INVALID_PRODUCER_ID_MAPPING, GROUP_ID_NOT_FOUND = 49, 69
+INVALID_REQUEST, INVALID_TXN_STATE, UNKNOWN_PRODUCER_ID, TRANSACTION_ABORTABLE = 42, 48, 59, 120
 
 
 @contextmanager
@@ -77,6 +80,11 @@ def heartbeat(client, group):
     return until("the coordinator", error)
 
 
+def both(mirror, *words):
+    done = run_ottla("mirror", words[0], mirror.name, *words[1:], "-b", mirror.target.bootstrap)
+    return done.stdout, done.stderr
+
+
 def restarts(mirror):
     found = json.loads(mirror.run("promote", "--dry-run", "--json"))
     return [one["restart"] for one in found.get("restarts", [])]
@@ -115,29 +123,48 @@ def test_producers_and_consumers_continue():
             target.restart()
 
 
-def test_a_transaction_does_not_continue():
-    with twins() as (source, target), Client(source.port) as old, Client(target.port) as new:
+def test_a_transaction_is_aborted_and_its_producer_goes_on():
+    with twins() as (source, target), ExitStack() as stack:
+        old, new = (stack.enter_context(Client(one.port)) for one in (source, target))
         producer = TransactionalProducer(old, "billing")
         producer.send("t", 0, [b"half"])
+        idle, taken = TransactionalProducer(old, "idle"), TransactionalProducer(old, "taken")
+        idle.send("t", 1, [b"before"])
+        idle.end(True)
         sasl.alter_users(old, [sasl.upsertion(name, "secret") for name in ("alice", "bob")])
         sasl.alter_users(new, [sasl.upsertion("bob", "secret")])
         old.create_topic("other")
         mirror = Mirror(target).create(source, "--keep-identity", "--topics", "t")
         assert restarts(mirror) == [
-            "User alice: it has no SCRAM-SHA-256 credential here.",
+            "User alice: it has no SCRAM-SHA-256 credential here. See `ottla user import`.",
             "The clients of topic other: this mirror does not copy it.",
-            "The producer with transactional id billing.",
         ]
-        mirror.run("promote")
+        local = TransactionalProducer(new, "taken")
+        assert "transactional id taken must restart" in "".join(both(mirror, "promote"))
         retry = batch([b"half"], (producer.id, producer.epoch), 0, flags=TRANSACTIONAL)
         fields = {"transactionalId": "billing"}
         ids = {"producerId": producer.id, "producerEpoch": producer.epoch}
+        target.restart()
+        new = stack.enter_context(Client(target.port))
+        producer.client = idle.client = taken.client = local.client = new
 
-        def end():
-            return new.call("EndTxn", 3, committed=True, **fields, **ids)["errorCode"]
+        def end(version, commit):
+            return new.call("EndTxn", version, committed=commit, **fields, **ids)["errorCode"]
 
-        until("a final error", lambda: end() == INVALID_PRODUCER_ID_MAPPING)
-        assert produce_one(new, 9, "t", retry, **fields)["errorCode"] == INVALID_PRODUCER_ID_MAPPING
+        until("a final error", lambda: end(3, True) == UNKNOWN_PRODUCER_ID)
+        assert end(5, True) == TRANSACTION_ABORTABLE
+        assert produce_one(new, 9, "t", retry, **fields)["errorCode"] == INVALID_TXN_STATE
+        assert end(3, False) == NONE and producer.add("t", 0) == UNKNOWN_PRODUCER_ID
+        bumped = new.call("InitProducerId", 4, transactionTimeoutMs=60000, **fields, **ids)
+        assert (bumped["errorCode"], bumped["producerId"]) == (NONE, producer.id)
+        producer.epoch, producer.sequences = bumped["producerEpoch"], {}
+        for one, partition in ((producer, 0), (idle, 1), (local, 1)):
+            one.send("t", partition, [one.name.encode()])
+            one.end(True)
+        assert taken.add("t", 0) == INVALID_PRODUCER_ID_MAPPING
+        imported = b"\x02x" + struct.pack(">iqh", 60000, producer.id, 0) + b"\x01\x64\x01\x00"
+        new.send_body(22, 4, imported, True)  # only a mirror may send tag 100
+        assert new.receive("InitProducerId", 4)["errorCode"] == INVALID_REQUEST
         assert new.fetch_to_end("t", 0, committed=True)["abortedTransactions"]
 
 

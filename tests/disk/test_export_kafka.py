@@ -3,11 +3,13 @@
 Kafka on it, and test_io_errors.py interrupts it."""
 
 import os
+import re
 import sys
 from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import acls
 import cases
 import delayed
 import log_dirs
@@ -139,6 +141,37 @@ def test_cached_writes_on_a_journal_device_are_exported_and_a_copy_shares_no_fil
             assert Brokers([node]).read("t") == records
 
 
+def losses_in(output):
+    return [line[4:] for line in output.splitlines() if line.startswith("  - ")]
+
+
+def without_numbers(losses):
+    """Local retention may go on until the stop."""
+    return sorted(re.sub(r"\d+ offsets", "offsets", one) for one in losses)
+
+
+def test_settings_have_their_own_consent_and_lifted_rules_do_not():
+    with Broker(SETTINGS) as broker:
+        brokers, check = Brokers([broker]), ("export-kafka", "--dry-run", "-b", broker.bootstrap)
+        assert "can be exported" in run_ottla(*check).stdout
+        brokers.create("jobs", retention_ms=1000, ottla_retention_groups="billing")
+        brokers.configure(BROKER, "", {"log.roll.ms": -1})
+        assert "--accept-settings" in run_ottla(*check, status=1).stderr
+        run_ottla(*check, "--accept-settings")
+        rule = acls.acl("x", acls.READ, acls.TOPIC, "jobs", permission=acls.DENY)
+        brokers.call("CreateAcls", 1, creations=[rule | {"principal": "Group:guests"}])
+        assert "Group:guests" in run_ottla(*check, "--accept-settings", status=1).stderr
+        broker.stop()
+        assert "Group:guests" in export_node(broker, "--accept-settings", status=1)
+        broker.start()
+        brokers.call("DeleteAcls", 1, filters=[acls.acl_filter()])
+        broker.stop()
+        export_node(broker, "--accept-settings")
+        configs = {one["name"]: one["value"] for one in metadata_of(broker, "Config")}
+        assert configs == {"retention.ms": "-1", "retention.bytes": "-1"}, configs
+        assert (targets(broker)[0] / "server.properties").stat().st_mode & 0o077 == 0
+
+
 def test_losses_are_listed_and_need_consent():
     with tiering.directory() as store:
         cluster = tiering.single(store.settings)
@@ -155,11 +188,12 @@ def test_losses_are_listed_and_need_consent():
             brokers.configure(GROUP, "workers", {"ottla.share.retry.backoff.ms": 5})
             brokers.configure(BROKER, "", {"ottla.scrub.interval.ms": 99999999})
             mqtt.connect(broker).publish("a/b", retain=True)
+            live = run_ottla("export-kafka", "--dry-run", "-b", broker.bootstrap, status=1).stderr
             broker.stop()
-            for words in (["--dry-run"], []):
+            for words in (["--dry-run"], ["--accept-settings"], []):
                 output = export_node(broker, *words, status=1)
                 assert not targets(broker)[0].exists() and "--accept-loss" in output
-            losses = [line[4:] for line in output.splitlines() if line.startswith("  - ")]
+            losses = losses_in(output)
             export_node(broker, "--accept-loss")
             start = int(min(targets(broker)[0].glob("tiered-0/*.log")).stem)
             assert start >= 50 and sorted(losses) == [
@@ -172,6 +206,7 @@ def test_losses_are_listed_and_need_consent():
                 f"tiered: {start} offsets are only in the remote store.",
                 "tiered: the configs local.retention.bytes, remote.storage.enable.",
             ], losses
+            assert without_numbers(losses_in(live)) == without_numbers(losses), live
             configs = {(one["resourceName"], one["name"]) for one in metadata_of(broker, "Config")}
             assert ("plain", "retention.ms") in configs
             assert not [key for _, key in configs if key.startswith(("ottla.", "remote."))]
