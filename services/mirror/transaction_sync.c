@@ -10,7 +10,7 @@ enum { IDS_AT_ONCE = 512, FIRST_VERSION_WITH_IDS = 3, LAST_STABLE_VERSION = 5 };
 
 #define DESCRIPTION describe_transactions_response_transaction_state
 
-/* The number of the state in __transaction_state, with which the id arrives; -1: it does not. */
+/* One more than the number of the state with which the id arrives; 0: it does not arrive. */
 static int8_t imported_state(struct view name)
 {
     static const struct {
@@ -20,10 +20,10 @@ static int8_t imported_state(struct view name)
                   {"CompleteCommit", 4}, {"CompleteAbort", 5}, {"PrepareAbort", 5}};
     EACH_OF(state, states, (int32_t)(sizeof states / sizeof *states)) {
         if (view_is(name, state->name)) {
-            return state->number;
+            return (int8_t)(state->number + 1);
         }
     }
-    return -1;
+    return 0;
 }
 
 /* An id that may pass in the next round holds the promotion. */
@@ -54,7 +54,7 @@ static void add_import(struct mirror_round *round, struct arena *arena,
         report(round, found->transactional_id, found->error_code);
     } else if (view_is(found->transaction_state, "PrepareCommit")) {
         report(round, found->transactional_id, KAFKA_CONCURRENT_TRANSACTIONS);
-    } else if (request->imported_state >= 0) {
+    } else if (request->imported_state > 0) {
         *ARRAY_PUSH(arena, *calls) = (struct piped_call){
             -1,
             {API_INIT_PRODUCER_ID, request, FIRST_VERSION_WITH_IDS, LAST_STABLE_VERSION},

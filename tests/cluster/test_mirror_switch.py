@@ -162,7 +162,7 @@ def test_a_transaction_is_aborted_and_its_producer_goes_on():
             one.send("t", partition, [one.name.encode()])
             one.end(True)
         assert taken.add("t", 0) == INVALID_PRODUCER_ID_MAPPING
-        imported = b"\x02x" + struct.pack(">iqh", 60000, producer.id, 0) + b"\x01\x64\x01\x00"
+        imported = b"\x02x" + struct.pack(">iqh", 60000, producer.id, 0) + b"\x01\x64\x01\x01"
         new.send_body(22, 4, imported, True)  # only a mirror may send tag 100
         assert new.receive("InitProducerId", 4)["errorCode"] == INVALID_REQUEST
         assert new.fetch_to_end("t", 0, committed=True)["abortedTransactions"]

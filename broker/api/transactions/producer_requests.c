@@ -46,7 +46,7 @@ static void respond_to_init(struct request *request)
 static bool is_valid_import(const struct request *request)
 {
     const struct init_producer_id_request *message = request->message;
-    int8_t state = message->imported_state;
+    int state = message->imported_state - 1;
     return request->connection != NULL && request->connection->is_service &&
            (state <= TRANSACTION_ONGOING || state == TRANSACTION_COMPLETE_COMMIT ||
             state == TRANSACTION_COMPLETE_ABORT) &&
@@ -67,9 +67,9 @@ void init_transactional_producer_handle(struct request *request)
                                           .producer_id = message->producer_id,
                                           .epoch = message->producer_epoch,
                                           .timeout_ms = message->transaction_timeout_ms};
-    if (message->imported_state >= 0) {
+    if (message->imported_state > 0) {
         asked->operation = TRANSACTION_IMPORT;
-        asked->state = (uint8_t)message->imported_state;
+        asked->state = (uint8_t)(message->imported_state - 1);
         asked->error = is_valid_import(request) ? KAFKA_NONE : KAFKA_INVALID_REQUEST;
     } else if (asked->id.length > 0 && (asked->timeout_ms <= 0 || asked->timeout_ms > most_ms)) {
         asked->error = KAFKA_INVALID_TRANSACTION_TIMEOUT;
