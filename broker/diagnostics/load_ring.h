@@ -35,4 +35,8 @@ void load_ring_add(struct load_ring *ring, const struct load_reading *reading);
 /* The reading at this position, oldest first. */
 const struct load_reading *load_ring_at(const struct load_ring *ring, int index);
 
+/* The time until the disk is full at the rate between two readings; -1 if they show no such
+ * trend. */
+double load_ms_until_full(const struct load_reading *first, const struct load_reading *last);
+
 #endif

@@ -1,0 +1,189 @@
+/* A partition is compared with the others of its topic that have a replica here, because followers
+ * append what their leaders do. */
+#include "broker/diagnostics/replica_checks.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "broker/diagnostics/findings.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/partition_label.h"
+#include "broker/metadata/topic_image.h"
+#include "broker/net/shard.h"
+#include "broker/peer/directory.h"
+#include "broker/replica/status.h"
+#include "io/clock.h"
+
+enum { HOT_FACTOR = 10, HOT_WAIT_MS = 20000, CATCH_UP_WAIT_MS = 30000, OFFLINE_WAIT_MS = 1000 };
+
+/* Partition groups of all shards. */
+struct tally {
+    uint64_t count;
+    struct topic_image *topic; /* of the first one; a reference */
+    uint64_t group_id;
+};
+
+struct replica_checks {
+    pthread_mutex_t lock;
+    struct inspection source;
+    uint64_t began_ms;
+    bool has_shard[SHARDS_MAX];
+    int shard_count;
+    struct tally offline;
+    struct tally waiting;
+    struct buffer written; /* struct partition_figure */
+};
+
+struct replica_checks *replica_checks_new(struct finding_list *list)
+{
+    struct replica_checks *checks = memory_new_zero(1, sizeof *checks);
+    pthread_mutex_init(&checks->lock, NULL);
+    checks->source.list = list;
+    checks->began_ms = clock_monotonic_ms();
+    return checks;
+}
+
+static void clear(struct replica_checks *checks)
+{
+    topic_image_unref(checks->offline.topic);
+    topic_image_unref(checks->waiting.topic);
+    checks->offline = checks->waiting = (struct tally){0};
+    buffer_free(&checks->written);
+    memset(checks->has_shard, 0, sizeof checks->has_shard);
+    checks->shard_count = 0;
+}
+
+void replica_checks_free(struct replica_checks *checks)
+{
+    clear(checks);
+    pthread_mutex_destroy(&checks->lock);
+    free(checks);
+}
+
+static void tally_add(struct tally *tally, struct group_count found)
+{
+    if (tally->count == 0 && found.first != NULL) {
+        const struct group_status status = group_status(found.first);
+        tally->topic = status.topic != NULL ? topic_image_ref(status.topic) : NULL;
+        tally->group_id = status.id;
+    }
+    tally->count += found.count;
+}
+
+static void report_tally(struct inspection *source, const struct tally *tally,
+                         struct node_finding finding, const char *words)
+{
+    if (tally->count > 0) {
+        finding.subject = VIEW_LITERAL("replicas");
+        finding.topic = tally->topic != NULL ? tally->topic->name : VIEW_NULL;
+        inspection_report(source, finding, "%s: %" PRIu64 ", such as %s.", words, tally->count,
+                          partition_label(tally->topic, tally->group_id).text);
+    }
+}
+
+static int by_topic_and_bytes(const void *left, const void *right)
+{
+    const struct partition_figure *a = left;
+    const struct partition_figure *b = right;
+    int order = memcmp(&a->topic_id, &b->topic_id, sizeof a->topic_id);
+    return order != 0 ? order : (a->value < b->value) - (a->value > b->value);
+}
+
+struct topic_writes {
+    const struct partition_figure *top;
+    double top_rate; /* in bytes per second, like the next */
+    double other_rate;
+};
+
+static void check_topic(struct inspection *source, const struct shard *shard,
+                        struct topic_writes writes)
+{
+    const struct broker *broker = shard->broker;
+    const struct topic_image *topic = metadata_topic_by_id(shard->metadata, writes.top->topic_id);
+    int32_t number = writes.top->partition;
+    if (topic == NULL || !topic_image_has(topic, number) ||
+        directory_get(broker->directory, topic_image_group(topic, number)->id).leader !=
+            broker->node_id) {
+        return;
+    }
+    int others = -1;
+    for (int32_t i = 0; i < topic->partition_count; i++) {
+        others += partition_group_has(topic_image_group(topic, i), broker->node_id);
+    }
+    if (others <= 0 || writes.top_rate < HOT_FACTOR * writes.other_rate / others) {
+        return;
+    }
+    char name[300];
+    (void)snprintf(name, sizeof name, "%.*s-%d", VIEW_PRINT(topic->name), number);
+    inspection_report(
+        source,
+        (struct node_finding){CHECK_HOT, false, view_text(name), .topic = topic->name,
+                              .wait_ms = HOT_WAIT_MS,
+                              .remedy = "One key, or a fixed partition, has most records. Choose a "
+                                        "key with more values; more partitions do not help."},
+        "Partition %s is hot: it gets %.1f MiB/s, and %d others of its topic %.1f MiB/s together.",
+        name, writes.top_rate / (1024 * 1024), others, writes.other_rate / (1024 * 1024));
+}
+
+static void check_writes(struct replica_checks *checks, const struct shard *shard, double seconds)
+{
+    struct partition_figure *all = (void *)checks->written.data;
+    size_t count = checks->written.length / sizeof *all;
+    int64_t busy_bytes =
+        config_long(shard->broker->config, CONFIG_OTTLA_FINDINGS_BUSY_BYTES_PER_SECOND);
+    size_t top = 0;
+    while (top < count && (double)all[top].value / seconds < (double)busy_bytes) {
+        top++;
+    }
+    if (top == count || busy_bytes == 0) {
+        return;
+    }
+    qsort(all, count, sizeof *all, by_topic_and_bytes);
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        struct topic_writes writes = {&all[first], (double)all[first].value / seconds};
+        for (end++; end < count && uuid_equal(all[end].topic_id, all[first].topic_id); end++) {
+            writes.other_rate += (double)all[end].value / seconds;
+        }
+        if (writes.top_rate >= (double)busy_bytes) {
+            check_topic(&checks->source, shard, writes);
+        }
+    }
+}
+
+static void judge(struct replica_checks *checks, const struct shard *shard)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    report_tally(&checks->source, &checks->offline,
+                 (struct node_finding){CHECK_REPLICA, true, .wait_ms = OFFLINE_WAIT_MS,
+                                       .remedy = "The broker's log has the cause. Repair the files "
+                                                 "or the disk, or move the replicas."},
+                 "Replicas whose files cannot be used");
+    report_tally(&checks->source, &checks->waiting,
+                 (struct node_finding){CHECK_CATCH_UP, false, .wait_ms = CATCH_UP_WAIT_MS,
+                                       .remedy = "They start when earlier copies end. If those are "
+                                                 "throttled, raise the replication throttle."},
+                 "Replicas that wait for their turn to copy from this leader");
+    check_writes(checks, shard, (double)(now_ms - checks->began_ms + 1) / 1000);
+    inspection_end_pass(&checks->source);
+    checks->began_ms = now_ms;
+    clear(checks);
+}
+
+void replica_checks_add(struct replica_checks *checks, struct shard *shard)
+{
+    pthread_mutex_lock(&checks->lock);
+    if (!checks->has_shard[shard->number]) {
+        checks->has_shard[shard->number] = true;
+        tally_add(&checks->offline, replicas_offline(shard->replicas));
+        tally_add(&checks->waiting, replicas_waiting_catch_ups(shard->replicas));
+        replicas_take_written(shard->replicas, &checks->written);
+        if (++checks->shard_count == shard->broker->shard_count) {
+            judge(checks, shard);
+        }
+    }
+    pthread_mutex_unlock(&checks->lock);
+}
