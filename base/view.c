@@ -66,3 +66,13 @@ char *view_copy_text(struct view view)
     text[view.length] = '\0';
     return text;
 }
+
+uint64_t view_hash(uint64_t hash, struct view view)
+{
+    const uint64_t prime = 1099511628211U;
+    hash ^= 1469598103934665603U;
+    for (size_t i = 0; i < view.length; i++) {
+        hash = (hash ^ view.data[i]) * prime;
+    }
+    return (hash ^ view.length) * prime;
+}

@@ -45,4 +45,8 @@ struct view view_slice(struct view view, size_t from, size_t length);
 /* A copy as a C string with a final zero, to be released with free(); null gives "". */
 char *view_copy_text(struct view view);
 
+/* A hash (FNV-1a) of the bytes and their length. For several views, pass each result on to the next
+ * call; the first takes 0. */
+uint64_t view_hash(uint64_t hash, struct view view);
+
 #endif
