@@ -118,7 +118,8 @@ void log_events_end_period(void)
 {
     static const char *const subjects[LOG_EVENTS] = {
         "leader changes", "ISR changes", "consumer group rebalances", "topic changes",
-        "transaction timeouts", "logins", "throttled clients"};
+        "transaction timeouts", "logins", "throttled clients", "admin requests",
+        "offset resets, aborts and deleted records"};
     for (int i = 0; i < LOG_EVENTS; i++) {
         unsigned long count = atomic_exchange_explicit(&event_counts[i], 0, memory_order_relaxed);
         if (count > LOG_EVENT_MAX_LINES) {

@@ -80,6 +80,7 @@ struct broker {
 
     /* net/ */
     struct client_memory *client_memory;
+    struct client_rates *client_rates; /* null in a simulator */
     struct connection_limits *connection_limits;
     struct connection_register *connection_register;
     struct connection_quota *connection_quota;

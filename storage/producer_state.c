@@ -397,6 +397,12 @@ void producer_state_end_transaction(struct producer_state *state, int64_t produc
     drop_proposed_until(state, producer, offset);
 }
 
+int64_t producer_state_first_open_id(const struct producer_state *state)
+{
+    struct list_link *first = list_first(&state->open);
+    return first == NULL ? -1 : container_of(first, struct producer, by_first_offset)->id;
+}
+
 int64_t producer_state_first_open_offset(const struct producer_state *state)
 {
     struct list_link *first = list_first(&state->open);

@@ -141,6 +141,9 @@ size_t producer_state_open_count(const struct producer_state *state);
  * then the high watermark). */
 int64_t producer_state_first_open_offset(const struct producer_state *state);
 
+/* The id of that transaction's producer, or -1. */
+int64_t producer_state_first_open_id(const struct producer_state *state);
+
 /* Forgets up to 16,384 producers that have been idle for expire_ms by the pool's clock, and have
  * neither proposed batches nor an open transaction. Returns how many. A recovered producer's idle
  * time is only an estimate, so it stays if its last batch is at or above `recent_offset`. */

@@ -7,6 +7,7 @@
 
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
+#include "broker/api/security/change_audit.h"
 #include "broker/config/topic_name.h"
 #include "broker/controller/controller.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -16,7 +17,6 @@
 #include "broker/quorum/metadata_log.h"
 #include "broker/request/request_quota.h"
 #include "broker/request/authorize.h"
-#include "broker/security/audit.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer_controller.h"
@@ -42,16 +42,6 @@ void auto_create_add(struct auto_create *create, struct view name)
     create->names[create->count++] = name;
 }
 
-static void audit_creation(const struct request *request, struct view name)
-{
-    struct buffer json = {0};
-    buffer_append(&json, "{\"name\":", strlen("{\"name\":"));
-    audit_quote(&json, name);
-    buffer_append(&json, "}", 1);
-    audit_change(request_principal(request), request->api->name, buffer_view(&json), "NONE");
-    buffer_free(&json);
-}
-
 static void charge_quota(struct request *request, struct view name)
 {
     const struct topic_image *topic =
@@ -75,7 +65,7 @@ static void created(struct controller_call *call, int16_t error, struct view bod
         create->errors[i] = is_made ? response.error_codes[i] : KAFKA_LEADER_NOT_AVAILABLE;
         if (create->errors[i] == KAFKA_NONE ||
             create->errors[i] == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
-            audit_creation(request, create->names[i]);
+            change_audit_named(request, "name", create->names[i]);
             charge_quota(request, create->names[i]);
         }
     }

@@ -21,7 +21,6 @@
 #include "broker/request/authorize.h"
 #include "broker/request/parking.h"
 #include "broker/request/request_quota.h"
-#include "broker/security/audit_output.h"
 #include "io/work_watch.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
@@ -216,6 +215,8 @@ static const struct service services[] = {
     {API_UPDATE_MIRROR, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION), update_mirror_handle,
      access_respond_with_error, update_mirror_check, .changes = true, .is_routine = true},
     {API_READ_DELAYED, ON_BROKER, EACH(READ, TOPIC), read_delayed_handle},
+    {API_LIST_SLOW_REQUESTS, ON_BROKER, CLUSTER(DESCRIBE), list_slow_requests_handle},
+    {API_LIST_CHANGES, ON_BROKER, CLUSTER(ALTER), list_changes_handle},
     {API_START_BACKUP_OPERATION, ON_BROKER | INSIDE, CLUSTER(ALTER), backup_operations_handle,
      access_respond_with_error, backup_operations_check, .changes = true},
     {API_DESCRIBE_BACKUP_OPERATIONS, ON_BROKER | INSIDE, CLUSTER(DESCRIBE),
@@ -375,7 +376,8 @@ static void dispatch(struct request *request)
         return;
     }
     request_identify(request);
-    if (service->changes && !service->is_routine && audit_output_is_on()) {
+    if ((service->changes && !service->is_routine) ||
+        (request->api_key == API_OFFSET_COMMIT && change_is_reset(request))) {
         request->audit = change_audit;
     }
     bool has_quotas = record_table_count(request->home->metadata->cluster->security.quotas) > 0;

@@ -43,7 +43,7 @@ SUBJECTS = {
     "OAuth": "sasl.oauthbearer sasl.login oauth. http.oidc",
     "Logins": "sasl. security. delegation. authentication. connection",
     "Authorization and quotas": "authorizer. allow. super. audit. quota. controller.quota",
-    "HTTP services": "http. schema. confluent. rest. jmx. metrics.",
+    "HTTP services": "http. schema. confluent. rest. jmx. metrics. findings.",
     "MQTT": "mqtt.",
     "The process": "config. log.format seccomp.",
 }

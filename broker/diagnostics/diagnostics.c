@@ -9,6 +9,10 @@
 
 #include "base/memory.h"
 #include "broker/diagnostics/address_hints.h"
+#include "broker/diagnostics/change_log.h"
+#include "broker/diagnostics/node_checks.h"
+#include "broker/diagnostics/replica_checks.h"
+#include "broker/net/clients/history.h"
 #include "broker/net/shard.h"
 #include "broker/diagnostics/topic_traffic.h"
 #include "broker/security/node_security.h"
@@ -17,18 +21,25 @@
 #include "storage/journal/journal.h"
 #include "storage/log_dir.h"
 
+enum { INSPECTION_MS = 5000 };
 enum { TRAFFIC_MARK_MS = 30000, TRAFFIC_MIN_WINDOW_MS = 1000 };
 
 /* Only its shard uses it. */
 struct shard_times {
     int64_t interval;     /* of its last part of a reading */
     uint64_t marks_ms[2]; /* of the last two calls of topic_traffic_mark, the older first */
+    uint64_t inspection;  /* the number of its last one */
+    struct slow_requests *slow_requests; /* null before the first */
 };
 
 struct diagnostics {
     struct shard_times shards[SHARDS_MAX];
     struct address_hints *address_hints;
-    pthread_mutex_t lock; /* for the rest */
+    struct finding_list *findings;
+    struct replica_checks *replica_checks;
+    struct change_log *changes;
+    struct node_checks node_checks; /* shard 0's */
+    pthread_mutex_t lock;           /* for the rest */
     struct open_listener *listeners;
     int32_t listener_count;
     struct load_reading pending;
@@ -42,6 +53,10 @@ struct diagnostics *diagnostics_new(void)
     uint64_t now_ms = clock_monotonic_ms();
     pthread_mutex_init(&diagnostics->lock, NULL);
     diagnostics->address_hints = address_hints_new();
+    diagnostics->findings = finding_list_new();
+    diagnostics->node_checks.source.list = diagnostics->findings;
+    diagnostics->replica_checks = replica_checks_new(diagnostics->findings);
+    diagnostics->changes = change_log_new();
     for (int i = 0; i < SHARDS_MAX; i++) {
         diagnostics->shards[i] = (struct shard_times){-1, {now_ms, now_ms}};
     }
@@ -53,6 +68,12 @@ void diagnostics_free(struct diagnostics *diagnostics)
     if (diagnostics != NULL) {
         pthread_mutex_destroy(&diagnostics->lock);
         address_hints_free(diagnostics->address_hints);
+        replica_checks_free(diagnostics->replica_checks);
+        finding_list_free(diagnostics->findings);
+        change_log_free(diagnostics->changes);
+        for (int i = 0; i < SHARDS_MAX; i++) {
+            free(diagnostics->shards[i].slow_requests);
+        }
         free(diagnostics->listeners);
         free(diagnostics);
     }
@@ -123,6 +144,41 @@ static void take_reading(struct diagnostics *diagnostics, const struct shard *sh
     }
 }
 
+static void inspect(struct shard *shard, uint64_t now_ms)
+{
+    struct diagnostics *diagnostics = shard->broker->diagnostics;
+    struct shard_times *times = &diagnostics->shards[shard->number];
+    if (times->inspection == now_ms / INSPECTION_MS) {
+        return;
+    }
+    times->inspection = now_ms / INSPECTION_MS;
+    client_history_count(shard);
+    replica_checks_add(diagnostics->replica_checks, shard);
+    diagnostics_check_node(shard);
+}
+
+void diagnostics_check_node(const struct shard *shard)
+{
+    if (shard->number == 0) {
+        node_checks_run(&shard->broker->diagnostics->node_checks, shard->broker);
+    }
+}
+
+struct finding_list *diagnostics_findings(const struct diagnostics *diagnostics)
+{
+    return diagnostics->findings;
+}
+
+struct change_log *diagnostics_changes(const struct diagnostics *diagnostics)
+{
+    return diagnostics->changes;
+}
+
+struct slow_requests **diagnostics_slow_requests(const struct shard *shard)
+{
+    return &shard->broker->diagnostics->shards[shard->number].slow_requests;
+}
+
 void diagnostics_tick(struct shard *shard, uint64_t now_ms)
 {
     struct broker *broker = shard->broker;
@@ -137,6 +193,7 @@ void diagnostics_tick(struct shard *shard, uint64_t now_ms)
         times->interval = time_ms / LOAD_INTERVAL_MS;
         take_reading(broker->diagnostics, shard, time_ms);
     }
+    inspect(shard, now_ms);
     if (shard->number == 0) {
         address_hints_tick(broker->diagnostics->address_hints, now_ms);
     }
@@ -213,4 +270,16 @@ struct load_reading *diagnostics_history(struct diagnostics *diagnostics, struct
     }
     pthread_mutex_unlock(&diagnostics->lock);
     return copies;
+}
+
+void diagnostics_history_ends(struct diagnostics *diagnostics, struct load_reading *first,
+                              struct load_reading *last)
+{
+    *first = *last = (struct load_reading){0};
+    pthread_mutex_lock(&diagnostics->lock);
+    if (diagnostics->ring.count > 0) {
+        *first = *load_ring_at(&diagnostics->ring, 0);
+        *last = *load_ring_at(&diagnostics->ring, diagnostics->ring.count - 1);
+    }
+    pthread_mutex_unlock(&diagnostics->lock);
 }

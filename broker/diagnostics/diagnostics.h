@@ -1,5 +1,6 @@
 /* The data that a node keeps for the console's charts and for `ottla doctor`: its load over the
- * last hour, and its open listeners. All functions are safe from every thread. */
+ * last hour, its open listeners, findings, slow requests and changes. Functions are safe from every
+ * thread, unless they take a shard. */
 #ifndef OTTLA_BROKER_DIAGNOSTICS_DIAGNOSTICS_H
 #define OTTLA_BROKER_DIAGNOSTICS_DIAGNOSTICS_H
 
@@ -9,9 +10,12 @@
 #include "broker/diagnostics/load_ring.h"
 
 struct broker;
+struct change_log;
 struct diagnostics;
+struct finding_list;
 struct listener;
 struct shard;
+struct slow_requests;
 
 /* A listening socket of any protocol. Its views and its context live as long as the node. */
 struct open_listener {
@@ -26,8 +30,18 @@ struct open_listener {
 struct diagnostics *diagnostics_new(void);
 void diagnostics_free(struct diagnostics *diagnostics);
 
-/* Takes the shard's part of a reading when one is due. On the shard's thread. */
+/* Takes the shard's part of a reading or an inspection when one is due. On the shard's thread. */
 void diagnostics_tick(struct shard *shard, uint64_t now_ms);
+
+/* On shard 0: brings the findings of node_checks.h up to date. On another: nothing. */
+void diagnostics_check_node(const struct shard *shard);
+
+/* The node's lists. */
+struct finding_list *diagnostics_findings(const struct diagnostics *diagnostics);
+struct change_log *diagnostics_changes(const struct diagnostics *diagnostics);
+
+/* The place of the shard's table, which starts null. */
+struct slow_requests **diagnostics_slow_requests(const struct shard *shard);
 
 /* The node's table of address_hints.h. */
 struct address_hints *diagnostics_address_hints(const struct diagnostics *diagnostics);
@@ -52,5 +66,9 @@ struct open_listener *diagnostics_listeners(struct diagnostics *diagnostics, str
                                             int32_t *count);
 struct load_reading *diagnostics_history(struct diagnostics *diagnostics, struct arena *arena,
                                          int32_t *count);
+
+/* The oldest and the newest reading; zeroed without any. */
+void diagnostics_history_ends(struct diagnostics *diagnostics, struct load_reading *first,
+                              struct load_reading *last);
 
 #endif

@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/clients/history.h"
 #include "broker/net/detail_counters.h"
@@ -144,6 +145,8 @@ void connection_mute(struct connection *connection, int32_t duration_ms)
     }
     uint64_t until_ms = clock_monotonic_ms() + (uint64_t)duration_ms;
     if (until_ms > connection->muted_until_ms) {
+        connection->activity.muted_ms +=
+            min_u64(until_ms - connection->muted_until_ms, (uint64_t)duration_ms);
         connection->muted_until_ms = until_ms;
         connection->mute.run = unmute;
         shard_timer_set(connection->shard, &connection->mute, (uint64_t)duration_ms);

@@ -165,6 +165,7 @@ struct connections {
     struct shard_timer forward_timer;
     struct block_pool *pool;     /* for frames of other nodes; null before the first */
     struct client_history *history; /* broker/net/clients/history.h; null before the first */
+    uint64_t counted_ms;         /* of the last client_history_count */
     struct buffer error_counts;  /* broker/net/clients/error_counts.h */
     atomic_uint count;           /* changed by the shard alone */
 };

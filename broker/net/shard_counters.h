@@ -11,6 +11,16 @@
 
 enum { COUNTED_API_KEYS = 128 }; /* Kafka's API keys are below this, and the peers' are above */
 
+/* Where a client's request spends its time. */
+enum time_phase {
+    TIME_QUEUE,       /* behind earlier requests and responses of its connection, or for its turn */
+    TIME_HANDLING,    /* all that no other phase has */
+    TIME_SYNC,        /* of Produce: until the leader has synced its slowest batch */
+    TIME_REPLICATION, /* and from then until that is committed */
+    TIME_THROTTLE,    /* for which a quota then holds the client */
+    TIME_PHASES
+};
+
 /* Of all topics, also the deleted ones. */
 struct client_traffic {
     uint64_t records_in;
@@ -21,10 +31,11 @@ struct client_traffic {
 /* Plain counters: a scrape copies them on the shard. */
 struct shard_counters {
     struct histogram requests[COUNTED_API_KEYS]; /* from the complete frame to the response */
-    uint64_t messages;                           /* taken from the mailbox */
-    uint64_t elections_won;                      /* by partition groups */
-    uint64_t unclean_elections;                  /* in partitions */
-    uint64_t isr_shrinks;                        /* in partitions */
+    uint64_t phase_us[COUNTED_API_KEYS][TIME_PHASES];
+    uint64_t messages;          /* taken from the mailbox */
+    uint64_t elections_won;     /* by partition groups */
+    uint64_t unclean_elections; /* in partitions */
+    uint64_t isr_shrinks;       /* in partitions */
     uint64_t isr_expands;
     uint64_t throttled[QUOTA_TYPES];
     uint64_t throttle_ms[QUOTA_TYPES];

@@ -1,5 +1,6 @@
 /* Threads for the steps of a login that may block: key derivation, Kerberos, and calls to an
- * identity provider. They start with the first job and run at a lower priority than the shards. */
+ * identity provider; and for the list of changes. They start with the first job and run at a lower
+ * priority than the shards. */
 #ifndef OTTLA_BROKER_NET_WORKERS_H
 #define OTTLA_BROKER_NET_WORKERS_H
 

@@ -59,6 +59,8 @@ struct proposal {
     struct list_link link;
     uint64_t index;
     uint64_t term;
+    uint64_t added_ns;    /* monotonic: when the wait began */
+    uint64_t synced_ns;   /* when the leader had synced the entry; 0: not yet */
     uint64_t deadline_ms; /* monotonic; 0: none. A sole voter ignores it */
     bool when_durable;    /* the leader's own sync is enough (acks=1) */
     int32_t copies;       /* synced copies that it needs beyond a majority; 0: none */

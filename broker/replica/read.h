@@ -189,6 +189,9 @@ MUST_USE enum read_outcome replica_find_time(struct replica_reader *reader,
 struct record_age {
     int64_t age_ms;      /* 0 if there is none or it is from the future; -1: unknown */
     int64_t producer_id; /* of the batch at exactly that offset, else ANY_PRODUCER_ID */
+    /* The producer of the open transaction that keeps that record from read_committed readers at
+     * this offset; else -1. */
+    int64_t holder_id;
 };
 
 /* On the leader: finds that record's age from batch headers, with bounded work. A record that is

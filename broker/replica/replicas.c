@@ -275,6 +275,7 @@ void replicas_close(struct replicas *replicas)
     cleaner_free(replicas->cleaner);
     free(replicas->dirs);
     free(replicas->leadership.guards);
+    buffer_free(&replicas->written);
     early_free(&replicas->early);
     elections_end(&replicas->elections);
     for (int i = 0; i < REPLICAS_STEP_DEPTH; i++) {
@@ -637,7 +638,7 @@ struct replicas_stats replicas_stats(const struct replicas *replicas)
     struct replicas_stats stats = {replicas->window_bytes, repair_count(replicas),
                                    cleaner_read_stats(replicas)};
     replicas_read_log_stats(replicas, &stats.logs);
-    stats.waiting_catch_ups = catch_up_slots_count_waiting(replicas);
+    stats.waiting_catch_ups = replicas_waiting_catch_ups(replicas).count;
     for (int i = 0; i < replicas->dir_count; i++) {
         const struct producer_pool *pool = log_shard_producers(replicas->dirs[i].logs);
         stats.producers.entries += pool->count;

@@ -133,6 +133,31 @@ void replicas_remote_bytes(const struct replicas *replicas, struct buffer *figur
 /* The same with the number of waiting delayed records. False if some are still being loaded. */
 bool replicas_delayed_records(const struct replicas *replicas, struct buffer *figures);
 
+/* The same for each replica, also a follower, with the bytes that were appended since the last
+ * call. One with only a few is left for a later call. */
+void replicas_take_written(struct replicas *replicas, struct buffer *figures);
+
+/* Of a journal's writes, over the last seconds that had any. */
+struct sync_latency {
+    int32_t sustained_us; /* that each of them has reached; 0: there were too few */
+    int32_t median_us;
+    int32_t window_ms;
+};
+
+/* Of the data directory with that index. */
+struct sync_latency replicas_sync_latency(const struct replicas *replicas, int dir);
+
+/* A number of partition groups, and the first of them. */
+struct group_count {
+    uint64_t count;
+    const struct group *first;
+};
+
+/* The shard's replicas that are not online, and the groups in which a replica waits for a
+ * catch-up. */
+struct group_count replicas_offline(const struct replicas *replicas);
+struct group_count replicas_waiting_catch_ups(const struct replicas *replicas);
+
 /* Appends a struct sample_replicas_response_group for each replica of a topic, for the balancer. */
 void replicas_sample_loads(const struct replicas *replicas, struct buffer *samples);
 

@@ -5,6 +5,7 @@
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/net/clients/error_counts.h"
 #include "broker/diagnostics/topic_traffic.h"
+#include "broker/request/request_phases.h"
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "protocol/api_table.h"
@@ -64,8 +65,10 @@ void accounting_end_request(const struct request *request)
         return;
     }
     if (!connection->closed && request->api_key < COUNTED_API_KEYS) {
+        uint64_t end_ns = clock_monotonic_ns();
         histogram_add(&request->home->counters.requests[request->api_key],
-                      (clock_monotonic_ns() - request->started_ns) / 1000);
+                      (end_ns - request->started_ns) / 1000);
+        request_trace_end(request, end_ns);
     }
     if (connection->peer != NULL) {
         return;
@@ -94,7 +97,7 @@ void accounting_find_errors(struct request *request, struct view body)
 }
 
 /* A look at a topic in the console must not make it seem in use. */
-void accounting_read(const struct request *request, struct uuid topic_id, uint64_t *counters,
+void accounting_read(struct request *request, struct uuid topic_id, uint64_t *counters,
                      uint64_t bytes)
 {
     counters[TRAFFIC_BYTES_OUT] += bytes;
@@ -105,6 +108,8 @@ void accounting_read(const struct request *request, struct uuid topic_id, uint64
     int64_t now_ms = -1;
     if (bytes > 0) {
         now_ms = clock_wall_ms();
+        request->trace.topic_id = topic_id;
+        request->trace.partition = -1;
         counters[TRAFFIC_READ_MS] = (uint64_t)now_ms;
     }
     client_activity_read(&request->connection->activity, topic_id, now_ms);

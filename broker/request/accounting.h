@@ -11,7 +11,7 @@ void accounting_end_request(const struct request *request);
 void accounting_find_errors(struct request *request, struct view body);
 
 /* A Fetch or ShareFetch returns so many bytes of a topic, whose traffic counters these are. */
-void accounting_read(const struct request *request, struct uuid topic_id, uint64_t *counters,
+void accounting_read(struct request *request, struct uuid topic_id, uint64_t *counters,
                      uint64_t bytes);
 
 /* The request goes to this group's coordinator. */

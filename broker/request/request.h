@@ -17,6 +17,7 @@
 #include "base/block.h"
 #include "base/buffer.h"
 #include "base/list.h"
+#include "base/uuid.h"
 #include "broker/authorizer/acl_rules.h"
 #include "broker/net/connection.h"
 #include "broker/net/mailbox.h"
@@ -30,6 +31,16 @@ struct shared_body;
 struct request_sender {
     struct principal principal;
     enum acl_policy policy;
+};
+
+/* The facts that handlers add for the list of slow requests. */
+struct request_trace {
+    struct uuid topic_id; /* of the slowest partition; zero: none */
+    int32_t partition;
+    int32_t allowed_ms;   /* the wait that the client has asked for */
+    int32_t throttle_ms;
+    uint64_t sync_ns;
+    uint64_t replication_ns;
 };
 
 struct request {
@@ -70,6 +81,7 @@ struct request {
     void *asker;                  /* came_home's */
     uint64_t started_ns;
     uint64_t phase_ends_ns[3];    /* broker/request/request_phases.h; written only at home */
+    struct request_trace trace;
     struct buffer answer;         /* size, header and body */
     size_t answer_body;           /* where the body begins in it */
     struct shared_body *shared;   /* a reference; if set, the rest of the body is there */

@@ -9,6 +9,7 @@
 #include "broker/net/connection.h"
 #include "broker/request/request_phases.h"
 #include "broker/request/waiting.h"
+#include "io/clock.h"
 #include "messages/api_keys.h"
 
 /* Whether `request` must wait for the response to `before`. */
@@ -56,6 +57,7 @@ void requests_begin(struct connection *connection)
         }
         connection->waiting_count--;
         request->begun = true;
+        request->phase_ends_ns[REQUEST_QUEUED] = clock_monotonic_ns();
         (detail_counters_of(request->home) != NULL ? request_start_timed : request_start)(request);
     }
 }

@@ -216,6 +216,7 @@ void request_quota_settle(struct request *request)
     }
     int32_t controller_ms = controller_throttle_ms(request);
     int32_t throttle_ms = controller_ms > quota->throttle_ms ? controller_ms : quota->throttle_ms;
+    request->trace.throttle_ms = throttle_ms;
     if (request->api_key != API_PRODUCE || throttle_ms > before_ms) {
         connection_mute(request->connection, throttle_ms);
     }

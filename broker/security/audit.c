@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/min_max.h"
 #include "base/utf8.h"
 #include "broker/security/audit_output.h"
 
@@ -125,17 +126,26 @@ void audit_denial(const struct principal *principal, const char *api, enum acl_o
     submit(AUDIT_DENIED, &fields);
 }
 
-void audit_change(const struct principal *principal, const char *api, struct view details,
-                  const char *result)
+void audit_change_fields(const struct audit_change *change, struct buffer *fields)
 {
-    assert(details.length > 0 && details.length <= AUDIT_DETAILS_BYTES);
-    if (!audit_output_admit(AUDIT_CHANGE)) {
-        return;
+    enum { CLIENT_ID_BYTES = 100 };
+    struct view client_id = change->client_id;
+    assert(change->details.length > 0 && change->details.length <= AUDIT_DETAILS_BYTES);
+    add_request(fields, change->principal, change->api);
+    add_field(fields, "result", view_text(change->result));
+    append_text(fields, ",\"request\":");
+    buffer_append(fields, change->details.data, change->details.length);
+    if (client_id.data != NULL) {
+        client_id.length = min_u64(client_id.length, CLIENT_ID_BYTES);
+        add_field(fields, "client_id", client_id);
     }
-    struct buffer fields = {0};
-    add_request(&fields, principal, api);
-    add_field(&fields, "result", view_text(result));
-    append_text(&fields, ",\"request\":");
-    buffer_append(&fields, details.data, details.length);
-    submit(AUDIT_CHANGE, &fields);
+}
+
+void audit_change(const struct audit_change *change)
+{
+    if (audit_output_admit(AUDIT_CHANGE)) {
+        struct buffer fields = {0};
+        audit_change_fields(change, &fields);
+        submit(AUDIT_CHANGE, &fields);
+    }
 }

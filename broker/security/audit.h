@@ -27,11 +27,20 @@ void audit_login(const struct audit_login *login);
 void audit_denial(const struct principal *principal, const char *api, enum acl_operation operation,
                   enum acl_resource resource, struct view name);
 
-/* An admin request has ended with the error name `result`. `details` is a JSON value of at most
- * AUDIT_DETAILS_BYTES, whose strings come from audit_quote. The API table makes this call for every
- * API that changes state, so a handler need not. */
-void audit_change(const struct principal *principal, const char *api, struct view details,
-                  const char *result);
+struct audit_change {
+    const struct principal *principal;
+    const char *api;
+    struct view details;   /* JSON of at most AUDIT_DETAILS_BYTES, with strings from audit_quote */
+    const char *result;    /* the name of an error code */
+    struct view client_id; /* null: none */
+};
+
+/* An admin request has ended. The API table makes this call for every API that changes state, so a
+ * handler need not. */
+void audit_change(const struct audit_change *change);
+
+/* Appends the JSON members of that line, each after a comma. It works while the log is off. */
+void audit_change_fields(const struct audit_change *change, struct buffer *fields);
 
 /* Appends the text as a JSON string, or null. A long text is cut and ends in "...". */
 void audit_quote(struct buffer *line, struct view text);

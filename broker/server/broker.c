@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/memory_cache.h"
+#include "broker/api/groups/group_watch.h"
 #include "broker/features/backup/backups.h"
 #include "broker/features/balance/balancer.h"
 #include "broker/diagnostics/diagnostics.h"
@@ -24,12 +25,14 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/features/mirror/mirrors.h"
 #include "broker/mqtt_listener/service.h"
+#include "broker/net/clients/rates.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
 #include "broker/api/grants/handlers.h"
 #include "broker/replica/admin.h"
 #include "broker/replica/startup.h"
 #include "broker/replica/status.h"
+#include "broker/server/quotas.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/parking.h"
 #include "broker/api/legacy/fetch_conversion.h"
@@ -189,33 +192,6 @@ static void stop_tick(struct shard *shard, uint64_t now_ms)
     }
 }
 
-/* The dynamic value for this broker, else the one for all brokers; the null view without either. */
-static struct view dynamic_setting(const struct broker *broker, enum config_key key)
-{
-    const struct cluster_image *cluster = broker->shards[0].metadata->cluster;
-    char id[sizeof "-2147483648"];
-    assert(cluster != NULL);
-    snprintf(id, sizeof id, "%d", broker->node_id);
-    struct view own = cluster_image_setting(cluster, view_text(id), key);
-    return own.data != NULL ? own : cluster_image_setting(cluster, VIEW_EMPTY, key);
-}
-
-/* On shard 0, or before it runs. */
-static void update_connection_quota(struct broker *broker)
-{
-    int64_t rate = -1;
-    if (!config_number_parse(dynamic_setting(broker, CONFIG_MAX_CONNECTION_CREATION_RATE), &rate) ||
-        rate < 0 || rate > INT32_MAX) {
-        rate = config_int(broker->config, CONFIG_MAX_CONNECTION_CREATION_RATE);
-    }
-    pthread_mutex_lock(&broker->connection_register->lock);
-    connection_quota_update(broker->connection_quota, (uint32_t)rate,
-                            dynamic_setting(broker, CONFIG_MAX_CONNECTIONS_PER_IP_OVERRIDES));
-    pthread_mutex_unlock(&broker->connection_register->lock);
-    connection_quota_set_address_rates(broker->connection_quota,
-                                       broker->shards[0].metadata->cluster->security.quotas);
-}
-
 static void shard_tick(struct shard *shard)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -238,12 +214,13 @@ static void shard_tick(struct shard *shard)
     peers_tick(shard, now_ms);
     grant_requests_tick(shard);
     diagnostics_tick(shard, now_ms);
+    group_watch_tick(shard, now_ms);
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
         remote_node_update_memory(shard->broker->remote);
         backups_tick(shard->broker, now_ms);
         balancer_tick(shard->broker, now_ms);
-        update_connection_quota(shard->broker);
+        quotas_update_connections(shard->broker);
         mirrors_tick(shard->broker->mirrors, &shard->metadata->cluster->mirrors);
         node_security_tick(shard->broker->security, now_ms);
     }
@@ -473,7 +450,7 @@ static enum status start_shards(struct broker *broker)
 
 void broker_start_accepting(struct broker *broker)
 {
-    update_connection_quota(broker);
+    quotas_update_connections(broker);
     for (int i = 0; i < server_of(broker)->acceptor_count && !server_of(broker)->accepting; i++) {
         acceptor_start(server_of(broker)->acceptors[i]);
     }
@@ -578,6 +555,7 @@ static void close_shards(struct broker *broker)
     }
     cluster_close_links(broker); /* groups that still live would send */
     thread_pool_free(broker->workers);
+    broker->workers = NULL;
     drain_shards(broker);
     for (int i = 0; i < broker->shard_count && broker->shards[i].base != NULL; i++) {
         fetch_sessions_free(broker->shards[i].sessions);
@@ -602,6 +580,7 @@ static void close_shards(struct broker *broker)
         consumption_close(shard);
         retention_poll_close(shard);
         rewinds_close(shard);
+        group_watch_close(shard);
         topic_traffic_free(shard);
         free(shard->sessions);
         free(shard->producer_ids);
@@ -632,6 +611,7 @@ void broker_free(struct broker *broker)
     connection_quota_free(broker->connection_quota);
     quota_ledger_free(broker->quotas);
     diagnostics_free(broker->diagnostics);
+    client_rates_free(broker->client_rates);
     node_security_free(broker->security);
     audit_output_close();
     directory_free(broker->directory);
@@ -641,17 +621,6 @@ void broker_free(struct broker *broker)
     free(broker->data_path);
     arena_free(&broker->arena);
     free(server_of(broker));
-}
-
-static struct quota_ledger *new_quota_ledger(const struct config *config)
-{
-    const struct quota_window window = {
-        (uint32_t)config_int(config, CONFIG_QUOTA_WINDOW_NUM),
-        (uint64_t)config_int(config, CONFIG_QUOTA_WINDOW_SIZE_SECONDS) * 1000};
-    const struct quota_window mutation_window = {
-        (uint32_t)config_int(config, CONFIG_CONTROLLER_QUOTA_WINDOW_NUM),
-        (uint64_t)config_int(config, CONFIG_CONTROLLER_QUOTA_WINDOW_SIZE_SECONDS) * 1000};
-    return quota_ledger_new(window, mutation_window, random_below(UINT64_MAX));
 }
 
 struct broker *broker_new(const struct config *config, bool threaded)
@@ -666,12 +635,13 @@ struct broker *broker_new(const struct config *config, bool threaded)
     broker->threaded = threaded;
     broker->workers = workers_new();
     broker->diagnostics = threaded ? diagnostics_new() : NULL;
+    broker->client_rates = threaded ? client_rates_new() : NULL;
     broker->node_id = config_int(config, CONFIG_NODE_ID);
     broker->rack = config_string(config, CONFIG_BROKER_RACK);
     arena_init(&broker->arena, ARENA_BYTES);
     liveness_init(broker->liveness,
                   (uint32_t)config_int(config, CONFIG_OTTLA_NODE_SILENT_MS));
-    broker->quotas = new_quota_ledger(config);
+    broker->quotas = quotas_new_ledger(config);
     broker->shard_count = count_shards(config);
     broker->shards = memory_new_zero((size_t)broker->shard_count, sizeof *broker->shards);
     assert(broker->shard_count >= 1 && broker->shard_count <= SHARDS_MAX);

@@ -45,7 +45,8 @@ static void audit(const struct http_api_call *call, const char *route, const cha
     buffer_append(&details, "{\"path\":", strlen("{\"path\":"));
     audit_quote(&details, view_text(call->path));
     buffer_append(&details, "}", 1);
-    audit_change(&call->principal, route, buffer_view(&details), kafka_error_name(kafka_error));
+    audit_change(&(struct audit_change){&call->principal, route, buffer_view(&details),
+                                        kafka_error_name(kafka_error)});
     buffer_free(&details);
 }
 

@@ -45,6 +45,8 @@ static void search(struct shard *shard, struct part *base)
     if (outcome == READ_OK) {
         part->out->age_ms = age.age_ms;
         part->out->producer_id = part->may_read ? age.producer_id : ANY_PRODUCER_ID;
+        part->out->is_held = age.holder_id >= 0;
+        part->out->holder_id = age.holder_id >= 0 ? age.holder_id : 0;
     }
     if (outcome != READ_PENDING) {
         finish(part);

@@ -8,6 +8,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/clients/error_counts.h"
 #include "broker/net/clients/history.h"
+#include "broker/net/clients/rates.h"
 #include "broker/request/authorize.h"
 #include "broker/request/fan_out.h"
 #include "io/clock.h"
@@ -98,7 +99,8 @@ static void copy_topics(struct clients_part *part, const struct client_activity 
                 .is_consumer = used->is_consumer,
                 .records = used->records,
                 .written_ms = used->written_ms,
-                .read_ms = used->read_ms};
+                .read_ms = used->read_ms,
+                .producer_id = used->records > 0 ? used->producer_id : -1};
         }
     }
 }
@@ -149,6 +151,9 @@ static void sample(struct shard *shard, struct part *base)
     part->shard = shard;
     part->now_ms = clock_monotonic_ms();
     arena_init(&part->arena, SIZE_MAX / 2);
+    if (part->filter->include_applications) {
+        client_history_count(shard);
+    }
     if (part->filter->states & CLIENTS_CLOSED) {
         client_history_each(shard->connections, true, copy_client, part);
     }
@@ -176,6 +181,33 @@ static void add_errors(struct request *request, struct describe_clients_response
     buffer_free(&merged);
 }
 
+static void add_applications(struct request *request, struct arena *arena,
+                             struct describe_clients_response *response)
+{
+    const struct describe_clients_request *filter = request->message;
+    int32_t count;
+    struct application *all = client_rates_copy(request->home->broker->client_rates, arena, &count);
+    response->applications = arena_take(arena, (size_t)count + 1, sizeof *response->applications);
+    for (struct application *at = all; at < all + count; at++) {
+        if (contains(at->name, filter->search) || contains(at->user, filter->search) ||
+            contains(at->host, filter->search) || contains(at->software_name, filter->search)) {
+            response->applications[response->applications_count++] =
+                (struct describe_clients_response_application){
+                    .name = at->name,
+                    .user = at->user,
+                    .software_name = at->software_name,
+                    .software_version = at->software_version,
+                    .host = at->host,
+                    .closed = (int64_t *)at->closed,
+                    .closed_count = CLIENT_COUNTERS,
+                    .last_minute = at->per_second[RATE_1_MIN],
+                    .last_minute_count = CLIENT_COUNTERS,
+                    .last_five_minutes = at->per_second[RATE_5_MIN],
+                    .last_five_minutes_count = CLIENT_COUNTERS};
+        }
+    }
+}
+
 static void respond(struct request *request)
 {
     struct broker *broker = request->home->broker;
@@ -194,6 +226,9 @@ static void respond(struct request *request)
     response.clients = (void *)all.data;
     response.clients_count = (int32_t)(all.length / sizeof *response.clients);
     add_errors(request, &response);
+    if (parts->filter->include_applications && broker->client_rates != NULL) {
+        add_applications(request, &parts->arena, &response);
+    }
     request_encode(request, &response);
     buffer_free(&all);
     for (int i = 0; i < broker->shard_count; i++) {

@@ -6,6 +6,7 @@
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/endpoint.h"
 #include "broker/diagnostics/diagnostics.h"
+#include "broker/diagnostics/findings.h"
 #include "broker/diagnostics/health.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
@@ -41,6 +42,9 @@ static void sample(struct shard *shard, struct part *base)
     if (wanted->include_topics && shard->broker->diagnostics != NULL) {
         topic_traffic_recent(shard, &part->topics);
         part->window_ms = diagnostics_traffic_window_ms(shard, clock_monotonic_ms());
+    }
+    if (wanted->include_findings && shard->broker->diagnostics != NULL) {
+        diagnostics_check_node(shard);
     }
     part_done(shard, base);
 }
@@ -164,6 +168,43 @@ static void add_setup(struct request *request, struct arena *arena,
     }
 }
 
+static bool may_see(const struct request *request, const struct node_finding *finding)
+{
+    struct shard *home = request->home;
+    if (finding->check == CHECK_CERTIFICATE) {
+        return request_may_quietly(request, home, ACL_DESCRIBE_CONFIGS, ACL_CLUSTER,
+                                   ACL_CLUSTER_NAME);
+    }
+    return (finding->group.data == NULL ||
+            request_may_quietly(request, home, ACL_DESCRIBE, ACL_GROUP, finding->group)) &&
+           (finding->topic.data == NULL ||
+            request_may_quietly(request, home, ACL_DESCRIBE, ACL_TOPIC, finding->topic));
+}
+
+static void add_findings(const struct request *request, struct arena *arena,
+                         struct describe_load_response *response)
+{
+    int32_t count;
+    const struct node_finding *all =
+        finding_list_copy(diagnostics_findings(request->home->broker->diagnostics), arena, &count);
+    response->has_findings = true;
+    response->findings = arena_take(arena, (size_t)count + 1, sizeof *response->findings);
+    for (const struct node_finding *at = all; at < all + count; at++) {
+        if (may_see(request, at)) {
+            response->findings[response->findings_count++] =
+                (struct describe_load_response_finding){
+                    .check = view_text(finding_check_name(at->check)),
+                    .is_error = at->is_error,
+                    .subject = at->subject,
+                    .cause = at->cause,
+                    .remedy = view_text(at->remedy),
+                    .since_ms = at->since_ms,
+                    .topic = at->topic,
+                    .producer_id = at->check == CHECK_TRANSACTION ? at->producer_id : -1};
+        }
+    }
+}
+
 static void respond(struct request *request)
 {
     const struct broker *broker = request->home->broker;
@@ -205,6 +246,9 @@ static void respond(struct request *request)
     }
     if (response.has_sections && wanted->include_setup) {
         add_setup(request, &arena, &response);
+    }
+    if (response.has_sections && wanted->include_findings) {
+        add_findings(request, &arena, &response);
     }
     request_answer(request, request->home, &response);
     arena_free(&arena);

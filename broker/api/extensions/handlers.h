@@ -13,6 +13,8 @@ void read_delayed_handle(struct request *request);
 void describe_rebalance_handle(struct request *request);
 void describe_placement_handle(struct request *request);
 void describe_clients_handle(struct request *request);
+void list_slow_requests_handle(struct request *request);
+void list_changes_handle(struct request *request);
 void describe_ages_handle(struct request *request);
 void seek_group_handle(struct request *request);
 void describe_topic_use_handle(struct request *request);

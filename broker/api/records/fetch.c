@@ -670,6 +670,7 @@ void fetch_handle(struct request *request)
     fetch->wake.run = wake_deferred;
     fetch->early.read = request_take(request, 1, sizeof *fetch->early.read);
     request->state = fetch;
+    request->trace.allowed_ms = message->max_wait_ms;
     request->release = fetch_release;
     request->cancel = cancelled;
     fetch_replica_begin(fetch);

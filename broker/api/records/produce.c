@@ -44,6 +44,7 @@ struct produce_part {
     struct produce_forward *forward; /* to who leads now; null: no need */
     struct produce_verification *verification; /* of a transactional batch; else null */
     int64_t log_start_offset;
+    uint64_t ended_ns; /* of its append */
     bool is_empty; /* a message set without messages, which Kafka acknowledges */
 };
 
@@ -172,6 +173,7 @@ static void append_done(struct append *append)
     struct produce_part *part = container_of(append, struct produce_part, append);
     struct shard *shard = partition_place(append->partition).shard;
     part->part.error = produce_error(append->outcome);
+    part->ended_ns = clock_monotonic_ns();
     if (append->is_over_memory) {
         part->check->refusal.why = "Too many new producers; reuse one, or raise ottla.memory.bytes";
     }
@@ -301,6 +303,30 @@ static void note_writer(const struct request *request, const struct produce_part
                                        header->producer_id};
     if (request->connection != NULL) {
         client_activity_write(&request->connection->activity, part->topic->id, write, now_ms);
+    }
+}
+
+/* A batch that is committed before the leader's own sync has waited only for the followers. */
+static void trace_slowest(struct request *request)
+{
+    const struct produce_state *state = request->state;
+    const struct produce_part *last = NULL;
+    for (int32_t i = 0; i < state->part_count; i++) {
+        const struct produce_part *part = &state->parts[i];
+        if (part->topic != NULL && (last == NULL || part->ended_ns > last->ended_ns)) {
+            last = part;
+        }
+    }
+    if (last == NULL) {
+        return;
+    }
+    const struct proposal *proposal = &last->append.proposal;
+    request->trace.topic_id = last->topic->id;
+    request->trace.partition = last->part.partition;
+    if (proposal->added_ns != 0) {
+        uint64_t synced_ns = proposal->synced_ns != 0 ? proposal->synced_ns : proposal->added_ns;
+        request->trace.sync_ns = synced_ns - proposal->added_ns;
+        request->trace.replication_ns = last->ended_ns - synced_ns;
     }
 }
 
@@ -444,6 +470,7 @@ static void produce_done(struct request *request)
         return;
     }
     count_traffic(request);
+    trace_slowest(request);
     for (int32_t i = 0; request->injection != NULL && i < state->part_count; i++) {
         struct produce_part *part = &state->parts[i];
         if (part->part.error == KAFKA_NONE) {

@@ -3,15 +3,26 @@
 #include "broker/api/security/change_audit.h"
 
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/log.h"
+#include "base/min_max.h"
 #include "broker/api/security/message_walk.h"
+#include "broker/diagnostics/change_log.h"
+#include "broker/diagnostics/diagnostics.h"
 #include "broker/request/authorize.h"
 #include "broker/security/audit.h"
+#include "broker/security/audit_output.h"
+#include "io/clock.h"
+#include "messages/api_keys.h"
 #include "messages/errors.h"
+#include "messages/offset_commit.h"
 #include "protocol/api_table.h"
 
+enum { REPEAT_MS = 15 * 60000 };
 enum { OUTCOME_PARTIAL = INT16_MAX }; /* besides Kafka's error codes */
 
 struct item {
@@ -115,6 +126,71 @@ static const struct item *find_asked(const struct items *asked, const struct ite
     return found != NULL && result->name.data != NULL ? found : result;
 }
 
+static void record(const struct request *request, struct view details, const char *result)
+{
+    const struct audit_change change = {request_principal(request), request->api->name, details,
+                                        result, request->client_id};
+    const struct diagnostics *diagnostics = request->home->broker->diagnostics;
+    int16_t key = request->api_key;
+    /* Kafka Streams deletes the records of its repartition topics twice a minute. */
+    bool is_purge = key == API_DELETE_RECORDS &&
+                    memmem(details.data, details.length, "-repartition\"", 13) != NULL;
+    audit_change(&change);
+    if (diagnostics == NULL || key == API_PEER_ACT_AS || is_purge) {
+        return;
+    }
+    bool is_of_client =
+        key == API_OFFSET_COMMIT || key == API_INIT_PRODUCER_ID || key == API_DELETE_RECORDS;
+    char time[48];
+    struct buffer line = {0};
+    int length = snprintf(time, sizeof time, "{\"time_ms\":%" PRId64, clock_wall_ms());
+    buffer_append(&line, time, (size_t)length);
+    audit_change_fields(&change, &line);
+    buffer_append(&line, "}", 1);
+    change_log_add(diagnostics_changes(diagnostics), request->home,
+                   is_of_client ? CHANGE_OF_CLIENT : CHANGE_OF_ADMIN, buffer_view(&line));
+    buffer_free(&line);
+    if (!audit_output_is_on()) {
+        struct view client_id = request->client_id.data != NULL ? request->client_id : VIEW_EMPTY;
+        client_id.length = min_u64(client_id.length, CLIENT_MAX_NAME_BYTES);
+        log_event(is_of_client ? LOG_EVENT_CLIENT_CHANGE : LOG_EVENT_CHANGE, "audit",
+                  "%s from %.*s, user %.*s, client \"%.*s\": %.*s", change.api,
+                  VIEW_PRINT(change.principal->address), VIEW_PRINT(change.principal->user),
+                  VIEW_PRINT(client_id), VIEW_PRINT(details));
+    }
+}
+
+void change_audit_named(const struct request *request, const char *field, struct view name)
+{
+    struct buffer json = {0};
+    buffer_append(&json, "{", 1);
+    audit_quote(&json, view_text(field));
+    buffer_append(&json, ":", 1);
+    audit_quote(&json, name);
+    buffer_append(&json, "}", 1);
+    record(request, buffer_view(&json), "NONE");
+    buffer_free(&json);
+}
+
+/* A reset has no generation, but neither has the commit of a consumer that assigns its partitions
+ * itself. That one repeats its commits on one connection, and only its first counts. */
+bool change_is_reset(const struct request *request)
+{
+    const struct offset_commit_request *commit = request->message;
+    struct client_activity *activity = &request->connection->activity;
+    if (commit->generation_id_or_member_epoch >= 0 || request->connection->is_service) {
+        return false;
+    }
+    uint64_t group = view_hash(0, commit->group_id);
+    uint64_t now_ms = clock_monotonic_ms();
+    bool repeats = activity->reset_group == group && now_ms < activity->reset_ms + REPEAT_MS;
+    activity->reset_group = group;
+    activity->reset_ms = now_ms;
+    const struct view id = request->client_id;
+    return !repeats || view_is(id, "ottla-http") ||
+           (id.length > 0 && memmem(id.data, id.length, "admin", 5) != NULL);
+}
+
 /* Without an item the line has the whole request. */
 static void write_line(const struct request *request, struct walked message,
                        const struct item *item, int16_t outcome)
@@ -127,8 +203,8 @@ static void write_line(const struct request *request, struct walked message,
         walk_print_element(item->element, item->field, &json);
     }
     buffer_append(&json, "}", 1);
-    audit_change(request_principal(request), request->api->name, buffer_view(&json),
-                 outcome == OUTCOME_PARTIAL ? "PARTIAL" : kafka_error_name(outcome));
+    record(request, buffer_view(&json),
+           outcome == OUTCOME_PARTIAL ? "PARTIAL" : kafka_error_name(outcome));
     buffer_free(&json);
 }
 

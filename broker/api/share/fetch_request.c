@@ -286,6 +286,7 @@ void share_fetch_handle(struct request *request)
     }
     fetch->request = request;
     fetch->max_wait_ms = message->max_wait_ms;
+    request->trace.allowed_ms = message->max_wait_ms;
     fetch->max_records = message->max_records;
     fetch->batch_size = message->batch_size;
     fetch->max_bytes = bytes_of(message->max_bytes, max_bytes);

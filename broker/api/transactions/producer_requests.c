@@ -4,6 +4,7 @@
 
 #include "broker/api/groups/group_call.h"
 #include "broker/api/handlers.h"
+#include "broker/api/security/change_audit.h"
 #include "broker/api/transactions/calls.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -40,6 +41,9 @@ static void respond_to_init(struct request *request)
     response.error_code = transaction_error(request, result->error, INIT_FENCED_VERSION);
     response.producer_id = is_good ? result->next_producer_id : -1;
     response.producer_epoch = (int16_t)(is_good ? result->next_epoch : -1);
+    if (result->has_aborted) {
+        change_audit_named(request, "abortedTransactionalId", result->id);
+    }
     request_answer(request, request->home, &response);
 }
 

@@ -1,13 +1,15 @@
-/* Counts and lists groups for metrics, at a cost that follows the running groups alone.
+/* Counts and lists groups for metrics and findings, at a cost that follows the running groups
+ * alone.
  *
  * A group enters the list of running ones with each sign of life, and leaves it when a scrape finds
  * it idle. A consumer or streams group is listed as the classic group that has its offsets. */
 #include <assert.h>
 
 #include "broker/coordinator/group/machine.h"
+#include "broker/coordinator/group/modern/group.h"
 #include "broker/coordinator/group/modern/modern.h"
 
-enum { COMMITTING_MS = 5 * 60 * 1000 };
+enum { COMMITTING_MS = 5 * 60 * 1000, RESTARTING_MS = 10 * 60 * 1000 };
 
 static struct consumer_group *group_at(struct list_link *link)
 {
@@ -32,6 +34,41 @@ static size_t member_count(const struct coordinator *coordinator, struct view id
     return classic != NULL ? classic->member_count : 0;
 }
 
+static const struct last_rebalance *last_rebalance_of(const struct coordinator *coordinator,
+                                                      const struct consumer_group *group)
+{
+    const struct modern_group *modern = modern_find(coordinator->modern, group->id);
+    return modern != NULL ? &modern->last_rebalance : &group->last_rebalance;
+}
+
+static bool restarts(const struct last_rebalance *last, int64_t now_ms)
+{
+    return last->count >= GROUP_RESTART_REBALANCES && now_ms - last->time_ms < RESTARTING_MS;
+}
+
+struct group_activity coordinator_group_activity(const struct coordinator *coordinator,
+                                                 struct view id, int64_t now_ms)
+{
+    const struct consumer_group *group = coordinator_group(coordinator, id);
+    if (group == NULL) {
+        return (struct group_activity){0};
+    }
+    const struct last_rebalance *last = last_rebalance_of(coordinator, group);
+    return (struct group_activity){member_count(coordinator, id), last->count, last->reason,
+                                   restarts(last, now_ms)};
+}
+
+bool coordinator_is_subscribed(const struct coordinator *coordinator, struct view id,
+                               struct view topic)
+{
+    const struct modern_group *modern = modern_find(coordinator->modern, id);
+    if (modern != NULL) {
+        return modern_is_subscribed(modern, topic);
+    }
+    const struct consumer_group *classic = coordinator_group(coordinator, id);
+    return classic != NULL && consumer_group_is_subscribed(classic, topic);
+}
+
 size_t coordinator_stored_count(const struct coordinator *coordinator)
 {
     return HASH_COUNT(coordinator->store.groups);
@@ -48,7 +85,8 @@ size_t coordinator_pick_groups(struct coordinator *coordinator, size_t max_idle,
         const struct consumer_group *group = group_at(at);
         next = list_next(&coordinator->running, at);
         if (group->state != GROUP_EMPTY || now_ms - group->recommitted_ms < COMMITTING_MS ||
-            member_count(coordinator, group->id) > 0) {
+            member_count(coordinator, group->id) > 0 ||
+            restarts(last_rebalance_of(coordinator, group), now_ms)) {
             visit(context, group->id, true);
             left--;
         } else {

@@ -226,11 +226,29 @@ struct stored_group;
 size_t coordinator_stored_count(const struct coordinator *coordinator);
 
 /* Visits the groups for a scrape: all running ones, and the `max_idle` latest of the others. A
- * group runs while it has members, or for 5 minutes after a commit that was not its first. The ids
- * are valid during the call. Returns the number of groups that it has left out. */
+ * group runs while it has members or restarts, or for 5 minutes after a commit that was not its
+ * first. The ids are valid during the call. Returns the number of groups that it has left out. */
 size_t coordinator_pick_groups(struct coordinator *coordinator, size_t max_idle, int64_t now_ms,
                                void (*visit)(void *context, struct view id, bool is_running),
                                void *context);
+
+/* A consumer that has come and gone twice. */
+enum { GROUP_RESTART_REBALANCES = 4 };
+
+struct group_activity {
+    size_t members;
+    uint32_t rebalances; /* since the load */
+    struct view reason;  /* of the last one, or null; valid until the next event */
+    bool restarts;       /* it has had GROUP_RESTART_REBALANCES, the last within 10 minutes */
+};
+
+/* Of a group that coordinator_pick_groups has visited. */
+struct group_activity coordinator_group_activity(const struct coordinator *coordinator,
+                                                 struct view id, int64_t now_ms);
+
+/* Whether a member of the group may read the topic by its subscription. */
+bool coordinator_is_subscribed(const struct coordinator *coordinator, struct view id,
+                               struct view topic);
 
 /* The stored group, valid until the next event, and its member count; or null. */
 const struct stored_group *coordinator_stored_group(const struct coordinator *coordinator,

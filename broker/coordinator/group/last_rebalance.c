@@ -20,7 +20,8 @@ void last_rebalance_set(struct last_rebalance *last, int64_t now_ms, struct view
         snprintf(text, sizeof text, "%s", reason);
     }
     coordinator_text_free(&last->reason);
-    *last = (struct last_rebalance){now_ms, coordinator_text_copy(view_text(text))};
+    *last =
+        (struct last_rebalance){now_ms, coordinator_text_copy(view_text(text)), last->count + 1};
 }
 
 void coordinator_handle_describe_rebalance(const struct request_context *request,

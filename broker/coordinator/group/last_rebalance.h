@@ -11,6 +11,7 @@ enum { REBALANCE_REASON_BYTES = 400 }; /* longer reasons are cut */
 struct last_rebalance {
     int64_t time_ms;
     struct view reason; /* owned (texts.h); null: none since the load */
+    uint32_t count;     /* of rebalances since the load */
 };
 
 /* Replaces it. A `member` that is not null is the subject of the reason. */

@@ -104,6 +104,7 @@ struct transaction_request {
     int16_t next_epoch;
     enum kafka_error error;
     int64_t next_producer_id; /* INIT, END: what the producer uses from now on; -1 on an error */
+    bool has_aborted;         /* INIT: a new instance has ended an open transaction */
     bool *is_included;        /* VERIFY: for each partition, in the order of the request */
     int64_t last_marker;      /* its number, when the request was served */
     struct describe_transactions_response_transaction_state description;

@@ -133,7 +133,9 @@ static int init(struct transaction_coordinator *coordinator, struct transaction 
         return succeed(transaction, request);
     }
     if (is_ongoing) {
-        return fence(coordinator, transaction, is_new_instance);
+        int result = fence(coordinator, transaction, is_new_instance);
+        request->has_aborted = is_new_instance && result != NEEDS_PRODUCER_ID;
+        return result;
     }
     bool is_exhausted = value->epoch >= TRANSACTION_LAST_EPOCH;
     int64_t producer_id = is_exhausted ? coordinator->host.new_producer_id(coordinator->host.owner)

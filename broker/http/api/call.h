@@ -43,6 +43,7 @@ struct http_api_call {
     bool is_plain_java; /* User-Agent is Java/..., without Confluent-Accept-Unknown-Properties */
     bool is_from_node;  /* a lookup for schema validation, with no client behind it */
     bool is_read_only;
+    const char *cluster_name; /* for people; null or empty: none */
     atomic_bool is_abandoned; /* its client has gone, its login has ended, or the node stops */
     /* Whether other requests wait for a thread or for memory. */
     bool (*is_crowded)(const struct http_api_call *call);

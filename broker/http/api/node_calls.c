@@ -27,7 +27,8 @@ static void audit(const struct http_api_call *call, const char *route, const cha
     }
     assert(details.length > 0);
     buffer_append(&details, "}", 1);
-    audit_change(&call->principal, route, buffer_view(&details), kafka_error_name(kafka_error));
+    audit_change(&(struct audit_change){&call->principal, route, buffer_view(&details),
+                                        kafka_error_name(kafka_error)});
     buffer_free(&details);
 }
 
@@ -88,6 +89,7 @@ void node_calls_attach(struct http_api_call *call, const struct broker *broker)
     call->describe_setting = describe_setting;
     if (broker != NULL) {
         call->is_read_only = config_bool(broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);
+        call->cluster_name = config_string(broker->config, CONFIG_OTTLA_HTTP_CLUSTER_NAME);
         call->incarnation = broker->self.incarnation;
     }
 }

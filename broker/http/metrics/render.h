@@ -26,6 +26,9 @@ struct recent_load {
     struct load_sample newer;
 };
 
+/* Findings, certificates and applications. */
+void render_findings(struct exposition *out, struct snapshot *snapshot);
+
 /* Version, memory, CPU and file descriptors. */
 void render_process(struct exposition *out, int64_t started_wall_ms);
 

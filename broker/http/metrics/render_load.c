@@ -90,6 +90,27 @@ static void render_requests(struct exposition *out, const struct load_sample *no
     }
 }
 
+static void render_phases(struct exposition *out, const struct snapshot *snapshot,
+                          const struct load_sample *now)
+{
+    static const char *const names[TIME_PHASES] = {"queue", "handling", "sync", "replication",
+                                                   "throttle"};
+    metric_family(out, "ottla_request_phase_seconds_total", METRIC_COUNTER,
+                  "The time that requests have spent in each phase.");
+    for (int key = 0; key < COUNTED_API_KEYS; key++) {
+        for (int phase = 0; phase < TIME_PHASES && used_api(now, key) != NULL; phase++) {
+            uint64_t sum_us = 0;
+            for (int i = 0; i < snapshot->shard_count; i++) {
+                sum_us += snapshot->shards[i].counters.phase_us[key][phase];
+            }
+            if (sum_us > 0 || key == API_PRODUCE) {
+                struct labels labels = labels_of(used_api(now, key), "phase", names[phase]);
+                metric_real_sample(out, "", view_text(labels.text), (double)sum_us / 1e6);
+            }
+        }
+    }
+}
+
 static void render_errors(struct exposition *out, const struct snapshot *snapshot)
 {
     struct buffer merged = {0};
@@ -160,6 +181,7 @@ void render_load(struct exposition *out, const struct snapshot *snapshot, struct
         load->newer = *now;
     }
     render_requests(out, now, &load->older);
+    render_phases(out, snapshot, now);
     render_errors(out, snapshot);
     render_cpu(out, snapshot, now, &load->older);
     render_handoffs(out, snapshot);

@@ -79,6 +79,7 @@ static void render_snapshot(struct scraper *scraper, struct exposition *out)
     render_corruption(out, scraper->snapshot);
     render_load(out, scraper->snapshot, &scraper->load);
     render_memory(out, scraper->snapshot);
+    render_findings(out, scraper->snapshot);
     render_quotas(out, scraper->snapshot);
     render_topics(out, scraper->snapshot);
     render_transactions(out, scraper->snapshot);

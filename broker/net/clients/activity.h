@@ -41,6 +41,10 @@ struct client_activity {
     int64_t opened_ms;
     uint64_t requests;
     uint64_t received_bytes;
+    uint64_t muted_ms;                 /* for a quota or a full share of memory */
+    uint64_t counted[CLIENT_COUNTERS]; /* by rates.h */
+    uint64_t reset_group;              /* the hash of its last commit without a generation */
+    uint64_t reset_ms;                 /* monotonic: of that commit */
     bool uses_legacy;
     bool has_produced;
     bool is_past_bootstrap;

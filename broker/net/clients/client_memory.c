@@ -202,7 +202,7 @@ static void copy_name(char *name, size_t size, struct view text)
     }
 }
 
-/* Returns the FNV-1a hash of the label. */
+/* Returns the hash of the label. */
 static uint64_t make_label(const struct client_origin *origin, struct client_label *label)
 {
     struct view host = origin->address;
@@ -212,11 +212,7 @@ static uint64_t make_label(const struct client_origin *origin, struct client_lab
     copy_name(label->user, sizeof label->user, origin->user);
     copy_name(label->host, sizeof label->host, host);
     copy_name(label->id_stem, sizeof label->id_stem, client_id_stem(origin->client_id));
-    uint64_t hash = 1469598103934665603U;
-    for (size_t i = 0; i < sizeof *label; i++) {
-        hash = (hash ^ ((const uint8_t *)label)[i]) * 1099511628211U;
-    }
-    return hash;
+    return view_hash(0, (struct view){(const uint8_t *)label, sizeof *label});
 }
 
 static struct client_count *find_client(const struct share *share, uint64_t client)

@@ -7,6 +7,7 @@
 
 #include "base/list_each.h"
 #include "base/memory.h"
+#include "broker/net/clients/rates.h"
 #include "broker/net/connection.h"
 #include "broker/net/probation.h"
 #include "io/clock.h"
@@ -14,6 +15,7 @@
 #define CLOSED_BY_CLIENT "the client closed it"
 
 enum { KEPT_ON_NODE = 256, MIN_KEPT_ON_SHARD = 16 }; /* in each queue */
+enum { LATE_REQUEST_MS = 1000 };
 enum queue { QUEUE_PRODUCERS, QUEUE_FAILED, QUEUE_OTHERS, QUEUES };
 
 struct closed_client {
@@ -131,8 +133,35 @@ static void keep(struct connection *connection)
     }
 }
 
+static void count_rates(struct connection *connection)
+{
+    if (is_listed(connection) && connection->activity.requests > 0) {
+        const struct client_entry entry = entry_of(connection);
+        client_rates_add(connection->shard->broker->client_rates, &entry,
+                         connection->activity.counted);
+    }
+}
+
+/* A request without a response ends after its connection's last activity. */
+void client_history_count(struct shard *shard)
+{
+    struct connections *connections = shard->connections;
+    for (struct list_link *at = connections->all.head.previous; at != &connections->all.head;
+         at = at->previous) {
+        struct connection *connection = container_of(at, struct connection, link);
+        if (connection->active_ms + LATE_REQUEST_MS < connections->counted_ms) {
+            break;
+        }
+        if (!connection->closed) {
+            count_rates(connection);
+        }
+    }
+    connections->counted_ms = clock_monotonic_ms();
+}
+
 void client_history_add(struct connection *connection)
 {
+    count_rates(connection);
     if (connection->close_reason != NULL && is_listed(connection)) {
         keep(connection);
     }

@@ -7,6 +7,7 @@
 struct client_history;
 struct connection;
 struct connections;
+struct shard;
 
 struct client_entry {
     struct view listener;
@@ -26,6 +27,9 @@ void client_history_closing(struct connection *connection, const char *reason);
 
 /* Takes the activity and the reason of a closed connection, after its last request. */
 void client_history_add(struct connection *connection);
+
+/* Adds the traffic of the shard's connections since the last call to the node's rates. */
+void client_history_count(struct shard *shard);
 
 /* Visits the open or the closed connections of clients. An entry is valid during its call. */
 void client_history_each(const struct connections *connections, bool of_closed,

@@ -14,6 +14,7 @@
 #include "broker/node.h"
 #include "broker/replica/core/admission.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/core/written.h"
 #include "broker/replica/delay/delay_append.h"
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/core/in_sync.h"
@@ -566,6 +567,7 @@ static enum status append_to_log(struct partition *partition, struct slice batch
                                                      group->machine != NULL);
     enum status status = partition_log_append(partition->log, batch, now_ms);
     partition->group->written_bytes += batch.length;
+    written_add(partition, batch.length);
     if (status != STATUS_OK) {
         return status;
     }

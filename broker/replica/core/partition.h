@@ -37,6 +37,7 @@ struct partition {
     struct age_cache *ages;      /* read/record_age.c; null until a group lags */
     struct retention_hold *hold; /* retention/hold.h; null as a rule */
     struct partition *next_log;  /* the next log of the delay store, the tier log, or null */
+    uint64_t recent_bytes;       /* appended since replicas_take_written */
     size_t run_bytes;            /* while its queued batches are being placed */
     bool damaged;
 };

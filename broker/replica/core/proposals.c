@@ -7,6 +7,7 @@
 
 #include "base/planted.h"
 #include "broker/replica/core/in_sync.h"
+#include "io/clock.h"
 #include "raft/raft.h"
 
 void proposals_init(struct group *group)
@@ -33,6 +34,8 @@ void proposals_add(struct group *group, struct proposal *proposal, uint64_t inde
         proposal->when_durable = true;
     }
     proposal->index = index;
+    proposal->added_ns = clock_monotonic_ns();
+    proposal->synced_ns = 0;
     proposal->term = raft_term(group->raft);
     bool is_durable_enough = proposal->when_durable && group_is_replicated(group);
     list_push_back(is_durable_enough ? &group->proposals.durable_waits : &group->proposals.pending,
@@ -110,10 +113,29 @@ static void complete(struct group *group, struct list *proposals, uint64_t index
     }
 }
 
+/* From the end, so that those which have long waited for followers are not visited again. */
+static void note_synced(const struct list *proposals, uint64_t index)
+{
+    uint64_t now_ns = list_is_empty(proposals) ? 0 : clock_monotonic_ns();
+    for (struct list_link *at = proposals->head.previous; at != &proposals->head;
+         at = at->previous) {
+        struct proposal *proposal = container_of(at, struct proposal, link);
+        if (proposal->synced_ns != 0) {
+            break;
+        }
+        proposal->synced_ns = proposal->index <= index ? now_ns : 0;
+    }
+}
+
 void proposals_complete(struct group *group)
 {
+    uint64_t durable = raft_durable_index(group->raft);
+    if (durable != group->proposals.synced_index) {
+        group->proposals.synced_index = durable;
+        note_synced(&group->proposals.pending, durable);
+        note_synced(&group->proposals.durable_waits, durable);
+    }
     if (!list_is_empty(&group->proposals.durable_waits)) {
-        uint64_t durable = raft_durable_index(group->raft);
         complete(group, &group->proposals.durable_waits,
                  durable > group->applied_index ? durable : group->applied_index);
     }

@@ -101,6 +101,7 @@ struct replicas {
     uint64_t released_report;        /* recovery/lost_tail.h */
     uint64_t current_metadata_index; /* see metadata_group_is_current; one more, 0: unknown */
     struct catch_up_slots catch_ups; /* of the groups led here */
+    struct buffer written;           /* broker/replica/core/written.h */
     int depth;                       /* of group_step, into `actions` */
     bool is_struck_off;              /* was registered, and is not any more (UnregisterBroker) */
     bool has_image;                  /* the first changes, all that there was, have come */

@@ -41,7 +41,7 @@ static struct flap_guard *guard_of(struct replicas *replicas, const struct liven
 void leadership_tick(struct replicas *replicas, uint64_t now_ms)
 {
     const struct broker *broker = replicas->shard->broker;
-    if (!broker->in_cluster || now_ms < replicas->leadership.next_tick_ms) {
+    if (now_ms < replicas->leadership.next_tick_ms) {
         return;
     }
     replicas->leadership.next_tick_ms = now_ms + TICK_MS;

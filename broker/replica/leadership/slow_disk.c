@@ -11,6 +11,7 @@
 #include "broker/replica/leadership/leadership.h"
 #include "broker/replica/leadership/write_latency.h"
 #include "broker/replica/reassignment/group_move.h"
+#include "broker/replica/status.h"
 #include "messages/errors.h"
 
 enum {
@@ -129,6 +130,13 @@ static void check_data_stall(struct replicas *replicas, const struct shard_dir *
     }
 }
 
+struct sync_latency replicas_sync_latency(const struct replicas *replicas, int dir)
+{
+    const struct write_latency *latency = &replicas->dirs[dir].latency;
+    return (struct sync_latency){write_latency_sustained_us(latency),
+                                 write_latency_median_us(latency), WRITE_LATENCY_SAMPLES * 1000};
+}
+
 void slow_disk_compare(struct replicas *replicas, uint64_t now_ms)
 {
     const struct broker *broker = replicas->shard->broker;
@@ -145,7 +153,8 @@ void slow_disk_compare(struct replicas *replicas, uint64_t now_ms)
         write_latency_sample(&dir->latency, stats.frames, stats.write_ns, now_ms);
         int32_t median_us = write_latency_median_us(&dir->latency);
         max_us = median_us > max_us ? median_us : max_us;
-        if (slow_ms > 0 && write_latency_sustained_us(&dir->latency) / 1000 >= slow_ms) {
+        if (broker->in_cluster && slow_ms > 0 &&
+            write_latency_sustained_us(&dir->latency) / 1000 >= slow_ms) {
             relieve(replicas, dir, now_ms);
         }
     }

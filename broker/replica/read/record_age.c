@@ -8,6 +8,7 @@
 #include "io/clock.h"
 #include "protocol/records.h"
 #include "protocol/steering.h"
+#include "storage/producer_state.h"
 
 enum { MAX_CACHED = 16, MAX_READS = 8, READ_BYTES = 128 * 1024 };
 
@@ -155,7 +156,7 @@ enum read_outcome replica_record_age(struct replica_reader *reader, struct parti
     int64_t first = offset > start ? offset : start;
     if (partition->tiers != NULL && remote_read_is_needed(partition, &first)) {
         if (first + 1 < replica_local_start(partition) || first + 1 == end) {
-            *age = (struct record_age){remote_age(partition, first), ANY_PRODUCER_ID};
+            *age = (struct record_age){remote_age(partition, first), ANY_PRODUCER_ID, -1};
             return READ_OK;
         }
         first++;
@@ -164,5 +165,8 @@ enum read_outcome replica_record_age(struct replica_reader *reader, struct parti
     enum read_outcome outcome = find(reader, partition, first, &search);
     age->age_ms = search.is_found ? age_of(search.timestamp_ms) : search.position >= end ? 0 : -1;
     age->producer_id = search.is_found && first == offset ? search.producer_id : ANY_PRODUCER_ID;
+    int64_t stable = replica_end(partition, READ_COMMITTED);
+    bool is_held = search.is_found && first <= stable && search.position >= stable;
+    age->holder_id = is_held ? producer_state_first_open_id(replica_producers(partition)) : -1;
     return outcome;
 }

@@ -7,6 +7,7 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/reassignment/throttle.h"
+#include "broker/replica/status.h"
 #include "io/clock.h"
 
 enum { SLOTS = 16, WAIT_ENDS_MS = 2000 };
@@ -104,13 +105,16 @@ void catch_up_slots_end_wait(struct group *group)
     }
 }
 
-uint64_t catch_up_slots_count_waiting(const struct replicas *replicas)
+struct group_count replicas_waiting_catch_ups(const struct replicas *replicas)
 {
     const struct list *waiting = &replicas->catch_ups.waiting;
     uint64_t now_ms = clock_monotonic_ms();
-    uint64_t count = 0;
+    struct group_count found = {0};
     for (struct list_link *at = list_first(waiting); at != NULL; at = list_next(waiting, at)) {
-        count += now_ms - container_of(at, struct catch_up_wait, link)->refused_ms < WAIT_ENDS_MS;
+        const struct group *group = container_of(at, struct group, catch_up_wait.link);
+        if (now_ms - group->catch_up_wait.refused_ms < WAIT_ENDS_MS && found.count++ == 0) {
+            found.first = group;
+        }
     }
-    return count;
+    return found;
 }

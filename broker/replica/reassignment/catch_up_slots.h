@@ -12,7 +12,6 @@
 #include "base/list.h"
 
 struct group;
-struct replicas;
 
 struct catch_up_slots {
     struct list taken;   /* struct catch_up_slot */
@@ -39,8 +38,5 @@ bool catch_up_slots_take(struct group *group, int32_t node, struct catch_up_slot
 
 /* The group leads no more. */
 void catch_up_slots_end_wait(struct group *group);
-
-/* The partition groups that have a replica which waits for a slot. */
-uint64_t catch_up_slots_count_waiting(const struct replicas *replicas);
 
 #endif

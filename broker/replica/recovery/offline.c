@@ -45,6 +45,17 @@ int replicas_count_offline(const struct broker *broker)
     return count;
 }
 
+struct group_count replicas_offline(const struct replicas *replicas)
+{
+    struct list_link *first = list_first(&replicas->offline.offline);
+    if (first == NULL) {
+        first = list_first(&replicas->offline.failing);
+    }
+    return (struct group_count){(uint64_t)atomic_load(&replicas->offline.count),
+                                first != NULL ? container_of(first, struct group, offline.link)
+                                              : NULL};
+}
+
 void offline_begin_failing(struct group *group)
 {
     group_mark_dirty(group); /* for the last checkpoint, which a shutdown writes too */
