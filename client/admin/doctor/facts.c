@@ -18,7 +18,8 @@ static const char *last_failure(const struct client *client, struct arena *arena
 static const char *read_load(struct client *client, struct arena *arena,
                              struct broker_facts *broker)
 {
-    const struct describe_load_request request = {.include_history = true, .include_setup = true};
+    const struct describe_load_request request = {
+        .include_history = true, .include_setup = true, .include_findings = true};
     struct describe_load_response load;
     const struct call call = {
         TO_NODE(broker->node.id), {API_DESCRIBE_LOAD, &request}, &load, arena};
@@ -27,7 +28,7 @@ static const char *read_load(struct client *client, struct arena *arena,
         return admin_lacks_extension(client) ? is_other : last_failure(client, arena);
     }
     broker->load = load;
-    if (load.error_code == KAFKA_NONE && !load.has_sections) {
+    if (load.error_code == KAFKA_NONE && !load.has_findings) {
         return is_other;
     }
     return load.listeners_count > 0 ? NULL
@@ -84,6 +85,36 @@ static void ask_for_quorum(struct client *client, struct arena *arena, struct cl
         has_time && code != KAFKA_UNSUPPORTED_VERSION && code != KAFKA_CLUSTER_AUTHORIZATION_FAILED;
 }
 
+static void ask_for_holders(struct client *client, struct arena *arena, struct cluster_facts *facts)
+{
+    EACH(broker, facts->brokers) {
+        EACH_FIELD(finding, broker->load.findings) {
+            if (finding->producer_id >= 0) {
+                admin_find_holder(client, arena, &facts->holders, finding->producer_id);
+            }
+        }
+    }
+}
+
+bool doctor_gather_live(struct client *client, struct arena *arena, struct cluster_facts *facts,
+                        bool *is_complete)
+{
+    const struct describe_load_request request = {.include_findings = true};
+    struct broker_loads loads;
+    *facts = (struct cluster_facts){clock_wall_ms()};
+    if (!admin_describe_load_with(client, arena, &request, &loads)) {
+        return false;
+    }
+    *is_complete = loads.is_complete;
+    EACH(load, loads) {
+        *ARRAY_PUSH(arena, facts->brokers) =
+            (struct broker_facts){{load->id}, .load = load->figures};
+        *is_complete &= load->figures.has_findings;
+    }
+    ask_for_holders(client, arena, facts);
+    return true;
+}
+
 bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
                    struct cluster_facts *facts)
 {
@@ -111,6 +142,7 @@ bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
         has_setup |= broker->load.listeners_count > 0;
         has_dirs |= broker->dirs.count > 0;
     }
+    ask_for_holders(client, arena, facts);
     if (has_dirs && cluster.nodes.count > 1) {
         ask_for_quorum(client, arena, facts);
     }

@@ -4,6 +4,7 @@
 
 #include "client/admin/log_dirs.h"
 #include "client/admin/mirrors/mirrors.h"
+#include "client/admin/steering/open_transactions.h"
 #include "client/admin/steering/topic_use.h"
 #include "messages/extensions.h"
 
@@ -31,11 +32,16 @@ struct cluster_facts {
     const char *backup_failure;
     int64_t last_backup_ms;           /* of this cluster; 0: none */
     bool is_backup_partial;           /* that one */
+    struct holders holders;           /* of the live findings about transactions */
     struct topic_uses waiting_topics; /* those with ottla.retention.groups */
 };
 
 /* Fails only if the brokers or the topics cannot be listed. Each further request gets `wait_ms`. */
 MUST_USE bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
                             struct cluster_facts *facts);
+
+/* Gathers only what doctor_live_findings needs, with one request to each broker. */
+MUST_USE bool doctor_gather_live(struct client *client, struct arena *arena,
+                                 struct cluster_facts *facts, bool *is_complete);
 
 #endif

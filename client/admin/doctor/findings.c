@@ -14,12 +14,9 @@ enum {
     NAMED_TOPICS = 5,
     DISK_WARNING_PERCENT = 85,
     DISK_ERROR_PERCENT = 95,
-    TREND_MIN_MS = 10 * 60000,
-    SYNC_MIN_COUNT = 20,
-    SLOW_SYNC_MS = 50,
     LIMITING_SYNC_MS = 1,
     LIMITING_BUSY_PERCENT = 60,
-    CERTIFICATE_WARNING_DAYS = 21,
+    SLOW_SYNC_MS = 50,
     HELD_LEVEL_WARNING_DAYS = 7,
 };
 
@@ -106,15 +103,6 @@ static void check_listener(struct exam *exam,
                                "listener with a login. See docs/mqtt.md."
                              : "Use SASL_SSL, or SSL with ssl.client.auth=required, unless only "
                                "trusted machines can reach the port. See docs/security.md.";
-    double left_ms = (double)listener->certificate_end_ms - (double)exam->facts->now_ms;
-    if (listener->has_tls && left_ms < CERTIFICATE_WARNING_DAYS * DAY_MS) {
-        report(
-            exam, left_ms < DAY_MS ? SEVERITY_ERROR : SEVERITY_WARNING, "certificate",
-            left_ms <= 0 ? text_format(arena, "A certificate of listener %s has expired.", name)
-                         : text_format(arena, "A certificate of listener %s expires in %s.", name,
-                                       span_of(exam, left_ms)),
-            "Renew it and replace the key store's file. The broker reloads it without a restart.");
-    }
     if (!listener->is_loopback && !(listener->has_login && listener->has_tls)) {
         report(exam, SEVERITY_WARNING, "listener",
                text_format(arena, "Listener %s accepts connections from the network without %s.",
@@ -134,10 +122,7 @@ static void check_listener(struct exam *exam,
     }
 }
 
-static const char free_space_remedy[] =
-    "Lower retention.ms or retention.bytes of the largest topics (ottla topic list), enlarge the "
-    "volume, or add a broker and run: ottla cluster rebalance";
-
+/* For Apache Kafka and older releases, which have no live findings. */
 static void check_directory(struct exam *exam, const struct log_dir_info *dir)
 {
     if (dir->error_code != KAFKA_NONE) {
@@ -151,7 +136,7 @@ static void check_directory(struct exam *exam, const struct log_dir_info *dir)
             report(exam, percent >= DISK_ERROR_PERCENT ? SEVERITY_ERROR : SEVERITY_WARNING, "disk",
                    text_format(exam->arena, "The file system of %s is %.0f %% full.", dir->path,
                                percent),
-                   free_space_remedy);
+                   "Lower the retention of the largest topics, or enlarge the volume.");
         }
     }
 }
@@ -181,18 +166,16 @@ static double between(int64_t earlier, int64_t later)
     return (double)later - (double)earlier;
 }
 
+/* This is advice for a sound disk. A slow one is a live finding, and few writes wait for it. */
 static void check_syncs(struct exam *exam)
 {
     const struct sync_time time = sync_time_of(&exam->broker->load);
-    if (time.count >= SYNC_MIN_COUNT && time.mean_ms > SLOW_SYNC_MS) {
-        report(exam, SEVERITY_WARNING, "sync",
-               text_format(exam->arena,
-                           "A journal write and sync takes %.0f ms on average, and producers with "
-                           "acks=all wait for it.",
-                           time.mean_ms),
-               "Use a local SSD or a volume with more IOPS and throughput, and keep other programs "
-               "off that disk. Or give the journal a device of its own: docs/journal-device.md.");
-    } else if (time.mean_ms >= LIMITING_SYNC_MS && time.busy_percent >= LIMITING_BUSY_PERCENT) {
+    bool is_slow = time.mean_ms > SLOW_SYNC_MS;
+    EACH_FIELD(live, exam->broker->load.findings) {
+        is_slow |= view_is(live->check, "sync");
+    }
+    if (!is_slow && time.mean_ms >= LIMITING_SYNC_MS &&
+        time.busy_percent >= LIMITING_BUSY_PERCENT) {
         report(exam, SEVERITY_WARNING, "sync",
                text_format(exam->arena,
                            "Syncs limit producers: one takes %.1f ms, and requests waited for them "
@@ -202,45 +185,6 @@ static void check_syncs(struct exam *exam)
                "If producers need more, raise their batch.size and linger.ms, or add partitions. "
                "Or set write.caching=true on topics that may lose a second of records when most "
                "brokers lose power. See docs/write-caching.md.");
-    }
-}
-
-static void check_history(struct exam *exam, const struct describe_load_response_sample *first,
-                          const struct describe_load_response_sample *last)
-{
-    assert(first < last);
-    double span_ms = between(first->time_ms, last->time_ms);
-    double growth = between(last->disk_free_bytes, first->disk_free_bytes);
-    /* In the first half, retention has usually not begun to delete. */
-    if (span_ms >= TREND_MIN_MS && last->disk_free_bytes >= 0 &&
-        first->disk_size_bytes == last->disk_size_bytes &&
-        last->disk_free_bytes < last->disk_size_bytes / 2 &&
-        (double)last->disk_free_bytes * span_ms < growth * DAY_MS) {
-        report(exam, SEVERITY_WARNING, "disk",
-               text_format(exam->arena, "At the rate of the last %s, a disk is full in %s.",
-                           span_of(exam, span_ms),
-                           span_of(exam, (double)last->disk_free_bytes * span_ms / growth)),
-               free_space_remedy);
-    }
-    check_syncs(exam);
-}
-
-static void check_divergence(struct exam *exam, const struct describe_load_response *load)
-{
-    if (load->diverged_groups > 0) {
-        report(exam, SEVERITY_ERROR, "diverged",
-               text_format(exam->arena, "Replicas that differ from their leaders: %d.",
-                           load->diverged_groups),
-               "Start all other replicas, and read the broker's log (docs/failures.md, Volume "
-               "snapshots).");
-    }
-    if (load->diverged_copies > 0) {
-        report(exam, SEVERITY_WARNING, "diverged",
-               text_format(exam->arena,
-                           "Replicas that differed from their leaders and were moved aside: %d.",
-                           load->diverged_copies),
-               "Save the records that you need from diverged/ in the data directories, then remove "
-               "it.");
     }
 }
 
@@ -262,8 +206,7 @@ static void check_broker(struct exam *exam)
                "The broker's log has the cause. See docs/failures.md.");
     }
     check_address(exam);
-    check_divergence(exam, &broker->load);
-    EACH(dir, broker->dirs) {
+    EACH_OF(dir, broker->dirs.items, broker->load.has_findings ? 0 : broker->dirs.count) {
         check_directory(exam, dir);
     }
     EACH_FIELD(journal, broker->load.journals) {
@@ -272,10 +215,7 @@ static void check_broker(struct exam *exam)
     EACH_FIELD(listener, broker->load.listeners) {
         check_listener(exam, listener);
     }
-    if (broker->load.history_count > 1) {
-        check_history(exam, broker->load.history,
-                      &broker->load.history[broker->load.history_count - 1]);
-    }
+    check_syncs(exam);
     if (broker->unknown != NULL) {
         report(exam, SEVERITY_SKIPPED, "broker",
                text_format(exam->arena,
@@ -576,7 +516,7 @@ static void check_group_rules(struct exam *exam)
 
 struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts)
 {
-    struct exam exam = {arena, facts};
+    struct exam exam = {arena, facts, .found = doctor_live_findings(arena, facts)};
     struct findings sorted = {0};
     if (facts->lacks_controller) {
         report(&exam, SEVERITY_ERROR, "quorum",
@@ -620,11 +560,16 @@ json_t *doctor_json(struct findings findings)
 {
     json_t *items = json_array();
     EACH(finding, findings) {
-        json_array_append_new(
-            items,
-            json_pack("{sssssososs}", "severity", doctor_severity_name(finding->severity), "check",
-                      finding->check, "brokers", json_of_ints(finding->brokers), "problem",
-                      json_of_string(finding->problem), "remedy", finding->remedy));
+        json_t *item = json_pack(
+            "{sssosososososo}", "severity", doctor_severity_name(finding->severity), "check",
+            json_of_string(finding->check), "brokers", json_of_ints(finding->brokers), "problem",
+            json_of_string(finding->problem), "remedy", json_of_string(finding->remedy), "link",
+            json_sprintf(DOCTOR_LINK_FORMAT, finding->check), "subject",
+            json_of_string(finding->subject));
+        json_object_set_new(item, "since_ms",
+                            json_of_number(finding->subject != NULL ? finding->since_ms : -1));
+        json_object_set_new(item, "transactional_id", json_of_string(finding->transactional_id));
+        json_array_append_new(items, item);
     }
     return items;
 }

@@ -1,13 +1,15 @@
-/* The rules of `ottla doctor` and of the console's checks. Pure. */
+/* The findings of `ottla doctor` and the console: the brokers' live ones, and those about the
+ * set-up of the whole cluster. Pure. */
 #ifndef OTTLA_CLIENT_ADMIN_DOCTOR_FINDINGS_H
 #define OTTLA_CLIENT_ADMIN_DOCTOR_FINDINGS_H
 
 #include "client/admin/doctor/facts.h"
 #include "client/util/json.h"
 
-#define DOCTOR_CHECKS                                                                        \
-    "acl, address, backup, broker, certificate, disk, diverged, journal, listener, mirror, " \
-    "partitions, quorum, racks, replicas, retention, sync, upgrade"
+#define DOCTOR_CHECKS                                                                          \
+    "acl, address, backup, broker, catch-up, certificate, disk, diverged, flood, group, hot, " \
+    "journal, listener, memory, mirror, offline, partitions, quorum, racks, replicas, "        \
+    "retention, sync, throttle, transaction, upgrade"
 
 enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_SKIPPED, SEVERITY_COUNT };
 
@@ -17,6 +19,10 @@ struct finding {
     const char *problem;
     const char *remedy;
     struct ints brokers; /* none if it concerns the cluster */
+    /* Only of a live finding: */
+    const char *subject;
+    int64_t since_ms;
+    const char *transactional_id; /* null: none */
 };
 
 struct findings {
@@ -26,6 +32,12 @@ struct findings {
 
 /* The findings, the most severe first. Brokers with the same problem share one. */
 struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts);
+
+/* Only the live ones, in the same order. */
+struct findings doctor_live_findings(struct arena *arena, const struct cluster_facts *facts);
+
+/* The finding's section of the manual. */
+#define DOCTOR_LINK_FORMAT "docs/findings.md#%s"
 
 /* "error", "warning" or "skipped". */
 const char *doctor_severity_name(enum severity severity);

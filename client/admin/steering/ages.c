@@ -8,7 +8,7 @@
 struct question {
     int32_t leader;
     struct describe_ages_request_offset place;
-    int64_t *seconds;
+    int32_t index; /* in the ages */
 };
 
 struct asker {
@@ -16,23 +16,26 @@ struct asker {
     struct arena *arena;
     struct silent_brokers *silent;
     uint64_t deadline;
+    struct group_ages ages;
+    int32_t count; /* of the ages so far */
     struct {
         struct question *items;
         int32_t count;
     } questions;
 };
 
-static void add(struct asker *asker, struct topic_partition key, int64_t offset, int64_t lag,
-                int64_t *seconds)
+static void add(struct asker *asker, struct topic_partition key, int64_t offset, int64_t lag)
 {
     const struct topic_info *topic =
         lag > 0 ? client_topic(asker->client, key.topic, asker->deadline) : NULL;
     const struct partition_info *partition =
         topic != NULL ? client_find_partition(topic, key.partition) : NULL;
-    *seconds = lag == 0 ? 0 : -1;
+    int32_t index = asker->count++;
+    asker->ages.seconds[index] = lag == 0 ? 0 : -1;
+    asker->ages.holders[index] = -1;
     if (partition != NULL && partition->leader >= 0) {
         *ARRAY_PUSH(asker->arena, asker->questions) = (struct question){
-            partition->leader, {view_text(key.topic), key.partition, offset}, seconds};
+            partition->leader, {view_text(key.topic), key.partition, offset}, index};
     }
 }
 
@@ -55,7 +58,9 @@ static void ask(struct asker *asker, const struct question *questions, int32_t c
         return;
     }
     for (int32_t i = 0; i < count; i++) {
-        *questions[i].seconds = response.ages[i].age_ms >= 0 ? response.ages[i].age_ms / 1000 : -1;
+        const struct describe_ages_response_age *age = &response.ages[i];
+        asker->ages.seconds[questions[i].index] = age->age_ms >= 0 ? age->age_ms / 1000 : -1;
+        asker->ages.holders[questions[i].index] = age->is_held ? age->holder_id : -1;
     }
 }
 
@@ -75,17 +80,17 @@ static void ask_all(struct asker *asker)
 struct group_ages admin_group_ages(struct client *client, struct arena *arena,
                                    const struct group_status *status, struct silent_brokers *silent)
 {
-    struct asker asker = {client, arena, silent, client_retry_start(client).deadline};
     int32_t count = status->lags.count + status->shared.count;
-    struct group_ages ages = {ARRAY_NEW(arena, count, int64_t), -1};
-    int64_t *next = ages.seconds;
+    struct group_ages ages = {ARRAY_NEW(arena, count, int64_t), ARRAY_NEW(arena, count, int64_t),
+                              -1};
+    struct asker asker = {client, arena, silent, client_retry_start(client).deadline, ages};
     int32_t unknown = count; /* of those that have an offset */
     EACH(lag, status->lags) {
-        add(&asker, lag->key, lag->committed, admin_partition_lag(lag), next++);
+        add(&asker, lag->key, lag->committed, admin_partition_lag(lag));
         unknown -= lag->committed < 0;
     }
     EACH(offset, status->shared) {
-        add(&asker, offset->key, offset->start, offset->lag, next++);
+        add(&asker, offset->key, offset->start, offset->lag);
         unknown -= offset->start < 0;
     }
     ask_all(&asker);

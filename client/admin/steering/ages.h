@@ -6,6 +6,7 @@
 
 struct group_ages {
     int64_t *seconds;    /* for each of the status's `lags` or `shared`; -1: unknown */
+    int64_t *holders;    /* likewise: the producer whose open transaction holds it; -1: none */
     int64_t max_seconds; /* of the known ones; -1 if that would be 0 and some are unknown */
 };
 

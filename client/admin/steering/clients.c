@@ -111,6 +111,9 @@ bool admin_list_clients(struct client *client, struct arena *arena,
         EACH_FIELD(error, response.errors) {
             add_error(arena, list, error);
         }
+        EACH_FIELD(rates, response.applications) {
+            *ARRAY_PUSH(arena, list->applications) = *rates;
+        }
         EACH_FIELD(hint, response.hints) {
             strings_add(arena, &list->hints,
                         text_format(arena, "Broker %d: %.*s", node->id, VIEW_PRINT(*hint)));

@@ -26,6 +26,10 @@ struct client_list {
         struct describe_clients_response_error *items;
         int32_t count;
     } errors; /* the most frequent first */
+    struct {
+        struct describe_clients_response_application *items;
+        int32_t count;
+    } applications; /* of each broker, if the filter asks for them */
     struct strings hints;
     struct ints silent_nodes; /* that did not respond */
     int64_t omitted;          /* by a broker's size limit */

@@ -1,7 +1,7 @@
 test('cli_parsers', executable('test_cli_parsers', 'test_parsers.c',
   dependencies: [cli_dep, check]), suite: ['unit', 'cli'], protocol: 'tap')
 test('cli_doctor', executable('test_cli_doctor', 'test_doctor.c',
-  '../../../broker/diagnostics/load_ring.c',
+  '../../../broker/diagnostics/load_ring.c', '../../../broker/diagnostics/slow_requests.c',
   dependencies: [cli_dep, check]), suite: ['unit', 'cli'], protocol: 'tap')
 test('cli_text', executable('test_cli_text', 'test_text.c',
   '../../../services/http_api/search/fold.c',

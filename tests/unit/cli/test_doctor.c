@@ -1,9 +1,12 @@
-/* The thresholds of `ottla doctor`, and the ring that its history comes from. */
+/* The thresholds of `ottla doctor`, the ring that its history comes from, and the table of slow
+ * requests. */
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/min_max.h"
 #include "broker/diagnostics/load_ring.h"
+#include "broker/diagnostics/slow_requests.h"
 #include "client/admin/doctor/findings.h"
 
 static const int64_t hour_ms = 3600000;
@@ -54,11 +57,11 @@ static const char *found(void)
 
 START_TEST(a_disk_fills)
 {
-    history[0].disk_free_bytes = 416;
-    ck_assert_str_eq(found(), "");
-    history[0].disk_free_bytes = 417;
-    ck_assert_str_eq(found(), "warning disk012");
-    history[0].time_ms = hour_ms - 60000;
+    struct load_reading first = {0, .disk_free_bytes = 416, .disk_size_bytes = 1000};
+    const struct load_reading last = {hour_ms, .disk_free_bytes = 400, .disk_size_bytes = 1000};
+    ck_assert_double_eq(load_ms_until_full(&first, &last), 25.0 * (double)hour_ms);
+    first.time_ms = hour_ms - 60000;
+    ck_assert_double_eq(load_ms_until_full(&first, &last), -1);
     ck_assert_str_eq(found(), "");
     dir.usable_bytes = 150;
     ck_assert_str_eq(found(), "warning disk012");
@@ -67,18 +70,21 @@ START_TEST(a_disk_fills)
 }
 END_TEST
 
-START_TEST(only_recent_and_repeated_slow_syncs_count)
+START_TEST(live_findings_are_merged_with_causes_first)
 {
-    history[1].syncs = history[2].syncs = 100;
-    history[1].sync_us = history[2].sync_us = 90000000;
-    ck_assert_str_eq(found(), "");
-    history[2].sync_us += 2000000;
-    history[2].syncs = 102;
-    ck_assert_str_eq(found(), "");
-    history[2].syncs = 139;
-    ck_assert_str_eq(found(), "warning sync012");
-    history[2].syncs = 140;
-    ck_assert_str_eq(found(), "");
+    struct describe_load_response_finding live[] = {
+        {VIEW_LITERAL("group"), false, VIEW_LITERAL("g"), VIEW_LITERAL("Stuck."), .since_ms = 1},
+        {VIEW_LITERAL("sync"), false, VIEW_LITERAL("/d"), VIEW_LITERAL("Slow."), .since_ms = 9},
+        {VIEW_LITERAL("sync"), false, VIEW_LITERAL("/d"), VIEW_LITERAL("Slow."), .since_ms = 5}};
+    facts.voter_count = 2;
+    for (int i = 0; i < 3; i++) {
+        facts.brokers.items[i].load.findings = &live[i];
+        facts.brokers.items[i].load.findings_count = 1;
+    }
+    ck_assert_str_eq(found(), "warning sync12, warning group0, warning quorum");
+    ck_assert_int_eq(doctor_examine(&arena, &facts).items->since_ms, 5);
+    facts.lacks_controller = true;
+    ck_assert_str_eq(doctor_examine(&arena, &facts).items->check, "quorum");
 }
 END_TEST
 
@@ -96,16 +102,12 @@ START_TEST(syncs_limit_producers_if_they_are_slow_and_busy)
 }
 END_TEST
 
-START_TEST(backups_and_certificates_age)
+START_TEST(backups_age)
 {
     facts.brokers.items->load.backup_interval_ms = 5 * hour_ms;
     ck_assert_str_eq(found(), "");
     facts.now_ms++;
     ck_assert_str_eq(found(), "warning backup");
-    facts.now_ms = 1500 * hour_ms;
-    ck_assert_str_eq(found(), "warning certificate012, warning backup");
-    listener.certificate_end_ms = INT64_MIN;
-    ck_assert_str_eq(found(), "error certificate012, warning backup");
 }
 END_TEST
 
@@ -133,6 +135,36 @@ START_TEST(the_ring_keeps_an_hour_and_follows_the_clock_back)
 }
 END_TEST
 
+/* Source 0 sends nine requests in ten, and all of them are slower than the others'. */
+START_TEST(each_source_keeps_its_slowest_request)
+{
+    enum { SOURCES = SLOW_OF_PERIOD / SLOW_OF_SOURCE };
+    struct slow_requests *table = ARRAY_NEW(&arena, 1, struct slow_requests);
+    unsigned seed = 93;
+    for (uint64_t period = 0; period < 5; period++) {
+        uint64_t slowest[SOURCES] = {0};
+        for (int i = 0; i < 2000; i++) {
+            uint64_t source = rand_r(&seed) % 10 == 0 ? (uint64_t)rand_r(&seed) % SOURCES : 0;
+            uint64_t rank_us = (5 - period) * 1000 + (uint64_t)rand_r(&seed) % 1000;
+            const struct slow_request request = {source, rank_us << (source == 0 ? 8 : 0), period};
+            struct slow_request *place = slow_requests_place(table, &request);
+            if (place != NULL) {
+                *place = request;
+            }
+            slowest[source] = max_u64(slowest[source], request.rank_us);
+        }
+        int found = 0;
+        EACH_OF(kept, table->entries, 2 * SLOW_OF_PERIOD) {
+            ck_assert(kept->rank_us == 0 || kept->period + 1 >= period);
+            if (kept->period == period && kept->rank_us == slowest[kept->source]) {
+                found |= 1 << kept->source;
+            }
+        }
+        ck_assert_int_eq(found, (1 << SOURCES) - 1);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("cli_doctor");
@@ -140,11 +172,12 @@ int main(void)
     tcase_set_timeout(cases, 60);
     tcase_add_checked_fixture(cases, set_up, tear_down);
     tcase_add_test(cases, a_disk_fills);
-    tcase_add_test(cases, only_recent_and_repeated_slow_syncs_count);
+    tcase_add_test(cases, live_findings_are_merged_with_causes_first);
     tcase_add_test(cases, syncs_limit_producers_if_they_are_slow_and_busy);
-    tcase_add_test(cases, backups_and_certificates_age);
+    tcase_add_test(cases, backups_age);
     tcase_add_test(cases, errors_come_first);
     tcase_add_test(cases, the_ring_keeps_an_hour_and_follows_the_clock_back);
+    tcase_add_test(cases, each_source_keeps_its_slowest_request);
     suite_add_tcase(suite, cases);
     SRunner *runner = srunner_create(suite);
     srunner_set_tap(runner, "-");
