@@ -53,6 +53,7 @@ static const struct {
     {"scrub", people_scrub_main},           {"rest-proxy", rest_proxy_command_main},
     {"topic", people_topic_main},           {"mirror", people_mirror_main},
     {"schema", people_schema_main},         {"schema-registry", registry_command_main},
+    {"transaction", people_transaction_main},
 };
 
 /* Threads give memory back in larger steps, and there are no more pools than threads that allocate

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "cli/shortcuts/report.h"
+#include "client/admin/steering/applications.h"
 #include "client/admin/steering/clients.h"
+#include "client/admin/steering/recent.h"
 #include "io/clock.h"
 
 enum { SHOWN_TOPICS = 3 };
@@ -13,7 +15,7 @@ enum { SHOWN_TOPICS = 3 };
 static const struct option_spec options[] = {
     {"state", "open|closed|all",
      "The default is open, or all with --topic, --producers or --errors.", 0, "list"},
-    {"topic|t", "topic", "Only clients that write or read this topic.", 0, "list"},
+    {"topic|t", "topic", "Only clients that write or read this topic.", 0, "list|slow"},
     {"producers", NULL, "Only clients that write.", 0, "list"},
     {"record", "partition:offset", "Only clients that may have written this record of --topic.", 0,
      "topic"},
@@ -21,7 +23,8 @@ static const struct option_spec options[] = {
     {"user", "name", "Only this user.", 0, "list"},
     {"client-id", "id", "Only this client id.", 0, "list"},
     {"group|g", "group", "Only the connections to this group's coordinator.", 0, "list"},
-    {"search", "text", "A part of the address, user, client id, software or group.", 0, "list"},
+    {"search", "text", "A part of the address, user, client id, software or group.", 0,
+     "list|rates|slow"},
     {"sort", "name|bytes_in|bytes_out", "The order; the default is name.", 0, "list"},
     OPTION_JSON,
     OPTIONS_PEOPLE,
@@ -185,10 +188,116 @@ static int errors(struct command *command)
     return finish(command, &clients);
 }
 
+static int busiest_first(const void *left, const void *right)
+{
+    const double *a = ((const struct application_sum *)left)->last_five_minutes;
+    const double *b = ((const struct application_sum *)right)->last_five_minutes;
+    double more =
+        b[CLIENT_BYTES_IN] + b[CLIENT_BYTES_OUT] - a[CLIENT_BYTES_IN] - a[CLIENT_BYTES_OUT];
+    return (more > 0) - (more < 0);
+}
+
+static json_t *per_second(struct arena *arena, double bytes)
+{
+    return json_string(text_format(arena, "%s/s", report_bytes(arena, (int64_t)bytes)));
+}
+
+static json_t *rates_row(struct arena *arena, const struct application_sum *sum, json_t *whole)
+{
+    const double *rate = sum->last_minute;
+    json_t *row = json_pack(
+        "{sOsOsOsososIsssI}", "application", json_object_get(whole, "name"), "user",
+        json_object_get(whole, "user"), "open", json_object_get(whole, "connections"), "in",
+        per_second(arena, rate[CLIENT_BYTES_IN]), "out", per_second(arena, rate[CLIENT_BYTES_OUT]),
+        "requests/s", (json_int_t)rate[CLIENT_REQUESTS], "connects/s",
+        text_format(arena, "%.1f", rate[CLIENT_CONNECTIONS]), "throttled_ms/s",
+        (json_int_t)rate[CLIENT_MUTED_MS]);
+    json_object_set_new(row, "in_5_min",
+                        per_second(arena, sum->last_five_minutes[CLIENT_BYTES_IN]));
+    json_object_set_new(row, "out_5_min",
+                        per_second(arena, sum->last_five_minutes[CLIENT_BYTES_OUT]));
+    json_decref(whole);
+    return row;
+}
+
+static int rates(struct command *command)
+{
+    struct client_list clients;
+    struct application_sums sums;
+    struct report_rows rows = {0};
+    if (!people_expect_words(command, 0, 0, "client")) {
+        return 2;
+    }
+    if (!people_connect(command)) {
+        return 1;
+    }
+    if (!admin_list_applications(command->client, command->arena,
+                                 options_value(command->options, "search"), &clients, &sums)) {
+        return people_error(command, "list the applications");
+    }
+    ARRAY_SORT(sums, busiest_first);
+    EACH(sum, sums) {
+        json_t *whole = application_json(command->arena, sum);
+        report_add_row(
+            command, &rows,
+            options_has(command->options, "json") ? whole : rates_row(command->arena, sum, whole));
+    }
+    report_end_rows(command, &rows, "No such applications.");
+    return finish(command, &clients);
+}
+
+static json_t *slow_row(struct arena *arena, json_t *whole)
+{
+    static const char *const texts[] = {"node", "request", "client_id", "topic", "partition", NULL};
+    static const char *const times[] = {"total_ms",       "queue_ms",    "handling_ms", "sync_ms",
+                                        "replication_ms", "throttle_ms", NULL};
+    json_t *row = json_pack("{ss}", "ago",
+                            age_of(arena, json_integer_value(json_object_get(whole, "time_ms"))));
+    for (const char *const *key = texts; *key != NULL; key++) {
+        json_object_set(row, *key, json_object_get(whole, *key));
+    }
+    for (const char *const *key = times; *key != NULL; key++) {
+        json_object_set_new(
+            row, *key, json_integer((json_int_t)json_real_value(json_object_get(whole, *key))));
+    }
+    json_object_set(row, "error", json_object_get(whole, "error"));
+    return row;
+}
+
+static int slow(struct command *command)
+{
+    const struct recent_filter filter = {options_value(command->options, "topic"),
+                                         options_value(command->options, "search"),
+                                         RECENT_DEFAULT_LIMIT};
+    struct recent_list list;
+    struct report_rows rows = {0};
+    if (!people_expect_words(command, 0, 0, "client")) {
+        return 2;
+    }
+    if (!people_connect(command)) {
+        return 1;
+    }
+    if (!admin_list_slow_requests(command->client, command->arena, filter, &list)) {
+        return people_error(command, "list the slow requests");
+    }
+    for (size_t i = 0; i < json_array_size(list.items); i++) {
+        json_t *whole = json_array_get(list.items, i);
+        report_add_row(command, &rows,
+                       options_has(command->options, "json") ? json_incref(whole)
+                                                             : slow_row(command->arena, whole));
+    }
+    report_end_rows(command, &rows, "No such request has taken 10 ms in the last five minutes.");
+    json_decref(list.items);
+    return finish(command, &(struct client_list){.silent_nodes = list.silent_nodes});
+}
+
 int people_client_main(int count, char **words)
 {
     static const struct subcommand subcommands[] = {
         {"list", "List the connections of all brokers, with their topics and last errors.", list},
+        {"rates", "List the applications with their rates of the last minute, busiest first.",
+         rates},
+        {"slow", "List the slowest recent requests, and where their time went.", slow},
         {"errors", "Count the errors by request and code, since each broker's start.", errors},
         {0},
     };

@@ -19,6 +19,8 @@ static const struct option_spec options[] = {
     {"dry-run", NULL, "Show the plan, and change nothing.", 0, "drain|rebalance"},
     {"no-wait", NULL, "Return once the cluster has accepted the request.", 0, "drain|rebalance"},
     {"finalize", NULL, "Raise the level. The nodes cannot go back afterwards.", 0, "upgrade"},
+    {"search", "text", "Only changes with this name, user, client id or address.", 0, "changes"},
+    {"limit|n", "count", "The newest so many; the default is 100.", OPTION_INT32, "changes"},
     OPTION_ACCEPT_LOSS("recover"),
     OPTION_JSON,
     OPTIONS_PEOPLE,
@@ -259,6 +261,8 @@ int people_cluster_main(int count, char **words)
     static const struct subcommand subcommands[] = {
         {"status", "Show the brokers. Exits with 1 unless all replicas are in sync.", status},
         {"quorum", "Show the metadata quorum.", quorum},
+        {"changes", "List who changed topics, settings, rights and offsets, newest first.",
+         people_changes},
         {"elect", "Return each partition to its preferred leader.", elect},
         {"recover", "Continue offline partitions from their best surviving replica.",
          people_recover},

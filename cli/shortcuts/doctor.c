@@ -6,6 +6,7 @@
 #include "cli/shortcuts/report.h"
 #include "client/admin/doctor/findings.h"
 #include "client/admin/doctor/sync_times.h"
+#include "io/clock.h"
 
 static const struct option_spec options[] = {
     {"strict", NULL, "Also exit with 1 after a warning or a skipped check."},
@@ -19,13 +20,21 @@ static void print_finding(struct arena *arena, const struct finding *finding)
 {
     int32_t count = finding->brokers.count;
     assert(finding->remedy != NULL);
-    printf("%s %s%s%s\n  %s\n  Remedy: %s\n\n",
-           text_upper(arena, doctor_severity_name(finding->severity)), finding->check,
-           count > 1    ? ", brokers "
-           : count == 1 ? ", broker "
-                        : "",
-           ints_join(arena, finding->brokers, ", "),
-           text_printable(arena, view_text(finding->problem)), finding->remedy);
+    const char *check = text_printable(arena, view_text(finding->check));
+    printf("%s %s", text_upper(arena, doctor_severity_name(finding->severity)), check);
+    if (count > 0) {
+        printf(", %s %s", count > 1 ? "brokers" : "broker",
+               ints_join(arena, finding->brokers, ", "));
+    }
+    if (finding->subject != NULL && finding->since_ms >= 0) {
+        printf(", for %s", report_duration(arena, clock_wall_ms() - finding->since_ms));
+    }
+    printf("\n  %s\n  Remedy: %s\n", text_printable(arena, view_text(finding->problem)),
+           text_printable(arena, view_text(finding->remedy)));
+    if (finding->subject != NULL) {
+        printf("  See " DOCTOR_LINK_FORMAT "\n", check);
+    }
+    putchar('\n');
 }
 
 static int run(struct command *command)

@@ -7,6 +7,7 @@
 #include "cli/shortcuts/position_offsets.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/steering/ages.h"
+#include "client/admin/steering/open_transactions.h"
 #include "io/clock.h"
 
 static const struct option_spec options[] = {
@@ -92,6 +93,26 @@ static json_t *members_of(const struct group_description *group)
     return rows;
 }
 
+/* A table has the column only if a transaction holds some partition. */
+static void add_holders(struct command *command, json_t *rows, const int64_t *producer_ids)
+{
+    struct holders holders = {0};
+    bool is_json = options_has(command->options, "json");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        if (producer_ids[i] < 0) {
+            continue;
+        }
+        struct holder holder =
+            admin_find_holder(command->client, command->arena, &holders, producer_ids[i]);
+        if (!is_json && json_object_get(json_array_get(rows, 0), "held_by") == NULL) {
+            json_object_set_new(json_array_get(rows, 0), "held_by", json_null());
+        }
+        json_object_set_new(json_array_get(rows, i), "held_by",
+                            is_json ? holder_json(holder)
+                                    : json_of_string(holder_text(command->arena, holder)));
+    }
+}
+
 static int describe(struct command *command)
 {
     struct group_status status;
@@ -124,6 +145,7 @@ static int describe(struct command *command)
         json_object_set_new(json_array_get(rows, i), "lag_seconds",
                             json_of_number(ages.seconds[i]));
     }
+    add_holders(command, rows, ages.holders);
     const struct group_description *group = &status.group;
     json_t *report = json_pack(
         "{sosssososisososo}", "group", json_of_string(group->id), "type",

@@ -30,6 +30,7 @@
 int people_topic_main(int count, char **words);
 int people_group_main(int count, char **words);
 int people_client_main(int count, char **words);
+int people_transaction_main(int count, char **words);
 int people_cluster_main(int count, char **words);
 int people_produce_main(int count, char **words);
 int people_consume_main(int count, char **words);
@@ -45,7 +46,8 @@ int people_profile_main(int count, char **words);
 int people_login_main(int count, char **words);
 int people_doctor_main(int count, char **words);
 
-/* `ottla cluster recover` and `upgrade`. They return the exit code. */
+/* `ottla cluster changes`, `recover` and `upgrade`. They return the exit code. */
+int people_changes(struct command *command);
 int people_recover(struct command *command);
 int people_upgrade(struct command *command);
 

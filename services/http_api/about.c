@@ -49,10 +49,12 @@ json_t *api_get_session(struct exchange *exchange)
     for (struct view rest = exchange->call->principal.groups; rest.length > 0;) {
         json_array_append_new(groups, json_of_text(view_take_field(&rest, '\n')));
     }
-    return json_pack("{sososbsssosb}", "user", json_of_text(exchange->call->principal.user),
+    const char *name = exchange->call->cluster_name;
+    return json_pack("{sososbsssosbso}", "user", json_of_text(exchange->call->principal.user),
                      "groups", groups, "read_only", exchange->call->is_read_only, "version",
                      OTTLA_VERSION, "cluster_operations", operations, "external_registry",
-                     registry_has_external(exchange->call->service));
+                     registry_has_external(exchange->call->service), "cluster_name",
+                     json_of_string(name != NULL ? name : ""));
 }
 
 json_t *api_get_permissions(struct exchange *exchange)

@@ -4,6 +4,7 @@
 
 #include "client/admin/any_group.h"
 #include "client/admin/steering/ages.h"
+#include "client/admin/steering/open_transactions.h"
 #include "client/admin/topics.h"
 #include "services/http_api/handlers.h"
 #include "io/clock.h"
@@ -213,9 +214,15 @@ json_t *api_get_group(struct exchange *exchange)
     }
     struct group_ages ages =
         admin_group_ages(exchange->client, exchange->arena, &status, &(struct silent_brokers){0});
+    struct holders holders = {0};
     for (size_t i = 0; i < json_array_size(offsets); i++) {
-        json_object_set_new(json_array_get(offsets, i), "lag_seconds",
-                            json_of_number(ages.seconds[i]));
+        json_t *offset = json_array_get(offsets, i);
+        json_object_set_new(offset, "lag_seconds", json_of_number(ages.seconds[i]));
+        if (ages.holders[i] >= 0) {
+            json_object_set_new(offset, "held_by",
+                                holder_json(admin_find_holder(exchange->client, exchange->arena,
+                                                              &holders, ages.holders[i])));
+        }
     }
     return json_pack("{sosssososisososososb}", "id", json_of_string(group->id), "type",
                      admin_group_type_name(group->type), "state", json_of_string(group->state),

@@ -34,7 +34,8 @@ api_handler api_list_groups, api_list_topic_groups, api_get_group, api_delete_gr
 
 /* insight/ */
 api_handler api_get_doctor, api_get_held, api_get_history, api_list_clients, api_list_client_errors,
-    api_get_topic_use, api_list_applications;
+    api_get_topic_use, api_list_applications, api_list_findings, api_list_slow_requests,
+    api_list_changes;
 
 struct client_list;
 

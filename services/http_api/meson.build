@@ -19,6 +19,7 @@ http_api_sources = [openapi_document] + files(
   'insight/doctor.c',
   'insight/held.c',
   'insight/history.c',
+  'insight/recent.c',
   'log_figures.c',
   'mirrors.c',
   'mqtt.c',

@@ -5,7 +5,7 @@ import pathlib
 import re
 import sys
 
-from openapi_clients import FORCE, LAG_SECONDS, MARKS, RETENTION, client_paths
+from openapi_clients import FORCE, HOLDER, LAG_SECONDS, MARKS, RETENTION, WRITER, client_paths
 from openapi_mqtt import mqtt_paths
 from openapi_terms import (
     FLAG,
@@ -94,6 +94,7 @@ def cluster_paths() -> Json:
         groups=about(array(TEXT), "Those of the token that count for ACLs."),
         read_only=FLAG,
         version=TEXT,
+        cluster_name=about(TEXT, "From ottla.http.cluster.name; may be empty."),
         cluster_operations=array(TEXT),
         external_registry=about(FLAG, "Whether confluent.schema.registry.url is set."),
     )
@@ -235,7 +236,15 @@ def balance_paths() -> Json:
 def diagnostic_paths() -> Json:
     """Findings, history and permissions."""
     finding = members(
-        severity=one_of("error warning skipped"), check=TEXT, brokers=IDS, problem=TEXT, remedy=TEXT
+        severity=one_of("error warning skipped"),
+        check=TEXT,
+        brokers=IDS,
+        problem=TEXT,
+        remedy=TEXT,
+        link=about(TEXT, "The section of the manual."),
+        subject=about(nullable(TEXT), "Of a live finding, like since_ms."),
+        since_ms=KNOWN_INT,
+        transactional_id=about(nullable(TEXT), "Of the transaction that holds a group."),
     )
     rate = about({"type": "number"}, "Per second.")
     step = members(
@@ -253,7 +262,9 @@ def diagnostic_paths() -> Json:
     sync_time = members(broker=INT, mean_ms={"type": "number"}, busy_percent={"type": "number"})
     doctor = members(items=array(finding), sync_times=array(sync_time))
     allowed = members(operations=array(TEXT))
+    live = members(items=array(finding), complete=about(FLAG, "False if a broker lacks its list."))
     return {
+        "/findings": {"get": operation("The doctor's live findings, which cost little.", live)},
         "/doctor": {"get": operation("The findings of `ottla doctor`.", doctor)},
         "/stats/history": {"get": operation("The cluster's load over the last hour.", history)},
         "/topics/{topic}/held": {"get": operation("The records that consumers await.", held)},
@@ -491,7 +502,7 @@ def group_paths() -> Json:
         coordinator=INT,
         **lag,
         members=array(member),
-        offsets=array(members(**PARTITION, offset=KNOWN_INT, **lag)),
+        offsets=array(members(**PARTITION, offset=KNOWN_INT, **lag, held_by_=HOLDER)),
         complete=about(FLAG, "False if members have more partitions than are shown."),
     )
     reset = body(
@@ -552,6 +563,7 @@ def transaction_paths() -> Json:
         timeout_ms_=INT,
         start_ms_=KNOWN_INT,
         partitions_=array(members(**PARTITION)),
+        **{key + "_": kind for key, kind in WRITER.items()},
     )
     only_open = about(FLAG, "Only those with an open transaction.")
     query = {**PAGING, "open_": only_open, "details_": DETAILS}

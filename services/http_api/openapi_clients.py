@@ -28,6 +28,48 @@ RETENTION = about(
 )
 FORCE = about(FLAG, "Removes a consumer group's members, which rejoin. Needs Delete on the group.")
 COMPLETE = "False if a broker did not respond."
+NUMBER: Json = {"type": "number"}
+WRITER = dict.fromkeys(("client_id", "user", "address"), nullable(TEXT))
+HOLDER = about(
+    members(transactional_id=nullable(TEXT), producer_id=INT, start_ms=nullable(INT), **WRITER),
+    "The open transaction at which a read_committed consumer waits, if there is one.",
+)
+
+
+def recent_paths() -> Json:
+    """Slow requests and changes."""
+    phases = ("total_ms", "queue_ms", "handling_ms", "sync_ms", "replication_ms", "throttle_ms")
+    slow = members(
+        **dict.fromkeys(("time_ms", "node"), INT),
+        **dict.fromkeys(("request", "client_id", "user", "address"), TEXT),
+        **dict.fromkeys(("topic", "error"), nullable(TEXT)),
+        partition=nullable(INT),
+        **dict.fromkeys(phases, NUMBER),
+    )
+    change = members(
+        **dict.fromkeys(("time_ms", "node"), INT),
+        **dict.fromkeys(("user", "address", "api", "result", "client_id_"), TEXT),
+        token_=about(FLAG, "The user had logged in with a delegation token."),
+        request=about({"type": "object"}, "As in the audit log."),
+    )
+    query = {"limit_": {**between(1, 1000), "default": 100}}
+    sender = about(TEXT, "A part of the client id, user or address.")
+    return {
+        "/clients/slow": {
+            "get": operation(
+                "The slowest requests of the last five to ten minutes.",
+                members(items=array(slow), complete=about(FLAG, COMPLETE)),
+                query={**query, "topic_": TEXT, "search_": sender},
+            )
+        },
+        "/changes": {
+            "get": operation(
+                "The newest changes. Needs Alter on the cluster.",
+                members(items=array(change), complete=about(FLAG, COMPLETE)),
+                query={**query, "search_": about(TEXT, "A part of any field, in the same case.")},
+            )
+        },
+    }
 
 
 def client() -> Json:
@@ -68,12 +110,16 @@ def client_paths() -> Json:
         "offset_": about(between(0, INT64_MAX), "Only those that may have written this record."),
         "sort_": one_of("name bytes_in bytes_out"),
     }
+    counters = ("bytes_in", "bytes_out", "requests", "connections", "throttled_ms")
+    rates = about(members(**dict.fromkeys(counters, NUMBER)), "Per second, on all brokers.")
     application = members(
         name=about(TEXT, "The client id without the UUID or the number of an instance."),
         user=TEXT,
         **dict.fromkeys(("software", "software_version"), about(TEXT, "Empty if unknown.")),
         **dict.fromkeys(("connections", "hosts", "with_errors", "bytes_in", "bytes_out"), INT),
         **dict.fromkeys(("groups", "writes", "reads"), about(array(TEXT), "The first 20 by name.")),
+        last_minute=rates,
+        last_5_minutes=rates,
     )
     applications = partial_page(application, clients["properties"]["complete"]["description"])
     applications["properties"]["hints"] = clients["properties"]["hints"]
@@ -88,9 +134,12 @@ def client_paths() -> Json:
         complete=about(FLAG, COMPLETE),
     )
     return {
+        **recent_paths(),
         "/clients": {"get": operation("The connections of all brokers.", clients, query=query)},
         "/clients/applications": {
-            "get": operation("The open connections by application.", applications, query=PAGING)
+            "get": operation(
+                "The connections and rates by application.", applications, query=PAGING
+            )
         },
         "/clients/errors": {"get": operation("The errors since each broker's start.", errors)},
         "/topics/{topic}/use": {"get": operation("A topic's last write and read.", use)},

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "client/admin/steering/open_transactions.h"
 #include "services/http_api/handlers.h"
 #include "io/clock.h"
 
@@ -13,7 +14,8 @@ static json_t *summary_of(const struct transaction_info *transaction)
                      "producer_id", (json_int_t)transaction->producer_id);
 }
 
-static json_t *description_of(const struct transaction_info *transaction)
+static json_t *description_of(struct exchange *exchange, const struct transaction_info *transaction,
+                              struct known_writers *writers)
 {
     json_t *partitions = json_array();
     EACH(key, transaction->partitions) {
@@ -23,6 +25,9 @@ static json_t *description_of(const struct transaction_info *transaction)
     json_object_set_new(out, "timeout_ms", json_integer(transaction->timeout_ms));
     json_object_set_new(out, "start_ms", json_of_number(transaction->start_ms));
     json_object_set_new(out, "partitions", partitions);
+    writer_to_json(
+        admin_find_writer(exchange->client, exchange->arena, writers, transaction->producer_id),
+        out);
     return out;
 }
 
@@ -33,6 +38,7 @@ json_t *api_list_transactions(struct exchange *exchange)
     bool only_open = api_query_flag(exchange, "open");
     const struct transaction_filter any = {.min_duration_ms = -1};
     struct transaction_infos all;
+    struct known_writers writers = {0};
     if (!api_ready(exchange) ||
         !admin_list_transactions(exchange->client, exchange->arena, &any, &all)) {
         return NULL;
@@ -45,7 +51,8 @@ json_t *api_list_transactions(struct exchange *exchange)
             bool is_described =
                 has_details && clock_monotonic_ms() < end_ms &&
                 admin_describe_transaction(exchange->client, exchange->arena, one->id, &whole);
-            page_add(&page, is_described ? description_of(&whole) : summary_of(one));
+            page_add(&page,
+                     is_described ? description_of(exchange, &whole, &writers) : summary_of(one));
         }
     }
     return page_finish_partial(&page, all.is_complete);
@@ -56,7 +63,7 @@ json_t *api_get_transaction(struct exchange *exchange)
     struct transaction_info transaction;
     return api_ready(exchange) && admin_describe_transaction(exchange->client, exchange->arena,
                                                              exchange->name, &transaction)
-               ? description_of(&transaction)
+               ? description_of(exchange, &transaction, &(struct known_writers){0})
                : NULL;
 }
 

@@ -13,3 +13,15 @@ json_t *api_get_doctor(struct exchange *exchange)
     return json_pack("{soso}", "items", doctor_json(doctor_examine(exchange->arena, &facts)),
                      "sync_times", sync_times_json(&facts));
 }
+
+json_t *api_list_findings(struct exchange *exchange)
+{
+    struct cluster_facts facts = {0};
+    bool is_complete;
+    if (!api_ready(exchange) ||
+        !doctor_gather_live(exchange->client, exchange->arena, &facts, &is_complete)) {
+        return NULL;
+    }
+    return json_pack("{sosb}", "items", doctor_json(doctor_live_findings(exchange->arena, &facts)),
+                     "complete", is_complete);
+}
