@@ -68,11 +68,33 @@ groups:
         annotations:
           summary: "The journal of {{ $labels.instance }} fills up repeatedly. Raise journal.size.bytes."
       - alert: OttlaSlowDisk
-        expr: rate(ottla_journal_write_seconds_total[5m]) / rate(ottla_journal_writes_total[5m]) > 0.1
-        for: 10m
+        expr: ottla_finding_start_timestamp_seconds{check="sync"}
+        for: 30s
         labels: {severity: warning}
         annotations:
-          summary: "A journal write on {{ $labels.instance }} takes {{ $value | humanizeDuration }} on average."
+          summary: "The disk of {{ $labels.subject }} on {{ $labels.instance }} is slow. Run ottla doctor."
+          runbook: docs/findings.md#sync
+      - alert: OttlaDiskFailing
+        expr: ottla_finding_start_timestamp_seconds{check="disk",level="error"}
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.subject }} on {{ $labels.instance }} hangs, is offline or is nearly full. Run ottla doctor."
+          runbook: docs/findings.md#disk
+      - alert: OttlaCertificateExpires
+        expr: ottla_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of listener {{ $labels.listener }} on {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+          runbook: docs/findings.md#certificate
+      # All findings that have no alert of their own.
+      - alert: OttlaFinding
+        expr: ottla_finding_start_timestamp_seconds{check!~"disk|sync|offline|diverged|memory|certificate"}
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a {{ $labels.check }} finding about {{ $labels.subject }}. ottla doctor has the cause."
+          runbook: "docs/findings.md#{{ $labels.check }}"
       - alert: OttlaFileDescriptorsLow
         expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) ottla_build_info
         for: 5m
@@ -88,7 +110,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "An open transaction has blocked read_committed consumers of {{ $labels.topic }}-{{ $labels.partition }} for 20 minutes. Run kafka-transactions find-hanging."
+          summary: "An open transaction has blocked read_committed consumers of {{ $labels.topic }}-{{ $labels.partition }} for 20 minutes. Run ottla transaction list."
       - alert: OttlaDelayedDeliveryLate
         expr: >-
           histogram_quantile(0.99, rate(ottla_delayed_delivery_lateness_seconds_bucket[5m])) > 5
@@ -196,7 +218,7 @@ groups:
         expr: >-
           max by (job, group) (kafka_consumergroup_group_max_lag_seconds) > 900
           unless on (job, group)
-          label_replace(kafka_consumergroup_members == 0, "group", "$1", "consumergroup", "(.*)")
+          label_replace(max_over_time(kafka_consumergroup_members[10m]) == 0, "group", "$1", "consumergroup", "(.*)")
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -307,10 +307,14 @@ def test_the_alert_on_lag_in_time_spares_stopped_consumer_groups():
             (f'members{{consumergroup="{group}"}}', members),
         ):
             series.append({"series": "kafka_consumergroup_" + name, "values": f"{value}+0x10"})
+    crashing = {'group_max_lag_seconds{group="crashing"}': "3600+0x10"}
+    crashing['members{consumergroup="crashing"}'] = "1 0 0 0 0 1 0 0 0 0 1"
+    series += [{"series": "kafka_consumergroup_" + k, "values": v} for k, v in crashing.items()]
+    late = ("crashing", "jobs", "late")
     firing = {
         "expr": 'count by (group) (ALERTS{alertname="OttlaConsumerGroupLate",alertstate="firing"})',
         "eval_time": "7m",
-        "exp_samples": [{"labels": f'{{group="{one}"}}', "value": 1} for one in ("jobs", "late")],
+        "exp_samples": [{"labels": f'{{group="{one}"}}', "value": 1} for one in late],
     }
     test = {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}
     with tempfile.NamedTemporaryFile("w") as file:
@@ -322,6 +326,7 @@ def test_the_alert_on_lag_in_time_spares_stopped_consumer_groups():
 def test_the_dashboard_the_alerts_and_the_docs_name_real_metrics():
     scrape = used_broker_scrape()
     real = {name for name, _, _ in scrape.samples}
+    real |= set(re.findall(r"^# TYPE (ottla_(?:finding|certificate)_\S+)", scrape.text, re.M))
     panels, variables = dashboard_queries()
     (group,) = yaml.safe_load((MONITORING / "alerts.yml").read_text())["groups"]
     queries = [*panels, *variables, *(rule["expr"] for rule in group["rules"])]
