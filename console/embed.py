@@ -22,6 +22,7 @@ CONTENT_TYPES = {
     ".txt": "text/plain; charset=utf-8",
 }
 BYTES_PER_LINE = 24
+REMEDIES = workspace.SOURCE.parent / "docs" / "findings.md"
 ESBUILD = (
     "esbuild",
     "app=src/main.tsx",
@@ -71,12 +72,13 @@ def main(work: Path, output: Path, notices: Path, depfile: Path) -> None:
     sys.stderr.write(workspace.run(work, *ESBUILD))
     for name in ("index.html", "icon.svg"):
         shutil.copyfile(work / "src" / name, bundle / name)
+    shutil.copyfile(REMEDIES, bundle / "findings.txt")
     text = licenses(work)
     (bundle / "licenses.txt").write_text(text, "utf-8")
     notices.write_text(text, "utf-8")
     output.write_text(c_source(sorted(bundle.iterdir())))
     # With the directories listed, ninja also notices an added file.
-    inputs = (re.sub(r"([ #])", r"\\\1", str(path)) for path in workspace.sources())
+    inputs = (re.sub(r"([ #])", r"\\\1", str(path)) for path in [*workspace.sources(), REMEDIES])
     depfile.write_text(f"{output}: {' '.join(inputs).replace('$', '$$')}\n")
 
 

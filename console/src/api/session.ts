@@ -8,6 +8,7 @@ export const SessionContext = createContext<Session>({
   groups: [],
   read_only: false,
   version: "",
+  cluster_name: "",
   cluster_operations: [],
   external_registry: false,
 });

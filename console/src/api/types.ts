@@ -14,6 +14,7 @@ export interface Session {
   groups: string[];
   read_only: boolean;
   version: string;
+  cluster_name: string;
   /** Such as DESCRIBE; empty without Describe on the cluster. */
   cluster_operations: string[];
   external_registry: boolean;

@@ -1,6 +1,7 @@
 // The parts that pages are laid out with.
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
+import { useSession } from "../api/session";
 import { classes } from "../lib/format";
 import type { Tone } from "./Badge";
 import { Icon } from "./Icon";
@@ -15,9 +16,10 @@ interface PageHeaderProps {
 }
 
 export function PageHeader({ title, parent, badges, description, actions }: PageHeaderProps) {
+  const { cluster_name } = useSession();
   useEffect(() => {
-    document.title = `${title} · Ottla`;
-  }, [title]);
+    document.title = [title, cluster_name, "Ottla"].filter(Boolean).join(" · ");
+  }, [title, cluster_name]);
   return (
     <header class="page-header">
       <div class="page-heading">

@@ -28,7 +28,7 @@ export function usePagedList<T>(
   });
 }
 
-interface PagedListProps<T> extends Pick<TableProps<T>, "columns" | "rowKey"> {
+interface PagedListProps<T> extends Pick<TableProps<T>, "columns" | "rowKey" | "stacked"> {
   list: Load<Page<T>>;
   /** The noun for a row, such as "topic". */
   noun: string;
@@ -84,6 +84,7 @@ export function PagedList<T>(props: PagedListProps<T>) {
               columns={props.columns}
               rowKey={props.rowKey}
               rows={items}
+              stacked={props.stacked}
               empty={search === "" && after === "" ? props.empty : noMatch}
             />
             {items.length > 0 && (

@@ -230,6 +230,7 @@ export function Settings(props: SettingsProps) {
         {({ items }) => (
           <Table
             label="Settings"
+            stacked
             columns={columns}
             rows={select(items)}
             rowKey={(entry) => entry.name}

@@ -26,10 +26,12 @@ export interface TableProps<T> {
   rowKey: (row: T) => string | number;
   /** Shown instead of a table without rows. */
   empty?: ComponentChildren;
+  /** A phone shows each row on several lines, without the titles. */
+  stacked?: boolean;
   order?: { sort: string; onChange: (sort: string) => void };
 }
 
-export function Table<T>({ label, columns, rows, rowKey, empty, order }: TableProps<T>) {
+export function Table<T>({ label, columns, rows, rowKey, empty, order, stacked }: TableProps<T>) {
   if (rows.length === 0 && empty !== undefined) {
     return <>{empty}</>;
   }
@@ -37,7 +39,7 @@ export function Table<T>({ label, columns, rows, rowKey, empty, order }: TablePr
   const widePercent = Math.max(100 - OTHER_PERCENT * (columns.length - wideCount), 30) / wideCount;
   return (
     <div class="table-scroll">
-      <table class="table" aria-label={label}>
+      <table class={classes("table", stacked && "stacked")} aria-label={label}>
         <thead>
           <tr>
             {columns.map(({ title, kind, sort, minor }) => (

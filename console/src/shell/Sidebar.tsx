@@ -32,6 +32,11 @@ export function Sidebar({ current, onShowShortcuts }: SidebarProps) {
         Ottla
         <span class="brand-version">{session.version}</span>
       </a>
+      {session.cluster_name && (
+        <strong class="cluster-name" title="The name of this cluster">
+          {session.cluster_name}
+        </strong>
+      )}
       <nav aria-label="Main">
         {sections.map(({ id, label, icon }) => (
           <a key={id} href={href(`/${id}`)} aria-current={id === current ? "page" : undefined}>

@@ -1,15 +1,18 @@
-// The open connections, summed by application.
+// The connections and rates of each application.
 import { Badge } from "../../components/Badge";
 import { Name } from "../../components/Layout";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatBytes, formatCount, formatNumber } from "../../lib/format";
+import { formatByteRate, formatCount, formatNumber } from "../../lib/format";
 import { href } from "../../lib/router";
 import { Activity, Hints, Lines } from "./columns";
 import { NEEDS, PARTIAL, softwareOf } from "./types";
 
 const POLL_MS = 5000;
+
+/** Per second. */
+type Rates = Record<"bytes_in" | "bytes_out" | "requests" | "connections" | "throttled_ms", number>;
 
 interface Application {
   name: string;
@@ -24,6 +27,20 @@ interface Application {
   groups: string[];
   writes: string[];
   reads: string[];
+  last_minute: Rates;
+  last_5_minutes: Rates;
+}
+
+function rateColumn(title: string, key: "bytes_in" | "bytes_out"): Column<Application> {
+  return {
+    title,
+    kind: "number",
+    cell: (one) => (
+      <Lines detail={`5 min: ${formatByteRate(one.last_5_minutes[key])}`}>
+        {formatByteRate(one.last_minute[key])}
+      </Lines>
+    ),
+  };
 }
 
 const COLUMNS: Column<Application>[] = [
@@ -34,7 +51,9 @@ const COLUMNS: Column<Application>[] = [
       <Lines detail={softwareOf(one)}>
         <Name
           text={one.name || "No client id"}
-          href={href("/clients/open", { search: one.name })}
+          href={href(one.connections > 0 ? "/clients/open" : "/clients/closed", {
+            search: one.name,
+          })}
         />
       </Lines>
     ),
@@ -51,8 +70,19 @@ const COLUMNS: Column<Application>[] = [
       </Lines>
     ),
   },
-  { title: "In", kind: "number", minor: true, cell: (one) => formatBytes(one.bytes_in) },
-  { title: "Out", kind: "number", minor: true, cell: (one) => formatBytes(one.bytes_out) },
+  {
+    title: "Requests",
+    kind: "number",
+    minor: true,
+    cell: ({ last_minute: { requests, connections, throttled_ms } }) => (
+      <Lines detail={connections >= 1 ? `${connections.toFixed(0)} connects/s` : ""}>
+        {throttled_ms >= 1 && <Badge tone="warn">Throttled</Badge>}{" "}
+        {requests.toFixed(requests < 10 ? 1 : 0)}/s
+      </Lines>
+    ),
+  },
+  rateColumn("In", "bytes_in"),
+  { ...rateColumn("Out", "bytes_out"), minor: true },
 ];
 
 export function Applications() {

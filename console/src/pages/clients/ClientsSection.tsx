@@ -1,4 +1,4 @@
-// #/clients, #/clients/open, #/clients/closed and #/clients/errors.
+// #/clients, #/clients/open, #/clients/closed, #/clients/slow and #/clients/errors.
 import { Checkbox } from "../../components/Fields";
 import { Card, PageHeader, Tabs } from "../../components/Layout";
 import { NotFound } from "../../components/NotFound";
@@ -11,6 +11,7 @@ import { useApi } from "../../lib/load";
 import { href, setQuery, useRoute } from "../../lib/router";
 import { Applications } from "./Applications";
 import { Activity, CONDITION, Hints, IDENTITY } from "./columns";
+import { SlowRequests } from "./SlowRequests";
 import { type Client, clientKey, NEEDS, PARTIAL } from "./types";
 
 const POLL_MS = 5000;
@@ -18,6 +19,7 @@ const TABS = [
   { id: "applications", label: "Applications" },
   { id: "open", label: "Connections" },
   { id: "closed", label: "Recently closed" },
+  { id: "slow", label: "Slow requests" },
   { id: "errors", label: "Errors" },
 ];
 
@@ -129,6 +131,7 @@ export function ClientsSection({ segments: [tab = "applications"] }: { segments:
       />
       {tab === "applications" && <Applications />}
       {(tab === "open" || tab === "closed") && <Connections key={tab} state={tab} />}
+      {tab === "slow" && <SlowRequests />}
       {tab === "errors" && <Errors />}
     </>
   );

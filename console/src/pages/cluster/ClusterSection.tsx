@@ -12,6 +12,7 @@ import { ElectButton } from "./actions";
 import { Balancing } from "./Balancing";
 import { BrokerPage } from "./BrokerPage";
 import { Brokers } from "./Brokers";
+import { Changes } from "./Changes";
 import { DefaultSettings } from "./DefaultSettings";
 import { PlanPage } from "./PlanPage";
 import { Reassignments, useReassignmentCount } from "./Reassignments";
@@ -22,6 +23,7 @@ const TAB_LABELS = {
   balancing: "Balancing",
   reassignments: "Reassignments",
   settings: "Default settings",
+  changes: "Changes",
 };
 
 interface ViewProps {
@@ -53,6 +55,7 @@ function ClusterTabs({ tab, cluster, onChange }: ViewProps & { tab: string }) {
       />
       <Tabs label="Views" current={tab} tabs={tabs} />
       {tab === "brokers" && <Brokers cluster={cluster} onChange={onChange} />}
+      {tab === "changes" && <Changes />}
       {tab === "balancing" && <Balancing />}
       {tab === "reassignments" && <Reassignments clusterId={cluster.id} remaining={remaining} />}
       {tab === "settings" && liveBroker && <DefaultSettings brokerId={liveBroker.id} />}

@@ -1,25 +1,18 @@
-// The findings of `ottla doctor`.
+// #/doctor has the findings of `ottla doctor`, and #/doctor/CHECK the remedy for one kind.
 import "./doctor.css";
 import { api } from "../../api/client";
 import { Badge } from "../../components/Badge";
 import { Button } from "../../components/Button";
 import { Card, PageHeader } from "../../components/Layout";
 import { Empty, Loaded, Notice } from "../../components/States";
-import { formatCount, formatWords } from "../../lib/format";
+import { formatCount } from "../../lib/format";
 import { useApi, useLoad } from "../../lib/load";
 import { href } from "../../lib/router";
+import { type Finding, FindingList, TONES } from "./FindingList";
+import { Remedy } from "./Remedy";
 
 // A check lists the remote store, which may cost money.
 const SUMMARY_POLL_MS = 5 * 60_000;
-const TONES = { error: "bad", warning: "warn", skipped: "neutral" } as const;
-
-interface Finding {
-  severity: keyof typeof TONES;
-  check: string;
-  brokers: number[];
-  problem: string;
-  remedy: string;
-}
 
 interface SyncTime {
   broker: number;
@@ -44,27 +37,7 @@ function SyncTimes({ times }: { times: SyncTime[] }) {
   );
 }
 
-function Item({ severity, check, brokers, problem, remedy }: Finding) {
-  return (
-    <li>
-      <div class="row">
-        <Badge dot tone={TONES[severity]}>
-          {formatWords(severity)}
-        </Badge>
-        <h3>{formatWords(check)}</h3>
-        {brokers.map((id) => (
-          <a key={id} href={href(`/cluster/brokers/${id}`)}>
-            Broker {id}
-          </a>
-        ))}
-      </div>
-      <p>{problem}</p>
-      <p class="muted">Remedy: {remedy}</p>
-    </li>
-  );
-}
-
-export function DoctorPage() {
+function Checks() {
   const load = useApi<{ items: Finding[]; sync_times: SyncTime[] }>("/doctor");
   return (
     <>
@@ -88,11 +61,7 @@ export function DoctorPage() {
             items.length === 0 ? (
               <Empty icon="check" title="No problems found" />
             ) : (
-              <ul class="findings" aria-label="Findings">
-                {items.map((finding) => (
-                  <Item key={finding.severity + finding.problem} {...finding} />
-                ))}
-              </ul>
+              <FindingList findings={items} />
             )
           }
         </Loaded>
@@ -100,6 +69,10 @@ export function DoctorPage() {
       {load.data?.sync_times[0] && <SyncTimes times={load.data.sync_times} />}
     </>
   );
+}
+
+export function DoctorPage({ segments: [check] }: { segments: string[] }) {
+  return check === undefined ? <Checks /> : <Remedy check={check} />;
 }
 
 /** The errors and warnings, for the overview. */

@@ -8,15 +8,24 @@ import { TopicLink } from "../../components/links";
 import { Meter } from "../../components/Meter";
 import { LongTable } from "../../components/Pager";
 import { SearchBox } from "../../components/SearchBox";
-import { Empty } from "../../components/States";
+import { Empty, Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { formatCompact, formatCount, formatNumber, formatSeconds, UNKNOWN } from "../../lib/format";
+import {
+  formatCompact,
+  formatCount,
+  formatNumber,
+  formatSeconds,
+  formatTime,
+  UNKNOWN,
+} from "../../lib/format";
 import { path } from "../../lib/query";
 import { href, useQueryState } from "../../lib/router";
 import { type Sample, seriesOf } from "./lagHistory";
 import { ResetDialog } from "./ResetDialog";
-import { type Group, type GroupOffset, type Member } from "./types";
+import { type Group, type GroupOffset, type Holder, type Member } from "./types";
 
+// Shorter transactions are routine.
+const HELD_MS = 2000;
 const ORDERS = [
   { value: "partition", label: "By partition" },
   { value: "lag", label: "Highest lag first" },
@@ -54,6 +63,42 @@ function Position({ topic, partition, offset }: GroupOffset) {
   );
 }
 
+function HeldNotices({ offsets }: { offsets: GroupOffset[] }) {
+  const held = new Map<number, [Holder, GroupOffset]>();
+  for (const offset of offsets) {
+    if (offset.held_by && !held.has(offset.held_by.producer_id)) {
+      held.set(offset.held_by.producer_id, [offset.held_by, offset]);
+    }
+  }
+  return (
+    <>
+      {[...held.values()]
+        .filter(([{ start_ms }]) => start_ms === null || Date.now() - start_ms > HELD_MS)
+        .map(
+          ([{ transactional_id: id, producer_id, client_id, start_ms }, { topic, partition }]) => (
+            <Notice
+              key={producer_id}
+              tone="warn"
+              action={id !== null && <a href={href(path`/transactions/${id}`)}>Details</a>}
+            >
+              {topic}-{partition} is held by{" "}
+              {id === null ? `a transaction of producer ${producer_id}` : `transaction ${id}`}
+              {client_id !== null && ` of client ${client_id}`}
+              {start_ms !== null && ` since ${formatTime(start_ms)}`}. Consumers with read_committed
+              wait until it ends.
+            </Notice>
+          ),
+        )}
+    </>
+  );
+}
+
+function whyNoSkip({ lag, held_by }: GroupOffset): string | false {
+  return held_by
+    ? "An open transaction holds the next record."
+    : !lag && "The partition has no lag.";
+}
+
 function columnsOf(group: Group): Column<GroupOffset>[] {
   const { id, type, members, offsets } = group;
   const owners = ownersOf(members);
@@ -88,7 +133,7 @@ function columnsOf(group: Group): Column<GroupOffset>[] {
         <DialogButton
           needs={["READ", "GROUP", id]}
           small
-          disabled={!row.lag && "The partition has no lag."}
+          disabled={whyNoSkip(row)}
           dialog={(onClose) => <ResetDialog group={group} skipped={row} onClose={onClose} />}
         >
           Skip one
@@ -138,6 +183,7 @@ export function Lag({ group, samples }: { group: Group; samples: Sample[] }) {
   }
   return (
     <>
+      <HeldNotices offsets={group.offsets} />
       <Partitions group={group} />
       {samples.length > 1 && (
         <Card title="Lag over time" description="Sampled while this page is open." padded>

@@ -21,7 +21,16 @@ export interface Member {
   partitions: TopicPartition[];
 }
 
+/** The open transaction at which a read_committed consumer waits. */
+export interface Holder {
+  transactional_id: string | null;
+  producer_id: number;
+  start_ms: number | null;
+  client_id: string | null;
+}
+
 export interface GroupOffset extends TopicPartition {
+  held_by?: Holder;
   /** The committed offset, or a share group's start offset. */
   offset: number | null;
   lag: number | null;

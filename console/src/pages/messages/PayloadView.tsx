@@ -9,6 +9,7 @@ import { download } from "../../lib/download";
 import { formatBytes } from "../../lib/format";
 import { useQueryState } from "../../lib/router";
 import { formatName } from "../schemas/registry";
+import type { Guess } from "./guess";
 import { bytesOf, type Decoded, type Payload } from "./record";
 import { hexDump, indentJson, isJson, withVisibleControls } from "./render";
 
@@ -47,13 +48,14 @@ interface PayloadViewProps {
   part: "key" | "value";
   payload: NonNullable<Payload>;
   decoded?: Decoded;
+  guess?: Guess;
   fileName: string;
 }
 
-export function PayloadView({ part, payload: stored, decoded, fileName }: PayloadViewProps) {
+export function PayloadView({ part, payload: stored, decoded, guess, fileName }: PayloadViewProps) {
   const title = part === "key" ? "Key" : "Value";
   const [chosen, setChosen] = useQueryState(`${part}_as`);
-  const payload = chosen === "hex" ? stored : (decoded?.json ?? stored);
+  const payload = chosen === "hex" ? stored : ((decoded ?? guess)?.json ?? stored);
   const content = useMemo(() => contentOf(payload), [payload]);
   const isText = typeof payload === "string";
   const isStructured = content.isJson && /^\s*[{[]/.test(content.text);
@@ -83,7 +85,9 @@ export function PayloadView({ part, payload: stored, decoded, fileName }: Payloa
             small
             icon="download"
             label={`Download the ${part}`}
-            onClick={() => download(`${fileName}.${part}`, [content.bytes])}
+            onClick={() =>
+              download(`${fileName}.${part}`, [guess ? bytesOf(stored) : content.bytes])
+            }
           />
         </div>
       </header>
@@ -96,6 +100,9 @@ export function PayloadView({ part, payload: stored, decoded, fileName }: Payloa
             ? `${formatName(decoded.schema_type)}${source}. Hex shows the stored bytes.`
             : `Not decoded: ${decoded.error}`}
         </p>
+      )}
+      {guess && (
+        <p class="field-hint">{guess.format}, judged by its bytes. Hex shows the stored ones.</p>
       )}
       {format === "json" && !content.isJson && (
         <p class="field-hint">This is not valid JSON, so it is shown as text.</p>

@@ -14,6 +14,7 @@ import { path } from "../../lib/query";
 import { href, setQuery } from "../../lib/router";
 import { Consumers } from "./Consumers";
 import { CopyRecordDialog } from "./CopyDialogs";
+import { guessOf } from "./guess";
 import { PayloadView } from "./PayloadView";
 import { isEditable, ProduceDialog, TombstoneDialog } from "./ProduceDialog";
 import { type ReadResult, recordsPath } from "./reading";
@@ -83,6 +84,7 @@ function Part({
     const fileName = `${topic}-${record.partition}-${record.offset}`;
     return (
       <PayloadView
+        guess={guessOf(topic, record, part)}
         part={part}
         payload={payload}
         decoded={record[`${part}_decoded`]}

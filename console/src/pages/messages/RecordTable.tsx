@@ -8,11 +8,13 @@ import { useKeys } from "../../lib/keys";
 import { href, setQuery, useQueryState, useRoute } from "../../lib/router";
 import { formatName } from "../schemas/registry";
 import { type Fields, fieldsOf, pathsOf } from "./fields";
+import { guessOf } from "./guess";
 import { idOf, payloadOf, type StoredRecord } from "./record";
 import { previewOf } from "./render";
 
 /** The beginning of a key or a value. */
 function Preview({ pair, part }: { pair: StoredRecord; part: "key" | "value" }) {
+  const [, topic = ""] = useRoute().segments;
   return useMemo(() => {
     const payload = payloadOf(pair, part);
     if (payload === null && part === "value") {
@@ -22,13 +24,17 @@ function Preview({ pair, part }: { pair: StoredRecord; part: "key" | "value" }) 
       return <span class="muted">{payload === null ? "null" : "empty"}</span>;
     }
     const decoded = pair[`${part}_decoded`];
-    const kind = formatName(decoded?.schema_type) || (typeof payload !== "string" && "Binary");
+    const guess = guessOf(topic, pair, part);
+    const kind =
+      guess?.format ??
+      (formatName(decoded?.schema_type) || (typeof payload !== "string" && "Binary"));
     return (
       <>
-        {kind && <Badge>{kind}</Badge>} <code>{previewOf(decoded?.json ?? payload)}</code>
+        {kind && <Badge>{kind}</Badge>}{" "}
+        <code>{previewOf((decoded ?? guess)?.json ?? payload)}</code>
       </>
     );
-  }, [pair, part]);
+  }, [topic, pair, part]);
 }
 
 // A live tail shows the same records again and again.

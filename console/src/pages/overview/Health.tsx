@@ -3,6 +3,7 @@ import type { Cluster } from "../../api/types";
 import { Icon } from "../../components/Icon";
 import { Stat, Stats } from "../../components/Layout";
 import { formatBytes, formatCount, formatNumber, sumOf } from "../../lib/format";
+import type { Finding } from "../doctor/FindingList";
 
 function problemsOf({ brokers, offline, under_replicated }: Cluster): string[] {
   const down = brokers.filter(({ state }) => state !== "up");
@@ -15,25 +16,34 @@ function problemsOf({ brokers, offline, under_replicated }: Cluster): string[] {
   ].filter((problem) => problem !== false);
 }
 
-export function Health({ cluster }: { cluster: Cluster }) {
-  const { brokers, offline, under_replicated } = cluster;
+function verdictOf({ offline }: Cluster, problems: string[], findings: Finding[]): string[] {
+  if (offline > 0) {
+    return ["bad", "Partitions offline"];
+  }
+  if (problems.length > 0) {
+    return ["warn", "Degraded"];
+  }
+  return findings.length > 0 ? ["warn", "Needs attention"] : ["good", "Healthy"];
+}
+
+export function Health({ cluster, findings }: { cluster: Cluster; findings: Finding[] }) {
+  const { brokers, under_replicated } = cluster;
   const problems = problemsOf(cluster);
   const up = brokers.filter(({ state }) => state === "up");
-  const [tone, verdict] =
-    offline > 0
-      ? ["bad", "Partitions offline"]
-      : problems.length > 0
-        ? ["warn", "Degraded"]
-        : ["good", "Healthy"];
+  const [tone, verdict] = verdictOf(cluster, problems, findings);
+  const lines = problems.length > 0 ? [...problems] : ["All brokers are up and in sync."];
+  if (findings.length > 0) {
+    lines.push(`${formatCount(findings.length, "live finding")}, with the cause below.`);
+  }
   return (
     <Stats>
       <div class={`stat health ${tone}`} role="status" aria-label="Health">
         <span class="health-icon">
-          <Icon name={problems.length === 0 ? "check" : "alert"} />
+          <Icon name={tone === "good" ? "check" : "alert"} />
         </span>
         <div>
           <h2>{verdict}</h2>
-          {(problems.length > 0 ? problems : ["All brokers are up and in sync."]).map((line) => (
+          {lines.map((line) => (
             <p key={line} class="stat-hint">
               {line}
             </p>

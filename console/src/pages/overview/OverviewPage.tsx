@@ -1,11 +1,13 @@
 import "./overview.css";
+import { api } from "../../api/client";
 import { useSession } from "../../api/session";
 import type { Cluster, Quorum } from "../../api/types";
-import { PageHeader } from "../../components/Layout";
+import { Card, PageHeader } from "../../components/Layout";
 import { Loaded, Notice } from "../../components/States";
 import { formatBytes, sumOf } from "../../lib/format";
-import { useApi } from "../../lib/load";
+import { useApi, useLoad } from "../../lib/load";
 import { CopyNotices, DoctorSummary, useFindings } from "../doctor/DoctorPage";
+import { type Finding, FindingList } from "../doctor/FindingList";
 import { Health } from "./Health";
 import { LaggingGroups } from "./LaggingGroups";
 import { Brokers, MetadataQuorum } from "./Nodes";
@@ -13,11 +15,24 @@ import { useTraffic } from "./traffic";
 import { TrafficCharts } from "./TrafficCharts";
 
 const POLL_MS = 5000;
+const SHOWN_FINDINGS = 5;
+
+function useLiveFindings(mayCheck: boolean): Finding[] {
+  const { data } = useLoad(
+    async (signal) =>
+      mayCheck ? (await api.get<{ items: Finding[] }>("/findings", {}, signal)).items : [],
+    [mayCheck],
+    { pollMs: POLL_MS },
+  );
+  return data ?? [];
+}
 
 export function OverviewPage() {
   const cluster = useApi<Cluster>("/cluster", { pollMs: POLL_MS });
   const quorum = useApi<Quorum>("/quorum", { pollMs: POLL_MS });
-  const findings = useFindings(useSession().cluster_operations.includes("DESCRIBE"));
+  const mayCheck = useSession().cluster_operations.includes("DESCRIBE");
+  const findings = useFindings(mayCheck);
+  const live = useLiveFindings(mayCheck);
   const traffic = useTraffic();
   const counters = traffic.data?.at(-1)?.brokers ?? [];
   const originalBytes = sumOf(counters.map((broker) => broker.kafka_original_bytes)) ?? 0;
@@ -25,7 +40,9 @@ export function OverviewPage() {
     <>
       <PageHeader
         title="Overview"
-        badges={<DoctorSummary found={findings} />}
+        badges={
+          <DoctorSummary found={[...live, ...findings.filter(({ subject }) => subject === null)]} />
+        }
         actions={
           cluster.data && (
             <span class="muted cluster-id">
@@ -35,8 +52,13 @@ export function OverviewPage() {
         }
       />
       <Loaded load={cluster} what="the cluster" framed>
-        {(data) => <Health cluster={data} />}
+        {(data) => <Health cluster={data} findings={live} />}
       </Loaded>
+      {live.length > 0 && (
+        <Card>
+          <FindingList findings={live.slice(0, SHOWN_FINDINGS)} />
+        </Card>
+      )}
       <CopyNotices found={findings} />
       {originalBytes > 0 && (
         <Notice>

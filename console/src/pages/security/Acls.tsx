@@ -36,7 +36,7 @@ const FIELDS: Column<Acl>[] = [
   { title: "Name", kind: "wide", cell: (acl) => <Pattern acl={acl} /> },
   {
     title: "Host",
-    cell: ({ host }) => (host === "*" ? <span class="muted">Any</span> : <Name text={host} />),
+    cell: ({ host }) => (host === "*" ? <span class="muted">Any host</span> : <Name text={host} />),
   },
 ];
 
@@ -79,6 +79,7 @@ export function Acls() {
     <PagedList
       list={list}
       noun="ACL"
+      stacked
       needs="Describe on the cluster"
       columns={[
         ...FIELDS,

@@ -9,6 +9,7 @@ import { formatSizes, formatCount, sumOf } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
+import { SlowRequests } from "../clients/SlowRequests";
 import { Messages } from "../messages/Messages";
 import { ProduceDialog } from "../messages/ProduceDialog";
 import { Consumers } from "./Consumers";
@@ -33,6 +34,7 @@ const TABS = [
   { id: "partitions", label: "Partitions" },
   { id: "producers", label: "Producers" },
   { id: "consumers", label: "Consumers" },
+  { id: "slow", label: "Slow requests" },
   { id: "settings", label: "Settings" },
 ];
 
@@ -121,6 +123,7 @@ export function TopicPage({ name, tab }: { name: string; tab: string }) {
             {(tab === "producers" || tab === "consumers") && <TopicUse topic={name} />}
             {tab === "producers" && <Producers topic={name} />}
             {tab === "consumers" && <Consumers topic={name} />}
+            {tab === "slow" && <SlowRequests topic={name} />}
             {tab === "settings" && (
               <Settings
                 key={revision}

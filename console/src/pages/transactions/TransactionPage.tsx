@@ -39,6 +39,13 @@ function Details({ transaction }: { transaction: Transaction }) {
           value={formatDuration(transaction.timeout_ms)}
           hint={startMs !== null && `Times out ${formatRelative(startMs + transaction.timeout_ms)}`}
         />
+        {transaction.address !== null && (
+          <Stat
+            label="Client"
+            value={<Name text={transaction.client_id ?? "No client id"} />}
+            hint={`${transaction.user ?? ""}, ${transaction.address}`}
+          />
+        )}
         <Stat label="Producer ID" value={transaction.producer_id} />
         <Stat label="Coordinator" value={`Broker ${transaction.coordinator}`} />
       </Stats>

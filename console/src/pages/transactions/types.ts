@@ -8,6 +8,9 @@ export interface Transaction {
   producer_id: number;
   timeout_ms: number;
   start_ms: number | null;
+  client_id: string | null;
+  user: string | null;
+  address: string | null;
   partitions: TopicPartition[];
 }
 
