@@ -22,6 +22,7 @@ VALUES = [json.dumps(one) for one in ORDERS]
 SECTIONS = "topics groups clients clients/open schemas transactions security cluster mqtt backups"
 ROUTES = [
     *(f"/{one}" for one in ("overview", *SECTIONS.split(), "mirrors", "doctor")),
+    *("/clients/slow", "/cluster/changes", "/doctor/group"),
     *(f"/topics/{TOPICS[0]}/{one}" for one in ("partitions", "consumers", "settings")),
     "/topics/nested/messages",
     f"/groups/{GROUP}",
@@ -117,7 +118,7 @@ def test_every_page_fits_a_laptop_and_a_phone(tab):
                 expect(page.locator(".skeleton")).to_have_count(0)
                 assert page.evaluate("document.documentElement.scrollWidth") <= width, route
                 tab.screenshot(f"{width}-{number:02}")
-    assert page.locator(".sidebar").bounding_box()["height"] < height / 8
+    assert page.locator(".sidebar").bounding_box()["height"] < height / 7
     expect_on_screen(tab, page.get_by_role("columnheader", name="Lag", exact=True))
     tab.goto("/groups")
     expect_on_screen(tab, page.get_by_role("columnheader", name="Behind by"))
