@@ -38,11 +38,12 @@ json_t *api_list_transactions(struct exchange *exchange)
     bool only_open = api_query_flag(exchange, "open");
     const struct transaction_filter any = {.min_duration_ms = -1};
     struct transaction_infos all;
-    struct known_writers writers = {0};
     if (!api_ready(exchange) ||
         !admin_list_transactions(exchange->client, exchange->arena, &any, &all)) {
         return NULL;
     }
+    struct known_writers writers = {.is_listed =
+                                        !has_details || !api_may_describe_cluster(exchange)};
     uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
     ARRAY_SORT(all, array_compare_names);
     EACH(one, all) {
@@ -61,10 +62,12 @@ json_t *api_list_transactions(struct exchange *exchange)
 json_t *api_get_transaction(struct exchange *exchange)
 {
     struct transaction_info transaction;
-    return api_ready(exchange) && admin_describe_transaction(exchange->client, exchange->arena,
-                                                             exchange->name, &transaction)
-               ? description_of(exchange, &transaction, &(struct known_writers){0})
-               : NULL;
+    if (!api_ready(exchange) || !admin_describe_transaction(exchange->client, exchange->arena,
+                                                            exchange->name, &transaction)) {
+        return NULL;
+    }
+    struct known_writers writers = {.is_listed = !api_may_describe_cluster(exchange)};
+    return description_of(exchange, &transaction, &writers);
 }
 
 /* The description comes first, because fencing an unknown id would create it. */

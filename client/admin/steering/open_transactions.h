@@ -8,7 +8,7 @@
 /* The connections that have written with a producer id. Start it zeroed. */
 struct known_writers {
     struct client_list clients;
-    bool is_listed;
+    bool is_listed; /* set it to ask no broker */
 };
 
 /* The latest connection of that producer; null if none is known, or the client may not list them.

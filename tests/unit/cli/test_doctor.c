@@ -33,6 +33,7 @@ static void set_up(void)
         *ARRAY_PUSH(&arena, facts.brokers) = (struct broker_facts){
             {i, {name, 9092}, name},
             NULL,
+            false,
             {&dir, 1},
             {.history = history, .history_count = 3, .listeners = &listener, .listeners_count = 1}};
     }
