@@ -60,7 +60,7 @@ def test_every_admin_change_has_a_line():
         *("AlterConfigs", "IncrementalAlterConfigs", "AlterPartitionReassignments"),
         *("OffsetDelete", "DeleteGroups", "WriteTxnMarkers", "CreateAcls", "DeleteAcls"),
         *("AlterClientQuotas", "AlterUserScramCredentials", "CreateDelegationToken"),
-        *("AlterShareGroupOffsets", "DeleteShareGroupOffsets"),
+        *("AlterShareGroupOffsets", "DeleteShareGroupOffsets", "OffsetCommit"),
     }, {line["api"] for line in changes}
 
     def of(api):
