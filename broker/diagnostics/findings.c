@@ -74,8 +74,10 @@ static void entry_free(struct list_link *link)
 void finding_list_free(struct finding_list *list)
 {
     for (int check = 0; check < FINDING_CHECKS; check++) {
-        while (!list_is_empty(&list->entries[check])) {
-            entry_free(list_first(&list->entries[check]));
+        struct list_link *next;
+        for (struct list_link *at = list_first(&list->entries[check]); at != NULL; at = next) {
+            next = list_next(&list->entries[check], at);
+            entry_free(at);
         }
     }
     pthread_mutex_destroy(&list->lock);

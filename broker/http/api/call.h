@@ -36,6 +36,7 @@ struct http_api_call {
     const char *body_type;     /* the Content-Type header, or empty */
     const char *accepted_type; /* the Accept header, or empty */
     const char *origin;        /* "http://HOST:PORT", by the Host header */
+    const char *cluster_name;  /* for people; null or empty: none */
     int http_port;             /* on which it has arrived */
     bool is_head;              /* the method is "GET", but the body will not be sent */
     uint64_t arrival_ns;
@@ -43,7 +44,6 @@ struct http_api_call {
     bool is_plain_java; /* User-Agent is Java/..., without Confluent-Accept-Unknown-Properties */
     bool is_from_node;  /* a lookup for schema validation, with no client behind it */
     bool is_read_only;
-    const char *cluster_name; /* for people; null or empty: none */
     atomic_bool is_abandoned; /* its client has gone, its login has ended, or the node stops */
     /* Whether other requests wait for a thread or for memory. */
     bool (*is_crowded)(const struct http_api_call *call);

@@ -46,7 +46,7 @@ static int highest_first(const void *left, const void *right)
 static void keep_highest(struct gathering *gathering, int32_t count)
 {
     ARRAY_SORT(gathering->rows, highest_first);
-    while (gathering->rows.count > count) {
+    while (gathering->rows.count > 0 && gathering->rows.count > count) {
         json_decref(gathering->rows.items[--gathering->rows.count].row);
     }
 }

@@ -155,7 +155,7 @@ START_TEST(each_source_keeps_its_slowest_request)
             slowest[source] = max_u64(slowest[source], request.rank_us);
         }
         int found = 0;
-        EACH_OF(kept, table->entries, 2 * SLOW_OF_PERIOD) {
+        EACH_OF(kept, table->entries, 2L * SLOW_OF_PERIOD) {
             ck_assert(kept->rank_us == 0 || kept->period + 1 >= period);
             if (kept->period == period && kept->rank_us == slowest[kept->source]) {
                 found |= 1 << kept->source;
