@@ -128,7 +128,13 @@ def named_keys(output, subject):
 
 
 def errors_of(kafka):
-    return [line for line in kafka.log().splitlines() if re.search(r"\b(ERROR|FATAL)\b", line)]
+    """Kafka may report its replicas' directories before it has registered, and then retries."""
+    early = re.compile(
+        r"AssignReplicasToDirsRequestData\(brokerId=\d+, brokerEpoch=-1,"
+        r"|assignments failed; .* STALE_BROKER_EPOCH\. Retrying"
+    )
+    lines = kafka.log().splitlines()
+    return [one for one in lines if re.search(r"\b(ERROR|FATAL)\b", one) and not early.search(one)]
 
 
 def judge_configs(is_edge):
