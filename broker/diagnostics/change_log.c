@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/log.h"
 #include "base/memory.h"
@@ -16,13 +17,16 @@
 #include "io/file.h"
 
 enum { FILE_BYTES = 1024 * 1024, QUEUE_BYTES = 4 * FILE_BYTES };
+enum { MAX_DESCRIPTOR_WAITS = 60 };
 
 struct change_log {
     struct worker_job job;
     const char *directory;
+    int descriptor_waits; /* of the running job */
     pthread_mutex_t lock; /* for the rest */
     struct buffer queues[CHANGE_KINDS];
     struct list queries;
+    pthread_cond_t queried;
     bool is_running;
     bool has_lost_lines;
 };
@@ -147,14 +151,36 @@ static bool has_work(const struct change_log *log)
            !list_is_empty(&log->queries);
 }
 
+/* A shortage of descriptors is usually brief, and must not cost a line. The job tries again each
+ * second, and at once for a query. */
+static bool waits_for_descriptor(void *context)
+{
+    struct change_log *log = context;
+    if (log->descriptor_waits >= MAX_DESCRIPTOR_WAITS ||
+        atomic_load(&log->job.shard->broker->stopping)) {
+        return false;
+    }
+    log->descriptor_waits++;
+    struct timespec until;
+    clock_gettime(CLOCK_MONOTONIC, &until);
+    until.tv_sec++;
+    pthread_mutex_lock(&log->lock);
+    pthread_cond_clockwait(&log->queried, &log->lock, CLOCK_MONOTONIC, &until);
+    pthread_mutex_unlock(&log->lock);
+    return true;
+}
+
 static void work(struct worker_job *job)
 {
     struct change_log *log = container_of(job, struct change_log, job);
+    log->descriptor_waits = 0;
+    file_on_no_descriptors(waits_for_descriptor, log);
     pthread_mutex_lock(&log->lock);
     while (has_work(log)) {
         serve_queued(log);
     }
     pthread_mutex_unlock(&log->lock);
+    file_on_no_descriptors(NULL, NULL);
 }
 
 /* With the lock. Without a thread, as during a shutdown, the lines wait and the queries fail. */
@@ -189,6 +215,7 @@ struct change_log *change_log_new(void)
     struct change_log *log = memory_new_zero(1, sizeof *log);
     log->job = (struct worker_job){.mail.run = job_ended, .work = work};
     pthread_mutex_init(&log->lock, NULL);
+    pthread_cond_init(&log->queried, NULL);
     list_init(&log->queries);
     return log;
 }
@@ -198,6 +225,7 @@ void change_log_free(struct change_log *log)
     for (int kind = 0; kind < CHANGE_KINDS; kind++) {
         buffer_free(&log->queues[kind]);
     }
+    pthread_cond_destroy(&log->queried);
     pthread_mutex_destroy(&log->lock);
     free(log);
 }
@@ -220,6 +248,7 @@ void change_log_read(struct change_log *log, struct change_query *query)
 {
     pthread_mutex_lock(&log->lock);
     list_push_back(&log->queries, &query->link);
+    pthread_cond_signal(&log->queried);
     start_job(log, query->shard);
     pthread_mutex_unlock(&log->lock);
 }

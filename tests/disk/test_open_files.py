@@ -88,7 +88,10 @@ def test_writes_wait_for_a_descriptor():
         assert client.produce("t", 0, batch([b"a"])) == (NONE, 0)
         log_says(broker, "WARN", "Out of file descriptors")
         assert client.produce("t", 0, batch([b"b"])) == (NONE, 1)
+        client.alter_configs(2, "t", {"retention.ms": "987654321"})
         broker.heal()
+        with open(broker.data_dir + "/changes.jsonl", "a+") as changes:
+            wait_for("the change", lambda: changes.seek(0) == 0 and "987654321" in changes.read())
         segment = broker.data_dir + "/t-0/00000000000000000000.log"
         size = 2 * len(batch([b"a"]))
         wait_for("the log", lambda: os.path.exists(segment) and os.path.getsize(segment) == size)
