@@ -41,9 +41,7 @@ def test_a_healthy_cluster_with_traffic(tab):
     cluster = tab.cluster
     cluster.create_topic("traffic", 3)
     page = tab.open("/")
-    expect(page.get_by_role("status", name="Health")).to_contain_text(
-        "All brokers are up and in sync"
-    )
+    expect(page.get_by_role("status", name="Health")).to_contain_text("Healthy")
     expect(page.get_by_role("group", name="Brokers up")).to_contain_text("3 of 3")
     for broker in cluster.api("GET", "/cluster")["brokers"]:
         address = f"{broker['host']}:{broker['port']}"

@@ -17,14 +17,16 @@ import { TrafficCharts } from "./TrafficCharts";
 const POLL_MS = 5000;
 const SHOWN_FINDINGS = 5;
 
-function useLiveFindings(mayCheck: boolean): Finding[] {
-  const { data } = useLoad(
+function useLiveFindings(mayCheck: boolean): { live: Finding[]; isPartial: boolean } {
+  const { data, error } = useLoad(
     async (signal) =>
-      mayCheck ? (await api.get<{ items: Finding[] }>("/findings", {}, signal)).items : [],
+      mayCheck
+        ? api.get<{ items: Finding[]; complete: boolean }>("/findings", {}, signal)
+        : undefined,
     [mayCheck],
     { pollMs: POLL_MS },
   );
-  return data ?? [];
+  return { live: data?.items ?? [], isPartial: error !== undefined || data?.complete === false };
 }
 
 export function OverviewPage() {
@@ -32,7 +34,7 @@ export function OverviewPage() {
   const quorum = useApi<Quorum>("/quorum", { pollMs: POLL_MS });
   const mayCheck = useSession().cluster_operations.includes("DESCRIBE");
   const findings = useFindings(mayCheck);
-  const live = useLiveFindings(mayCheck);
+  const { live, isPartial } = useLiveFindings(mayCheck);
   const traffic = useTraffic();
   const counters = traffic.data?.at(-1)?.brokers ?? [];
   const originalBytes = sumOf(counters.map((broker) => broker.kafka_original_bytes)) ?? 0;
@@ -54,6 +56,7 @@ export function OverviewPage() {
       <Loaded load={cluster} what="the cluster" framed>
         {(data) => <Health cluster={data} findings={live} />}
       </Loaded>
+      {isPartial && <Notice tone="warn">The findings of some brokers are unknown.</Notice>}
       {live.length > 0 && (
         <Card>
           <FindingList findings={live.slice(0, SHOWN_FINDINGS)} />
