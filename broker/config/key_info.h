@@ -55,7 +55,7 @@ enum config_status {
     CONFIG_STATUS_REJECTED  /* any value but the default or an empty one is an error */
 };
 
-/* What becomes of the key when its cluster is moved; see moves.txt. */
+/* The key's handling when its cluster is moved; see moves.txt. */
 enum move_fate { FATE_NONE, FATE_CARRIED, FATE_TRANSLATED, FATE_LISTED, FATE_LOSS };
 
 /* How a value is checked once its type fits. */

@@ -71,7 +71,7 @@ struct mirror_memos {
     uint64_t source_hash; /* of the id of the cluster that both are about */
 };
 
-/* What a mirror does with a config of its source. */
+/* A mirror's handling of a config of its source. */
 enum mirror_key {
     MIRROR_KEY_STAYS,   /* behind, and is named */
     MIRROR_KEY_IS_MOOT, /* it arrives in another way, or has no effect */
