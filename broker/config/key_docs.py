@@ -21,7 +21,7 @@ COMMON = (
 )
 # The starts of the keys' names, without "ottla.".
 SUBJECTS = {
-    "Connections": "connections.max.idle max.connection socket. inter.broker. legacy.",
+    "Connections": "connections.max.idle max.connection socket. inter.broker. legacy. proxy.",
     "Cluster and replication": "broker. controller.listener controller.quorum metadata. node. "
     "elections. format. replica. two.replicas slow.disk takeover. zookeeper.",
     "Balancing": "balance. auto.leader leader. follower. cordoned.",
