@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "broker/config/environment.h"
 #include "broker/config/group_keys.h"
+#include "broker/config/leader_keys.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/process_settings.h"
 #include "broker/config/remote/remote_keys.h"
@@ -89,6 +90,17 @@ enum status config_check_rejected(const struct config *config)
         log_error("config", "ottla.deletion.protection.enable cannot be set for one node, because "
                             "any controller must enforce it. Set it with kafka-configs "
                             "--entity-type brokers --entity-default, or for topics.");
+        found = true;
+    }
+    if (config_text(config, CONFIG_OTTLA_LEADER_DEMOTED_BROKERS).length > 0) {
+        log_error("config", "ottla.leader.demoted.brokers cannot be set for one node, because all "
+                            "must agree on it. Run: ottla cluster demote ID");
+        found = true;
+    }
+    const char *fault =
+        leader_key_fault(CONFIG_OTTLA_LEADER_RACKS, config_text(config, CONFIG_OTTLA_LEADER_RACKS));
+    if (fault != NULL) {
+        log_error("config", "ottla.leader.racks %s.", fault);
         found = true;
     }
     return found ? STATUS_UNSUPPORTED : STATUS_OK;

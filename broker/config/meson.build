@@ -10,7 +10,7 @@ config_keys_c = custom_target('config_keys_c', output: 'keys.c',
   command: [python, generate_keys, 'source', '@INPUT@', '@OUTPUT@'])
 config_lib = static_library('config', config_keys_h, config_keys_c,
   'carried.c',
-  'config.c', 'cordon.c', 'describe.c', 'endpoint.c', 'group_keys.c', 'guards.c',
+  'config.c', 'cordon.c', 'describe.c', 'endpoint.c', 'group_keys.c', 'guards.c', 'leader_keys.c',
   'environment.c', 'key_status.c', 'listener_keys.c', 'listeners.c', 'remote/remote_keys.c',
   'settings.c', 'store_keys.c', 'topic_config.c', 'topic_name.c', 'value.c',
   'syntax/address_limit.c', 'syntax/dir_path.c', 'syntax/duration.c', 'syntax/variable_text.c',

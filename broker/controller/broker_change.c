@@ -10,12 +10,14 @@
 #include "broker/config/describe.h"
 #include "broker/config/group_keys.h"
 #include "broker/config/guards.h"
+#include "broker/config/leader_keys.h"
 #include "broker/config/settings.h"
 #include "broker/config/store_keys.h"
 #include "broker/config/syntax/mqtt_access.h"
 #include "broker/config/value.h"
 #include "broker/controller/store_change.h"
 #include "broker/metadata/format_level.h"
+#include "broker/metadata/leader_rank.h"
 
 /* What there will be of one broker's settings, by key. */
 struct wanted {
@@ -153,6 +155,24 @@ static struct view check_mqtt(const struct command *command, enum config_key key
     return is_rules ? mqtt_access_parse(text, command->arena, &(struct mqtt_access){0}) : VIEW_NULL;
 }
 
+/* A demotion outlives the registration, so only new ids must be those of brokers. */
+static struct view check_leaders(const struct command *command, enum config_key key,
+                                 const struct config_value *value)
+{
+    const struct topic_override override = {key, value->text};
+    struct view why = command_check_override(command, override).why;
+    for (uint32_t i = 0; i < value->item_count && why.data == NULL; i++) {
+        int64_t id;
+        if (key == CONFIG_OTTLA_LEADER_DEMOTED_BROKERS &&
+            config_number_parse(value->items[i], &id) &&
+            !command_has_broker(command, (int32_t)id) &&
+            !leader_is_demoted(command->controller->image, (int32_t)id)) {
+            why = arena_format(command->arena, "Broker %d is not registered.", (int)id);
+        }
+    }
+    return why;
+}
+
 static enum status take_wish(const struct command *command, struct view broker,
                              const struct config_wish *wish, struct wanted *wanted,
                              struct refusal *refusal)
@@ -198,7 +218,8 @@ static enum status take_wish(const struct command *command, struct view broker,
         status = STATUS_INVALID;
     }
     if (status == STATUS_OK && text.data != NULL) {
-        why = check_mqtt(command, key, value.text);
+        why = leader_is_key(key) ? check_leaders(command, key, &value)
+                                 : check_mqtt(command, key, value.text);
         status = why.data != NULL ? STATUS_INVALID : STATUS_OK;
     }
     if (status == STATUS_INVALID) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "broker/config/guards.h"
+#include "broker/config/leader_keys.h"
 #include "broker/metadata/format_level.h"
 
 /* A broker while they are put into order. */
@@ -199,6 +200,14 @@ struct refusal command_check_override(const struct command *command,
     } else if (guard_is_key(override.key) && level < FORMAT_LEVEL_GUARDS) {
         why = arena_format(command->arena, "%s needs cluster format level 7.",
                            config_keys[override.key].name);
+    } else if (leader_is_key(override.key)) {
+        const char *fault = level < FORMAT_LEVEL_LEADER_RANKS
+                                ? "needs cluster format level 9"
+                                : leader_key_fault(override.key, override.value);
+        if (fault == NULL) {
+            return REFUSAL_NONE;
+        }
+        why = arena_format(command->arena, "%s %s.", config_keys[override.key].name, fault);
     } else {
         return REFUSAL_NONE;
     }

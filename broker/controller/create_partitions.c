@@ -10,6 +10,7 @@
 #include "broker/controller/mirrors.h"
 
 #include "broker/config/topic_name.h"
+#include "broker/metadata/leader_rank.h"
 
 #define WISH create_partitions_request_create_partitions_topic
 #define RESULT create_partitions_response_create_partitions_topic_result
@@ -89,8 +90,10 @@ static enum status place(struct command *command, const struct WISH *wish,
     if (refusal->error != KAFKA_NONE) {
         return STATUS_OK;
     }
+    struct view racks = leader_racks(topic->overrides, topic->override_count,
+                                     leader_default_racks(command->controller->image));
     return placement_spread(command, topic, wish->count, cap_of(command, wish, topic), replication,
-                            record);
+                            racks, record);
 }
 
 static enum status add_partitions(struct command *command, const struct WISH *wish,

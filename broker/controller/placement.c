@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/min_max.h"
+#include "base/view_split.h"
 
 #define GROUP partition_groups_record_partition_group
 
@@ -116,6 +117,46 @@ static int32_t *choose_replicas(struct command *command, int32_t replication, ui
     return replicas;
 }
 
+static struct view rack_of(const struct command *command, int32_t id)
+{
+    const struct register_broker_record *broker = image_find_broker(command->controller->image, id);
+    return broker != NULL ? broker->rack : VIEW_NULL;
+}
+
+/* The available brokers of the first of the racks that has any. Null if the arena is full. */
+static struct replica_list preferred_brokers(const struct command *command, struct view racks)
+{
+    size_t room = racks.length > 0 ? (size_t)command->broker_count : 0;
+    int32_t *ids = arena_take(command->arena, room + 1, sizeof *ids);
+    int32_t count = 0;
+    while (ids != NULL && count == 0 && racks.length > 0) {
+        struct view rack = view_take_field(&racks, ',');
+        for (int i = 0; i < command->broker_count; i++) {
+            if (view_equal(rack_of(command, command->brokers[i]), rack)) {
+                ids[count++] = command->brokers[i];
+            }
+        }
+    }
+    return (struct replica_list){ids, count};
+}
+
+/* The leaders take turns as the group's first replica in their rack. The order of the racks stays,
+ * so that leaderships are even again without the preference. */
+static void include_leader(const struct command *command, struct replica_list leaders,
+                           int32_t *replicas, int32_t count)
+{
+    int32_t leader = leaders.brokers[command->next_group % (uint64_t)leaders.count];
+    int32_t at = 0;
+    while (at < count - 1 &&
+           !view_equal(rack_of(command, replicas[at]), rack_of(command, leader))) {
+        at++;
+    }
+    for (int32_t i = at + 1; i < count; i++) {
+        replicas[i] = replicas[i] == leader ? replicas[at] : replicas[i];
+    }
+    replicas[at] = leader;
+}
+
 /* The voters count because the other brokers of a new cluster may not have registered yet. */
 static bool has_several_nodes(const struct controller *controller)
 {
@@ -153,21 +194,25 @@ uint32_t placement_cap(const struct command *command, const struct topic_image *
 
 enum status placement_spread(struct command *command, const struct topic_image *topic,
                              int32_t count_after, uint32_t cap, int32_t replication,
-                             struct partition_groups_record *record)
+                             struct view racks, struct partition_groups_record *record)
 {
     assert(cap > 0 && cap < TOPIC_GROUPS_MOST);
     int32_t first = topic == NULL ? 0 : topic->partition_count;
     uint32_t wanted = (uint32_t)count_after < cap ? (uint32_t)count_after : cap;
     struct placer placer;
     enum status status = start(&placer, command, topic, count_after - first, wanted, record);
+    const struct replica_list leaders = preferred_brokers(command, racks);
     for (int32_t p = first; p < count_after && status == STATUS_OK; p++) {
         if (placer.groups >= wanted) {
             put(&placer, (uint32_t)p % placer.groups);
             continue;
         }
         int32_t *replicas = choose_replicas(command, replication, placer.groups);
-        if (replicas == NULL) {
+        if (replicas == NULL || leaders.brokers == NULL) {
             return STATUS_LIMIT;
+        }
+        if (leaders.count > 0) {
+            include_leader(command, leaders, replicas, replication);
         }
         put(&placer, add_group(&placer, replicas, replication));
     }

@@ -18,10 +18,11 @@ struct replica_list {
 /* Spreads the partitions from those the topic has (`topic` null: none) up to `count_after` over at
  * most `cap` groups. Each new group gets `replication` brokers, in as many racks as there are.
  * Which ones follows from its id alone, so that preferred leaders are spread over the brokers
- * within a topic and from topic to topic. STATUS_LIMIT when the arena is full. */
+ * within a topic and from topic to topic, also within the first of `racks`, the topic's
+ * ottla.leader.racks. STATUS_LIMIT when the arena is full. */
 MUST_USE enum status placement_spread(struct command *command, const struct topic_image *topic,
                                       int32_t count_after, uint32_t cap, int32_t replication,
-                                      struct partition_groups_record *record);
+                                      struct view racks, struct partition_groups_record *record);
 
 /* The same with the brokers that the client named for each new partition, checked before. Beyond
  * the cap, partitions share a group only with others of the same brokers in the same order. */

@@ -11,6 +11,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/controller/capacity.h"
 #include "broker/metadata/format_level.h"
+#include "broker/metadata/leader_rank.h"
 #include "io/random.h"
 
 #define CREATABLE create_topics_request_creatable_topic
@@ -205,8 +206,10 @@ static enum status place_by_count(struct command *command, const struct topic_wi
     if (refusal->error != KAFKA_NONE) {
         return STATUS_OK;
     }
+    struct view racks = leader_racks(plan->overrides, plan->override_count,
+                                     leader_default_racks(command->controller->image));
     return placement_spread(command, NULL, plan->partition_count, cap_of(command, wish, plan),
-                            plan->replication, &plan->groups);
+                            plan->replication, racks, &plan->groups);
 }
 
 enum status topic_plan_make(struct command *command, const struct topic_wish *wish,

@@ -32,8 +32,8 @@ struct finding_list {
 const char *finding_check_name(enum finding_check check)
 {
     static const char *const names[FINDING_CHECKS] = {
-        "disk",  "sync",     "offline",     "diverged", "memory", "catch-up",
-        "flood", "throttle", "transaction", "group",    "hot",    "certificate"};
+        "disk",     "sync",        "offline", "diverged", "memory",      "catch-up", "flood",
+        "throttle", "transaction", "group",   "hot",      "certificate", "leaders"};
     assert(check < FINDING_CHECKS);
     return names[check];
 }

@@ -28,6 +28,7 @@ enum finding_check {
     CHECK_GROUP,
     CHECK_HOT,
     CHECK_CERTIFICATE,
+    CHECK_LEADERS,
     FINDING_CHECKS
 };
 

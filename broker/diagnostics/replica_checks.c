@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "broker/diagnostics/findings.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/leader_rank.h"
 #include "broker/metadata/partition_label.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/shard.h"
@@ -19,6 +20,7 @@
 #include "io/clock.h"
 
 enum { HOT_FACTOR = 10, HOT_WAIT_MS = 20000, CATCH_UP_WAIT_MS = 30000, OFFLINE_WAIT_MS = 1000 };
+enum { LEADERS_WAIT_MS = 30000, SETTING_WAIT_MS = 1000 };
 
 /* Partition groups of all shards. */
 struct tally {
@@ -35,6 +37,7 @@ struct replica_checks {
     int shard_count;
     struct tally offline;
     struct tally waiting;
+    struct tally unmet;
     struct buffer written; /* struct partition_figure */
 };
 
@@ -51,7 +54,8 @@ static void clear(struct replica_checks *checks)
 {
     topic_image_unref(checks->offline.topic);
     topic_image_unref(checks->waiting.topic);
-    checks->offline = checks->waiting = (struct tally){0};
+    topic_image_unref(checks->unmet.topic);
+    checks->offline = checks->waiting = checks->unmet = (struct tally){0};
     buffer_free(&checks->written);
     memset(checks->has_shard, 0, sizeof checks->has_shard);
     checks->shard_count = 0;
@@ -154,6 +158,37 @@ static void check_writes(struct replica_checks *checks, const struct shard *shar
     }
 }
 
+static void check_leaders(struct replica_checks *checks, const struct shard *shard)
+{
+    const struct cluster_image *cluster = shard->metadata->cluster;
+    const struct topic_image *topic = checks->unmet.topic;
+    struct view own = config_text(shard->broker->config, CONFIG_OTTLA_LEADER_RACKS);
+    struct view rack = topic != NULL ? leader_unknown_rack(cluster, topic) : VIEW_NULL;
+    struct node_finding finding = {CHECK_LEADERS, .wait_ms = SETTING_WAIT_MS};
+    if (own.length > 0 && !view_equal(own, cluster->leader_racks) &&
+        cluster_image_setting(cluster, VIEW_EMPTY, CONFIG_OTTLA_LEADER_RACKS).data == NULL) {
+        finding.subject = VIEW_LITERAL("file");
+        finding.remedy = "Give all brokers the same value. It needs cluster format level 9.";
+        inspection_report(&checks->source, finding,
+                          "This node has ottla.leader.racks=%.*s, but the cluster uses '%.*s'.",
+                          VIEW_PRINT(own), VIEW_PRINT(cluster->leader_racks));
+    }
+    if (rack.data != NULL) {
+        finding.subject = VIEW_LITERAL("rack");
+        finding.topic = topic->name;
+        finding.remedy = "Correct the list, or set broker.rack.";
+        inspection_report(&checks->source, finding,
+                          "No broker has the rack %.*s, which ottla.leader.racks names for %.*s.",
+                          VIEW_PRINT(rack), VIEW_PRINT(topic->name));
+        return;
+    }
+    finding.wait_ms = LEADERS_WAIT_MS;
+    finding.remedy = "Start the brokers that should lead. If the rack has no replica, run: ottla "
+                     "cluster rebalance";
+    report_tally(&checks->source, &checks->unmet, finding,
+                 "Partition groups whose leader is demoted or outside their preferred rack");
+}
+
 static void judge(struct replica_checks *checks, const struct shard *shard)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -167,6 +202,7 @@ static void judge(struct replica_checks *checks, const struct shard *shard)
                                        .remedy = "They start when earlier copies end. If those are "
                                                  "throttled, raise the replication throttle."},
                  "Replicas that wait for their turn to copy from this leader");
+    check_leaders(checks, shard);
     check_writes(checks, shard, (double)(now_ms - checks->began_ms + 1) / 1000);
     inspection_end_pass(&checks->source);
     checks->began_ms = now_ms;
@@ -180,6 +216,7 @@ void replica_checks_add(struct replica_checks *checks, struct shard *shard)
         checks->has_shard[shard->number] = true;
         tally_add(&checks->offline, replicas_offline(shard->replicas));
         tally_add(&checks->waiting, replicas_waiting_catch_ups(shard->replicas));
+        tally_add(&checks->unmet, replicas_unmet_preferences(shard->replicas));
         replicas_take_written(shard->replicas, &checks->written);
         if (++checks->shard_count == shard->broker->shard_count) {
             judge(checks, shard);

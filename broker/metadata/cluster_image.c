@@ -11,6 +11,7 @@
 #include "broker/config/describe.h"
 #include "broker/config/settings.h"
 #include "broker/config/value.h"
+#include "broker/metadata/leader_rank.h"
 
 struct cluster_image *cluster_image_ref(struct cluster_image *image)
 {
@@ -192,8 +193,11 @@ static void set_settings(struct cluster_image *image, const struct image *metada
 {
     copy_settings(image, metadata);
     copy_store_settings(image, metadata);
+    image->leader_racks = arena_copy(&image->arena, leader_default_racks(metadata));
     for (int32_t i = 0; i < image->broker_count; i++) {
         struct view id = id_text(image, brokers[i].id);
+        brokers[i].is_demoted = leader_is_demoted(metadata, brokers[i].id);
+        image->has_demoted |= brokers[i].is_demoted;
         brokers[i].leader_rate = rate_of(image, id, CONFIG_LEADER_REPLICATION_THROTTLED_RATE);
         brokers[i].follower_rate = rate_of(image, id, CONFIG_FOLLOWER_REPLICATION_THROTTLED_RATE);
         brokers[i].balance_rate = rate_of(image, id, CONFIG_OTTLA_BALANCE_MAX_BYTES_PER_SECOND);

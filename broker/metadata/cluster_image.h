@@ -42,6 +42,7 @@ struct cluster_broker {
     bool is_stopping;            /* in controlled shutdown */
     bool is_cordoned;            /* takes no new replicas (KIP-1066) */
     bool is_cordoned_itself;     /* as it says itself; a setting made while it runs counts more */
+    bool is_demoted;             /* leader_rank.h */
     bool is_legacy;              /* lacks CLUSTER_DATA_LINKS_FEATURE: release 0.2.0 or older */
     int64_t leader_rate;         /* replication throttles, bytes a second
                                   * (replica/reassignment/throttle.h); 0: */
@@ -78,6 +79,8 @@ struct cluster_image {
     bool has_kafka_group_hash;   /* image_has_kafka_group_hash */
     bool has_pair_failover;      /* image_has_pair_failover */
     bool mqtt_needs_acls;        /* image_mqtt_needs_acls */
+    bool has_demoted;            /* one of the brokers is */
+    struct view leader_racks;    /* leader_default_racks */
     struct security_image security;
     struct mirror_image mirrors;
     struct record_table *group_configs; /* read through group_config.h */

@@ -6,12 +6,15 @@
 #include "broker/quorum/registration.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/config/leader_keys.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/controller/controller.h"
+#include "broker/metadata/leader_rank.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/metadata/cluster_image.h"
@@ -206,14 +209,19 @@ static void encode(struct registration *registration)
     request.incarnation_id = self->incarnation;
     request.listeners = listeners;
     request.listeners_count = self->endpoint_count;
+    struct view racks = config_text(broker->config, CONFIG_OTTLA_LEADER_RACKS);
+    char racks_feature[sizeof LEADER_RACKS_FEATURE + LEADER_LIST_MAX_BYTES];
+    snprintf(racks_feature, sizeof racks_feature, LEADER_RACKS_FEATURE "%.*s", (int)racks.length,
+             (const char *)racks.data);
     struct broker_registration_request_feature features[] = {
         {.name = VIEW_LITERAL(CLUSTER_BATCH_FEATURE),
          .max_supported_version =
              (int16_t)(batch_limit_replicated_bytes(broker->dirs[METADATA_DIR].journal) /
                        CLUSTER_BATCH_UNIT_BYTES)},
-        {.name = VIEW_LITERAL(CLUSTER_DATA_LINKS_FEATURE), .max_supported_version = 1}};
+        {.name = VIEW_LITERAL(CLUSTER_DATA_LINKS_FEATURE), .max_supported_version = 1},
+        {.name = view_text(racks_feature), .max_supported_version = 1}};
     request.features = features;
-    request.features_count = sizeof features / sizeof features[0];
+    request.features_count = racks.length > 0 ? 3 : 2;
     request.rack = self->rack;
     request.log_dirs = directories;
     request.log_dirs_count = 0;

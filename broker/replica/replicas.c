@@ -212,6 +212,7 @@ void replicas_open(struct shard *shard, const struct replicas_parts *parts)
     replicas->metadata_limits = metadata_limits(config);
     list_init(&replicas->ticking);
     list_init(&replicas->moving);
+    list_init(&replicas->preferences.unmet);
     list_init(&replicas->offline.failing);
     list_init(&replicas->offline.offline);
     list_init(&replicas->paused);
@@ -302,6 +303,7 @@ void replicas_set_cluster(struct replicas *replicas, struct cluster_image *clust
         write_cache_configure(group);
     }
     cluster_image_unref(before);
+    preference_cluster_changed(replicas);
     voters_demote_stopping(replicas);
 }
 

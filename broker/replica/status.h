@@ -158,6 +158,10 @@ struct group_count {
 struct group_count replicas_offline(const struct replicas *replicas);
 struct group_count replicas_waiting_catch_ups(const struct replicas *replicas);
 
+/* The groups that this node leads while it is demoted or outside their first preferred rack, or
+ * whose list has a rack without brokers. */
+struct group_count replicas_unmet_preferences(const struct replicas *replicas);
+
 /* Appends a struct sample_replicas_response_group for each replica of a topic, for the balancer. */
 void replicas_sample_loads(const struct replicas *replicas, struct buffer *samples);
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "broker/config/config.h"
+#include "broker/config/leader_keys.h"
 #include "broker/config/listeners.h"
 #include "broker/config/syntax/variable_text.h"
 #include "io/java_options.h"
@@ -43,6 +44,7 @@ static void read_variables(struct view bytes)
         assert(variable_text_read(view_text(keys[i]), bytes, &arena, &text) == STATUS_OK);
         assert(text.value.length <= bytes.length && text.fallback.length <= bytes.length);
     }
+    (void)leader_key_fault(CONFIG_OTTLA_LEADER_DEMOTED_BROKERS, bytes);
     char script[512];
     char jvm[512];
     snprintf(script, sizeof script, "KAFKA_OPTS=%.*s", VIEW_PRINT(bytes));

@@ -1,7 +1,7 @@
-/* ElectLeaders (KIP-183, KIP-460): partitions shall be led by their first replica.
+/* ElectLeaders (KIP-183, KIP-460): partitions shall be led by their preferred leader.
  *
  * Happy path: every node that leads one of the groups is asked to hand it over, and when the
- * directory names the first replica, the client is told. A partition whose first replica is away or
+ * directory names that leader, the client is told. A partition whose preferred leader is away or
  * too far behind keeps its leader and is refused. An unclean election asks the leader that the
  * directory names whether it still leads. Without one, it elects the best survivor (survey.h).
  * Any node serves this, since any node knows who leads. */
@@ -10,6 +10,7 @@
 #include "broker/api/grants/survey.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/leader_rank.h"
 #include "broker/node.h"
 #include "broker/replica/status.h"
 #include "broker/request/request.h"
@@ -341,6 +342,7 @@ static void add_partition(struct elect_state *state, struct view topic_name,
     }
     const struct partition_group *group = topic_image_group(topic, partition);
     struct group_leader now = directory_get(request->home->broker->directory, group->id);
+    int32_t preferred = leader_preferred(request->home->metadata->cluster, topic, group);
     bool is_led = now.leader >= 0 && is_there(request, now.leader);
     bool is_unclean = request->api_version >= 1 && message->election_type == ELECTION_UNCLEAN;
     if (is_unclean && !is_led) {
@@ -357,15 +359,15 @@ static void add_partition(struct elect_state *state, struct view topic_name,
                                                              .leader = now.leader,
                                                              .preferred = now.leader,
                                                              .is_unclean = true};
-    } else if (is_led && now.leader == group->replicas[0]) {
+    } else if (is_led && now.leader == preferred) {
         refuse(result, KAFKA_ELECTION_NOT_NEEDED, VIEW_NULL);
-    } else if (!is_led || !is_there(request, group->replicas[0])) {
+    } else if (!is_led || !is_there(request, preferred)) {
         refuse(result, KAFKA_PREFERRED_LEADER_NOT_AVAILABLE, VIEW_NULL);
     } else {
         state->elections[state->count++] = (struct election){.result = result,
                                                              .group_id = group->id,
                                                              .leader = now.leader,
-                                                             .preferred = group->replicas[0],
+                                                             .preferred = preferred,
                                                              .waits = true};
     }
 }

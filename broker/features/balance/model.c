@@ -5,6 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/min_max.h"
+#include "broker/metadata/leader_rank.h"
+
 void *model_take(const struct model *model, int32_t count, size_t size)
 {
     assert(count >= 0);
@@ -66,6 +69,7 @@ static void fill_broker(struct model *model, struct samples *samples, int32_t in
         known != NULL ? known->fenced || known->in_controlled_shutdown : !is_single_node;
     own->responds = !broker->is_down && is_fresh(samples, own->sample.round);
     broker->is_cordoned = known != NULL && image_broker_is_cordoned(model->image, known);
+    broker->is_demoted = leader_is_demoted(model->image, broker->id);
     broker->disk_bytes = own->sample.disk_bytes;
     broker->foreign_bytes = own->sample.used_bytes - own->sample.replica_bytes;
     broker->rack = known != NULL || is_single_node ? 0 : -1;
@@ -113,9 +117,29 @@ static void fill_group(struct model *model, const struct samples *samples, int32
     group->avoided = model->now_ms < own->sample->avoided_until_ms ? own->sample->avoided : 0;
 }
 
-static void add_topic(struct model *model, const struct samples *samples,
-                      const struct topic_image *topic)
+/* Ranks count from the first listed rack that has a broker. Null if there is none. */
+static const int32_t *rank_racks(const struct model *model, struct view racks)
 {
+    int32_t unlisted = leader_rack_rank(racks, VIEW_NULL);
+    int32_t min = unlisted;
+    for (int32_t b = 0; b < model->plan.broker_count && min > 0; b++) {
+        min = (int32_t)min_i64(min, leader_rack_rank(racks, model->brokers[b].rack));
+    }
+    if (min == unlisted) {
+        return NULL;
+    }
+    int32_t *ranks = model_take(model, model->plan.broker_count, sizeof *ranks);
+    for (int32_t b = 0; b < model->plan.broker_count; b++) {
+        ranks[b] = leader_rack_rank(racks, model->brokers[b].rack) - min;
+    }
+    return ranks;
+}
+
+static void add_topic(struct model *model, const struct samples *samples,
+                      const struct topic_image *topic, const int32_t *default_ranks)
+{
+    struct view racks = leader_racks(topic->overrides, topic->override_count, VIEW_NULL);
+    const int32_t *ranks = racks.data != NULL ? rank_racks(model, racks) : default_ranks;
     int32_t first = model->plan.group_count;
     int32_t factor = requests_get(model->image, REQUEST_FACTOR, requests_topic(topic->id).text);
     for (int32_t p = topic->partition_count - 1; p >= 0; p--) {
@@ -127,6 +151,7 @@ static void add_topic(struct model *model, const struct samples *samples,
         int32_t index = model->plan.group_count++;
         model->groups[index].topic = topic;
         model->groups[index].place = &topic->groups[g];
+        model->plan.groups[index].rack_ranks = ranks;
         fill_group(model, samples, index, factor);
     }
 }
@@ -168,8 +193,9 @@ struct model model_build(const struct image *image, struct samples *samples, str
     plan->groups = model_take(&model, group_count, sizeof *plan->groups);
     plan->moves = model_take(&model, group_count, sizeof *plan->moves);
     model.groups = model_take(&model, group_count, sizeof *model.groups);
+    const int32_t *default_ranks = rank_racks(&model, leader_default_racks(image));
     for (int32_t t = 0; t < topic_count; t++) {
-        add_topic(&model, samples, topics[t]);
+        add_topic(&model, samples, topics[t], default_ranks);
     }
     assert(plan->group_count == group_count);
     return model;

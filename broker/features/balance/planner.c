@@ -1,6 +1,6 @@
-/* A greedy planner with ordered goals: racks, disks, bytes together with writes, replica counts
- * and leaders. An optional step improves one goal and worsens no earlier one, so no sequence of
- * steps is a cycle. */
+/* A greedy planner with ordered goals: racks, disks, a replica in the preferred rack, bytes with
+ * writes, replica counts and leaders. An optional step improves one goal and worsens no earlier
+ * one, so no sequence of steps is a cycle. */
 #include "broker/features/balance/planner.h"
 
 #include <assert.h>
@@ -73,13 +73,58 @@ static double disk_weight(const struct plan_group *group)
     return group->bytes < SMALL_BYTES ? 0 : group->bytes;
 }
 
+static int32_t rack_rank(const struct plan_group *group, int32_t broker)
+{
+    return group->rack_ranks != NULL ? group->rack_ranks[broker] : 0;
+}
+
+/* Whether a replica that stays, other than that at the position, is in the preferred rack. */
+static bool has_preferred_rack(const struct plan *plan, const struct plan_group *group,
+                               int32_t position)
+{
+    bool is_found = group->rack_ranks == NULL;
+    for (int32_t i = 0; i < group->target_count && !is_found; i++) {
+        is_found = i != position && rack_rank(group, group->target[i]) == 0 &&
+                   !is_excluded(plan, broker_at(plan, group, i));
+    }
+    return is_found;
+}
+
+static bool is_last_in_preferred_rack(const struct plan *plan, const struct plan_group *group,
+                                      int32_t position)
+{
+    return rack_rank(group, group->target[position]) == 0 &&
+           !has_preferred_rack(plan, group, position);
+}
+
+/* The order of leader_rank.h. */
+static bool outranks(const struct plan *plan, const struct plan_group *group, int32_t a, int32_t b)
+{
+    if (plan->brokers[a].is_demoted != plan->brokers[b].is_demoted) {
+        return plan->brokers[b].is_demoted;
+    }
+    return rack_rank(group, a) < rack_rank(group, b);
+}
+
+/* The position of the preferred leader in a list that is as long as the target. */
+static int32_t leader_in(const struct plan *plan, const struct plan_group *group,
+                         const int32_t *replicas)
+{
+    int32_t leader = 0;
+    for (int32_t i = 1; i < group->target_count; i++) {
+        leader = outranks(plan, group, replicas[i], replicas[leader]) ? i : leader;
+    }
+    return leader;
+}
+
 /* Adds the group to the loads of its brokers, or with -1 subtracts it. */
 static void count_group(const struct plan *plan, const struct plan_group *group, int sign)
 {
+    int32_t leader = leader_in(plan, group, group->target);
     for (int32_t i = 0; i < group->target_count; i++) {
         struct plan_broker *broker = broker_at(plan, group, i);
         broker->used_bytes += sign * disk_weight(group);
-        for (int kind = 0; kind < (i == 0 ? LOAD_KINDS : LOAD_LEADERS); kind++) {
+        for (int kind = 0; kind < (i == leader ? LOAD_KINDS : LOAD_LEADERS); kind++) {
             broker->load[kind] += sign * group->weight[kind];
         }
     }
@@ -167,6 +212,7 @@ static int32_t choose_broker(const struct planner *planner, const struct plan_gr
     int32_t best = -1;
     int32_t best_rank = INT32_MAX;
     double best_cost = 0;
+    bool needs_rack = !has_preferred_rack(plan, group, position);
     planner->plan->work += plan->broker_count;
     for (int32_t b = 0; b < plan->broker_count; b++) {
         const struct plan_broker *broker = &plan->brokers[b];
@@ -175,7 +221,8 @@ static int32_t choose_broker(const struct planner *planner, const struct plan_gr
             continue;
         }
         int32_t uses = rack_uses(plan, group, position, broker);
-        int32_t rank = 2 * uses + !fits(broker, group, fill_percent(plan));
+        int32_t rank = 4 * uses + 2 * !fits(broker, group, fill_percent(plan)) +
+                       (needs_rack && rack_rank(group, b) > 0);
         double cost = cost_of(planner, group, broker);
         if (uses <= max_uses && (rank < best_rank || (rank == best_rank && cost < best_cost))) {
             best = b;
@@ -198,8 +245,8 @@ static void drop_replica(const struct planner *planner, struct plan_group *group
     for (int32_t i = 0; i < group->target_count; i++) {
         const struct plan_broker *broker = broker_at(plan, group, i);
         int32_t unfit = 2 * is_excluded(plan, broker) + broker->is_down;
-        int32_t rank =
-            2 * (unfit * group->target_count + rack_uses(plan, group, i, broker)) + (i > 0);
+        int32_t rank = 4 * (unfit * group->target_count + rack_uses(plan, group, i, broker)) +
+                       2 * !is_last_in_preferred_rack(plan, group, i) + (i > 0);
         double cost = cost_of(planner, group, broker);
         if (rank > worst_rank || (rank == worst_rank && cost > worst_cost)) {
             worst = i;
@@ -280,7 +327,8 @@ static bool has_emptier_rack(const struct planner *planner, const struct plan_gr
     return uses > 0 && racks < planner->open_racks;
 }
 
-/* Moves replicas out of a rack whose loss would cost the majority, and off full disks. */
+/* Moves replicas out of a rack whose loss would cost the majority, off full disks, and into the
+ * preferred rack. */
 static bool repair(const struct planner *planner, struct plan_group *group)
 {
     const struct plan *plan = planner->plan;
@@ -297,6 +345,11 @@ static bool repair(const struct planner *planner, struct plan_group *group)
             from->used_bytes * 100 > from->disk_bytes * planner->shed_percent) {
             reason = MOVE_DISK;
             to = choose_broker(planner, group, i, uses, fill_percent(plan));
+        }
+        if (to < 0 && !has_preferred_rack(plan, group, -1)) {
+            reason = MOVE_RACKS;
+            to = choose_broker(planner, group, i, uses, fill_percent(plan));
+            to = to >= 0 && rack_rank(group, to) == 0 ? to : -1;
         }
         if (to >= 0) {
             put(planner->plan, group, i, to, reason);
@@ -331,6 +384,9 @@ static bool serves_the_goals(const struct planner *planner, const struct plan_gr
     if (kind == LOAD_REPLICAS ? change > 0 || group->bytes > planner->cheap_bytes : change >= 0) {
         return false;
     }
+    if (to->rack != from->rack && is_last_in_preferred_rack(plan, group, position)) {
+        return false;
+    }
     return (group->avoided & plan_broker_bit(to->id)) == 0 && fits(to, group, fill_percent(plan)) &&
            rack_uses(plan, group, position, to) <= rack_uses(plan, group, position, from);
 }
@@ -356,7 +412,8 @@ static bool improve(const struct planner *planner, struct plan_group *group, int
     int32_t position = -1;
     int32_t best = -1;
     double best_gap = 0;
-    for (int32_t i = 0; i < (is_leader ? 1 : group->target_count); i++) {
+    int32_t first = is_leader ? leader_in(plan, group, group->target) : 0;
+    for (int32_t i = first; i < (is_leader ? first + 1 : group->target_count); i++) {
         const struct plan_broker *own = broker_at(plan, group, i);
         double from = own->load[kind];
         if (!is_worthwhile(planner, kind, pass, from, min_load, group->weight[kind])) {
@@ -373,8 +430,9 @@ static bool improve(const struct planner *planner, struct plan_group *group, int
             const struct plan_broker *to = &plan->brokers[b];
             if (from - to->load[kind] > best_gap && is_open(to) &&
                 is_worthwhile(planner, kind, pass, from, to->load[kind], group->weight[kind]) &&
-                (is_leader || (!plan_list_has(group->target, group->target_count, b) &&
-                               serves_the_goals(planner, group, i, to, kind)))) {
+                (is_leader ? !outranks(plan, group, group->target[i], b)
+                           : (!plan_list_has(group->target, group->target_count, b) &&
+                              serves_the_goals(planner, group, i, to, kind)))) {
                 position = i;
                 best = b;
                 best_gap = from - to->load[kind];
@@ -535,7 +593,7 @@ static void set_levels(struct planner *planner, enum plan_scope scope)
 }
 
 /* Later steps may have undone the one that gave the reason. */
-static enum move_reason final_reason(const struct plan_group *group)
+static enum move_reason final_reason(const struct plan *plan, const struct plan_group *group)
 {
     bool has_same_members = group->target_count == group->current_count;
     for (int32_t i = 0; i < group->target_count && has_same_members; i++) {
@@ -545,7 +603,9 @@ static enum move_reason final_reason(const struct plan_group *group)
         assert(group->reason != MOVE_NONE);
         return group->reason;
     }
-    return group->target[0] == group->current[0] ? MOVE_NONE : MOVE_LOAD + LOAD_LEADERS;
+    bool has_same_leader = group->target[leader_in(plan, group, group->target)] ==
+                           group->current[leader_in(plan, group, group->current)];
+    return has_same_leader ? MOVE_NONE : MOVE_LOAD + LOAD_LEADERS;
 }
 
 void plan_make(struct plan *plan, enum plan_scope scope)
@@ -569,7 +629,7 @@ void plan_make(struct plan *plan, enum plan_scope scope)
     int32_t kept = 0;
     for (int32_t m = 0; m < plan->move_count; m++) {
         struct plan_group *group = &plan->groups[plan->moves[m]];
-        group->reason = final_reason(group);
+        group->reason = final_reason(plan, group);
         if (group->reason == MOVE_NONE) {
             memcpy(group->target, group->current, (size_t)group->current_count * sizeof(int32_t));
         } else {

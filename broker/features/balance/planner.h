@@ -33,6 +33,7 @@ struct plan_broker {
     int32_t rack; /* equal for the brokers of a rack; -1: the broker is not registered */
     bool is_down;
     bool is_cordoned;
+    bool is_demoted;
     enum move_reason eviction; /* MOVE_DRAIN or MOVE_DEAD if it loses all replicas */
     double disk_bytes;         /* 0: unknown */
     double foreign_bytes;      /* used on the disk, but not by replicas */
@@ -43,7 +44,7 @@ struct plan_broker {
     double rack_min; /* private: the lowest load in its rack, at the start of a pass */
 };
 
-/* A partition group. Its replicas are indexes of brokers, the preferred leader first. */
+/* A partition group. Its replicas are indexes of brokers. */
 struct plan_group {
     const int32_t *current; /* during a reassignment, the target of that */
     int32_t current_count;
@@ -53,6 +54,7 @@ struct plan_group {
     double writes;    /* bytes a second */
     bool is_pinned;   /* it makes no optional move */
     uint64_t avoided; /* plan_broker_bit of the brokers that a move for load must not add */
+    const int32_t *rack_ranks; /* for each broker, 0 in the preferred rack; null: all are 0 */
 
     /* Results */
     int32_t *target; /* the caller provides max(current_count, factor) elements */

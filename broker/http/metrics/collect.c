@@ -14,6 +14,7 @@
 #include "broker/http/metrics/jmx/details.h"
 #include "broker/http/metrics/snapshot.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/leader_rank.h"
 #include "broker/net/connection.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/lag.h"
@@ -127,6 +128,8 @@ static void sample_partition(const struct shard *shard, struct topic_sample *top
     struct group_sample *group = topic_sample_group(topic, number);
     if (!group->is_sampled) {
         sample_group(shard, place, group);
+        group->has_preferred_leader =
+            group->leader == leader_preferred(shard->metadata->cluster, topic->image, place);
     }
     const struct partition_stats stats =
         partition_stats(replicas_partition(shard->replicas, place->id, number));

@@ -75,7 +75,7 @@ static void fill_replication(const struct topic_sample *topic, int32_t number, i
     row[LEADER] = group->leader;
     row[REPLICAS] = place->replica_count;
     row[IN_SYNC] = group->isr_count;
-    row[IS_PREFERRED] = group->leader == place->replicas[0];
+    row[IS_PREFERRED] = group->has_preferred_leader;
     row[IS_UNDER_REPLICATED] = group->isr_count < factor;
     if (group->is_led) {
         int32_t min_isr = topic_image_settings(topic->image)->min_insync_replicas;
@@ -118,7 +118,7 @@ static void count_partition(const struct topic_sample *topic, int32_t number, co
     const struct group_sample *group = topic_sample_group(topic, number);
     totals->all++;
     totals->leaderless += group->leader < 0;
-    totals->not_preferred += group->leader >= 0 && group->leader != place->replicas[0];
+    totals->not_preferred += group->leader >= 0 && !group->has_preferred_leader;
     totals->local += group->is_local;
     totals->offline_replicas += group->is_offline;
     if (group->is_led) {

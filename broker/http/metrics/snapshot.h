@@ -30,6 +30,7 @@ struct group_sample {
     bool is_sampled;
     int32_t leader; /* -1: none that is reachable */
     int32_t isr_count;
+    bool has_preferred_leader;
     bool is_local;
     bool is_led;
     bool is_offline;

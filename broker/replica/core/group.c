@@ -328,15 +328,19 @@ void group_fail(struct group *group, enum status status)
     group_started(group);
 }
 
-/* Whether this is the first of the members that live. */
+/* Whether this is the first reachable member of the lowest rank. */
 static bool is_first(const struct group *group)
 {
-    uint32_t i = 0;
-    while (i < group->members.count &&
-           !peers_is_alive(group->shard->broker, group->members.items[i].id)) {
-        i++;
+    int32_t first = RAFT_NO_NODE;
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        int32_t node = group->members.items[i].id;
+        if (peers_is_alive(group->shard->broker, node) &&
+            (first == RAFT_NO_NODE ||
+             preference_rank(group, node) < preference_rank(group, first))) {
+            first = node;
+        }
     }
-    return i < group->members.count && group->members.items[i].id == raft_id(group->raft);
+    return first == raft_id(group->raft);
 }
 
 void group_campaign_first(struct group *group)

@@ -366,6 +366,7 @@ void group_update_topic(struct group *group, struct topic_image *topic)
     const struct raft_grant grant = grants_latest(group);
     topic_log_adopt(group, topic);
     group_move_note(group);
+    preference_note(group);
     in_sync_replicas_changed(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
         if (group->partitions[i]->log != NULL) {

@@ -105,6 +105,7 @@ static void begin_leading(struct group *group)
     }
     lost_tail_lead(group);
     group_move_note(group); /* the leader before may have begun what is wanted no more */
+    preference_note(group);
     group_tell_role(group);
     in_sync_begin(group);
     log_leader_change(group);
@@ -149,6 +150,7 @@ void group_stop_leading(struct group *group)
     atomic_fetch_sub(&group->shard->health.led_groups, group->topic != NULL ? 1 : 0);
     log_leader_change(group);
     in_sync_end(group);
+    preference_note(group);
     remote_shard_stop_leading(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
         struct partition *partition = group->partitions[i];

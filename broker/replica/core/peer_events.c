@@ -182,10 +182,10 @@ void replicas_peer_back(struct replicas *replicas, int32_t node)
 
 void replicas_hand_over(struct replicas *replicas)
 {
-    struct raft_event transfer = {.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE};
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         if (raft_role(group->raft) == RAFT_LEADER && group_is_replicated(group)) {
-            group_step(group, &transfer);
+            group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TRANSFER,
+                                                   .node = preference_successor(group)});
         }
     }
 }

@@ -71,8 +71,9 @@ struct replicas {
     struct leadership leadership;
     struct lingering linger;
     struct offline_replicas offline;
-    struct repairs *repairs;  /* jobs/repair/repair.h; null until something is corrupt */
-    struct list moving;       /* groups that move to other replicas (group_move.h) */
+    struct repairs *repairs; /* jobs/repair/repair.h; null until something is corrupt */
+    struct list moving;      /* groups that move to other replicas (group_move.h) */
+    struct preferences preferences;
     uint64_t next_balance_ms; /* of leaders; 0: the time has not begun */
     uint64_t next_leave_ms;   /* with is_struck_off: the next transfer of leaderships */
     struct early early;       /* messages for groups that are not here yet */

@@ -53,6 +53,7 @@ void leadership_tick(struct replicas *replicas, uint64_t now_ms)
         }
     }
     slow_disk_compare(replicas, now_ms);
+    preference_tick(replicas, now_ms);
 }
 
 void leadership_peer_lost(struct replicas *replicas, int32_t node)

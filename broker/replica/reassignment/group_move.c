@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/planted.h"
 #include "broker/metadata/cluster_image.h"
+#include "broker/metadata/leader_rank.h"
 #include "broker/node.h"
 #include "broker/replica/grants/voters.h"
 #include "broker/peer/peers.h"
@@ -244,11 +245,11 @@ int16_t group_hand_to(struct group *group, int32_t node)
 static int32_t heir_of(const struct group *group)
 {
     const struct partition_group *place = group_place(group);
-    if (!group->leads || place == NULL || partition_group_moves(place) ||
-        place->replicas[0] == raft_id(group->raft)) {
+    if (!group->leads || place == NULL || partition_group_moves(place)) {
         return RAFT_NO_NODE;
     }
-    return leadership_may_return(group, place->replicas[0]) ? place->replicas[0] : RAFT_NO_NODE;
+    int32_t node = leader_preferred(group->shard->metadata->cluster, group->topic, place);
+    return node != raft_id(group->raft) && leadership_may_return(group, node) ? node : RAFT_NO_NODE;
 }
 
 void group_balance_tick(struct replicas *replicas, uint64_t now_ms)

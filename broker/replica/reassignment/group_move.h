@@ -46,7 +46,7 @@ bool group_move_is_unknown(const struct group *group, const struct raft_message 
 void group_moves_tick(struct replicas *replicas, uint64_t now_ms);
 
 /* With auto.leader.rebalance.enable, every leader.imbalance.check.interval.seconds: groups are
- * handed to their first replica. */
+ * handed to their preferred leader. */
 void group_balance_tick(struct replicas *replicas, uint64_t now_ms);
 
 /* On a node that was struck off the list of brokers while it runs: clients are not told of it any

@@ -8,8 +8,8 @@
 
 #define DOCTOR_CHECKS                                                                          \
     "acl, address, backup, broker, catch-up, certificate, disk, diverged, flood, group, hot, " \
-    "journal, listener, memory, mirror, offline, partitions, quorum, racks, replicas, "        \
-    "retention, sync, throttle, transaction, upgrade"
+    "journal, leaders, listener, memory, mirror, offline, partitions, quorum, racks, "         \
+    "replicas, retention, sync, throttle, transaction, upgrade"
 
 enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_SKIPPED, SEVERITY_COUNT };
 

@@ -7,9 +7,9 @@
  * last. */
 static int rank_of(const struct finding *finding)
 {
-    static const char *const order[] = {"disk",        "sync",     "offline", "diverged",
-                                        "memory",      "catch-up", "flood",   "throttle",
-                                        "transaction", "group",    "hot",     "certificate"};
+    static const char *const order[] = {
+        "disk",     "sync",        "offline", "diverged", "memory",      "catch-up", "flood",
+        "throttle", "transaction", "group",   "hot",      "certificate", "leaders"};
     int rank = 0;
     while (rank < (int)(sizeof order / sizeof order[0]) &&
            strcmp(order[rank], finding->check) != 0) {

@@ -25,9 +25,11 @@ static int rack_of(int32_t node)
 int operator_settings(int32_t node, const char **overrides)
 {
     static const char *const racks[RACKS] = {"broker.rack=a", "broker.rack=b", "broker.rack=c"};
+    const char *leaders = node % 2 == 0 ? "ottla.leader.racks=a,b" : "ottla.leader.racks=c";
     const char *const settings[OPERATOR_SETTINGS] = {
-        "ottla.balance.enable=true", "ottla.balance.interval.ms=300", "ottla.balance.min.bytes=0",
-        "ottla.balance.dead.broker.ms=200", racks[rack_of(node)]};
+        "ottla.balance.enable=true", "ottla.balance.interval.ms=300",
+        "ottla.balance.min.bytes=0", "ottla.balance.dead.broker.ms=200",
+        racks[rack_of(node)],        world.seed % 3 == 2 ? leaders : "ottla.leader.racks="};
     memcpy(overrides, settings, sizeof settings);
     return operator_is_enabled ? OPERATOR_SETTINGS : 0;
 }

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { OPERATOR_SETTINGS = 5 };
+enum { OPERATOR_SETTINGS = 6 };
 
 struct client;
 

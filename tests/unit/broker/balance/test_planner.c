@@ -248,6 +248,61 @@ START_TEST(required_moves_keep_the_other_replicas_and_use_the_emptiest_racks)
 }
 END_TEST
 
+/* Two of three groups prefer the racks in the order of their numbers. */
+static void prefer_low_racks(void)
+{
+    static int32_t ranks[MAX_BROKERS];
+    for (int32_t b = 0; b < plan.broker_count; b++) {
+        ranks[b] = brokers[b].rack;
+        brokers[b].is_demoted = below(5) == 0;
+    }
+    for (int32_t g = 0; g < plan.group_count; g++) {
+        groups[g].rack_ranks = below(3) > 0 ? ranks : NULL;
+    }
+}
+
+static int32_t leader_of(const struct plan_group *group)
+{
+    int32_t best = -1;
+    int32_t best_rank = INT32_MAX;
+    for (int32_t i = 0; i < group->current_count; i++) {
+        const struct plan_broker *broker = &brokers[group->current[i]];
+        int32_t rank = 100 * broker->is_demoted + (group->rack_ranks != NULL ? broker->rack : 0);
+        if (rank < best_rank) {
+            best = broker->id;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+START_TEST(balancing_converges_with_a_replica_in_the_preferred_rack)
+{
+    for (unsigned number = 0; number < SEEDS; number++) {
+        bool has_disks = number % 3 == 0;
+        int32_t leaders[MAX_BROKERS] = {0};
+        start_random(number, has_disks);
+        prefer_low_racks();
+        converge();
+        REQUIRE(step(PLAN_TRIGGER, MAX_GROUPS, &(double){0}) == 0);
+        for (const struct plan_group *group = groups; group < groups + plan.group_count; group++) {
+            bool is_free = !group->is_pinned && !has_disks && group->rack_ranks != NULL;
+            for (int32_t i = 0; i < group->current_count; i++) {
+                is_free &= is_open(group->current[i]);
+            }
+            for (int32_t b = 0; b < plan.broker_count && is_free; b++) {
+                REQUIRE(brokers[b].rack > 0 || !is_open(b) ||
+                        in_rack_of(group->current, group->current_count, b) > 0);
+            }
+            leaders[leader_of(group)] += group->partitions;
+        }
+        for (int32_t b = 0; b < plan.broker_count; b++) {
+            REQUIRE((int32_t)brokers[b].load[LOAD_LEADERS] == leaders[b]);
+        }
+    }
+}
+END_TEST
+
 /* A balanced cluster of 3 to 9 brokers, whose topics differ in size by up to 64 times. */
 static void start_balanced(unsigned number)
 {
@@ -342,6 +397,7 @@ int main(void)
     TCase *cases = tcase_create("planner");
     tcase_set_timeout(cases, 120);
     tcase_add_test(cases, balancing_converges_and_then_makes_no_move);
+    tcase_add_test(cases, balancing_converges_with_a_replica_in_the_preferred_rack);
     tcase_add_test(cases, a_whole_plan_leaves_nothing_to_do);
     tcase_add_test(cases, a_majority_is_in_one_rack_only_if_no_broker_can_help);
     tcase_add_test(cases, required_moves_keep_the_other_replicas_and_use_the_emptiest_racks);

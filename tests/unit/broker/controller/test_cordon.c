@@ -83,8 +83,9 @@ static int replicas_on(int32_t id, int32_t partitions, int32_t replication)
     int found = 0;
     begin();
     ck_assert_int_eq(placement_reach(&command, replication).error, KAFKA_NONE);
-    ck_assert_int_eq(placement_spread(&command, NULL, partitions, 1000, replication, &record),
-                     STATUS_OK);
+    ck_assert_int_eq(
+        placement_spread(&command, NULL, partitions, 1000, replication, VIEW_EMPTY, &record),
+        STATUS_OK);
     for (int32_t i = 0; i < record.groups_count; i++) {
         for (int32_t j = 0; j < replication; j++) {
             found += record.groups[i].replicas[j] == id ? 1 : 0;

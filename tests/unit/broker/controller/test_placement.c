@@ -1,6 +1,8 @@
 /* Placement: leaders and replicas are even over brokers and racks, and follow from ids alone. */
 #include "broker/controller/placement.h"
 
+#include <stdlib.h>
+
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"
 
@@ -42,7 +44,8 @@ static void begin(void)
 static void spread(int32_t partitions, int32_t replication)
 {
     ck_assert_int_eq(
-        placement_spread(&command, NULL, partitions, 1000, replication, &record), STATUS_OK);
+        placement_spread(&command, NULL, partitions, 1000, replication, VIEW_EMPTY, &record),
+        STATUS_OK);
     ck_assert_int_eq(record.groups_count, partitions);
 }
 
@@ -214,6 +217,44 @@ START_TEST(reach)
 }
 END_TEST
 
+/* The loop's index is the seed. Broker 1 is in rack a, and no broker in rack x. */
+START_TEST(leaders_are_even_in_the_preferred_rack_and_replicas_stay_spread)
+{
+    unsigned seed = (unsigned)_i;
+    char racks[8] = "a";
+    int count = 1 + rand_r(&seed) % 7;
+    int in_a = 1;
+    unsigned all_racks = 1;
+    int leaders[8] = {0};
+    for (int i = 1; i < count; i++) {
+        racks[i] = (char)('a' + rand_r(&seed) % 4);
+        in_a += racks[i] == 'a';
+        all_racks |= 1U << (racks[i] - 'a');
+    }
+    int factor = 1 + rand_r(&seed) % count;
+    add_brokers(racks);
+    begin();
+    ck_assert_int_eq(
+        placement_spread(&command, NULL, 5 * in_a, 1000, factor, VIEW_LITERAL("x,a,b"), &record),
+        STATUS_OK);
+    for (int32_t g = 0; g < record.groups_count; g++) {
+        unsigned used_racks = 0;
+        unsigned used_brokers = 0;
+        for (int i = 0; i < factor; i++) {
+            int index = replicas(g)[i] - 1;
+            leaders[index] += racks[index] == 'a' && (used_racks & 1) == 0;
+            used_racks |= 1U << (racks[index] - 'a');
+            used_brokers |= 1U << index;
+        }
+        ck_assert_int_eq(__builtin_popcount(used_brokers), factor);
+        ck_assert(used_racks == all_racks || __builtin_popcount(used_racks) == factor);
+    }
+    for (int i = 0; i < count; i++) {
+        ck_assert_int_eq(leaders[i], racks[i] == 'a' ? 5 : 0);
+    }
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("placement");
@@ -229,6 +270,8 @@ int main(void)
     tcase_add_test(tests, brokers_without_a_rack_are_in_one_together);
     tcase_add_test(tests, the_same_image_gives_the_same_placement);
     tcase_add_test(tests, reach);
+    tcase_add_loop_test(tests, leaders_are_even_in_the_preferred_rack_and_replicas_stay_spread, 0,
+                        60);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
