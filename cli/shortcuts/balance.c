@@ -9,6 +9,7 @@
 #include "cli/shortcuts/people.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/plans/balance.h"
+#include "client/admin/configs.h"
 #include "io/clock.h"
 
 enum { POLL_MS = 250, SLOW_POLL_MS = 2000, LINE_INTERVAL_MS = 5000, PLAN_MAX_PARTITIONS = 5000 };
@@ -188,6 +189,81 @@ int people_uncordon(struct command *command)
     }
     return report_done(command, json_pack("{so}", "uncordoned", json_of_ints(brokers)),
                        text_format(command->arena, "Uncordoned %s.", names));
+}
+
+/* The partitions that the brokers lead; -1 on failure. */
+static int count_leaders(struct client *client, struct ints brokers)
+{
+    struct arena arena;
+    struct topic_infos topics = {0};
+    int count = 0;
+    array_arena_init(&arena);
+    bool is_known = client_fetch_topics(client, NULL, &arena, &topics);
+    EACH(topic, topics) {
+        EACH(partition, topic->partitions) {
+            count += ints_contain(brokers, partition->leader);
+        }
+    }
+    arena_free(&arena);
+    return is_known ? count : -1;
+}
+
+/* Waits while the brokers' leaderships become fewer. Returns the exit code. */
+static int await_demotion(struct command *command, struct ints brokers)
+{
+    enum { CHECK_MS = 250, STALL_MS = 10000 };
+    int min = INT32_MAX;
+    for (int stalled_ms = 0; stalled_ms < STALL_MS; stalled_ms += CHECK_MS) {
+        int left = count_leaders(command->client, brokers);
+        if (left <= 0) {
+            return left == 0 ? 0 : people_error(command, "follow the demotion");
+        }
+        if (left < min) {
+            min = left;
+            stalled_ms = 0;
+        }
+        poll(NULL, 0, CHECK_MS);
+    }
+    return command_error("The demotion is in effect, but no other broker can lead %d of the "
+                         "partitions now. They move as soon as one can.",
+                         min);
+}
+
+static int set_demoted(struct command *command, bool is_demoted)
+{
+    struct ints brokers = {0};
+    int code = begin_with_brokers(command, &brokers);
+    if (code != 0) {
+        return code;
+    }
+    const char *names = name_brokers(command->arena, brokers);
+    if (!admin_alter_default_list(command->client, command->arena, DEMOTED_KEY,
+                                  ints_join(command->arena, brokers, ","), is_demoted)) {
+        return people_error(command, "%s %s", is_demoted ? "demote" : "promote", names);
+    }
+    if (!is_demoted) {
+        return report_done(
+            command, json_pack("{so}", "promoted", json_of_ints(brokers)),
+            text_format(command->arena,
+                        "Promoted %s. `ottla cluster elect` returns the leaderships at once.",
+                        names));
+    }
+    if (!options_has(command->options, "no-wait") && await_demotion(command, brokers) != 0) {
+        return 1;
+    }
+    return report_done(
+        command, json_pack("{so}", "demoted", json_of_ints(brokers)),
+        text_format(command->arena, "Demoted %s, until `ottla cluster promote`.", names));
+}
+
+int people_demote(struct command *command)
+{
+    return set_demoted(command, true);
+}
+
+int people_promote(struct command *command)
+{
+    return set_demoted(command, false);
 }
 
 int people_rebalance(struct command *command)

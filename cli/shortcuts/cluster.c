@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "client/admin/cluster.h"
+#include "client/admin/configs.h"
 #include "client/admin/log_dirs.h"
 #include "client/admin/replicas.h"
 #include "client/admin/health.h"
@@ -17,7 +18,8 @@ enum { WAIT_INTERVAL_MS = 500, PROBE_MS = 5000 };
 static const struct option_spec options[] = {
     {"wait", NULL, "Show the progress until all are complete.", 0, "reassignments"},
     {"dry-run", NULL, "Show the plan, and change nothing.", 0, "drain|rebalance"},
-    {"no-wait", NULL, "Return once the cluster has accepted the request.", 0, "drain|rebalance"},
+    {"no-wait", NULL, "Return once the cluster has accepted the request.", 0,
+     "demote|drain|rebalance"},
     {"finalize", NULL, "Raise the level. The nodes cannot go back afterwards.", 0, "upgrade"},
     {"search", "text", "Only changes with this name, user, client id or address.", 0, "changes"},
     {"limit|n", "count", "The newest so many; the default is 100.", OPTION_INT32, "changes"},
@@ -81,6 +83,21 @@ static json_t *broker_row(struct command *command, const struct node_info *node,
                      json_of_number(dirs.count > 0 ? dirs.items[0].usable_bytes : -1));
 }
 
+/* Adds nothing if the user may not describe the cluster's configs. */
+static void add_demoted(struct command *command, json_t *report)
+{
+    struct resource_configs defaults;
+    struct strings names = {0};
+    strings_add(command->arena, &names, "");
+    if (admin_describe_configs(command->client, command->arena, ADMIN_BROKER, names, false,
+                               &defaults)) {
+        const char *ids = admin_config_value(defaults.items, DEMOTED_KEY);
+        if (ids != NULL && ids[0] != '\0') {
+            json_object_set_new(report, "demoted_brokers", json_of_string(ids));
+        }
+    }
+}
+
 static int status(struct command *command)
 {
     struct cluster_info cluster;
@@ -116,6 +133,7 @@ static int status(struct command *command)
         json_pack("{sosbsisisisiso}", "cluster", json_of_string(cluster.id), "healthy", is_healthy,
                   "topics", topics.count, "partitions", counts.all, "under_replicated",
                   counts.under_replicated, "offline", counts.offline, "brokers", rows);
+    add_demoted(command, report);
     if (json_array_size(problems) > 0) {
         json_object_set(report, "problems", problems);
     }
@@ -264,6 +282,9 @@ int people_cluster_main(int count, char **words)
         {"changes", "List who changed topics, settings, rights and offsets, newest first.",
          people_changes},
         {"elect", "Return each partition to its preferred leader.", elect},
+        {"demote", "Move all leaderships off the named brokers, which keep their replicas.",
+         people_demote},
+        {"promote", "Let the named brokers lead again.", people_promote},
         {"recover", "Continue offline partitions from their best surviving replica.",
          people_recover},
         {"rewind", "Move groups that are beyond the end of a log back to it.", people_rewind},

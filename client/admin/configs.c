@@ -7,7 +7,7 @@
 #include "messages/incremental_alter_configs.h"
 #include "messages/list_config_resources.h"
 
-enum { OPERATION_SET = 0, OPERATION_DELETE = 1 };
+enum { OPERATION_SET = 0, OPERATION_DELETE = 1, OPERATION_APPEND = 2, OPERATION_SUBTRACT = 3 };
 
 const char *admin_config_source_name(int source)
 {
@@ -101,6 +101,26 @@ const char *admin_config_value(const struct resource_config *config, const char 
     return entry != NULL ? entry->value : NULL;
 }
 
+static bool send_changes(struct client *client, struct arena *arena, const char *name,
+                         struct incremental_alter_configs_request_alter_configs_resource resource,
+                         bool validates_only)
+{
+    enum admin_resource type = (enum admin_resource)resource.resource_type;
+    const struct incremental_alter_configs_request request = {&resource, 1, validates_only};
+    struct incremental_alter_configs_response response;
+    int32_t id = 0;
+    bool is_local =
+        names_node(type, name, &id) &&
+        (type == ADMIN_BROKER_LOGGER || !client_settings(client)->bootstraps_controllers);
+    if (!client_request(client, is_local ? TO_NODE(id) : TO_CONTROLLER,
+                        API_INCREMENTAL_ALTER_CONFIGS, &request, arena, &response)) {
+        return false;
+    }
+    return client_check_results(client, response.responses_count, 1) &&
+           client_check(client, response.responses[0].error_code,
+                        response.responses[0].error_message);
+}
+
 static bool alter(struct client *client, struct arena *arena, enum admin_resource type,
                   const char *name, struct props set, struct strings deleted, bool validates_only)
 {
@@ -117,25 +137,23 @@ static bool alter(struct client *client, struct arena *arena, enum admin_resourc
             (struct incremental_alter_configs_request_alterable_config){
                 view_text(prop->key), OPERATION_SET, view_text(prop->value)};
     }
-    const struct incremental_alter_configs_request request = {&resource, 1, validates_only};
-    struct incremental_alter_configs_response response;
-    int32_t id = 0;
-    bool is_local =
-        names_node(type, name, &id) &&
-        (type == ADMIN_BROKER_LOGGER || !client_settings(client)->bootstraps_controllers);
-    if (!client_request(client, is_local ? TO_NODE(id) : TO_CONTROLLER,
-                        API_INCREMENTAL_ALTER_CONFIGS, &request, arena, &response)) {
-        return false;
-    }
-    return client_check_results(client, response.responses_count, 1) &&
-           client_check(client, response.responses[0].error_code,
-                        response.responses[0].error_message);
+    return send_changes(client, arena, name, resource, validates_only);
 }
 
 bool admin_alter_config(struct client *client, struct arena *arena, enum admin_resource type,
                         const char *name, struct props set, struct strings deleted)
 {
     return alter(client, arena, type, name, set, deleted, false);
+}
+
+bool admin_alter_default_list(struct client *client, struct arena *arena, const char *key,
+                              const char *items, bool adds)
+{
+    struct incremental_alter_configs_request_alterable_config change = {
+        view_text(key), adds ? OPERATION_APPEND : OPERATION_SUBTRACT, view_text(items)};
+    const struct incremental_alter_configs_request_alter_configs_resource resource = {
+        ADMIN_BROKER, VIEW_EMPTY, &change, 1};
+    return send_changes(client, arena, "", resource, false);
 }
 
 bool admin_validate_config(struct client *client, struct arena *arena, enum admin_resource type,

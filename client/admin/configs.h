@@ -67,6 +67,10 @@ MUST_USE bool admin_alter_config(struct client *client, struct arena *arena,
                                  enum admin_resource type, const char *name, struct props set,
                                  struct strings deleted);
 
+/* Adds items to a list among the brokers' dynamic defaults, or removes them, atomically. */
+MUST_USE bool admin_alter_default_list(struct client *client, struct arena *arena, const char *key,
+                                       const char *items, bool adds);
+
 /* Whether the cluster would accept these values. It changes nothing. */
 MUST_USE bool admin_validate_config(struct client *client, struct arena *arena,
                                     enum admin_resource type, const char *name, struct props set);

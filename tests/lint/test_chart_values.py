@@ -48,6 +48,7 @@ MISTAKES = [
     ({"external": {**PROXIED, "port": 65536}}, "/external/port"),
     ({"external": {**ON, "port": 443}}, "external.firstNodePort"),
     ({"rack": {"enabled": False, "fetchFromFollower": True}}, "needs rack.enabled"),
+    ({"rack": {"enabled": False, "leaders": ["a"]}}, "needs rack.enabled"),
     ({"store": {"backupIntervalHours": 1}}, "needs store.url"),
     ({"fullnameOverride": "a.b"}, "no dot"),
     ({"commonLabels": {"app.kubernetes.io/component": "broker"}}, "sets the label"),
@@ -171,6 +172,11 @@ def test_only_the_internal_protocol_is_fixed():
     assert settings(secured)["super.users"] == "User:node;User:admin"
     (endpoint,) = mixed["ServiceMonitor/my-ottla"]["spec"]["endpoints"]
     assert "basicAuth" in endpoint and "scheme" not in endpoint
+
+
+def test_the_zones_of_leaders_keep_their_order():
+    assert "ottla.leader.racks" not in settings(render({}))
+    assert settings(render({"rack": {"leaders": ["b", "a"]}}))["ottla.leader.racks"] == "b,a"
 
 
 def test_a_restore_reads_the_store_or_its_own_url():

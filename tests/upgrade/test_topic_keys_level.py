@@ -18,6 +18,7 @@ KEYS = {  # with their format levels
     "confluent.value.schema.validation": 6,
     "ottla.consumption.archive.enable": 6,
     "ottla.deletion.protection.enable": 7,
+    "ottla.leader.racks": 9,
     "ottla.read.only": 7,
     "ottla.retention.groups": 7,
 }

@@ -41,6 +41,7 @@ rack:
   enabled: true
   label: topology.kubernetes.io/zone
   fetchFromFollower: false # a consumer with client.rack reads from the replica in that zone
+  leaders: [] # the zones that should have the leaders, in order of preference
 
 # How pods spread: `preferred`, or `required`, which leaves a pod pending instead.
 spread:

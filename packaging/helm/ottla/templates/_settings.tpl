@@ -22,6 +22,9 @@ listener.security.protocol.map: {{ with $protocols }}CLIENT:{{ .client }},INTERN
 ottla.http.listener: ":9404"
 ottla.http.allowed.hosts: {{ concat $hosts .Values.console.allowedHosts | join "," }}
 ottla.balance.enable: {{ .Values.balance.enabled }}
+{{- with .Values.rack.leaders }}
+ottla.leader.racks: {{ join "," . | quote }}
+{{- end }}
 {{- if .Values.rack.fetchFromFollower }}
 replica.selector.class: org.apache.kafka.common.replica.RackAwareReplicaSelector
 {{- end }}

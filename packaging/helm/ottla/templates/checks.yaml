@@ -110,6 +110,9 @@
 {{- if and $v.rack.fetchFromFollower (not $v.rack.enabled) }}
   {{- fail "rack.fetchFromFollower needs rack.enabled." }}
 {{- end }}
+{{- if and $v.rack.leaders (not $v.rack.enabled) }}
+  {{- fail "rack.leaders needs rack.enabled." }}
+{{- end }}
 {{- with $v.store }}
   {{- if and .url .claim }}{{ fail "Set only one of store.url and store.claim." }}{{ end }}
   {{- if and (or .region .endpoint .secret) (not (or .url ($v.restore).url)) }}
