@@ -174,7 +174,7 @@ static void resource_is_kafkas(enum config_resource type, const char *label, con
 
 START_TEST(every_topic_key_is_as_in_kafka)
 {
-    resource_is_kafkas(CONFIG_RESOURCE_TOPIC, "topic", "t", 7);
+    resource_is_kafkas(CONFIG_RESOURCE_TOPIC, "topic", "t", 8);
 }
 END_TEST
 
@@ -315,7 +315,7 @@ START_TEST(keys_are_filtered_and_an_empty_filter_means_all)
     resource.configuration_keys_count = 3;
     ck_assert_int_eq(describe(CONFIG_RESOURCE_TOPIC, "t")->configs_count, 2);
     resource.configuration_keys_count = 0;
-    ck_assert_int_eq(describe(CONFIG_RESOURCE_TOPIC, "t")->configs_count, 44);
+    ck_assert_int_eq(describe(CONFIG_RESOURCE_TOPIC, "t")->configs_count, 45);
 }
 END_TEST
 

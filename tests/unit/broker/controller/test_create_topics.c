@@ -366,7 +366,7 @@ START_TEST(the_answer_shows_the_configuration_from_version_5)
     set("segment.bytes", "3000000");
     set("segment.bytes", "2000000");
     struct RESULT *result = accepted();
-    ck_assert_int_eq(result->configs_count, 44);
+    ck_assert_int_eq(result->configs_count, 45);
     ck_assert(view_is(row_of(result, "segment.bytes")->value, "2000000"));
     ck_assert_int_eq(row_of(result, "segment.bytes")->config_source, 1);
     ck_assert(view_is(row_of(result, "retention.ms")->value, "7200000"));
@@ -383,7 +383,7 @@ START_TEST(topics_without_overrides_share_their_rows)
     struct CREATABLE topics[2] = {topic, topic};
     topics[1].name = view_text("u");
     send(topics, 2, 7, false);
-    ck_assert_int_eq(response.topics[1].configs_count, 44);
+    ck_assert_int_eq(response.topics[1].configs_count, 45);
     ck_assert_ptr_eq(response.topics[0].configs, response.topics[1].configs);
 }
 END_TEST
