@@ -179,6 +179,14 @@ def test_the_zones_of_leaders_keep_their_order():
     assert settings(render({"rack": {"leaders": ["b", "a"]}}))["ottla.leader.racks"] == "b,a"
 
 
+def test_the_endpoint_belongs_to_the_kind_of_store():
+    store = {"endpoint": "https://store.example"}
+    assert "ottla.remote.s3.endpoint" in settings(render({"store": store | {"url": "s3://b"}}))
+    found = settings(render({"store": store | {"url": "azure://logs", "account": "acme"}}))
+    assert found["ottla.remote.azure.endpoint"] == store["endpoint"]
+    assert found["ottla.remote.azure.account"] == "acme" and "ottla.remote.s3.endpoint" not in found
+
+
 def test_a_restore_reads_the_store_or_its_own_url():
     store = {"store": {"url": "s3://new"}}
     assert "ottla.restore.url" not in settings(render(store))

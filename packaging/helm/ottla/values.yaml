@@ -128,10 +128,11 @@ mqtt:
 
 # The remote store, for tiered storage and backups. Set url or claim.
 store:
-  url: "" # s3://BUCKET/PREFIX
+  url: "" # s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX
+  account: "" # of Azure
   region: ""
   endpoint: ""
-  secret: "" # with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+  secret: "" # with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_KEY, or AZURE_STORAGE_SAS_TOKEN
   claim: "" # a ReadWriteMany PersistentVolumeClaim
   backupIntervalHours: 0
 

@@ -97,8 +97,12 @@ ottla.backup.interval.ms: {{ mul .backupIntervalHours 3600000 }}
 {{- with .region }}
 ottla.remote.s3.region: {{ quote . }}
 {{- end }}
+{{- with .account }}
+ottla.remote.azure.account: {{ quote . }}
+{{- end }}
+{{- $isAzure := .url | default $.Values.restore.url | default "" | hasPrefix "azure:" }}
 {{- with .endpoint }}
-ottla.remote.s3.endpoint: {{ quote . }}
+ottla.remote.{{ ternary "azure" "s3" $isAzure }}.endpoint: {{ quote . }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -115,8 +115,8 @@
 {{- end }}
 {{- with $v.store }}
   {{- if and .url .claim }}{{ fail "Set only one of store.url and store.claim." }}{{ end }}
-  {{- if and (or .region .endpoint .secret) (not (or .url ($v.restore).url)) }}
-    {{- fail "store.region, store.endpoint and store.secret need store.url or restore.url." }}
+  {{- if and (or .account .region .endpoint .secret) (not (or .url ($v.restore).url)) }}
+    {{- fail "store.account, store.region, store.endpoint and store.secret need store.url or restore.url." }}
   {{- end }}
   {{- if and .backupIntervalHours (not (or .url .claim)) }}
     {{- fail "store.backupIntervalHours needs store.url or store.claim." }}
