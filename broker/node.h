@@ -38,8 +38,9 @@ struct broker {
     int voter_count;
     struct quorum_voter *first_voters; /* of an empty metadata log */
     int first_voter_count;
-    bool in_cluster;     /* false: single-node mode */
-    bool changes_voters; /* a dynamic quorum (controller.quorum.bootstrap.servers) */
+    bool in_cluster;       /* false: single-node mode */
+    bool joins_new_quorum; /* at its start, after it has moved its data aside */
+    bool changes_voters;   /* a dynamic quorum (controller.quorum.bootstrap.servers) */
 
     struct shard *shards;
     int shard_count;

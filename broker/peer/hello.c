@@ -82,20 +82,23 @@ static const char *history_objection(struct broker *broker,
     if (answer->error_code != KAFKA_NONE && !is_rejected) {
         return NULL;
     }
-    if (!only_voter_is_known(broker, answer->node_id, answer->controller_directory_id)) {
-        snprintf(text, size, "%s", ONLY_VOTER_LOST);
-        return text;
-    }
+    bool is_known = only_voter_is_known(broker, answer->node_id, answer->controller_directory_id);
     const struct history_claim claim = HELLO_CLAIM(answer);
     const char *reason = histories_conflict(broker->histories, &claim);
     /* After a recovery, only voters with the recovered log can make this node stop. */
     const struct history_recovery own = histories_recovery(broker->histories);
     if (answer->recovery_ms == own.time_ms && answer->history_term >= own.term) {
+        /* Before its first batch, a quorum shows no history to compare. */
+        bool can_judge = is_known && !(broker->joins_new_quorum && claim.last.offset < 0);
         histories_set_verdict(
             broker->histories, answer->node_id,
-            (struct history_verdict){is_rejected || reason != NULL, answer->led_voters});
+            (struct history_verdict){can_judge && (is_rejected || reason != NULL),
+                                     answer->led_voters,
+                                     histories_are_unrelated(broker->histories, &claim)});
     }
-    if (is_rejected) {
+    if (!is_known) {
+        snprintf(text, size, "%s", ONLY_VOTER_LOST);
+    } else if (is_rejected) {
         snprintf(text, size, "%.*s", VIEW_PRINT(answer->error_message));
     } else if (reason != NULL) {
         snprintf(text, size, HELLO_FOREIGN ": %s", reason);

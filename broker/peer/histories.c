@@ -211,6 +211,12 @@ struct history_claim histories_own_claim(struct histories *histories)
     return claim;
 }
 
+bool histories_are_unrelated(struct histories *histories, const struct history_claim *claim)
+{
+    const struct history_mark first = histories_own_claim(histories).first;
+    return first.offset == 0 && claim->first.offset == 0 && !are_equal(first, claim->first);
+}
+
 const char *histories_conflict(struct histories *histories, const struct history_claim *claim)
 {
     if (histories == NULL) {

@@ -44,6 +44,7 @@ struct history_recovery {
 struct history_verdict {
     bool is_foreign;
     int32_t led_voters; /* the size of its quorum if it is the active controller; else 0 */
+    bool is_unrelated;  /* the logs do not even share their first batch */
 };
 
 /* Starts with an empty log that is not loaded. A conflict is flagged in the node's liveness. */
@@ -81,6 +82,9 @@ struct history_claim histories_own_claim(struct histories *histories);
 
 /* Null, or why the claim cannot be of this node's history. */
 const char *histories_conflict(struct histories *histories, const struct history_claim *claim);
+
+/* Whether the claim has another first batch than this node. */
+bool histories_are_unrelated(struct histories *histories, const struct history_claim *claim);
 
 /* Keeps the claim of a node whose PeerHello has succeeded. */
 void histories_accept(struct histories *histories, int32_t node, const struct history_claim *claim);

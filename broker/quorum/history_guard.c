@@ -33,6 +33,7 @@ struct history_guard {
     struct history_mark writing; /* the job reads it while is_writing */
     bool is_writing;
     atomic_bool must_stop;
+    atomic_bool must_reset;
 };
 
 struct history_guard *history_guard_new(struct broker *broker)
@@ -223,7 +224,7 @@ static void keep_first(struct history_guard *guard, const struct group *group, u
 
 /* A voter that shows the quorum to have another history, or -1. That takes a majority, or the
  * active controller of as many voters: a single voter that has started over stops no node. */
-static int32_t find_witness(const struct history_guard *guard)
+static int32_t find_witness(const struct history_guard *guard, bool is_unrelated)
 {
     int count;
     const struct quorum_voter *voters = cluster_voters(&guard->broker->shards[0], &count);
@@ -231,8 +232,9 @@ static int32_t find_witness(const struct history_guard *guard)
     for (int i = 0; i < count; i++) {
         struct history_verdict verdict =
             histories_verdict(guard->broker->histories, voters[i].node_id);
-        foreign += verdict.is_foreign ? 1 : 0;
-        if (verdict.is_foreign && (verdict.led_voters >= count || foreign * 2 > count)) {
+        bool differs = is_unrelated ? verdict.is_unrelated : verdict.is_foreign;
+        foreign += differs ? 1 : 0;
+        if (differs && (verdict.led_voters >= count || foreign * 2 > count)) {
             return voters[i].node_id;
         }
     }
@@ -246,7 +248,13 @@ void history_guard_tick(struct history_guard *guard, struct group *group, uint64
     }
     history_guard_update(guard, group);
     keep_first(guard, group, now_ms);
-    int32_t witness = find_witness(guard);
+    int32_t witness = find_witness(guard, false);
+    if (guard->broker->joins_new_quorum && !atomic_load(&guard->broker->serving) &&
+        find_witness(guard, true) >= 0) {
+        atomic_store(&guard->must_reset, true);
+        atomic_store(&guard->must_stop, true);
+        return;
+    }
     witness = witness >= 0 ? witness : divergence_witness(group);
     if (witness >= 0) {
         log_error(
@@ -266,4 +274,9 @@ bool history_guard_must_stop(const struct broker *broker)
 {
     const struct history_guard *guard = broker->metadata->history;
     return guard != NULL && atomic_load(&guard->must_stop);
+}
+
+bool history_guard_must_reset(const struct broker *broker)
+{
+    return history_guard_must_stop(broker) && atomic_load(&broker->metadata->history->must_reset);
 }

@@ -33,4 +33,7 @@ void history_guard_tick(struct history_guard *guard, struct group *group, uint64
 /* Whether the node must stop; the log has the reason. Any thread, once the broker is open. */
 bool history_guard_must_stop(const struct broker *broker);
 
+/* Whether it stops to join a new quorum without its data; see broker->joins_new_quorum. */
+bool history_guard_must_reset(const struct broker *broker);
+
 #endif

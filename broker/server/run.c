@@ -29,6 +29,7 @@
 #include "broker/server/storage_watch.h"
 #include "broker/version.h"
 #include "io/clock.h"
+#include "storage/dirs/previous_cluster.h"
 #include "storage/space/disk_space.h"
 
 enum { BROKER_RUN_AGAIN = -1 }; /* in place of an exit code */
@@ -73,7 +74,9 @@ static int wait_for_stop(struct broker *broker, const sigset_t *signals, uint64_
         }
         enum recovery_verdict verdict = recovered_quorum_poll(broker);
         if (verdict == RECOVERY_STOP || history_guard_must_stop(broker)) {
-            return 1;
+            bool resets = history_guard_must_reset(broker) &&
+                          previous_cluster_begin(log_dir_path(broker->log_dir)) == STATUS_OK;
+            return resets ? BROKER_RUN_AGAIN : 1;
         }
         if (verdict == RECOVERY_RESTART) {
             return BROKER_RUN_AGAIN;
@@ -134,7 +137,11 @@ static int run_once(const struct config *config, const struct ready_listener *li
         listener->created(listener->context, broker);
     }
     struct http_server *http = NULL;
-    enum status status = broker_configure(broker);
+    enum status status = STATUS_OK;
+    if (broker->joins_new_quorum) {
+        status = previous_cluster_finish(config_string(config, CONFIG_LOG_DIRS));
+    }
+    status = status == STATUS_OK ? broker_configure(broker) : status;
     struct mirrors *mirrors = mirrors_new(broker, mirror, server_of(broker)->service_memory);
     broker->mirrors = mirrors;
     if (status == STATUS_OK) {

@@ -24,6 +24,7 @@
 #include "cli/container/zookeeper/meeting.h"
 #include "cli/takeover.h"
 #include "io/random.h"
+#include "storage/dirs/previous_cluster.h"
 
 struct container {
     enum container_purpose purpose;
@@ -191,6 +192,8 @@ enum status container_configure(struct container *container, struct config **con
     }
     if (status == STATUS_OK && container->purpose != CONTAINER_INSPECT) {
         status = owner_become(plan, *config, container->health_file);
+        status = status == STATUS_OK ? previous_cluster_finish(plan->data_path) : status;
+        status = status == STATUS_OK ? volume_mark(plan) : status;
     }
     return status;
 }
@@ -272,8 +275,8 @@ int container_serve(struct container *container, const struct config *config)
                    : format_if_needed(container, config);
     fflush(stdout);
     return code != 0 ? code
-                     : startup_run_broker(config, &container->manifest, container->health_file,
-                                          container->member);
+                     : startup_run_broker(&container->plan, config, &container->manifest,
+                                          container->health_file, container->member);
 }
 
 void container_close(struct container *container)

@@ -22,6 +22,8 @@ struct plan {
     int user_count;
     bool is_bitnami; /* the stack was written for that image */
     const char *data_path;
+    bool is_chosen;                 /* by the image, and not by log.dirs */
+    bool is_inherited;              /* Kafka or a release up to 0.5.0 has formatted it */
     struct log_dir_identity stored; /* of data_path; an empty cluster id when it is not formatted */
     bool has_provisional_id;        /* the takeover has yet to read the cluster id from ZooKeeper */
 };

@@ -17,6 +17,7 @@
 #define INIT_FOLDER "/docker-entrypoint-initdb.d"
 
 struct startup {
+    const struct plan *plan;
     int health_file;
     int32_t node_id;
     struct early_target health; /* for the health check, which has no credentials */
@@ -82,6 +83,17 @@ static void on_starting(void *context)
     startup->presence = startup->member != NULL ? presence_start(startup->member) : NULL;
 }
 
+/* apache/kafka uses no volume unless log.dirs names it. Its stacks therefore start afresh after
+ * `down` and `up`, also if only their brokers have volumes. */
+static void on_created(void *context, struct broker *broker)
+{
+    const struct plan *plan = ((const struct startup *)context)->plan;
+    broker->joins_new_quorum = plan->is_chosen && !plan->is_inherited && !plan->is_bitnami &&
+                               !config_has_role(broker->config, "controller") &&
+                               !plan_is_given(broker->config, CONFIG_OTTLA_JOURNAL_DIRS) &&
+                               !plan_is_given(broker->config, CONFIG_OTTLA_REMOTE_URL);
+}
+
 static void on_stopped(void *context)
 {
     struct startup *startup = context;
@@ -136,12 +148,13 @@ bool startup_load_manifest(struct plan *plan, const struct config *config,
     return true;
 }
 
-int startup_run_broker(const struct config *config, const struct manifest *manifest,
-                       int health_file, struct member *member)
+int startup_run_broker(const struct plan *plan, const struct config *config,
+                       const struct manifest *manifest, int health_file, struct member *member)
 {
-    struct startup startup = {.health_file = health_file, .member = member};
+    struct startup startup = {.plan = plan, .health_file = health_file, .member = member};
     array_arena_init(&startup.arena);
-    const struct ready_listener listener = {on_ready, on_stopped, &startup, on_starting};
+    const struct ready_listener listener = {on_ready, on_stopped, &startup, on_starting,
+                                            on_created};
     int code = provisioner_run_broker(config, &(struct provisioning){manifest}, &listener);
     code = presence_stop(startup.presence) ? code : 1;
     arena_free(&startup.arena);

@@ -14,7 +14,7 @@ MUST_USE bool startup_load_manifest(struct plan *plan, const struct config *conf
 
 /* Runs the broker with these steps; returns as broker_run. `health_file` is from health_begin,
  * and `member` is null unless the cluster meets in ZooKeeper. */
-int startup_run_broker(const struct config *config, const struct manifest *manifest,
-                       int health_file, struct member *member);
+int startup_run_broker(const struct plan *plan, const struct config *config,
+                       const struct manifest *manifest, int health_file, struct member *member);
 
 #endif

@@ -23,12 +23,17 @@
 /* The image's VOLUME, and the only data directory of release 0.1.0's image. */
 #define IMAGE_VOLUME "/data"
 #define KAFKA_DATA "/var/lib/kafka/data"
+/* An empty file in each directory that the image has formatted, from release 0.6.0 on. */
+#define MARK_FILE ".image"
 
-/* A `doubtful` path often has other uses, so it counts only while it is empty or holds data. */
+/* Some paths often have other uses. Without a broker's data, such a mount counts only if it is
+ * empty, or if it has no visible files of the user. */
+enum condition { ALWAYS, IF_EMPTY, IF_UNUSED };
+
 static const struct known_path {
     const char *pattern;
     const char *below;
-    bool is_doubtful;
+    enum condition counts;
 } known_paths[] = {
     {KAFKA_DATA, ""},
     {"/var/lib/kafka", "/data"},
@@ -37,19 +42,19 @@ static const struct known_path {
     {"/bitnami", "/kafka/data"},
     {"/kafka/data", ""},
     {"/kafka/kafka-logs*", ""},
-    {"/kafka", "/data"},
+    {"/kafka", "/data", IF_UNUSED},
     {"/tmp/kafka-logs", ""},
     {"/tmp/kraft-*-logs", ""},
     {"/opt/kafka/data", ""},
     {"/opt/kafka/kafka-logs", ""},
     {"/var/lib/redpanda/data", ""},
     {"/var/lib/redpanda", "/data"},
-    {IMAGE_VOLUME, ""},
-    {KAFKA_DATA "/*", "", true},
-    {"/kafka/data/*", "", true},
-    {IMAGE_VOLUME "/*", "", true},
-    {"/var/lib/kafka/log", "", true},
-    {"/opt/kafka/logs", "", true},
+    {IMAGE_VOLUME, "", IF_UNUSED},
+    {KAFKA_DATA "/*", "", IF_EMPTY},
+    {"/kafka/data/*", "", IF_EMPTY},
+    {IMAGE_VOLUME "/*", "", IF_EMPTY},
+    {"/var/lib/kafka/log", "", IF_EMPTY},
+    {"/opt/kafka/logs", "", IF_EMPTY},
 };
 
 enum rank { RANK_NONE, RANK_ANONYMOUS, RANK_MOUNTED, RANK_ANONYMOUS_DATA, RANK_DATA };
@@ -66,6 +71,7 @@ struct survey {
     const char *mounted; /* the first known path that the user mounted */
     const char *foreign; /* a directory with Kafka's data on such a mount, or taken over there */
     const char *other_foreign; /* a second one with Kafka's data */
+    const char *occupied;      /* a mount that was passed over for the user's files */
     const char *unreadable;    /* a directory whose content is unknown after an I/O error */
 };
 
@@ -124,6 +130,31 @@ static bool is_empty(struct survey *survey, const char *path)
     return is_fresh;
 }
 
+/* The engine fills a new volume at /kafka with the image's bin, config and data. */
+static bool note_visible(void *is_unused, const char *name, bool is_directory)
+{
+    (void)is_directory;
+    *(bool *)is_unused =
+        fnmatch("@(.*|lost+found|bin|config|data|kafka-logs*)", name, FNM_EXTMATCH) == 0;
+    return *(bool *)is_unused;
+}
+
+/* A directory that has lost its meta.properties still has its lock file. */
+static bool is_unused(struct survey *survey, const struct mount *mount, const char *path)
+{
+    bool was_locked = false;
+    bool has_no_files = true;
+    if (!mount->is_anonymous && !is_denied(mount->point) && !is_denied(path) &&
+        (file_exists_in(path, ".lock", &was_locked) != STATUS_OK ||
+         file_list(mount->point, note_visible, &has_no_files) != STATUS_OK)) {
+        survey->unreadable = mount->point;
+    }
+    if (!was_locked && !has_no_files) {
+        survey->occupied = mount->point;
+    }
+    return was_locked || has_no_files;
+}
+
 static int is_disk_error(const char *path, int error)
 {
     (void)path;
@@ -179,12 +210,12 @@ static struct candidate rank_mount(struct plan *plan, const struct known_path *k
             return (struct candidate){path, mount->is_anonymous ? RANK_ANONYMOUS_DATA : RANK_DATA};
         }
     }
-    bool is_usable =
-        !mount->is_read_only && (!known->is_doubtful || is_empty(survey, mount->point));
-    return (struct candidate){plan_text(plan, "%s%s", mount->point, known->below),
-                              !is_usable            ? RANK_NONE
-                              : mount->is_anonymous ? RANK_ANONYMOUS
-                                                    : RANK_MOUNTED};
+    const char *path = plan_text(plan, "%s%s", mount->point, known->below);
+    if (mount->is_read_only || (known->counts == IF_EMPTY && !is_empty(survey, mount->point)) ||
+        (known->counts == IF_UNUSED && !is_unused(survey, mount, path))) {
+        return (struct candidate){path, RANK_NONE};
+    }
+    return (struct candidate){path, mount->is_anonymous ? RANK_ANONYMOUS : RANK_MOUNTED};
 }
 
 static void consider(struct plan *plan, const struct known_path *known, const struct mount *mount,
@@ -213,7 +244,7 @@ static void consider(struct plan *plan, const struct known_path *known, const st
     }
 }
 
-static void read_mounts(struct plan *plan, struct mounts *mounts)
+void volume_read_mounts(struct plan *plan, struct mounts *mounts)
 {
     const char *path = plan_text(plan, "%s/proc/self/mountinfo", plan->root);
     FILE *file = fopen(path, "re");
@@ -233,7 +264,7 @@ static void read_mounts(struct plan *plan, struct mounts *mounts)
 static struct survey survey_mounts(struct plan *plan)
 {
     struct survey survey = {0};
-    read_mounts(plan, &survey.mounts);
+    volume_read_mounts(plan, &survey.mounts);
     for (size_t i = 0; i < sizeof known_paths / sizeof *known_paths; i++) {
         const char *pattern = plan_text(plan, "%s%s", plan->root, known_paths[i].pattern);
         for (size_t k = 0; k < survey.mounts.count; k++) {
@@ -344,6 +375,10 @@ static enum status choose_mounted(struct plan *plan, const struct survey *survey
         return STATUS_INVALID;
     }
     const char *volume = plan_text(plan, "%s" IMAGE_VOLUME, plan->root);
+    if (!takes_foreign && survey->occupied != NULL && survey->best.rank < RANK_MOUNTED) {
+        log_warn(PLAN_LOG, "Not using %s, which holds other files. KAFKA_LOG_DIRS can name it.",
+                 survey->occupied);
+    }
     if (takes_foreign) {
         plan->data_path = survey->foreign;
     } else if (survey->best.path != NULL) {
@@ -411,6 +446,10 @@ enum status volume_choose(struct plan *plan, const struct config *config)
     }
     status = status == STATUS_OK ? read_identity(plan, config) : status;
     if (status == STATUS_OK) {
+        bool is_marked = false;
+        status = file_exists_in(plan->data_path, MARK_FILE, &is_marked);
+        plan->is_inherited = plan->stored.cluster_id[0] != '\0' && !is_marked;
+        plan->is_chosen = given == NULL;
         log_choice(&survey, plan->data_path, is_given);
     }
     uint32_t count = 0;
@@ -430,6 +469,20 @@ enum status volume_choose(struct plan *plan, const struct config *config)
                      "without its journal, so mount one there.",
                      path);
         }
+    }
+    return status;
+}
+
+enum status volume_mark(struct plan *plan)
+{
+    if (plan->stored.cluster_id[0] != '\0') {
+        return STATUS_OK;
+    }
+    /* The format step syncs the directory. */
+    const char *path = plan_text(plan, "%s/" MARK_FILE, plan->data_path);
+    enum status status = file_replace(path, VIEW_EMPTY, false);
+    if (status != STATUS_OK) {
+        log_error(PLAN_LOG, "Cannot write %s: %s.", path, status_text(status));
     }
     return status;
 }
