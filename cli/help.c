@@ -126,6 +126,7 @@ static const char reference[] =
     "  ottla schema-registry [FILE]    runs only the Schema Registry, with Confluent's settings\n"
     "  ottla rest-proxy [FILE]         runs only the REST Proxy, with Confluent's settings\n"
     "  ottla random-uuid               prints a new cluster id or directory id\n"
+    "  ottla container-configure       writes the container's variables to its properties files\n"
     "  ottla container-health          exits with 0 if the container's broker serves clients\n"
     "  ottla container-zookeeper H P   runs the image's stand-in for ZooKeeper at that address\n"
     "  ottla redpanda, ottla rpk       take the command lines of stacks written for Redpanda\n"

@@ -46,6 +46,7 @@ static const struct {
     {"profile", people_profile_main},       {"doctor", people_doctor_main},
     {"--list-tools", list_tools},           {"cluster", people_cluster_main},
     {"consume", people_consume_main},       {"container-health", container_health_main},
+    {"container-configure", container_configure_main},
     {"container-zookeeper", stand_in_main}, {"group", people_group_main},
     {"produce", people_produce_main},       {"redpanda", rpk_redpanda_main},
     {"replay", people_replay_main},         {"rpk", rpk_main},

@@ -34,6 +34,7 @@ cli_sources = files(
   'container/mounts.c',
   'container/owner.c',
   'container/plan.c',
+  'container/rendered.c',
   'container/rest_proxy.c',
   'container/rules.c',
   'container/secrets.c',

@@ -11,18 +11,17 @@
 
 enum { ARENA_BYTES = 1024 * 1024 };
 
-/* With the escapes of a properties file, so that a value stays on its line. */
-static void print_value(const char *value)
+void settings_print_value(FILE *out, const char *value)
 {
     assert(value != NULL);
     for (; *value != '\0'; value++) {
         if (*value == '\\' || (unsigned char)*value < ' ') {
-            printf("\\u%04x", *value);
+            fprintf(out, "\\u%04x", *value);
         } else {
-            putchar(*value);
+            fputc(*value, out);
         }
     }
-    putchar('\n');
+    fputc('\n', out);
 }
 
 static bool passes_checks(const struct config *config)
@@ -49,7 +48,7 @@ int settings_print(const struct config *config)
         if (config_origin(config, key) != CONFIG_ORIGIN_DEFAULT && config_has(config, key)) {
             bool is_secret = config_keys[key].type == CONFIG_TYPE_PASSWORD;
             printf("%s=", config_keys[key].name);
-            print_value(is_secret ? "[hidden]" : config_string(config, key));
+            settings_print_value(stdout, is_secret ? "[hidden]" : config_string(config, key));
         }
     }
     config_log_notes(config);

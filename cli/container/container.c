@@ -10,13 +10,13 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/config_file.h"
-#include "base/properties.h"
 #include "cli/format.h"
 #include "cli/container/bitnami.h"
 #include "cli/container/early_users.h"
 #include "cli/container/families.h"
 #include "cli/container/health.h"
 #include "cli/container/owner.h"
+#include "cli/container/rendered.h"
 #include "cli/container/rules.h"
 #include "cli/container/startup.h"
 #include "cli/container/variables.h"
@@ -61,30 +61,14 @@ struct container *container_open(enum container_purpose purpose)
     return container;
 }
 
-/* A file that cannot be read or parsed is not blank: loading it reports the cause. */
-static bool is_blank(struct plan *plan, const char *path)
-{
-    struct view text = VIEW_NULL;
-    struct view key = VIEW_NULL;
-    struct view value = VIEW_NULL;
-    struct properties_reader reader;
-    enum status status = config_file_read(path, &plan->arena, &text, &key);
-    if (status == STATUS_OK) {
-        properties_init(&reader, text);
-    }
-    while (status == STATUS_OK && value.length == 0) {
-        status = properties_next(&reader, &plan->arena, &key, &value);
-    }
-    return status == STATUS_NOT_FOUND;
-}
-
 static bool has_settings(struct plan *plan, const char *path)
 {
-    return !config_file_is_absent(path) && !is_blank(plan, path);
+    return !config_file_is_absent(path) && !rendered_is_blank(plan, path);
 }
 
 static const char *find_properties(struct plan *plan)
 {
+    variable_fill("OTTLA_MOUNTED_CONF_DIR", variable("KAFKA_MOUNTED_CONF_DIR"));
     const char *directory = variable("OTTLA_MOUNTED_CONF_DIR");
     const char *path = plan_text(plan, "%s/server.properties", directory != NULL ? directory : "");
     if (directory != NULL && has_settings(plan, path)) {
@@ -119,12 +103,18 @@ static const char *resolve_relative(struct plan *plan, const char *path)
 enum status container_prepare(struct container *container, struct config_sources *sources)
 {
     assert(container != NULL && container->sources == NULL);
-    enum status status = variables_normalize(&container->plan);
-    sources->environment = environ;
+    if (container->purpose == CONTAINER_SERVE) {
+        rendered_write(&container->plan);
+    }
     sources->file_path = resolve_relative(&container->plan, sources->file_path);
-    if (sources->file_path == NULL || is_blank(&container->plan, sources->file_path)) {
+    if (sources->file_path == NULL || rendered_is_blank(&container->plan, sources->file_path)) {
         sources->file_path = find_properties(&container->plan);
     }
+    if (sources->file_path != NULL) {
+        rendered_prefer_edits(&container->plan, sources->file_path);
+    }
+    enum status status = variables_normalize(&container->plan);
+    sources->environment = environ;
     container->sources = sources;
     return status;
 }
@@ -290,6 +280,18 @@ void container_close(struct container *container)
     member_release(container->member);
     arena_free(&container->plan.arena);
     free(container);
+}
+
+int container_configure_main(int count, char **words)
+{
+    struct container *container = count == 1 ? container_open(CONTAINER_MAINTAIN) : NULL;
+    if (container == NULL) {
+        fprintf(stderr, "ottla %s takes no arguments, and runs only in the image.\n", words[0]);
+        return 2;
+    }
+    rendered_write(&container->plan);
+    container_close(container);
+    return 0;
 }
 
 int container_health_main(int count, char **words)

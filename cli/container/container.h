@@ -45,6 +45,9 @@ int container_serve(struct container *container, const struct config *config);
 /* Null is allowed. */
 void container_close(struct container *container);
 
+/* `ottla container-configure`, the step that renders the properties files. */
+int container_configure_main(int count, char **words);
+
 /* `ottla container-health`, the image's health check; returns the exit code. */
 int container_health_main(int count, char **words);
 

@@ -1,5 +1,6 @@
 /* kafka-features. */
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/tools/releases.h"
@@ -97,6 +98,31 @@ static bool read_updates(struct command *command, const char *verb, struct featu
            command_error("You must specify at least one feature to %s", verb) == 0;
 }
 
+/* Stacks for an older Kafka turn a feature on with a level that is already exceeded here. Removes
+ * such updates; a mistyped format level stays an error. */
+static bool skip_exceeded(struct command *command, struct feature_updates *updates)
+{
+    struct node_versions versions;
+    struct feature_updates kept = {0};
+    if (!admin_node_versions(command->client, command->arena, TO_CONTROLLER, true, &versions)) {
+        return false;
+    }
+    EACH(update, *updates) {
+        int level = 0;
+        EACH(feature, versions.features) {
+            level = strcmp(feature->name, update->name) == 0 ? feature->finalized_level : level;
+        }
+        if (update->level > 0 && level > update->level &&
+            !text_starts_with(update->name, "ottla.")) {
+            printf("%s is already at %d, which includes %d.\n", update->name, level, update->level);
+        } else {
+            *ARRAY_PUSH(command->arena, kept) = *update;
+        }
+    }
+    *updates = kept;
+    return true;
+}
+
 static int update(struct command *command, const char *verb)
 {
     struct feature_updates updates = {0};
@@ -109,7 +135,12 @@ static int update(struct command *command, const char *verb)
         return 1;
     }
     assert(updates.count > 0);
-    if (!admin_update_features(command->client, command->arena, updates, change, is_dry_run)) {
+    if (change == FEATURE_UPGRADE && getenv("OTTLA_IMAGE_ROOT") != NULL &&
+        !skip_exceeded(command, &updates)) {
+        return command_client_error(command);
+    }
+    if (updates.count > 0 &&
+        !admin_update_features(command->client, command->arena, updates, change, is_dry_run)) {
         return command_client_error(command);
     }
     int failures = 0;

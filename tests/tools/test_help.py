@@ -20,7 +20,7 @@ def test_the_overview_fits_a_screen_and_each_command_has_its_own_help():
     lines = overview.splitlines()
     assert overview == succeeds("--help") and len(lines) <= 24 and max(map(len, lines)) <= 80
     names = set(re.findall(r"^  ottla ([a-z][a-z-]+)", succeeds("help", "all"), re.M))
-    for name in names - {"container-health", "container-zookeeper", "redpanda"}:
+    for name in {name for name in names if not name.startswith("container-")} - {"redpanda"}:
         assert re.search(rf"\b{name}\b", overview), name
         text = succeeds("help", name)
         assert f"ottla {name}" in text and text != overview, name
