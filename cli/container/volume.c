@@ -130,29 +130,31 @@ static bool is_empty(struct survey *survey, const char *path)
     return is_fresh;
 }
 
-/* The engine fills a new volume at /kafka with the image's bin, config and data. */
-static bool note_visible(void *is_unused, const char *name, bool is_directory)
+static bool note_unexpected(void *expected, const char *name, bool is_directory)
 {
     (void)is_directory;
-    *(bool *)is_unused =
-        fnmatch("@(.*|lost+found|bin|config|data|kafka-logs*)", name, FNM_EXTMATCH) == 0;
-    return *(bool *)is_unused;
+    const char **pattern = expected;
+    *pattern = fnmatch(*pattern, name, FNM_EXTMATCH) == 0 ? *pattern : NULL;
+    return *pattern != NULL;
 }
 
-/* A directory that has lost its meta.properties still has its lock file. */
+static bool has_only(struct survey *survey, const char *path, const char *pattern)
+{
+    if (!is_denied(path) && file_list_if_present(path, note_unexpected, &pattern) != STATUS_OK) {
+        survey->unreadable = path;
+    }
+    return pattern != NULL;
+}
+
+/* A directory that has lost its meta.properties still has its lock file. The engine fills a new
+ * volume at /kafka with the image's bin, config and data. */
 static bool is_unused(struct survey *survey, const struct mount *mount, const char *path)
 {
-    bool was_locked = false;
-    bool has_no_files = true;
-    if (!mount->is_anonymous && !is_denied(mount->point) && !is_denied(path) &&
-        (file_exists_in(path, ".lock", &was_locked) != STATUS_OK ||
-         file_list(mount->point, note_visible, &has_no_files) != STATUS_OK)) {
-        survey->unreadable = mount->point;
-    }
-    if (!was_locked && !has_no_files) {
-        survey->occupied = mount->point;
-    }
-    return was_locked || has_no_files;
+    bool counts = mount->is_anonymous || !has_only(survey, path, "!(.lock)") ||
+                  (has_only(survey, path, "@(.*|lost+found)") &&
+                   has_only(survey, mount->point, "@(.*|lost+found|bin|config|data|kafka-logs*)"));
+    survey->occupied = counts ? survey->occupied : mount->point;
+    return counts;
 }
 
 static int is_disk_error(const char *path, int error)

@@ -44,6 +44,21 @@ def folder_of(uid):
 
 
 @cases.tag("ci")
+def test_scripts_edit_the_rendered_file_and_java_programs_explain_themselves():
+    script = ("cd /etc/confluent/docker; ./configure; "
+              "sed -i s/partitions=7/partitions=3/ /etc/kafka/kafka.properties; exec ./launch")
+    env = ADVERTISED | {"KAFKA_NUM_PARTITIONS": 7}
+    with Container(*PORT, env=env, command=("sh", "-ec", script)).ready() as container:
+        append_and_read("one")
+        assert any("with 3 partitions" in line for line in kcat(HOST, "-L", "-t", "t"))
+        assert container.shell("pgrep -x ottla").split()[0] == "1"
+    with Container(env=env).ready() as container:
+        container.shell("grep -x num.partitions=7 /opt/kafka/config/server.properties")
+    for program in ("/opt/kafka/bin/connect-distributed.sh", "connect-mirror-maker", "keytool"):
+        done = once(engine.IMAGE, program, check=False)
+        assert done.returncode == 127 and "Keep the original image" in done.stdout
+
+
 def test_bare_run_serves_the_host():
     with Container(*PORT).ready() as container:
         assert append_and_read("a") == ["a"]

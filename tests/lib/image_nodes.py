@@ -23,6 +23,7 @@ class Container:
             os.makedirs(self.root + path)
         self.write("/proc/self/mountinfo", "1 0 0:1 / / rw - overlay overlay rw\n")
         self.words = words
+        self.binary = BINARY
         self.prefix = ()  # a command that runs the broker
         self.env = {"OTTLA_IMAGE_ROOT": self.root, "KAFKA_OTTLA_HTTP_LISTENER": "", **env}
         self.port = free_port()
@@ -36,7 +37,10 @@ class Container:
 
     def start(self):
         env = {name: str(value) for name, value in self.env.items()}
-        words = [*self.prefix, BINARY, *self.words]
+        if "redpanda" in self.words:  # its default ports are not free ones
+            ports = ("KAFKA_OTTLA_SCHEMA_REGISTRY_LISTENER", "KAFKA_OTTLA_REST_PROXY_LISTENER")
+            env = dict.fromkeys(ports, "") | env
+        words = [*self.prefix, self.binary, *self.words]
         with open(self.root + "/log", "w") as log:
             self.process = subprocess.Popen(
                 words, env=env, stdout=log, stderr=log, preexec_fn=on_leash()
@@ -141,3 +145,18 @@ def has_record(node):
     server = ("--bootstrap-server", f"127.0.0.1:{node.port}", "--topic", "kept")
     words = ("--partition", "0", "--offset", "0", "--max-messages", "1", "--timeout-ms", "60000")
     return node.output("kafka-console-consumer", *server, *words) == "one\n"
+
+
+def isolated_roles(stack, controller_count, **env):
+    """(controllers, broker) with the variables of a stack for apache/kafka."""
+    nodes = [stack.add() for _ in range(controller_count)] + [stack.add(**env)]
+    voters = [f"{number}@127.0.0.1:{node.port}" for number, node in enumerate(nodes[:-1])]
+    for number, node in enumerate(nodes):
+        role, name = ("broker", "PLAINTEXT") if node is nodes[-1] else ("controller", "CONTROLLER")
+        node.env |= {
+            "KAFKA_NODE_ID": number,
+            "KAFKA_PROCESS_ROLES": role,
+            "KAFKA_CONTROLLER_QUORUM_VOTERS": ",".join(voters),
+            "KAFKA_LISTENERS": f"{name}://127.0.0.1:{node.port}",
+        }
+    return nodes[:-1], nodes[-1]

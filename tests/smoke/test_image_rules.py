@@ -6,11 +6,13 @@ A temporary directory stands for the container's root, with a mount table of its
 import glob
 import ipaddress
 import os
+import random
 import shutil
 import socket
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 import yaml
 
@@ -186,6 +188,52 @@ def test_other_images():
         assert "ZooKeeper at zk:2181." in root.log
         root.write("/var/lib/redpanda/data/redpanda/controller/0_0/0-1-v1.log", "records")
         assert "Redpanda's data" in root.error()
+
+
+def test_a_folder_with_the_users_files_is_left_alone():
+    for point, own, other in (("/data", "/data", DATA), ("/kafka", "/kafka/data", "/data")):
+        with Root(point) as root:
+            root.write(point + "/.gitkeep", "")
+            assert root.settings()["log.dirs"] == own
+            root.write(point + "/data/message.json", "{}")
+            assert root.settings()["log.dirs"] == other and f"Not using {point}," in root.log
+            root.write(own + "/.lock", "")
+            assert root.settings()["log.dirs"] == own
+    with Root("/kafka") as root:  # a new volume gets the image's files
+        root.write("/kafka/config/server.properties", "")
+        os.mkdir(root.path + "/kafka/data")
+        assert root.settings()["log.dirs"] == "/kafka/data"
+
+
+def test_the_rendered_file_has_the_variables_and_its_edits_win():
+    env = {"KAFKA_NUM_PARTITIONS": 6, "KAFKA_CFG_NUM_PARTITIONS": 7, "KAFKA_BROKER_RACK": "a"}
+    with Root("/opt/kafka/config") as root:
+        file = Path(root.write("/etc/kafka/kafka.properties", "log.dirs=\n"))
+        mounted = Path(root.write("/opt/kafka/config/server.properties", ""))
+        chance = random.Random(1)
+        for _ in range(30):
+            rack = "r" + "".join(chance.choices("\\\n\r\t =:#!u0é€", k=8))
+            assert root.run("container-configure", KAFKA_BROKER_RACK=rack)[0] == 0
+            assert "broker.rack=r" in file.read_text()
+            assert "broker.rack" not in root.settings(str(file)), rack
+        root.run("container-configure", **env, KAFKA_HEAP_OPTS="-Xmx1G")
+        text = file.read_text()
+        assert text.splitlines()[1:] == ["broker.rack=a", "num.partitions=7"]
+        assert mounted.read_text() == ""
+        file.write_text(text.replace("broker.rack=a", "") + "num.partitions=8\n")
+        root.run("container-configure", **env)
+        found = root.settings(**env)
+        assert found["num.partitions"] == "8" and "broker.rack" not in found
+        assert root.settings(**env | {"KAFKA_BROKER_RACK": "later"})["broker.rack"] == "later"
+
+
+def test_an_upgrade_to_an_exceeded_level_succeeds_in_the_image():
+    with Root() as root, Broker() as broker:
+        words = ("kafka-features", "--bootstrap-server", broker.bootstrap, "upgrade", "--feature")
+        code, out = root.run(*words, "share.version=1")
+        assert code == 0 and "already at 2" in out
+        assert root.run(*words, "share.version=1", "--feature", "group.version=9")[0] == 1
+        assert subprocess.run([BINARY, *words, "share.version=1"], capture_output=True).returncode
 
 
 def test_jvm_keys_take_one_line():
