@@ -180,3 +180,30 @@ bool admin_alter_scram(struct client *client, struct arena *arena, const char *u
     bool has_changes = request.deletions_count + request.upsertions_count > 0;
     return client_check_results(client, response.results_count, has_changes ? 1 : 0);
 }
+
+bool admin_replace_scram(struct client *client, struct arena *arena, const char *user,
+                         struct scram_credential kept, bool must_exist)
+{
+    struct scram_users users;
+    if (!admin_describe_scram(client, arena, user, &users)) {
+        return false;
+    }
+    if (users.count == 1 && users.items[0].failure.code != KAFKA_NONE &&
+        users.items[0].failure.code != KAFKA_RESOURCE_NOT_FOUND) {
+        return client_check(client, users.items[0].failure.code, VIEW_NULL);
+    }
+    struct scram_credentials stored =
+        users.count == 1 ? users.items[0].credentials : (struct scram_credentials){0};
+    if (must_exist && stored.count == 0) {
+        return failure_set(client_last_failure(client), FAILURE_ARGUMENT, "There is no user %s.",
+                           user);
+    }
+    bool is_done = kept.password == NULL ||
+                   admin_alter_scram(client, arena, user, (struct scram_credentials){&kept, 1});
+    EACH(old, stored) {
+        is_done =
+            is_done && (old->mechanism == kept.mechanism ||
+                        admin_alter_scram(client, arena, user, (struct scram_credentials){old, 1}));
+    }
+    return is_done;
+}

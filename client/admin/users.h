@@ -88,4 +88,8 @@ MUST_USE bool admin_scram_request(struct client *client, struct arena *arena, co
 MUST_USE bool admin_alter_scram(struct client *client, struct arena *arena, const char *user,
                                 struct scram_credentials changes);
 
+/* Sets the credential, unless it has no password, and then deletes the user's others. */
+MUST_USE bool admin_replace_scram(struct client *client, struct arena *arena, const char *user,
+                                  struct scram_credential kept, bool must_exist);
+
 #endif

@@ -4,9 +4,11 @@
 #include <assert.h>
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/utf8.h"
 #include "base/base64.h"
+#include "client/util/text.h"
 #include "protocol/codec_fields.h"
 
 json_t *json_of_text(struct view text)
@@ -158,4 +160,15 @@ json_t *json_of_ints(struct ints numbers)
         json_array_append_new(list, json_integer(*number));
     }
     return list;
+}
+
+const char *json_text_of(struct arena *arena, const json_t *value)
+{
+    if (value == NULL || json_is_null(value) || json_is_string(value)) {
+        return text_or_null(arena, view_text(json_string_value(value)));
+    }
+    char *dumped = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    const char *text = text_of(arena, view_text(dumped));
+    free(dumped);
+    return text;
 }

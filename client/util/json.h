@@ -24,4 +24,7 @@ json_t *json_of_message(const struct message_type *type, int16_t version, const 
 /* Writes the value to stdout without a line break, and drops the reference. */
 void json_print_and_free(json_t *value, size_t flags);
 
+/* A string's text, null for null, and any other value as JSON. */
+const char *json_text_of(struct arena *arena, const json_t *value);
+
 #endif

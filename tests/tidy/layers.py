@@ -50,6 +50,7 @@ LAYERS = (
     "client/admin/",
     "client/provision/",
     "client/zookeeper/",
+    "client/redpanda/",
     "cli/takeover/",
     "services/mirror/",
     "services/schema_registry/",
@@ -67,6 +68,7 @@ LAYERS = (
 # Clients of any Kafka broker: these include nothing of broker/.
 CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cli/tools/"}
 CLIENT_LAYERS |= {"client/provision/", "client/zookeeper/", "cli/records/", "cli/shortcuts/"}
+CLIENT_LAYERS |= {"client/redpanda/"}
 # A service runs in the broker's process as a Kafka client, and includes only these of broker/.
 SERVICE_INTERFACES = {"broker/http/api/call.h", "broker/security/node_security.h"}
 SERVICE_INTERFACES |= {"broker/features/mirror/host.h"}

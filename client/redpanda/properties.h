@@ -1,0 +1,33 @@
+/* Redpanda's cluster and topic properties, for `redpanda start`, rpk and the admin port. */
+#ifndef OTTLA_CLIENT_REDPANDA_PROPERTIES_H
+#define OTTLA_CLIENT_REDPANDA_PROPERTIES_H
+
+#include "client/admin/configs.h"
+
+struct redpanda_key {
+    const char *property;
+    const char *key;
+};
+
+/* The properties that are broker keys under another name. A null property ends the table. */
+extern const struct redpanda_key redpanda_keys[];
+
+/* The key for a property such as log_segment_size; null if there is none. */
+const char *redpanda_key_of(const char *property);
+
+/* Whether a setting without a key only tunes Redpanda, or asks for what Ottla does anyway. */
+bool redpanda_is_needless(struct arena *arena, struct prop setting);
+
+/* Whether a setting without a key turns on a measure of security or durability. */
+bool redpanda_is_safeguard(struct arena *arena, struct prop setting);
+
+/* The configuration of the first broker. */
+MUST_USE bool redpanda_read_config(struct client *client, struct arena *arena,
+                                   struct resource_config *config);
+
+/* Sets all cluster properties or none; a null value restores the default. A key that needs a
+ * restart can only be confirmed. Appends the needless properties to `skipped`. */
+MUST_USE bool redpanda_set_properties(struct client *client, struct arena *arena,
+                                      struct props settings, struct strings *skipped);
+
+#endif
