@@ -114,6 +114,11 @@ bool http_is_for_api(struct evhttp_request *request)
     return http_service_of(request) != HTTP_SERVICE_NONE;
 }
 
+bool http_is_for_redpanda(struct evhttp_request *request)
+{
+    return strncmp(evhttp_request_get_uri(request), "/v1/", strlen("/v1/")) == 0;
+}
+
 void http_direct_to(struct evhttp_request *request, enum http_service service)
 {
     /* libevent takes the first segment of "//a/b" for a host. */

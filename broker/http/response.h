@@ -66,6 +66,9 @@ void http_respond_error(struct evhttp_request *request, int code, const char *me
 /* Whether the request's path belongs to any service. */
 bool http_is_for_api(struct evhttp_request *request);
 
+/* Whether the client has sent a path of Redpanda's admin API. */
+bool http_is_for_redpanda(struct evhttp_request *request);
+
 /* The request's service. */
 enum http_service http_service_of(struct evhttp_request *request);
 

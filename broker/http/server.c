@@ -35,6 +35,7 @@
 #include "broker/http/security/sign_on.h"
 #include "broker/net/detail_counters.h"
 #include "broker/node.h"
+#include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 
 enum { SIGN_ON = HTTP_SERVICE_NONE, GATEWAYS };
@@ -76,9 +77,11 @@ static void get_index(const struct http_call *call)
     const char *obstacle = call->server->api_obstacle;
     evbuffer_add_printf(evhttp_request_get_output_buffer(call->request),
                         "Ottla serves /metrics, /health/live and /health/ready.\n");
-    http_respond_text(call->request, HTTP_OK,
-                      obstacle != NULL ? obstacle
-                                       : HTTP_API_PREFIX "/openapi.json describes its JSON API.");
+    /* Testcontainers waits for Redpanda's status at this path. */
+    http_respond_text(
+        call->request,
+        call->server->services->redpanda != REDPANDA_ADMIN_OFF ? HTTP_NOTFOUND : HTTP_OK,
+        obstacle != NULL ? obstacle : HTTP_API_PREFIX "/openapi.json describes its JSON API.");
 }
 
 static void get_live(const struct http_call *call)
@@ -107,7 +110,15 @@ static unsigned client_port(const struct listeners *listeners)
     return port;
 }
 
-/* Redpanda's path, which the health checks of its stacks request. The header is for rpk. */
+/* Whether Redpanda's admin API takes the calls of that level without a login. */
+static bool is_admin_open(const struct http_server *server, enum redpanda_admin level)
+{
+    return server->services->redpanda >= level &&
+           credentials_user_exists(node_security_credentials(server->broker->security),
+                                   VIEW_LITERAL(REDPANDA_ADMIN_USER));
+}
+
+/* Redpanda's path, which the health checks of its stacks request. The headers are for rpk. */
 static void get_status(const struct http_call *call)
 {
     bool is_ready = health_unready_reason(call->server->broker) == NULL;
@@ -116,6 +127,10 @@ static void get_status(const struct http_call *call)
         snprintf(port, sizeof port, "%u", client_port(&call->server->broker->listeners));
         evhttp_add_header(evhttp_request_get_output_headers(call->request), "Ottla-Kafka-Port",
                           port);
+    }
+    if (is_admin_open(call->server, REDPANDA_ADMIN_OPEN) &&
+        http_gate_security(call->server->gate)->tls == NULL) {
+        evhttp_add_header(evhttp_request_get_output_headers(call->request), "Ottla-Admin", "open");
     }
     http_respond_text(call->request, is_ready ? HTTP_OK : HTTP_SERVUNAVAIL,
                       is_ready ? "{\"status\":\"ready\"}" : "{\"status\":\"booting\"}");
@@ -164,7 +179,7 @@ static void admitted(void *context, struct evhttp_request *request,
     }
     if (http_is_for_api(request)) {
         int gateway = sign_on_is_path(request) ? SIGN_ON : (int)http_service_of(request);
-        assert(server->api_obstacle == NULL);
+        assert(server->api_obstacle == NULL || http_is_for_redpanda(request));
         http_gateway_request(server->gateways[gateway], request, principal);
         return;
     }
@@ -183,7 +198,8 @@ static bool serve_console(const struct http_server *server, struct evhttp_reques
 }
 
 /* Null, or why the request is rejected before any login. */
-static const char *objection_to(const struct http_server *server, struct evhttp_request *request)
+static const char *objection_to(const struct http_server *server, struct evhttp_request *request,
+                                bool is_open)
 {
     const struct route *route = route_of(request);
     const char *objection = route != NULL && route->takes_any_host
@@ -192,7 +208,8 @@ static const char *objection_to(const struct http_server *server, struct evhttp_
     if (objection != NULL || !http_is_for_api(request)) {
         return objection;
     }
-    return server->api_obstacle != NULL ? server->api_obstacle : exposure_check_origin(request);
+    return server->api_obstacle != NULL && !is_open ? server->api_obstacle
+                                                    : exposure_check_origin(request);
 }
 
 static void dispatch_to_route(struct http_server *server, struct evhttp_request *request)
@@ -206,7 +223,7 @@ static void dispatch_to_route(struct http_server *server, struct evhttp_request 
     } else if (route->is_open) {
         admitted(server, request, NULL);
     } else {
-        http_gate_check(server->gate, request);
+        http_gate_check(server->gate, request, NULL);
     }
 }
 
@@ -216,6 +233,20 @@ static bool asks_for_agents_root(const struct http_server *server, struct evhttp
     const char *accept = evhttp_find_header(evhttp_request_get_input_headers(request), "Accept");
     return server->agent.exporter != NULL && strcmp(evhttp_request_get_uri(request), "/") == 0 &&
            (accept == NULL || strstr(accept, "text/html") == NULL);
+}
+
+/* Maps the paths of Redpanda's admin port. Returns whether the request needs no login. */
+static bool map_admin_path(const struct http_server *server, struct evhttp_request *request)
+{
+    if (view_is(view_text(evhttp_uri_get_path(request->uri_elems)), "/public_metrics")) {
+        evhttp_uri_set_path(request->uri_elems, "/metrics");
+    }
+    if (!http_is_for_redpanda(request) || route_of(request) != NULL) {
+        return false;
+    }
+    http_direct_to(request, HTTP_SERVICE_API);
+    bool is_health = strcmp(http_service_path(request), REDPANDA_HEALTH_PATH) == 0;
+    return is_admin_open(server, is_health ? REDPANDA_ADMIN_OPEN_HEALTH : REDPANDA_ADMIN_OPEN);
 }
 
 static void dispatch(void *context, struct evhttp_request *request)
@@ -228,20 +259,23 @@ static void dispatch(void *context, struct evhttp_request *request)
         dispatch_to_route(server, request);
         return;
     }
+    bool is_open = false;
     if (server->kind != HTTP_SERVICE_API) {
         http_direct_to(request, server->kind);
+    } else if (server->services->redpanda != REDPANDA_ADMIN_OFF) {
+        is_open = map_admin_path(server, request);
     }
     if (asks_for_agents_root(server, request)) {
         evhttp_uri_set_path(request->uri_elems, "/metrics");
     }
-    const char *objection = objection_to(server, request);
+    const char *objection = objection_to(server, request, is_open);
     if (objection != NULL) {
         http_respond_error(request, HTTP_FORBIDDEN, objection);
     } else if (http_is_for_api(request) && server->gateways[http_service_of(request)] == NULL) {
         http_respond_error(request, HTTP_NOTFOUND,
                            "The REST Proxy is on ottla.rest.proxy.listener.");
     } else if (http_is_for_api(request)) {
-        http_gate_check(server->gate, request);
+        http_gate_check(server->gate, request, is_open ? REDPANDA_ADMIN_USER : NULL);
     } else if (!serve_console(server, request)) {
         dispatch_to_route(server, request);
     }

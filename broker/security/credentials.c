@@ -179,6 +179,14 @@ static bool has_token(const struct security_image *image, struct login_term *ter
     return token != NULL;
 }
 
+bool credentials_user_exists(struct credentials *credentials, struct view user)
+{
+    pthread_mutex_lock(&credentials->lock);
+    bool exists = credentials_have_user(&credentials->logged, user);
+    pthread_mutex_unlock(&credentials->lock);
+    return exists;
+}
+
 bool credentials_hold(struct credentials *credentials, struct view user, struct login_term *term)
 {
     bool is_stored = term->is_scram || !uuid_is_zero(term->token);

@@ -32,6 +32,9 @@ void credentials_update(struct credentials *credentials, const struct security_i
 /* Whether the user has a SCRAM credential for any mechanism. */
 bool credentials_have_user(const struct security_image *image, struct view user);
 
+/* The same by the latest tables. */
+bool credentials_user_exists(struct credentials *credentials, struct view user);
+
 /* Whether a login still holds: it has not expired, and its user or token still exists. Once it is
  * false, it stays so. It takes a lock only after the tables have changed. */
 bool credentials_hold(struct credentials *credentials, struct view user, struct login_term *term);

@@ -16,7 +16,7 @@
 #include "broker/security/credentials.h"
 #include "security/oauth/server.h"
 
-enum { ENTRIES_MOST = 3 * LISTENER_LIMIT, RELOAD_EVERY_MS = 1000 };
+enum { ENTRIES_MOST = 4 * LISTENER_LIMIT, RELOAD_EVERY_MS = 1000 };
 
 struct entry {
     char *name; /* of the listener */
@@ -184,6 +184,11 @@ static void log_unused_keys(const struct config *config, const struct listeners 
     bool is_named = config_text(config, CONFIG_OTTLA_MQTT_LISTENER_NAME).length > 0;
     has_tls |= strcasestr(mqtt, "tls:") != NULL || strcasestr(mqtt, "wss:") != NULL;
     has_sasl |= mqtt[0] != '\0' && is_named;
+    /* `redpanda start` ends the map with the HTTP ports that have their own security. */
+    const char *http =
+        strstr(config_string(config, CONFIG_LISTENER_SECURITY_PROTOCOL_MAP), "REDPANDA_HTTP_");
+    has_tls |= http != NULL && strstr(http, "SSL") != NULL;
+    has_sasl |= http != NULL && strstr(http, "SASL") != NULL;
     if (!has_tls) {
         config_log_unused(config, "ssl.", "No listener uses TLS, so these keys protect no client");
     }

@@ -114,10 +114,13 @@ static json_t *run(struct exchange *exchange)
 {
     struct http_api_call *call = exchange->call;
     struct view name;
-    const struct route *route = route_find(call->path, &name);
+    const struct route *route =
+        route_find(call->is_for_redpanda ? redpanda_routes : api_routes, call->path, &name);
     if (route == NULL) {
         return error_of(call, HTTP_NOTFOUND, "NOT_FOUND",
-                        "No such path; " HTTP_API_PREFIX "/openapi.json lists them.");
+                        call->is_for_redpanda ? "Ottla lacks this call of Redpanda's admin API."
+                                              : "No such path; " HTTP_API_PREFIX
+                                                "/openapi.json lists them.");
     }
     const struct route_method *method = route_method(route, exchange->arena, call->method);
     if (method == NULL) {
@@ -207,10 +210,22 @@ static void handle(struct http_api_call *call)
     exchange.client = open_client(&exchange);
     call->status = HTTP_OK;
     json_t *result = run(&exchange);
+    if (call->is_for_redpanda && call->status != HTTP_OK) {
+        json_object_update(result, json_object_get(result, "error"));
+        json_object_set_new(result, "code", json_integer(call->status));
+        json_object_del(result, "error");
+    }
     if (call->content_type == NULL) {
         call->content_type = "application/json";
         buffer_free(&call->response); /* the records of a read that has failed */
-        export_json(result, &call->response);
+        if (call->is_for_redpanda) {
+            /* Health checks search the text, which has a space after each colon there. */
+            char *text = json_dumps(result, 0);
+            buffer_append(&call->response, text, strlen(text));
+            free(text);
+        } else {
+            export_json(result, &call->response);
+        }
         buffer_append(&call->response, "\n", 1);
     }
     call->delay_ms = client_throttle_ms(exchange.client);

@@ -25,6 +25,7 @@ http_api_sources = [openapi_document] + files(
   'mqtt.c',
   'produce.c',
   'read.c',
+  'redpanda/admin.c',
   'replay.c',
   'routes.c',
   'schemas.c',

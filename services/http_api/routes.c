@@ -7,7 +7,7 @@
 #include "services/http_api/handlers.h"
 #include "client/util/text.h"
 
-static const struct route routes[] = {
+const struct route api_routes[] = {
     {"/openapi.json", "GET", {{api_get_openapi}}},
     {"/session", "GET", {{api_get_session}}},
     {"/permissions", "GET", {{api_get_permissions}}},
@@ -84,11 +84,12 @@ static const struct route routes[] = {
      "GET, POST, DELETE",
      {{api_list_acls}, {api_create_acl, BODY_ALTER_CLUSTER}, {api_delete_acl}}},
     {"/quotas", "GET, PATCH", {{api_list_quotas}, {api_change_quota, BODY_CONFIGURE_CLUSTER}}},
+    {0},
 };
 
-const struct route *route_find(const char *path, struct view *name)
+const struct route *route_find(const struct route *routes, const char *path, struct view *name)
 {
-    for (size_t i = 0; i < sizeof routes / sizeof *routes; i++) {
+    for (size_t i = 0; routes[i].path != NULL; i++) {
         const char *pattern = routes[i].path;
         size_t fixed = strcspn(pattern, "*");
         if (strncmp(path, pattern, fixed) != 0) {

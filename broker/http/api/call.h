@@ -11,6 +11,7 @@
 #include "base/histogram.h"
 #include "base/uuid.h"
 #include "broker/http/body.h"
+#include "broker/http/redpanda.h"
 #include "broker/http/response.h"
 #include "broker/security/acl.h"
 #include "protocol/producer_identity.h"
@@ -41,8 +42,9 @@ struct http_api_call {
     bool is_head;              /* the method is "GET", but the body will not be sent */
     uint64_t arrival_ns;
     struct principal principal;
-    bool is_plain_java; /* User-Agent is Java/..., without Confluent-Accept-Unknown-Properties */
-    bool is_from_node;  /* a lookup for schema validation, with no client behind it */
+    bool is_plain_java;   /* User-Agent is Java/..., without Confluent-Accept-Unknown-Properties */
+    bool is_from_node;    /* a lookup for schema validation, with no client behind it */
+    bool is_for_redpanda; /* the path is one of Redpanda's admin API */
     bool is_read_only;
     atomic_bool is_abandoned; /* its client has gone, its login has ended, or the node stops */
     /* Whether other requests wait for a thread or for memory. */
@@ -97,6 +99,7 @@ struct http_api_call {
     /* The way into the cluster: the brokers' addresses on one listener. */
     const char *host; /* of this node */
     int32_t port;
+    int32_t node_id;
     struct uuid incarnation; /* proves to other nodes that the caller is this one */
     /* A new non-blocking socket to this node, whose requests run as the principal; or -1. */
     int (*connect_local)(const struct http_api_call *call);
@@ -178,6 +181,7 @@ struct http_api {
 
 struct http_services {
     const struct http_api *apis[HTTP_SERVICE_NONE];
+    enum redpanda_admin redpanda;
 };
 
 #endif

@@ -650,6 +650,7 @@ static void fill_call(struct job *job, struct evhttp_request *request,
                                               header_of(job, request, "Host"))
                        .data;
     call->http_port = http_connections_port(job->gateway->connections);
+    call->is_for_redpanda = http_is_for_redpanda(request);
     call->is_head = evhttp_request_get_command(request) == EVHTTP_REQ_HEAD;
     call->principal = principal_copy(&job->arena, principal);
     job->term = principal->term;

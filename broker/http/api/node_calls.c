@@ -90,6 +90,7 @@ void node_calls_attach(struct http_api_call *call, const struct broker *broker)
     if (broker != NULL) {
         call->is_read_only = config_bool(broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);
         call->cluster_name = config_string(broker->config, CONFIG_OTTLA_HTTP_CLUSTER_NAME);
+        call->node_id = broker->node_id;
         call->incarnation = broker->self.incarnation;
     }
 }

@@ -9,7 +9,9 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/authorizer/authorizer.h"
+#include "broker/config/endpoint.h"
 #include "broker/http/api/exposure.h"
+#include "broker/http/redpanda.h"
 #include "broker/http/response.h"
 #include "broker/http/security/login_queue.h"
 #include "broker/http/security/sign_on.h"
@@ -36,9 +38,6 @@ static enum status read_security(struct broker *broker, struct http_gate *gate)
     struct listener listener = {0};
     struct view why = VIEW_NULL;
     assert(broker->security != NULL);
-    if (name.length == 0) {
-        return STATUS_OK;
-    }
     if (listener_of_name(broker->config, name, &broker->arena, &listener, &why) != STATUS_OK) {
         log_error("config", "ottla.http.listener.name: %.*s.", VIEW_PRINT(why));
         return STATUS_INVALID;
@@ -52,7 +51,7 @@ static enum status read_security(struct broker *broker, struct http_gate *gate)
     if (security == NULL) {
         return STATUS_INVALID;
     }
-    gate->security = *security;
+    gate->api = gate->security = *security;
     if (security->sasl != NULL && !http_takes_basic(security->sasl) &&
         !http_takes_bearer(security->sasl)) {
         log_error("config",
@@ -64,14 +63,43 @@ static enum status read_security(struct broker *broker, struct http_gate *gate)
     return STATUS_OK;
 }
 
+/* A port of `redpanda start` may have a listener name of its own. As in Redpanda, its login does
+ * not cover the metrics. */
+static enum status read_port_security(struct broker *broker, struct view address,
+                                      struct http_gate *gate)
+{
+    struct listener listener;
+    struct view unused;
+    uint16_t port = 0;
+    (void)host_port_parse(address, &unused, &port);
+    struct view name = arena_format(&broker->arena, REDPANDA_LISTENER_PREFIX "%u", port);
+    if (listener_of_name(broker->config, name, &broker->arena, &listener, &unused) != STATUS_OK ||
+        listener.protocol == SECURITY_PLAINTEXT) {
+        return STATUS_OK;
+    }
+    const struct listener_security *security = node_security_add_http(broker->security, &listener);
+    if (security == NULL) {
+        return STATUS_INVALID;
+    }
+    gate->api = gate->security = *security;
+    gate->security.sasl = NULL;
+    return STATUS_OK;
+}
+
 enum status http_gate_open(struct broker *broker, struct view address,
                            const struct http_gate *first, struct http_gate **gate)
 {
     *gate = memory_new_zero(1, sizeof **gate);
     (*gate)->broker = broker;
-    (*gate)->security = first != NULL ? first->security : (struct listener_security){0};
-    enum status status = first != NULL ? STATUS_OK : read_security(broker, *gate);
-    (*gate)->api = exposure_api_security(broker, address, &(*gate)->security);
+    enum status status = STATUS_OK;
+    if (config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER_NAME).length == 0) {
+        status = read_port_security(broker, address, *gate);
+    } else if (first != NULL) {
+        (*gate)->api = (*gate)->security = first->security;
+    } else {
+        status = read_security(broker, *gate);
+    }
+    (*gate)->api = exposure_api_security(broker, address, &(*gate)->api);
     if (status == STATUS_OK &&
         view_equal(address, config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)) &&
         exposure_of_metrics(broker, address, &(*gate)->security)) {
@@ -198,7 +226,7 @@ static void log_in_by_subject(const struct http_gate *gate, struct evhttp_reques
     buffer_free(&name);
 }
 
-void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
+void http_gate_check(struct http_gate *gate, struct evhttp_request *request, const char *user)
 {
     struct http_origin origin = http_request_origin(gate->connections, request);
     struct buffer subject = {0};
@@ -211,6 +239,8 @@ void http_gate_check(struct http_gate *gate, struct evhttp_request *request)
     } else if (http_is_for_api(request) && !atomic_load(&gate->broker->serving)) {
         /* The SCRAM users are not loaded yet, and clients do not retry after 401. */
         http_respond_error(request, HTTP_SERVUNAVAIL, "The node is starting or stopping.");
+    } else if (user != NULL) {
+        admit(gate, request, view_text(user), &(struct http_login){0});
     } else if (!sign_on_is_path(request) &&
                (http_is_for_api(request) ? gate->api.sasl : gate->security.sasl) != NULL) {
         log_in_by_header(gate, request, origin.address);

@@ -32,8 +32,9 @@ MUST_USE bool http_gate_start(struct http_gate *gate, struct event_base *base,
                               struct http_connections *connections, http_admitted_handler *admitted,
                               void *context);
 
-/* Authenticates the request, now or later: it goes to the handler, or gets an error response. */
-void http_gate_check(struct http_gate *gate, struct evhttp_request *request);
+/* Authenticates the request, now or later: it goes to the handler, or gets an error response.
+ * With a `user`, it needs no login and runs as that one. */
+void http_gate_check(struct http_gate *gate, struct evhttp_request *request, const char *user);
 
 /* Whether the principal may do this on the cluster; if not, it responds with 403. ACLs apply only
  * to a listener that requires a login. `path` is for the audit log. */

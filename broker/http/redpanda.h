@@ -1,0 +1,21 @@
+/* The terms that `redpanda start` shares with the HTTP listener, which is then Redpanda's admin port. */
+#ifndef OTTLA_BROKER_HTTP_REDPANDA_H
+#define OTTLA_BROKER_HTTP_REDPANDA_H
+
+/* Calls without a login run as this SCRAM user, and only while it exists. `redpanda start` creates
+ * it with a new cluster, so neither an upgrade nor a new node opens an existing one. */
+#define REDPANDA_ADMIN_USER "__redpanda_admin"
+
+#define REDPANDA_HEALTH_PATH "/v1/cluster/health_overview"
+
+/* With a port's number, the listener name that has the TLS and the login of that port. */
+#define REDPANDA_LISTENER_PREFIX "REDPANDA_HTTP_"
+
+enum redpanda_admin {
+    REDPANDA_ADMIN_OFF,
+    REDPANDA_ADMIN_CLOSED,      /* all calls have the access rules of the HTTP API */
+    REDPANDA_ADMIN_OPEN_HEALTH, /* the health overview needs no login */
+    REDPANDA_ADMIN_OPEN,
+};
+
+#endif
