@@ -108,6 +108,7 @@ cli_sources = files(
   'redpanda/broker_keys.c',
   'redpanda/rpk.c',
   'redpanda/rpk_acl.c',
+  'redpanda/rpk_admin.c',
   'redpanda/rpk_call.c',
   'redpanda/rpk_cluster.c',
   'redpanda/rpk_consume.c',

@@ -69,6 +69,7 @@ struct arguments {
     bool has[128]; /* the given options, indexed by short name */
     void (*print_help)(const char *command);
     const char *first_word;
+    struct container_rule *rule;
 };
 
 /* The options that set the initial voters are mutually exclusive. */
@@ -310,7 +311,8 @@ void node_command_configure_log(const struct config *config)
 }
 
 /* Null, with a message, for an invalid configuration. `container` is null outside the image. */
-static struct config *load(struct config_sources *sources, struct container *container)
+static struct config *load(struct config_sources *sources, struct container *container,
+                           struct container_rule *rule)
 {
     struct config *config = NULL;
     char why[CONFIG_WHY_BYTES];
@@ -322,7 +324,7 @@ static struct config *load(struct config_sources *sources, struct container *con
         return NULL;
     }
     node_command_configure_log(config);
-    if (container != NULL && container_configure(container, &config) != STATUS_OK) {
+    if (container != NULL && container_configure(container, rule, &config) != STATUS_OK) {
         config_free(config);
         return NULL;
     }
@@ -386,7 +388,7 @@ static int run(const struct arguments *arguments)
         container_open(only_reads                             ? CONTAINER_INSPECT
                        : arguments->command == COMMAND_SERVER ? CONTAINER_SERVE
                                                               : CONTAINER_MAINTAIN);
-    struct config *config = load(&sources, container);
+    struct config *config = load(&sources, container, arguments->rule);
     struct arena arena;
     array_arena_init(&arena);
     struct manifest manifest = manifest_new(&arena);
@@ -395,6 +397,12 @@ static int run(const struct arguments *arguments)
     config_free(config);
     container_close(container);
     return code;
+}
+
+int node_command_serve(struct strings overrides, bool only_prints, struct container_rule *rule)
+{
+    return run(&(struct arguments){COMMAND_SERVER, NULL, overrides.items, overrides.count,
+                                   .has['p'] = only_prints, .rule = rule});
 }
 
 static struct strings copy_list(struct arena *arena, const struct view *items, uint32_t count)
@@ -412,7 +420,7 @@ bool node_command_settings(struct arena *arena, const char *file, struct strings
     struct config_sources sources = {file, environment != NULL ? environment : environ,
                                      overrides.items, overrides.count};
     struct container *container = environment == NULL ? container_open(CONTAINER_INSPECT) : NULL;
-    struct config *config = load(&sources, container);
+    struct config *config = load(&sources, container, NULL);
     bool is_loaded = config != NULL;
     if (is_loaded) {
         uint32_t count;

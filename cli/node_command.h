@@ -15,6 +15,10 @@ int node_command_main(int count, char **words, void (*print_help)(const char *co
 bool node_command_exists(const char *name);
 
 struct config;
+struct container_rule;
+
+/* `ottla server` with these values of --override, and in the image with a further rule. */
+int node_command_serve(struct strings overrides, bool only_prints, struct container_rule *rule);
 
 /* Sets the level and the format of the log. */
 void node_command_configure_log(const struct config *config);

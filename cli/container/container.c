@@ -144,7 +144,8 @@ static enum status reload(struct container *container, struct config **config)
     return STATUS_OK;
 }
 
-enum status container_configure(struct container *container, struct config **config)
+enum status container_configure(struct container *container, struct container_rule *rule,
+                                struct config **config)
 {
     struct plan *plan = &container->plan;
     assert(container->sources != NULL && *config != NULL);
@@ -153,6 +154,9 @@ enum status container_configure(struct container *container, struct config **con
                  container->sources->file_path);
     }
     enum status status = volume_choose(plan, *config);
+    if (status == STATUS_OK && rule != NULL) {
+        status = rule->apply(rule, plan, *config) ? reload(container, config) : STATUS_INVALID;
+    }
     if (status == STATUS_OK) {
         status = meeting_prepare(plan, *config, &container->member);
     }

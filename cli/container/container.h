@@ -16,6 +16,12 @@ enum container_purpose {
 };
 
 struct container;
+struct plan;
+
+/* A start command's own rule, which runs once the volume is known. It logs why it fails. */
+struct container_rule {
+    bool (*apply)(struct container_rule *rule, struct plan *plan, const struct config *config);
+};
 
 /* Null outside the image. Release it with container_close. */
 struct container *container_open(enum container_purpose purpose);
@@ -25,8 +31,9 @@ struct container *container_open(enum container_purpose purpose);
 MUST_USE enum status container_prepare(struct container *container, struct config_sources *sources);
 
 /* Replaces the configuration of those sources with the effective one. Unless the purpose is to
- * inspect, the data directory then exists and the process runs as its owner. */
-MUST_USE enum status container_configure(struct container *container, struct config **config);
+ * inspect, the data directory then exists and the process runs as its owner. `rule` may be null. */
+MUST_USE enum status container_configure(struct container *container, struct container_rule *rule,
+                                         struct config **config);
 
 /* The cluster id for `format --ignore-formatted`. Start scripts pass a new random one at every
  * start, so the only controller of a cluster keeps the one that it has. */

@@ -6,6 +6,7 @@
 
 #include "base/arena.h"
 #include "broker/config/config.h"
+#include "broker/http/redpanda.h"
 #include "storage/log_dir.h"
 
 #define PLAN_LOG "container"
@@ -21,6 +22,7 @@ struct plan {
     const char **users; /* values of --add-scram for a new data directory */
     int user_count;
     bool is_bitnami; /* the stack was written for that image */
+    enum redpanda_admin redpanda;
     const char *data_path;
     bool is_chosen;                 /* by the image, and not by log.dirs */
     bool is_inherited;              /* Kafka or a release up to 0.5.0 has formatted it */

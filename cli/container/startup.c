@@ -6,6 +6,8 @@
 #include "base/log.h"
 #include "broker/config/endpoint.h"
 #include "broker/quorum/early_question.h"
+#include "broker/security/credentials.h"
+#include "broker/security/node_security.h"
 #include "cli/container/health.h"
 #include "cli/container/topic_list.h"
 #include "cli/container/variables.h"
@@ -30,15 +32,17 @@ struct startup {
 /* Testcontainers and shell scripts wait for one of these phrases of Kafka's, at any log level. */
 static void announce(const struct startup *startup)
 {
-    const char *more = variable(VARIABLE_READY_TEXT);
     assert(startup->health.port != 0);
     health_publish(startup->health_file, startup->health.host, startup->health.port,
                    startup->is_health_secured);
     log_write(LOG_INFO, PLAN_LOG,
               "Ready. For scripts that wait for Kafka's log: Transitioning "
               "from RECOVERY to RUNNING; Kafka Server started; [KafkaServer id=%d] started "
-              "(kafka.server.KafkaServer)%s%s",
-              startup->node_id, more != NULL ? "; " : "", more != NULL ? more : "");
+              "(kafka.server.KafkaServer)%s",
+              startup->node_id,
+              startup->plan->redpanda != REDPANDA_ADMIN_OFF
+                  ? "; Started Kafka API server; Successfully started Redpanda!"
+                  : "");
 }
 
 static struct early_target target_of(struct startup *startup, const struct listener *listener)
@@ -74,6 +78,13 @@ static void on_ready(void *context, const struct broker *broker)
     startup->is_health_secured = health->security != NULL;
     startup->node_id = broker->node_id;
     presence_ready(startup->presence, broker->security, listener, target_of(startup, listener));
+    if (startup->plan->redpanda == REDPANDA_ADMIN_OPEN &&
+        credentials_user_exists(node_security_credentials(broker->security),
+                                VIEW_LITERAL(REDPANDA_ADMIN_USER))) {
+        log_warn("redpanda",
+                 "As in Redpanda, anyone who reaches the admin port can change users and "
+                 "settings without a login. Set admin_api_require_auth to close it.");
+    }
     announce(startup);
 }
 
@@ -155,7 +166,8 @@ int startup_run_broker(const struct plan *plan, const struct config *config,
     array_arena_init(&startup.arena);
     const struct ready_listener listener = {on_ready, on_stopped, &startup, on_starting,
                                             on_created};
-    int code = provisioner_run_broker(config, &(struct provisioning){manifest}, &listener);
+    int code = provisioner_run_broker(
+        config, &(struct provisioning){manifest, .redpanda = plan->redpanda}, &listener);
     code = presence_stop(startup.presence) ? code : 1;
     arena_free(&startup.arena);
     return code;

@@ -10,9 +10,6 @@
 #define VARIABLE_TOPICS "OTTLA_CREATE_TOPICS"
 #define VARIABLE_TOPICS_SEPARATOR "OTTLA_CREATE_TOPICS_SEPARATOR"
 
-/* A phrase of another broker's log that the line "Ready" has too. */
-#define VARIABLE_READY_TEXT "OTTLA_READY_TEXT"
-
 /* Rewrites the process's environment into plain KAFKA_ variables. A second call changes nothing,
  * so a broker that restarts itself runs no command twice. Logs the cause of a failure. */
 MUST_USE enum status variables_normalize(struct plan *plan);

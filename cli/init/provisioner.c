@@ -357,8 +357,10 @@ int provisioner_run_broker(const struct config *config, const struct provisionin
                            const struct ready_listener *listener)
 {
     const struct manifest *manifest = provisioning->manifest;
+    struct http_services services = node_services;
+    services.redpanda = provisioning->redpanda;
     if (manifest_size(manifest) == 0 && provisioning->min_brokers <= 1) {
-        return broker_run(config, listener, &node_services, &mirror_service);
+        return broker_run(config, listener, &services, &mirror_service);
     }
     struct provisioner self = {*provisioning,
                                listener != NULL ? listener : &(struct ready_listener){0},
@@ -371,7 +373,7 @@ int provisioner_run_broker(const struct config *config, const struct provisionin
     self.states = states;
     const struct ready_listener own = {on_ready,    on_stopped, &self,
                                        on_starting, on_created, on_provision};
-    int code = broker_run(config, &own, &node_services, &mirror_service);
+    int code = broker_run(config, &own, &services, &mirror_service);
     close(self.stop_fd);
     close(self.wake_fd);
     free(states);

@@ -3,6 +3,7 @@
 #ifndef OTTLA_CLI_INIT_PROVISIONER_H
 #define OTTLA_CLI_INIT_PROVISIONER_H
 
+#include "broker/http/redpanda.h"
 #include "broker/server/broker.h"
 #include "client/provision/manifest.h"
 
@@ -11,6 +12,7 @@ struct provisioning {
     /* For `ottla dev`: the node is ready only with so many brokers and the whole manifest. */
     int min_brokers;
     bool is_applied; /* topics are created only when a client requests them */
+    enum redpanda_admin redpanda;
 };
 
 /* As broker_run, whose code is also 1 if the manifest cannot be applied. With

@@ -9,7 +9,10 @@
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
+#include "broker/http/redpanda.h"
+#include "broker/http/response.h"
 #include "cli/redpanda/start_flags.h"
+#include "client/redpanda/properties.h"
 #include "protocol/crc32c.h"
 
 #define RPC "REDPANDA_RPC"
@@ -33,44 +36,6 @@ struct derivation {
     const char *password;
     const char *mechanism;
 };
-
-static const struct {
-    const char *property;
-    const char *key;
-} plain_keys[] = {
-    {"auto_create_topics_enabled", "auto.create.topics.enable"},
-    {"cluster_id", "cluster.id"},
-    {"data_directory", "log.dirs"},
-    {"default_topic_partitions", "num.partitions"},
-    {"default_topic_replications", "default.replication.factor"},
-    {"delete_retention_ms", "log.retention.ms"},
-    {"group_initial_rebalance_delay", "group.initial.rebalance.delay.ms"},
-    {"group_max_session_timeout_ms", "group.max.session.timeout.ms"},
-    {"group_min_session_timeout_ms", "group.min.session.timeout.ms"},
-    {"group_topic_partitions", "offsets.topic.num.partitions"},
-    {"kafka_batch_max_bytes", "message.max.bytes"},
-    {"kafka_request_max_bytes", "socket.request.max.bytes"},
-    {"log_cleanup_policy", "log.cleanup.policy"},
-    {"log_compression_type", "compression.type"},
-    {"log_message_timestamp_type", "log.message.timestamp.type"},
-    {"log_retention_ms", "log.retention.ms"},
-    {"log_segment_ms", "log.roll.ms"},
-    {"log_segment_size", "log.segment.bytes"},
-    {"node_id", "node.id"},
-    {"rack", "broker.rack"},
-    {"retention_bytes", "log.retention.bytes"},
-    {"transaction_max_timeout_ms", "transaction.max.timeout.ms"},
-};
-
-const char *broker_keys_find(const char *property)
-{
-    for (size_t i = 0; i < sizeof plain_keys / sizeof *plain_keys; i++) {
-        if (strcmp(plain_keys[i].property, property) == 0) {
-            return plain_keys[i].key;
-        }
-    }
-    return NULL;
-}
 
 static void set(struct derivation *own, const char *key, const char *value)
 {
@@ -191,10 +156,10 @@ static const char *derive_tls(struct derivation *own, const char *item, const ch
     return NULL;
 }
 
-static const char *tls_item(struct derivation *own, const char *label)
+static const char *tls_item(struct derivation *own, const char *list, const char *label)
 {
     const char *item;
-    for (int i = 0; (item = item_name(own, "kafka_api_tls", i)) != NULL; i++) {
+    for (int i = 0; (item = item_name(own, list, i)) != NULL; i++) {
         if (strcmp(field(own, item, "name", ""), label) == 0 &&
             take_switch(own, text_format(own->arena, "%s.enabled", item), false)) {
             return item;
@@ -213,6 +178,14 @@ static const char *listener_name(struct derivation *own, const char *label)
     return strcmp(name, "CONTROLLER") == 0 ? "CONTROLLER_" : name;
 }
 
+static const char *protocol_of(bool logs_in, const char *tls)
+{
+    if (logs_in) {
+        return tls != NULL ? "SASL_SSL" : "SASL_PLAINTEXT";
+    }
+    return tls != NULL ? "SSL" : "PLAINTEXT";
+}
+
 static const char *derive_listeners(struct derivation *own, bool has_sasl)
 {
     struct addresses_of_key bound = take_addresses(own, "kafka_api", "9092");
@@ -229,7 +202,7 @@ static const char *derive_listeners(struct derivation *own, bool has_sasl)
                 told = reachable(own, other);
             }
         }
-        const char *tls = tls_item(own, address->name);
+        const char *tls = tls_item(own, "kafka_api_tls", address->name);
         bool logs_in =
             strcmp(address->login, "sasl") == 0 || (address->login[0] == '\0' && has_sasl);
         if (!logs_in && address->login[0] != '\0' && strcmp(address->login, "none") != 0) {
@@ -237,10 +210,9 @@ static const char *derive_listeners(struct derivation *own, bool has_sasl)
                                "the authentication method %s of Redpanda is not supported",
                                address->login);
         }
-        const char *protocol = logs_in ? (tls != NULL ? "SASL_SSL" : "SASL_PLAINTEXT")
-                                       : (tls != NULL ? "SSL" : "PLAINTEXT");
-        add_listener(own, name, protocol, host_port(own, address), told);
+        add_listener(own, name, protocol_of(logs_in, tls), host_port(own, address), told);
         own->result->has_login |= logs_in;
+        own->result->is_restricted |= logs_in || tls != NULL || !is_everywhere(address->host);
         if (address == bound.items) {
             own->result->local_server = reachable(own, address);
             own->result->is_local_open = !logs_in && tls == NULL;
@@ -276,6 +248,7 @@ static void derive_access(struct derivation *own, bool has_sasl)
         strings_add(own->arena, &users, own->user_name);
     }
     if (take_switch(own, "kafka_enable_authorization", has_sasl)) {
+        own->result->is_restricted = true;
         set(own, "authorizer.class.name",
             "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
         if (users.count > 0) {
@@ -385,59 +358,100 @@ static const char *read_user(struct derivation *own, const char *text)
     return NULL;
 }
 
-/* The admin port has the HTTP API and the console here. */
-static void derive_admin(struct derivation *own)
+/* Where Kafka's listeners have a login, every HTTP port takes that one. */
+static const char *secure_port(struct derivation *own, const char *port, const char *tls,
+                               bool logs_in)
 {
-    struct addresses_of_key admin = take_addresses(own, "admin", "9644");
-    if (getenv("KAFKA_OTTLA_HTTP_LISTENER") == NULL) {
-        set(own, "ottla.http.listener", admin.count > 0 ? host_port(own, admin.items) : ":9644");
+    const char *name =
+        text_format(own->arena, REDPANDA_LISTENER_PREFIX "%ld", strtol(port, NULL, 10));
+    if (logs_in) {
+        set_own(own, name, "sasl.enabled.mechanisms", "SCRAM-SHA-256,SCRAM-SHA-512");
     }
-    if (take_switch(own, "admin_api_require_auth", false) && !own->result->has_login) {
-        set(own, "ottla.http.api.enable", "false");
+    if (logs_in || tls != NULL) {
+        strings_add(own->arena, &own->protocols,
+                    text_format(own->arena, "%s:%s", name, protocol_of(logs_in, tls)));
     }
+    return tls != NULL ? derive_tls(own, tls, name) : NULL;
 }
 
-/* A port stays off if it asks for TLS, or for a login that the broker does not have. */
-static void derive_service(struct derivation *own, const char *section, const char *name,
-                           const char *port, const char *key)
+/* The admin port also has the HTTP API and the console here. */
+static const char *derive_admin(struct derivation *own, struct http_keys *http)
 {
-    const char *list = text_format(own->arena, "%s.%s_api", section, section);
-    struct strings ports = {0};
-    bool needs_tls = false;
+    struct addresses_of_key given = take_addresses(own, "admin", "9644");
+    struct redpanda_address admin =
+        given.count > 0 ? given.items[0] : (struct redpanda_address){"", "", "9644", ""};
+    const char *variable = getenv("KAFKA_OTTLA_HTTP_LISTENER");
+    if (variable == NULL) {
+        set(own, "ottla.http.listener", host_port(own, &admin));
+    } else {
+        admin.port = redpanda_address_split(own->arena, variable).port;
+    }
+    http->needs_admin_login = take_switch(own, "admin_api_require_auth", false);
+    bool logs_in = http->needs_admin_login && !own->result->has_login;
+    if (http->secures_ports) {
+        return secure_port(own, admin.port, tls_item(own, "admin_api_tls", admin.name), logs_in);
+    }
+    if (logs_in) {
+        set(own, "ottla.http.api.enable", "false");
+    }
+    return NULL;
+}
+
+static const char *derive_service(struct derivation *own, struct http_keys *http,
+                                  const char *section, const char *port, const char *key)
+{
+    const char *list = text_format(own->arena, "%s_api", section);
+    const char *tls_list = text_format(own->arena, "%s_tls", list);
+    bool has_section = props_take(own->props, section) != NULL;
+    bool has_tls = false;
     EACH(prop, *own->props) {
-        if (text_starts_with(prop->key, text_format(own->arena, "%s_tls", list))) {
-            needs_tls |=
-                strstr(prop->key, ".enabled") != NULL && strcasecmp(prop->value, "false") != 0;
-        } else if (text_starts_with(prop->key, list)) {
-            prop->key = text_format(own->arena, "redpanda%s", strchr(prop->key, '.'));
+        if (text_starts_with(prop->key, section) && prop->key[strlen(section)] == '.') {
+            has_section = true;
+            has_tls |= strstr(prop->key, tls_list) != NULL &&
+                       text_ends_with(prop->key, ".enabled") &&
+                       strcasecmp(prop->value, "false") != 0;
+            if (strstr(prop->key, list) != NULL) {
+                prop->key = text_format(own->arena, "redpanda%s", prop->key + strlen(section));
+            }
         }
     }
-    struct addresses_of_key addresses = take_addresses(own, strchr(list, '.') + 1, port);
+    struct addresses_of_key addresses = take_addresses(own, list, port);
+    struct strings ports = {0};
+    if (addresses.count > HTTP_SERVICE_MAX_LISTENERS) {
+        return text_format(own->arena, "%s takes at most %d addresses", list,
+                           HTTP_SERVICE_MAX_LISTENERS);
+    }
+    if (addresses.count == 0 && has_section && http->secures_ports) {
+        props_set(own->arena, &http->defaults, key, text_format(own->arena, "0.0.0.0:%s", port));
+        return secure_port(own, port, tls_item(own, tls_list, ""), false);
+    }
     EACH(address, addresses) {
-        if (needs_tls || (strcmp(address->login, "http_basic") == 0 && !own->result->has_login)) {
+        const char *tls = tls_item(own, tls_list, address->name);
+        bool logs_in = address->login[0] != '\0' && strcmp(address->login, "none") != 0 &&
+                       !own->result->has_login;
+        if (!http->secures_ports && (has_tls || logs_in)) {
             log_warn("redpanda",
-                     "The %s's port %s is off: its TLS or login settings are not "
-                     "supported.",
-                     name, address->port);
-        } else {
-            strings_add(own->arena, &ports, host_port(own, address));
+                     "Port %s of %s is off: its own TLS or login needs a new volume, "
+                     "and no ottla.http.listener.name.",
+                     address->port, list);
+            continue;
         }
+        const char *error = secure_port(own, address->port, tls, logs_in);
+        if (error != NULL) {
+            return error;
+        }
+        strings_add(own->arena, &ports, host_port(own, address));
     }
     if (ports.count > 0) {
         set(own, key, strings_join(own->arena, ports, ","));
     }
+    return NULL;
 }
 
 /* The proxy's links follow the Host header, so an advertised host only has to be allowed there. */
-static void derive_proxy(struct derivation *own)
+static void derive_hosts(struct derivation *own)
 {
     struct strings hosts = {0};
-    derive_service(own, "pandaproxy", "HTTP proxy", "8082", "ottla.rest.proxy.listener");
-    EACH(prop, *own->props) {
-        if (text_starts_with(prop->key, "pandaproxy.advertised_pandaproxy_api")) {
-            prop->key = text_format(own->arena, "redpanda%s", strchr(prop->key, '.'));
-        }
-    }
     struct addresses_of_key addresses = take_addresses(own, "advertised_pandaproxy_api", "8082");
     EACH(address, addresses) {
         strings_add(own->arena, &hosts, address->host);
@@ -446,6 +460,26 @@ static void derive_proxy(struct derivation *own)
     if (hosts.count > 0 && getenv("KAFKA_OTTLA_HTTP_ALLOWED_HOSTS") == NULL) {
         set(own, "ottla.http.allowed.hosts", strings_join(own->arena, hosts, ","));
     }
+}
+
+const char *broker_keys_derive_http(struct arena *arena, struct props *props,
+                                    struct broker_keys *broker, struct http_keys *http)
+{
+    struct broker_keys result = {.has_login = broker->has_login};
+    struct derivation own = {arena, props, &result};
+    strings_add(arena, &own.protocols, props_take(&broker->keys, "listener.security.protocol.map"));
+    const char *error = derive_admin(&own, http);
+    if (error == NULL) {
+        error =
+            derive_service(&own, http, "schema_registry", "8081", "ottla.schema.registry.listener");
+    }
+    if (error == NULL) {
+        error = derive_service(&own, http, "pandaproxy", "8082", "ottla.rest.proxy.listener");
+    }
+    derive_hosts(&own);
+    set(&own, "listener.security.protocol.map", strings_join(arena, own.protocols, ","));
+    http->keys = result.keys;
+    return error;
 }
 
 const char *broker_keys_derive(struct arena *arena, struct props *props, const char *bootstrap_user,
@@ -460,17 +494,13 @@ const char *broker_keys_derive(struct arena *arena, struct props *props, const c
     error = error != NULL ? error : derive_listeners(&own, has_sasl);
     derive_access(&own, has_sasl);
     error = error != NULL ? error : derive_quorum(&own);
-    derive_admin(&own);
-    derive_service(&own, "schema_registry", "schema registry", "8081",
-                   "ottla.schema.registry.listener");
-    derive_proxy(&own);
     set(&own, "listeners", strings_join(arena, own.listeners, ","));
     set(&own, "advertised.listeners", strings_join(arena, own.advertised, ","));
     set(&own, "listener.security.protocol.map", strings_join(arena, own.protocols, ","));
-    for (size_t i = 0; i < sizeof plain_keys / sizeof *plain_keys; i++) {
-        const char *value = take(&own, plain_keys[i].property, NULL);
+    for (const struct redpanda_key *row = redpanda_keys; row->property != NULL; row++) {
+        const char *value = take(&own, row->property, NULL);
         if (value != NULL) {
-            set(&own, plain_keys[i].key, value);
+            set(&own, row->key, value);
         }
     }
     return error;

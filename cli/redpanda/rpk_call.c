@@ -157,20 +157,29 @@ static const char *take_tls(struct rpk_call *call, bool *has_tls)
     return NULL;
 }
 
+const char *rpk_brokers(struct rpk_call *call)
+{
+    return setting(call, "brokers", "RPK_BROKERS", "REDPANDA_BROKERS");
+}
+
+void rpk_note_needless(const char *property)
+{
+    fprintf(stderr, "Note: %s has no effect, because Ottla does not need it.\n", property);
+}
+
 bool rpk_prepare(struct rpk_call *call)
 {
     struct arena *arena = call->arena;
-    bool is_open = false;
     bool has_tls = false;
-    const char *local = redpanda_local_server(arena, &is_open);
-    const char *brokers = setting(call, "brokers", "RPK_BROKERS", "REDPANDA_BROKERS");
+    const struct redpanda_local local = redpanda_local_node(arena);
+    const char *brokers = rpk_brokers(call);
     bool has_login = take_login(call);
     const char *error = take_tls(call, &has_tls);
-    call->has_brokers = has_login || has_tls || (local != NULL ? is_open : brokers != NULL);
-    if (brokers == NULL && local == NULL && call->is_for_admin_port && error == NULL) {
-        error = rpk_find_broker(call, &brokers);
+    call->has_brokers =
+        has_login || has_tls || (local.server != NULL ? local.is_open : brokers != NULL);
+    if (brokers == NULL) {
+        brokers = local.server != NULL ? local.server : "127.0.0.1";
     }
-    brokers = brokers != NULL ? brokers : local != NULL ? local : "127.0.0.1";
     props_set(arena, &call->settings, "bootstrap.servers", with_ports(arena, brokers));
     props_set(arena, &call->settings, "security.protocol",
               has_login ? (has_tls ? "SASL_SSL" : "SASL_PLAINTEXT")

@@ -14,7 +14,7 @@ struct rpk_call {
     bool has_brokers;      /* the address was given, or is that of an open listener here */
     struct client *client;
     const char *login;      /* USER:PASSWORD, from rpk_prepare; may be null */
-    bool is_for_admin_port; /* on Redpanda, so --api-urls may be the only address */
+    const char *open_admin; /* HOST:PORT of an admin port that needs no login; may be null */
 };
 
 /* Whether the name is one of "a|b". `names` may be null. */
@@ -89,9 +89,11 @@ int rpk_schema_get(struct rpk_call *call);
 int rpk_subject_list(struct rpk_call *call);
 int rpk_subject_delete(struct rpk_call *call);
 
-/* Asks the admin port, if one is given, for the Kafka address of its host. Waits for that node as
- * long as for a request. Returns an error message, or null. */
-MUST_USE const char *rpk_find_broker(struct rpk_call *call, const char **broker);
+/* The Kafka addresses of the flags or variables; may be null. */
+const char *rpk_brokers(struct rpk_call *call);
+
+/* Says on stderr that a property is accepted without an effect. */
+void rpk_note_needless(const char *property);
 
 /* The registry of -X registry.hosts, after rpk_prepare. */
 struct remote_registry rpk_registry(struct rpk_call *call);

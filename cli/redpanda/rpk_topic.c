@@ -10,6 +10,7 @@
 #include "cli/tools/tools.h"
 #include "client/admin/configs.h"
 #include "client/admin/topics.h"
+#include "client/redpanda/properties.h"
 #include "client/util/pattern.h"
 
 #define LIST_COLUMNS "NAME,PARTITIONS,REPLICAS"
@@ -96,6 +97,20 @@ static int change_topics(struct rpk_call *call, const struct topic_change *chang
     return code;
 }
 
+static void take_configs(struct rpk_call *call, const char *flags, struct props *configs)
+{
+    struct props all = {0};
+    props_set_pairs(call->arena, &all, rpk_values(call, flags));
+    EACH(setting, all) {
+        /* A name without a dot is that of a cluster property. */
+        if (strchr(setting->key, '.') != NULL && redpanda_is_needless(call->arena, *setting)) {
+            rpk_note_needless(setting->key);
+        } else {
+            props_set(call->arena, configs, setting->key, setting->value);
+        }
+    }
+}
+
 static bool create_one(struct rpk_call *call, const struct topic_change *change, const char *name)
 {
     struct new_topic topic = change->topic;
@@ -117,7 +132,7 @@ int rpk_topic_create(struct rpk_call *call)
     if (rpk_switch(call, "compact")) {
         props_set(call->arena, &change.topic.configs, "cleanup.policy", "compact");
     }
-    props_set_pairs(call->arena, &change.topic.configs, rpk_values(call, "topic-config|c|config"));
+    take_configs(call, "topic-config|c|config", &change.topic.configs);
     return change_topics(call, &change);
 }
 
@@ -142,7 +157,7 @@ static bool alter_one(struct rpk_call *call, const struct topic_change *change, 
 int rpk_topic_alter_config(struct rpk_call *call)
 {
     struct topic_change change = {alter_one, .deleted_keys = rpk_values(call, "delete|d")};
-    props_set_pairs(call->arena, &change.topic.configs, rpk_values(call, "set|s"));
+    take_configs(call, "set|s", &change.topic.configs);
     return change_topics(call, &change);
 }
 

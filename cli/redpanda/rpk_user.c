@@ -1,37 +1,36 @@
 /* rpk security user. As in Redpanda, a user has one password. */
+#include <event2/http.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "cli/command/command.h"
-#include "cli/redpanda/rpk_call.h"
+#include "cli/redpanda/rpk_admin.h"
 #include "client/admin/users.h"
 
 enum { ITERATIONS = 4096 };
 
-static bool connect_to_admin(struct rpk_call *call)
-{
-    call->is_for_admin_port = true;
-    return rpk_connect(call);
-}
+#define USERS "/v1/security/users"
 
-/* Sets the credential, unless it has no password, and then deletes the user's others. */
-static bool replace(struct rpk_call *call, const char *name, struct scram_credential kept)
+/* A credential without a password deletes the user. */
+static bool change_user(struct rpk_call *call, const char *name, struct scram_credential credential,
+                        bool is_new)
 {
-    struct scram_users users;
-    if (!admin_describe_scram(call->client, call->arena, name, &users)) {
-        return false;
+    if (call->open_admin == NULL) {
+        return is_new ? admin_alter_scram(call->client, call->arena, name,
+                                          (struct scram_credentials){&credential, 1})
+                      : admin_replace_scram(call->client, call->arena, name, credential, true);
     }
-    if (users.count != 1 || users.items[0].credentials.count == 0) {
-        return failure_set(client_last_failure(call->client), FAILURE_ARGUMENT,
-                           "There is no user %s.", name);
+    char *encoded = evhttp_encode_uri(name);
+    const char *path = is_new ? USERS : text_format(call->arena, USERS "/%s", encoded);
+    free(encoded);
+    if (credential.password == NULL) {
+        return rpk_admin_request(call, "DELETE", path, NULL, NULL);
     }
-    bool is_done = kept.password == NULL || admin_alter_scram(call->client, call->arena, name,
-                                                              (struct scram_credentials){&kept, 1});
-    EACH(old, users.items[0].credentials) {
-        is_done = is_done && (old->mechanism == kept.mechanism ||
-                              admin_alter_scram(call->client, call->arena, name,
-                                                (struct scram_credentials){old, 1}));
-    }
-    return is_done;
+    return rpk_admin_request(call, is_new ? "POST" : "PUT", path,
+                             json_pack("{ssssss}", "username", name, "password",
+                                       credential.password, "algorithm",
+                                       admin_scram_name(credential.mechanism)),
+                             NULL);
 }
 
 static int set_password(struct rpk_call *call, bool is_new)
@@ -48,12 +47,10 @@ static int set_password(struct rpk_call *call, bool is_new)
             "usage: rpk security user %s NAME -p PASSWORD [--mechanism scram-sha-512]",
             is_new ? "create" : "update");
     }
-    if (!connect_to_admin(call)) {
+    if (!rpk_connect_admin(call)) {
         return 1;
     }
-    if (is_new ? !admin_alter_scram(call->client, call->arena, name,
-                                    (struct scram_credentials){&credential, 1})
-               : !replace(call, name, credential)) {
+    if (!change_user(call, name, credential, is_new)) {
         return rpk_fail(call, is_new ? "create the user" : "update the user");
     }
     printf("%s user \"%s\".\n", is_new ? "Created" : "Updated", name);
@@ -72,10 +69,10 @@ int rpk_user_update(struct rpk_call *call)
 
 int rpk_user_delete(struct rpk_call *call)
 {
-    if (!rpk_expect_words(call, false) || !connect_to_admin(call)) {
+    if (!rpk_expect_words(call, false) || !rpk_connect_admin(call)) {
         return 1;
     }
-    if (!replace(call, call->words.items[0], (struct scram_credential){SCRAM_UNKNOWN})) {
+    if (!change_user(call, call->words.items[0], (struct scram_credential){SCRAM_UNKNOWN}, false)) {
         return rpk_fail(call, "delete the user");
     }
     printf("Deleted user \"%s\".\n", call->words.items[0]);
@@ -85,11 +82,12 @@ int rpk_user_delete(struct rpk_call *call)
 int rpk_user_list(struct rpk_call *call)
 {
     struct strings cells = text_split(call->arena, "USERNAME", ',');
-    struct scram_users users;
-    if (!connect_to_admin(call)) {
+    struct scram_users users = {0};
+    if (!rpk_connect_admin(call)) {
         return 1;
     }
-    if (!admin_describe_scram(call->client, call->arena, NULL, &users)) {
+    if (call->open_admin != NULL ? !rpk_admin_request(call, "GET", USERS, NULL, &cells)
+                                 : !admin_describe_scram(call->client, call->arena, NULL, &users)) {
         return rpk_fail(call, "list users");
     }
     EACH(user, users) {

@@ -7,8 +7,13 @@
 /* The words follow `start`. Returns the exit code. */
 int redpanda_start(struct arena *arena, struct strings words);
 
-/* Where a broker that was started in this container listens; null if none was. *is_open says that
- * the listener has neither TLS nor SASL. */
-const char *redpanda_local_server(struct arena *arena, bool *is_open);
+struct redpanda_local {
+    const char *server; /* the first Kafka listener, as HOST:PORT */
+    const char *admin;  /* may be null */
+    bool is_open;       /* that listener has neither TLS nor SASL */
+};
+
+/* The node that `redpanda start` runs in this container; all zero if there is none. */
+struct redpanda_local redpanda_local_node(struct arena *arena);
 
 #endif

@@ -36,6 +36,9 @@ static bool add_node(struct walk *walk, const char *key, int index, int depth)
         }
     } else if (node->type == YAML_MAPPING_NODE) {
         const yaml_node_pair_t *pair = node->data.mapping.pairs.start;
+        if (pair == node->data.mapping.pairs.top) {
+            props_set(walk->arena, walk->props, key, "");
+        }
         for (; pair < node->data.mapping.pairs.top && is_good; pair++) {
             const yaml_node_t *name = yaml_document_get_node(&walk->document, pair->key);
             is_good = name != NULL && name->type == YAML_SCALAR_NODE &&

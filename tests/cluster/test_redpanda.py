@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Stacks written for Redpanda (docs/docker.md): `redpanda start`, its files, and rpk."""
+"""Stacks written for Redpanda (docs/redpanda.md): `redpanda start`, its files, and rpk."""
 
 import os
 import re
@@ -68,7 +68,8 @@ def test_flags_become_settings():
 def test_the_schema_registrys_ports_are_opened():
     key, flag = "ottla.schema.registry.listener", "--schema-registry-addr"
     assert settings(f"{flag} in://0.0.0.0,out://a:18081")[key] == "0.0.0.0:8081,a:18081"
-    assert not settings(f"{flag} in://a:1|http_basic").get(key)
+    named = {"KAFKA_OTTLA_HTTP_LISTENER_NAME": "KAFKA"}
+    assert not settings(f"{flag} in://a:1|http_basic", **named).get(key)
 
 
 def test_values_may_be_quoted():

@@ -9,6 +9,7 @@
 #include "cli/container/topic_list.h"
 #include "cli/redpanda/broker_keys.h"
 #include "cli/redpanda/start_flags.h"
+#include "client/redpanda/properties.h"
 #include "client/zookeeper/relay.h"
 #include "protocol/codec.h"
 
@@ -42,6 +43,13 @@ static void fuzz_redpanda(struct arena *arena, const char *line)
         start_flags_apply(arena, &flags, &props) == NULL &&
         broker_keys_derive(arena, &props, props_take(&flags, "user"), &keys) == NULL) {
         assert(keys.local_server != NULL && props_take(&keys.keys, "listeners") != NULL);
+        struct http_keys http = {.secures_ports = strlen(line) % 2 == 0};
+        if (broker_keys_derive_http(arena, &props, &keys, &http) == NULL) {
+            assert(http.keys.count < 64);
+        }
+        EACH(prop, props) {
+            assert(!redpanda_is_needless(arena, *prop) || !redpanda_is_safeguard(arena, *prop));
+        }
     }
 }
 
