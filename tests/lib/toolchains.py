@@ -166,11 +166,11 @@ def linear():
     return os.path.join(go_build("go-linear", source, "."), "linear")
 
 
-def node_program(name):
+def node_program(name, kind="node-clients", source=None):
     """The path of a program beside which its packages are installed."""
-    source = os.path.join(CLIENTS, "node")
+    source = source or os.path.join(CLIENTS, "node")
     env = tool_environment()
-    with cached("node-clients", files_in(source, ".js", ".json")) as (folder, new):
+    with cached(kind, files_in(source, ".js", ".json")) as (folder, new):
         if new:
             for path in files_in(source, ".js", ".json"):
                 shutil.copy(path, folder)

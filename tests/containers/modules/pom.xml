@@ -4,5 +4,6 @@
   <packaging>pom</packaging>
   <dependencies>
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId><version>2.0.2</version></dependency>
+    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-redpanda</artifactId><version>2.0.2</version></dependency>
   </dependencies>
 </project>
