@@ -73,6 +73,11 @@ bool acl_host_matches(struct view host, struct view address)
            (rest == 0 || (range.bytes[whole] ^ client.bytes[whole]) >> (8 - rest) == 0);
 }
 
+bool acl_host_is_range(struct view host)
+{
+    return parse_range(host, &(struct range){0});
+}
+
 bool acl_host_is_valid(struct view host)
 {
     struct range range;

@@ -12,4 +12,7 @@ bool acl_host_matches(struct view host, struct view address);
 /* False for a host with a slash that is no CIDR range. Like Kafka, it accepts any other text. */
 bool acl_host_is_valid(struct view host);
 
+/* Whether it is an IP address or a CIDR range. */
+bool acl_host_is_range(struct view host);
+
 #endif

@@ -26,11 +26,12 @@ struct http_connections {
     uint64_t blocked_since_ms;  /* 0: it accepts connections */
     struct memory_pool *bodies; /* null: SLOTS_MIN are all */
     size_t used_slots;
-    struct list paused;      /* connections that wait for a slot */
-    struct event *tick;      /* runs while something is short, and during the drain */
-    uint64_t drain_end_ms;   /* 0: it does not drain */
-    struct tls_context *tls; /* null: none */
-    struct list draining;    /* relays of closed connections */
+    struct list paused;           /* connections that wait for a slot */
+    struct event *tick;           /* runs while something is short, and during the drain */
+    uint64_t drain_end_ms;        /* 0: it does not drain */
+    struct tls_context *tls;      /* null: none */
+    const struct config *proxies; /* null: no PROXY protocol */
+    struct list draining;         /* relays of closed connections */
     http_request_handler *handle;
     void *context;
 };
@@ -43,7 +44,8 @@ struct http_connection {
     struct event *timer;              /* adopts it, and then is its deadline */
     struct evhttp_request *parked;
     const void *parked_key;
-    struct tls_relay *relay; /* null without TLS */
+    struct tls_relay *relay;    /* null without TLS */
+    struct proxy_reader *proxy; /* until the PROXY protocol header is read */
     char address[HTTP_ADDRESS_BYTES];
     struct list_link paused_link;
     size_t received_bytes; /* since the last response */

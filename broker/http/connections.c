@@ -29,6 +29,7 @@
 #include "broker/http/connection_state.h"
 #include "broker/http/response.h"
 #include "broker/http/security/tls_relay.h"
+#include "broker/net/proxy/reader.h"
 #include "io/clock.h"
 #include "io/service_memory.h"
 
@@ -214,6 +215,7 @@ static void forget(struct http_connection *connection)
     list_remove(&connection->link);
     stop_waiting_for_slot(connection);
     release_slot(connection);
+    proxy_reader_free(connection->proxy);
     event_free(connection->timer);
     free(connection);
     update_listener(owner);
@@ -241,21 +243,6 @@ static void cut_off(struct http_connection *connection)
     tls_relay_free(connection->relay);
     connection->relay = NULL;
     evhttp_connection_free(connection->evhttp);
-}
-
-/* As on the other listeners, an IPv4 client of a dual-stack socket has its IPv4 address. */
-static void note_address(struct http_connection *connection)
-{
-    char *host = NULL;
-    ev_uint16_t port = 0;
-    evhttp_connection_get_peer(connection->evhttp, &host, &port);
-    assert(host != NULL);
-    host[strcspn(host, "%")] = '\0';
-    if (strncmp(host, "::ffff:", strlen("::ffff:")) == 0 && strchr(host, '.') != NULL) {
-        host += strlen("::ffff:");
-    }
-    (void)snprintf(connection->address, sizeof connection->address,
-                   strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
 }
 
 static bool add_relay(struct http_connection *connection)
@@ -302,6 +289,43 @@ static void evict(struct http_connections *owner, bool for_slot)
     }
 }
 
+/* Starts to read requests. A null client closes the connection. */
+static void serve(void *context, const struct sockaddr_storage *client)
+{
+    struct http_connection *connection = context;
+    if (connection->proxy != NULL) {
+        proxy_reader_free(connection->proxy);
+        connection->proxy = NULL;
+        bufferevent_enable(stream_of(connection), EV_READ);
+    }
+    if (client != NULL) {
+        peer_address_print(client, connection->address);
+    }
+    if (client == NULL || (connection->owner->tls != NULL && !add_relay(connection))) {
+        cut_off(connection);
+    } else {
+        set_deadline(connection, HTTP_FIRST_REQUEST_S);
+    }
+}
+
+static void find_client(struct http_connection *connection)
+{
+    struct bufferevent *stream = stream_of(connection);
+    struct sockaddr_storage peer = {0};
+    int fd = bufferevent_getfd(stream);
+    if (connection->owner->proxies == NULL) {
+        bool is_open = getpeername(fd, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}) == 0;
+        serve(connection, is_open ? &peer : NULL);
+        return;
+    }
+    bufferevent_disable(stream, EV_READ);
+    connection->proxy = proxy_reader_start(bufferevent_get_base(stream), connection->owner->proxies,
+                                           fd, serve, connection);
+    if (connection->proxy == NULL) {
+        cut_off(connection);
+    }
+}
+
 static void adopt(struct http_connection *connection)
 {
     struct http_connections *owner = connection->owner;
@@ -318,13 +342,8 @@ static void adopt(struct http_connection *connection)
     evhttp_connection_set_closecb(evhttp, closed, connection);
     evbuffer_add_cb(bufferevent_get_input(stream_of(connection)), input_changed, connection);
     evbuffer_add_cb(bufferevent_get_output(stream_of(connection)), output_changed, connection);
-    note_address(connection);
     extend_grace(connection, first_grace_ms(connection));
-    if (owner->tls != NULL && !add_relay(connection)) {
-        cut_off(connection);
-        return;
-    }
-    set_deadline(connection, HTTP_FIRST_REQUEST_S);
+    find_client(connection);
     if (ordinary_count(owner) > HTTP_MAX_CONNECTIONS) {
         evict(owner, false);
     }
@@ -576,6 +595,12 @@ struct http_connections *http_connections_new(struct event_base *base, int fd,
 void http_connections_set_idle(struct http_connections *connections, int32_t idle_ms)
 {
     connections->idle_s = idle_ms > 0 ? (idle_ms - 1) / 1000 + 1 : connections->idle_s;
+}
+
+void http_connections_expect_proxy(struct http_connections *connections,
+                                   const struct config *config)
+{
+    connections->proxies = config;
 }
 
 void http_connections_defer_bodies(struct http_connections *connections)

@@ -101,4 +101,10 @@ void http_request_park(struct http_connections *connections, struct evhttp_reque
 /* Takes one request that was parked with the key; null if there is none. */
 struct evhttp_request *http_request_unpark(struct http_connections *connections, const void *key);
 
+struct config;
+
+/* Each connection must come from a trusted proxy, with a PROXY protocol header. */
+void http_connections_expect_proxy(struct http_connections *connections,
+                                   const struct config *config);
+
 #endif

@@ -81,11 +81,12 @@ void http_respond_text(struct evhttp_request *request, int code, const char *lin
 enum { PREFIX_MAX_BYTES = 16 };
 
 const struct http_service_info http_service_infos[] = {
-    [HTTP_SERVICE_API] = {"HTTP API", HTTP_API_PREFIX, "application/json", "ottla.http.listener"},
+    [HTTP_SERVICE_API] = {"HTTP API", HTTP_API_PREFIX, "application/json", "ottla.http.listener",
+                          "HTTP"},
     [HTTP_SERVICE_REGISTRY] = {"Schema Registry", HTTP_REGISTRY_PREFIX, HTTP_REGISTRY_TYPE,
-                               "ottla.schema.registry.listener"},
+                               "ottla.schema.registry.listener", "SCHEMA_REGISTRY"},
     [HTTP_SERVICE_PROXY] = {"REST Proxy", "/rest-proxy", HTTP_PROXY_TYPE,
-                            "ottla.rest.proxy.listener"},
+                            "ottla.rest.proxy.listener", "REST_PROXY"},
 };
 
 enum http_service http_service_of(struct evhttp_request *request)

@@ -24,6 +24,7 @@ struct http_service_info {
     const char *prefix; /* the REST Proxy's is internal: it is served only on ports of its own */
     const char *error_type;
     const char *listener_key; /* in a broker */
+    const char *proxied_name; /* in ottla.proxy.protocol.listeners */
 };
 
 extern const struct http_service_info http_service_infos[HTTP_SERVICE_NONE];

@@ -34,6 +34,7 @@
 #include "broker/http/security/gate.h"
 #include "broker/http/security/sign_on.h"
 #include "broker/net/detail_counters.h"
+#include "broker/net/proxy/reader.h"
 #include "broker/node.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
@@ -316,6 +317,11 @@ static int start(struct http_server *server, int socket_fd)
                              http_gateway_bodies(server->memory, server->kind), dispatch, server);
     http_connections_set_idle(
         server->connections, config_int(server->broker->config, CONFIG_OTTLA_HTTP_IDLE_TIMEOUT_MS));
+    if (server->kind != HTTP_SERVICE_NONE &&
+        proxy_is_expected(server->broker->config,
+                          view_text(http_service_infos[server->kind].proxied_name))) {
+        http_connections_expect_proxy(server->connections, server->broker->config);
+    }
     server->scraper =
         scraper_new(server->broker, server->base, server->connections,
                     (struct scrape_sources){server->services->apis[HTTP_SERVICE_REGISTRY],

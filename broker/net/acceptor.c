@@ -22,6 +22,7 @@
 #include "broker/net/connection_quota.h"
 #include "broker/net/detail_counters.h"
 #include "broker/net/probation.h"
+#include "broker/net/proxy/reader.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
@@ -34,6 +35,7 @@ enum {
     THROTTLE_LOG_MS = 60000,
     MAX_DELAY_MS = 30000,        /* of a client on probation; its request has timed out by then */
     MAX_HELD = 128,              /* throttled sockets of a listener; more are closed at once */
+    MAX_PROXIED = 256,           /* sockets of a listener that wait for their PROXY header */
     FILES_KEPT = 4096,           /* of the limit of open files, or half of it, for all else */
 };
 
@@ -55,6 +57,15 @@ struct acceptor {
     uint64_t throttle_logged_ms;
     struct list held;
     int held_count;
+    struct list proxied;         /* the oldest first */
+    int proxied_count;
+};
+
+struct proxied_socket {
+    struct list_link link;
+    struct acceptor *acceptor;
+    struct proxy_reader *reader;
+    int fd;
 };
 
 /* A socket over its address's connection rate. Closing it late slows a client that reconnects. */
@@ -240,22 +251,6 @@ static void arrived(struct shard *shard, struct mail *mail)
     free(arrival);
 }
 
-static void print_address(const struct sockaddr_storage *peer, char *text)
-{
-    char host[INET6_ADDRSTRLEN] = "?";
-    if (peer->ss_family == AF_INET) {
-        const struct sockaddr_in *in = (const void *)peer;
-        inet_ntop(AF_INET, &in->sin_addr, host, sizeof host);
-        snprintf(text, CONNECTION_ADDRESS_BYTES, "%s:%d", host, ntohs(in->sin_port));
-        return;
-    }
-    const struct sockaddr_in6 *in6 = (const void *)peer;
-    inet_ntop(AF_INET6, &in6->sin6_addr, host, sizeof host);
-    bool mapped = IN6_IS_ADDR_V4MAPPED(&in6->sin6_addr);
-    snprintf(text, CONNECTION_ADDRESS_BYTES, mapped ? "%s:%d" : "[%s]:%d",
-             mapped ? host + strlen("::ffff:") : host, ntohs(in6->sin6_port));
-}
-
 static void set_buffer(int fd, int option, int bytes)
 {
     if (bytes > 0) {
@@ -347,14 +342,15 @@ static uint32_t charge_rate(struct acceptor *acceptor)
     return delay_ms;
 }
 
-static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_storage *peer)
+static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_storage *peer,
+                      bool is_charged)
 {
     struct broker *broker = acceptor->broker;
     struct arrival *arrival = memory_new_zero(1, sizeof *arrival);
     int32_t throttle_ms = 0;
-    print_address(peer, arrival->address);
+    peer_address_print(peer, arrival->address);
     if (acceptor->is_for_clients) {
-        arrival->delay_ms = charge_rate(acceptor);
+        arrival->delay_ms = is_charged ? 0 : charge_rate(acceptor);
         throttle_ms = charge_address(acceptor, peer, arrival->address);
     }
     arrival->is_over_limit = throttle_ms > 0 || arrival->delay_ms > MAX_DELAY_MS ||
@@ -378,6 +374,53 @@ static void hand_over(struct acceptor *acceptor, int fd, const struct sockaddr_s
     arrival->mail.run = arrived;
     unsigned shard = acceptor->next_shard++ % (unsigned)broker->shard_count;
     shard_post(&broker->shards[shard], &arrival->mail);
+}
+
+static void header_read(void *context, const struct sockaddr_storage *client)
+{
+    struct proxied_socket *socket = context;
+    proxy_reader_free(socket->reader);
+    list_remove(&socket->link);
+    socket->acceptor->proxied_count--;
+    if (client != NULL) {
+        hand_over(socket->acceptor, socket->fd, client, true);
+    } else {
+        close(socket->fd);
+    }
+    free(socket);
+}
+
+static void keep_proxied(struct acceptor *acceptor, int max)
+{
+    while (acceptor->proxied_count > max) {
+        header_read(container_of(list_first(&acceptor->proxied), struct proxied_socket, link),
+                    NULL);
+    }
+}
+
+/* Some proxies send the header only with the client's first bytes. The oldest socket gives way, so
+ * that silent clients cannot keep others out. */
+static void await_header(struct acceptor *acceptor, int fd)
+{
+    struct broker *broker = acceptor->broker;
+    struct proxied_socket *socket = memory_new(sizeof *socket);
+    *socket = (struct proxied_socket){.acceptor = acceptor, .fd = fd};
+    list_push_back(&acceptor->proxied, &socket->link);
+    acceptor->proxied_count++;
+    socket->reader =
+        proxy_reader_start(broker->shards[0].base, broker->config, fd, header_read, socket);
+    if (socket->reader == NULL) {
+        header_read(socket, NULL);
+        return;
+    }
+    if (acceptor->is_for_clients) {
+        charge_rate(acceptor); /* now, so that the listener pauses before the next accept */
+    }
+    if (acceptor->proxied_count > MAX_PROXIED) {
+        log_event(LOG_EVENT_LOGIN, "net", "Closing the oldest of %d connections that have not sent "
+                  "their PROXY protocol header.", MAX_PROXIED);
+        keep_proxied(acceptor, MAX_PROXIED);
+    }
 }
 
 static void pause_accepting(struct acceptor *acceptor, uint32_t wait_ms)
@@ -428,8 +471,11 @@ static void acceptable(evutil_socket_t fd, short what, void *argument)
         struct sockaddr_storage peer;
         socklen_t length = sizeof peer;
         int accepted = accept4(fd, (struct sockaddr *)&peer, &length, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (accepted >= 0) {
-            hand_over(acceptor, accepted, &peer);
+        if (accepted >= 0 &&
+            proxy_is_expected(acceptor->broker->config, acceptor->listener->name)) {
+            await_header(acceptor, accepted);
+        } else if (accepted >= 0) {
+            hand_over(acceptor, accepted, &peer, false);
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM) {
             log_warn("net", "Cannot accept a connection: %s. Retrying in %d ms; raise the limit on "
                      "open files (ulimit -n).", strerror(errno), PAUSE_MS);
@@ -571,6 +617,7 @@ enum status acceptor_open(struct broker *broker, struct listener *listener, stru
     acceptor->broker = broker;
     acceptor->listener = listener;
     list_init(&acceptor->held);
+    list_init(&acceptor->proxied);
     acceptor->is_for_clients = is_for_clients(&broker->listeners, listener);
     enum status status = bind_listener(acceptor, listener);
     if (status != STATUS_OK) {
@@ -603,6 +650,7 @@ void acceptor_close(struct acceptor *acceptor)
     while ((link = list_first(&acceptor->held)) != NULL) {
         close_held(&container_of(link, struct held_socket, link)->timer);
     }
+    keep_proxied(acceptor, 0);
     event_free(acceptor->resume);
     free(acceptor);
 }

@@ -32,6 +32,7 @@
 #include "broker/replica/admin.h"
 #include "broker/replica/startup.h"
 #include "broker/replica/status.h"
+#include "broker/server/proxy_check.h"
 #include "broker/server/quotas.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/parking.h"
@@ -718,6 +719,9 @@ enum status broker_configure(struct broker *broker)
     }
     if (status == STATUS_OK) {
         status = mqtt_configure(broker, server_of(broker)->service_memory);
+    }
+    if (status == STATUS_OK) {
+        status = proxy_check(broker);
     }
     if (status == STATUS_OK) {
         status = remote_node_open(broker, server_of(broker)->service_memory);

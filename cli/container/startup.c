@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
+#include "broker/net/proxy/reader.h"
 #include "broker/quorum/early_question.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
@@ -56,11 +57,13 @@ static struct early_target target_of(struct startup *startup, const struct liste
 }
 
 /* A plain broker listener if `own` is secured and there is one. */
-static const struct listener *health_listener(const struct listeners *listeners,
+static const struct listener *health_listener(const struct broker *broker,
                                               const struct listener *own)
 {
+    const struct listeners *listeners = &broker->listeners;
     for (int i = 0; i < listeners->count && own->security != NULL; i++) {
-        if (listeners->items[i].security == NULL && !listeners->items[i].is_controller) {
+        if (listeners->items[i].security == NULL && !listeners->items[i].is_controller &&
+            !proxy_is_expected(broker->config, listeners->items[i].name)) {
             return &listeners->items[i];
         }
     }
@@ -73,7 +76,7 @@ static void on_ready(void *context, const struct broker *broker)
     const struct listener *listener = listeners_inter_broker(&broker->listeners);
     assert(broker->listeners.count > 0);
     listener = listener != NULL ? listener : &broker->listeners.items[0];
-    const struct listener *health = health_listener(&broker->listeners, listener);
+    const struct listener *health = health_listener(broker, listener);
     startup->health = target_of(startup, health);
     startup->is_health_secured = health->security != NULL;
     startup->node_id = broker->node_id;
