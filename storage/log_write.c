@@ -180,6 +180,12 @@ static void note_written(struct partition_log *log, struct log_write *write)
     log->shard->stats.written_bytes += write->bytes;
 }
 
+/* With the default settings, a log is written after 256 KiB or 200 ms. A follower without a
+ * reader in the last minute gathers up to 4 MiB or 3.2 s, while unwritten data is below a
+ * quarter of ottla.fetch.tail.bytes. Other logs gather as long if their shard has more than
+ * 256 KiB unwritten, or SPREAD_LOGS logs that wait. A log is synced after 4 MiB, or after up to
+ * 64 MiB if it has no readers or syncs are slow. */
+
 /* How many times more of a log without readers is gathered for one write, and for one sync. */
 static size_t patience(const struct partition_log *log)
 {

@@ -41,6 +41,11 @@ static void end_wait(struct journal_timing *timing, bool is_complete)
     timing->wait_until_ns = 0;
 }
 
+/* The next write starts:
+ * - if a sync takes less than SLOW_SYNC_NS: when the previous write ends;
+ * - on a slower, parallel disk: a sixth of a write's time after the previous one started;
+ * - on a slower disk where overlapping writes only queue, or without direct I/O: when as many
+ *   records wait as were in flight before, or after 3/4 of a sync, at most MAX_WAIT_NS. */
 uint64_t journal_timing_due_ns(struct journal_timing *timing, uint64_t now_ns, unsigned in_flight,
                                size_t waiting_records)
 {

@@ -48,6 +48,8 @@ static enum status find_witness(const struct partition_log *log, int64_t segment
     return is_confirmed ? STATUS_OK : STATUS_CORRUPT;
 }
 
+/* A second batch after the gap confirms it. A single one needs cleaner-checkpoint, a producer
+ * snapshot or the time index. */
 enum status lost_successor_restore(struct partition_log *log, const struct batch_check *check)
 {
     char directory[FILE_PATH_MAX];

@@ -9,6 +9,21 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "io/clock.h"
 
+/* The thresholds below scale with ottla.journal.bypass.bytes, and are those of its default. If
+ * it is not set and syncs are slow, all but the 4 KiB scale with the bytes that the disk writes
+ * in the time of a small write, up to MAX_LARGE_BYTES. A limit on IOPS shows in that time.
+ *
+ * - Without load, a batch is queued and a run is placed from 128 KiB on. It waits for its
+ *   group's previous runs and a free slot. A directory has 8 slots, and at least 2 for each
+ *   shard.
+ * - Load is a mean backlog of 256 KiB in the directory. A batch is then queued from 4 KiB on, or
+ *   if its group has a queue. It also waits until its run has 128 KiB, has not grown for
+ *   QUIET_US, or is MAX_LINGER_US old. A run is placed from 13 kB on, because each costs a sync
+ *   and about 11 kB of further writes.
+ * - Batches of 16 kB over hundreds of partitions form no long runs. If most bytes of SAMPLES
+ *   runs are in runs below 52 kB, the shard acts for PAUSE_US as if there were no load. The next
+ *   trial costs latency too, so it ends after RETRY_SAMPLES runs if none was long. */
+
 /* In parts or multiples of `large_bytes`. */
 enum { MIN_BATCH_PART = 32, MIN_RUN_PART = 10, LONG_RUN_FIFTHS = 2, LOADED_TIMES = 2 };
 enum { MAX_LARGE_BYTES = 4 * 1024 * 1024 };

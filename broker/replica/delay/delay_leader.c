@@ -16,6 +16,7 @@
 #include "storage/delay/schedule.h"
 #include "storage/space/disk_space.h"
 
+/* A shard has at most PENDING_MAX_BYTES of steps in flight, plus one step. */
 enum {
     STEP_MAX_BYTES = 2 * 1024 * 1024,
     STEP_INTERVAL_MS = 10, /* without a backlog */
