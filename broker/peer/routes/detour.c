@@ -12,6 +12,11 @@
 #include "io/random.h"
 #include "messages/api_keys.h"
 
+/* A detour starts when a link has been down for DIRECT_ONLY_MS and an attempt gets no response.
+ * The link logs in at the relay and sends PeerRelay, and both then drop their TLS session. A
+ * probe's connection replaces the detour after MIN_PROBES successes in a row, or up to
+ * MAX_PROBES if the link has pending calls. A link also reconnects if its relay is unreachable,
+ * or if its node has been unreachable for SUSPECT_MS while others report it. */
 enum {
     DIRECT_ONLY_MS = 2 * REACH_INTERVAL_MS, /* reports about a dead node end within that */
     PROBE_INTERVAL_MS = 2000,

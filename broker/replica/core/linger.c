@@ -6,6 +6,10 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "io/clock.h"
 
+/* Many quiet groups cost as much as one busy group. So from BUSY_ENTRIES proposals in a period
+ * on, all groups of the shard have spares, and a committed batch waits for the next tick, up to
+ * 50 ms. That holds while a period has at most MAX_ENTRIES, which take at most a quarter of the
+ * shard's memory for Raft logs. */
 enum { PERIOD_MS = 100, BUSY_ENTRIES = 8, MAX_ENTRIES = 256, WINDOW_SHARE = 4 };
 
 static void lingered(struct shard_timer *timer)

@@ -264,6 +264,14 @@ void compare_cancel(struct comparison *comparison)
 
 /* The receiver ------------------------------------------------------------------------------ */
 
+/* What counts as a difference depends on how much of a committed batch the leader has:
+ * - the whole batch: another leader epoch or CRC;
+ * - a part of it, after compaction: another leader epoch;
+ * - a gap, after compaction: a later leader epoch at that offset;
+ * - it has deleted the offset: another batch in its Raft log. Without that entry, a catch-up
+ *   replaces the sender's log;
+ * - it has not reached the offset: no Raft entry with that batch. */
+
 /* For overlapping batches. Raft itself replaces an uncommitted one of another epoch. */
 static bool marks_differ(const struct peer_compare_request_mark *own,
                          const struct peer_compare_request_mark *other, bool is_committed)

@@ -56,6 +56,8 @@ bool backlog_admits_read(struct group *group)
     return admit(group, CATCH_UP_FRACTION);
 }
 
+/* A directory that is behind runs one catch-up at a time on each shard. Another still starts if
+ * it lacks under 1/MUCH_LARGER of the offsets that each running one lacks. */
 static bool blocks_catch_up(const struct group *group)
 {
     const struct list *running = &group->dir->catch_ups;

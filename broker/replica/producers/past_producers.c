@@ -17,6 +17,9 @@ enum {
     GROUP_RANGES_MAX = 1 << 18, /* bounds the size of a checkpoint and of PeerInstall */
 };
 
+/* The set is exact up to SPARE_RANGES more ranges than the log has producers with state, within
+ * the log's share of GROUP_RANGES_MAX. Beyond that, ranges merge, the oldest ids first. Each
+ * shard issues ids from its own block, so the gaps at the ends of the latest blocks close last. */
 static void enforce_limit(struct partition *partition)
 {
     if (partition->past_producers.count > 1) {

@@ -11,8 +11,11 @@
 #include "io/clock.h"
 
 enum { SLOTS = 16, WAIT_ENDS_MS = 2000 };
+/* The size classes: up to 1 MiB, 32 MiB, 1 GiB, 32 GiB, and more. */
 enum { SIZE_CLASSES = 5, SMALL_BYTES = 1024 * 1024, SIZE_FACTOR = 32 };
 
+/* Most urgent first: the group needs the replica for its majority or min.insync.replicas; a
+ * voter of an internal topic; another voter; a learner. */
 enum need { NEED_WRITES, NEED_INTERNAL, NEED_VOTER, NEED_LEARNER };
 
 static double lacking_bytes(const struct group *group, const struct raft_peer_info *peer)
