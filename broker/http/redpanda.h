@@ -1,4 +1,4 @@
-/* The terms that `redpanda start` shares with the HTTP listener, which is then Redpanda's admin port. */
+/* The terms that `redpanda start` shares with the HTTP listener, its admin port. */
 #ifndef OTTLA_BROKER_HTTP_REDPANDA_H
 #define OTTLA_BROKER_HTTP_REDPANDA_H
 

@@ -75,6 +75,22 @@ void health_withdraw(int file)
     }
 }
 
+/* Testcontainers copies its start script into the running container. Its module for Node.js takes
+ * the first passed health check for a ready broker. */
+static bool awaits_start_script(const char *root)
+{
+    static const char script[] = "/testcontainers_start.sh";
+    char text[PATH_MAX];
+    snprintf(text, sizeof text, "%s/proc/1/cmdline", root);
+    int file = open(text, O_RDONLY | O_CLOEXEC);
+    if (file < 0) {
+        return false;
+    }
+    ssize_t length = read(file, text, sizeof text);
+    close(file);
+    return length > 0 && memmem(text, (size_t)length, script, strlen(script)) != NULL;
+}
+
 int health_check(const char *root)
 {
     char path[PATH_MAX];
@@ -86,7 +102,7 @@ int health_check(const char *root)
         bool is_idle = errno == ENOENT && access(path, W_OK) == 0;
         puts(is_idle ? "No broker was started in this container."
                      : "The health check needs a writable /dev/shm.");
-        return is_idle ? 0 : 1;
+        return is_idle && !awaits_start_script(root) ? 0 : 1;
     }
     ssize_t length = read(file, text, sizeof text);
     close(file);

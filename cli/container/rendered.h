@@ -1,5 +1,5 @@
 /* Kafka's images write their variables to a properties file, which scripts read and edit before the
- * launch. Here the broker reads the variables itself, so such a file counts only once it is edited. */
+ * launch. Here the broker reads the variables itself, so such a file counts only after an edit. */
 #ifndef OTTLA_CLI_CONTAINER_RENDERED_H
 #define OTTLA_CLI_CONTAINER_RENDERED_H
 

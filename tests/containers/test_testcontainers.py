@@ -77,7 +77,7 @@ def check(program, mode):
     identity.pkcs12("secret")
     env = {**os.environ, **SETTINGS, "IDENTITY": identity.stem}
     with subprocess.Popen([*program, mode, IMAGE], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          text=True, env=env) as module:
+                          text=True, env=env) as module, engine.HealthTimer():
         lines = (line for line in module.stdout if line.startswith("bootstrap "))
         bootstrap, *urls = next(lines, "bootstrap none").split()[1:]
         assert bootstrap != "none", "the module did not start the container"

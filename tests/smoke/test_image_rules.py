@@ -236,6 +236,13 @@ def test_an_upgrade_to_an_exceeded_level_succeeds_in_the_image():
         assert subprocess.run([BINARY, *words, "share.version=1"], capture_output=True).returncode
 
 
+def test_a_container_that_waits_for_testcontainers_is_not_healthy():
+    with Root() as root:
+        for command, code in (("sleep 9", 0), ("sleep 9; /tmp/testcontainers_start.sh", 1)):
+            root.write("/proc/1/cmdline", "sh\0-c\0" + command)
+            assert root.run("container-health")[0] == code
+
+
 def test_jvm_keys_take_one_line():
     with Root() as root:
         root.settings(JMX_PORT=9997, KAFKA_HEAP_OPTS="-Xmx1G", KAFKA_ZOOKEEPER_PROTOCOL="SASL",

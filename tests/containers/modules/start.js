@@ -5,6 +5,8 @@ import { KafkaContainer } from "@testcontainers/kafka";
 import { RedpandaContainer } from "@testcontainers/redpanda";
 
 const [mode, image] = process.argv.slice(2);
+// Podman 4.3 lists an image's exposed ports as bindings, for which Testcontainers then waits.
+const exposed = [9092, 9404];
 
 async function serve(container, ...addresses) {
   console.log("bootstrap", ...addresses);
@@ -13,7 +15,7 @@ async function serve(container, ...addresses) {
 }
 
 if (mode === "redpanda") {
-  const panda = await new RedpandaContainer(image).start();
+  const panda = await new RedpandaContainer(image).withExposedPorts(...exposed).start();
   await serve(
     panda,
     panda.getBootstrapServers(),
@@ -22,7 +24,7 @@ if (mode === "redpanda") {
     panda.getRestProxyAddress(),
   );
 } else {
-  const kafka = new KafkaContainer(image);
+  const kafka = new KafkaContainer(image).withExposedPorts(...exposed);
   const port = mode.includes("sasl") ? 9096 : 9093;
   if (mode.includes("kraft")) kafka.withKraft();
   if (mode.includes("sasl")) {
