@@ -27,7 +27,7 @@ frontend kafka
 """
 BACKEND = """
 backend kafka-{id}.example.test
-  server broker ottla-external-{id}.{namespace}.svc.cluster.local:443
+  server broker ottla-external-{id}.{namespace}.svc.cluster.local:443 send-proxy-v2
 """
 
 

@@ -398,7 +398,8 @@ def test_a_small_broker_takes_more_than_its_memory():
 
 
 def test_one_proxy_routes_by_tls_name():
-    with Release("proxied", {**TLS, **SASL, **ORDERS, "external": PROXIED}) as release:
+    headers = {"proxyProtocol": {"listeners": ["external"], "trusted": ["0.0.0.0/0"]}}
+    with Release("proxied", {**TLS, **SASL, **ORDERS, **headers, "external": PROXIED}) as release:
         release.apply()
         secured = ("-Xsecurity.protocol=sasl_ssl", "-Xssl.ca.location=" + release.ca, *ADMIN)
         client = ("kafka-0.example.test:443", *secured)

@@ -35,6 +35,8 @@ executable('fuzz_login', 'fuzz_login.c', '../../cli/format_scram.c',
   dependencies: node_security_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_http', 'fuzz_http.c', '../../broker/http/security/authorization.c',
   dependencies: base_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+executable('fuzz_proxy', 'fuzz_proxy.c', '../../broker/net/proxy/header.c', dependencies: base_dep,
+  c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_stacks', 'fuzz_stacks.c', '../../cli/redpanda/rpk_format.c',
   '../../broker/http/metrics/exposition.c', '../../broker/http/metrics/jmx/exporter.c',
   '../../broker/http/metrics/jmx/families.c', '../../broker/http/metrics/jmx/naming.c',

@@ -154,6 +154,13 @@ def remote_seeds():
     yield b'\2' + b'%020d.%010d.%016x.log' % (1, 2, 3)
 
 
+def proxy_seeds():
+    for line in (b'TCP4 192.0.2.1 192.0.2.2 1 65535', b'TCP6 2001:db8::1 ::1 1 2', b'UNKNOWN x'):
+        yield b'PROXY ' + line + b'\r\nrest'
+    for fixed in (b'\x21\x11\0\x0c', b'\x21\x21\0\x28', b'\x20\0\0\0'):
+        yield b'\r\n\r\n\0\r\nQUIT\n' + fixed + bytes(range(48))
+
+
 def stacks_seeds():
     yield (b'lowercaseOutputName: true\nincludeObjectNames: ["kafka.*:type=*,*"]\n'
            b'excludeObjectNameAttributes: {"a:b=c": [Count]}\nhttpServer: {ssl: {}}\nrules:\n'
@@ -195,7 +202,7 @@ def main():
               'legacy': legacy_seeds, 'mirror': batch_seeds, 'mqtt': mqtt_seeds,
               'remote': remote_seeds, 'provision': provision_seeds,
               'message': message_seeds, 'request': request_seeds, 'batch': batch_seeds,
-              'stacks': stacks_seeds,
+              'stacks': stacks_seeds, 'proxy': proxy_seeds,
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
               'stores': stores_seeds, 'takeover': takeover_seeds,

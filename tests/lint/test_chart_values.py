@@ -61,6 +61,8 @@ MISTAKES = [
     ({**SASL, "oauth": OAUTH, "users": [{"group": "dev"}]}, "needs oauth.groupsClaim"),
     ({**SASL, "oauth": OAUTH, "users": [{"name": "a", "subject": "a"}]}, "needs one of"),
     ({**SASL, "users": [{"subject": "a"}]}, "needs oauth.issuer"),
+    ({"proxyProtocol": {"trusted": ["10.0.0.0/8"]}}, "Set both"),
+    ({"proxyProtocol": {"listeners": ["mqtt"], "trusted": ["::1"]}}, "needs mqtt.enabled"),
     ({"restore": ON}, "needs restore.url"),
     ({"restore": {"url": "s3://b"}}, "need restore.enabled"),
 ]
@@ -83,6 +85,14 @@ def render(values):
 def settings(objects):
     lines = objects["ConfigMap/my-ottla"]["data"]["server.properties"].splitlines()
     return dict(line.split("=", 1) for line in lines if line)
+
+
+def test_the_proxy_protocol_names_the_brokers_listeners():
+    proxied = {"listeners": ["external", "mqtt", "registry"], "trusted": ["::1", "10.0.0.0/8"]}
+    enabled = dict.fromkeys(proxied["listeners"], ON)
+    found = settings(render({**TLS, **enabled, "proxyProtocol": proxied}))
+    assert found["ottla.proxy.protocol.listeners"] == "EXTERNAL,MQTT_TLS,SCHEMA_REGISTRY"
+    assert found["ottla.proxy.protocol.trusted"] == "::1,10.0.0.0/8"
 
 
 def test_mistakes_are_named():

@@ -126,6 +126,11 @@ mqtt:
   enabled: false # port 1883, or 8883 with TLS
   serviceType: ClusterIP
 
+# For a load balancer that sends the PROXY protocol. No other peer can then use these listeners.
+proxyProtocol:
+  listeners: [] # external, mqtt or registry
+  trusted: [] # addresses or CIDR ranges, as the pods see them
+
 # The remote store, for tiered storage and backups. Set url or claim.
 store:
   url: "" # s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX

@@ -77,6 +77,11 @@ ottla.schema.registry.listener: ":8081"
 {{- if .Values.mqtt.enabled }}
 ottla.mqtt.listeners: {{ .Values.tls.enabled | ternary "tls://:8883" "tcp://:1883" }}
 {{- end }}
+{{- with (.Values.proxyProtocol).listeners }}
+{{- $mqtt := $.Values.tls.enabled | ternary "MQTT_TLS" "MQTT_TCP" }}
+ottla.proxy.protocol.listeners: {{ join "," . | replace "mqtt" $mqtt | replace "registry" "SCHEMA_REGISTRY" | upper }}
+ottla.proxy.protocol.trusted: {{ join "," $.Values.proxyProtocol.trusted | quote }}
+{{- end }}
 {{- if (.Values.restore).enabled }}
 {{- with .Values.restore }}
 ottla.restore.url: {{ coalesce .url $.Values.store.url "file:///store" | quote }}

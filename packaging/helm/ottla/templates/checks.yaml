@@ -95,6 +95,14 @@
     {{- fail (printf "The replicationFactor of topic %s exceeds replicas." .name) }}
   {{- end }}
 {{- end }}
+{{- with $v.proxyProtocol }}
+  {{- if ne (empty .listeners) (empty .trusted) }}
+    {{- fail "Set both proxyProtocol.listeners and proxyProtocol.trusted, or neither." }}
+  {{- end }}
+  {{- range .listeners }}
+    {{- if not (get $v .).enabled }}{{ fail (printf "proxyProtocol.listeners needs %s.enabled." .) }}{{ end }}
+  {{- end }}
+{{- end }}
 {{- with $v.external }}
   {{- if eq .type "NodePort" }}
     {{- if ne (int .port) 9094 }}
