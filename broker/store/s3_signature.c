@@ -7,11 +7,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/base64.h"
 #include "io/clock.h"
 #include "security/openssl.h"
 
-enum { SHA256_BYTES = 32, MD5_BYTES = 16 };
+enum { SHA256_BYTES = 32 };
 
 static const char *hex(struct arena *arena, const uint8_t digest[SHA256_BYTES])
 {
@@ -30,38 +29,15 @@ static const char *sha256(struct arena *arena, struct view bytes)
     return hex(arena, digest);
 }
 
-static const char *content_md5(struct arena *arena, struct view body)
-{
-    uint8_t digest[MD5_BYTES];
-    struct buffer text = {0};
-    if (body.length == 0 ||
-        openssl.EVP_Digest(body.data, body.length, digest, NULL, openssl.EVP_md5(), NULL) != 1) {
-        return NULL;
-    }
-    base64_encode((struct view){digest, sizeof digest}, &text);
-    const char *copy = ARENA_TEXT(arena, "%.*s", (int)text.length, (const char *)text.data);
-    buffer_free(&text);
-    return copy;
-}
-
-static struct view hmac(struct arena *arena, struct view key, const char *text)
-{
-    uint8_t *digest = arena_take(arena, SHA256_BYTES, 1);
-    assert(digest != NULL && key.length > 0);
-    openssl.HMAC(openssl.EVP_sha256(), key.data, (int)key.length, (const uint8_t *)text,
-                 strlen(text), digest, NULL);
-    return (struct view){digest, SHA256_BYTES};
-}
-
 void s3_sign(struct http_client_call *call, const struct s3_target *target,
-             const struct aws_credentials *credentials, struct arena *arena)
+             const struct store_credentials *credentials, struct arena *arena)
 {
     char moment[sizeof "20260101T000000Z"] = "";
     struct tm parts;
     time_t seconds = clock_wall_ms() / 1000;
     assert(openssl.HMAC != NULL && target->path[0] == '/');
     strftime(moment, sizeof moment, "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &parts));
-    const char *md5 = content_md5(arena, call->body);
+    const char *md5 = store_http_md5(arena, call->body);
     const char *payload = md5 != NULL ? "UNSIGNED-PAYLOAD" : sha256(arena, call->body);
     const char *const headers[][2] = {
         {"content-md5", md5},
@@ -78,7 +54,7 @@ void s3_sign(struct http_client_call *call, const struct s3_target *target,
     const char *names = "";
     for (size_t i = 0; i < sizeof headers / sizeof *headers; i++) {
         if (headers[i][1] != NULL) {
-            aws_http_add_header(call, ARENA_TEXT(arena, "%s: %s", headers[i][0], headers[i][1]));
+            store_http_add_header(call, ARENA_TEXT(arena, "%s: %s", headers[i][0], headers[i][1]));
             lines = ARENA_TEXT(arena, "%s%s:%s\n", lines, headers[i][0], headers[i][1]);
             names = ARENA_TEXT(arena, "%s%s%s", names, names[0] != '\0' ? ";" : "", headers[i][0]);
         }
@@ -91,10 +67,11 @@ void s3_sign(struct http_client_call *call, const struct s3_target *target,
         ARENA_TEXT(arena, "AWS4-HMAC-SHA256\n%s\n%s\n%s", moment, scope, sha256(arena, request))};
     struct view key = arena_format(arena, "AWS4%s", credentials->secret);
     for (size_t i = 0; i < sizeof chain / sizeof *chain; i++) {
-        key = hmac(arena, key, chain[i]);
+        key = store_http_hmac(arena, key, chain[i]);
     }
-    aws_http_add_header(call, ARENA_TEXT(arena,
-                                         "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s, "
-                                         "SignedHeaders=%s, Signature=%s",
-                                         credentials->key_id, scope, names, hex(arena, key.data)));
+    store_http_add_header(call,
+                          ARENA_TEXT(arena,
+                                     "Authorization: AWS4-HMAC-SHA256 Credential=%s/%s, "
+                                     "SignedHeaders=%s, Signature=%s",
+                                     credentials->key_id, scope, names, hex(arena, key.data)));
 }

@@ -21,6 +21,6 @@ struct s3_target {
 
 /* Adds the signed headers and Authorization to the call. OpenSSL must be loaded. */
 void s3_sign(struct http_client_call *call, const struct s3_target *target,
-             const struct aws_credentials *credentials, struct arena *arena);
+             const struct store_credentials *credentials, struct arena *arena);
 
 #endif

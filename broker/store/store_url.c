@@ -29,7 +29,7 @@ struct object_store *store_url_open(const struct config *config, const char *key
     } else if (strncmp(url, "file:///", 8) == 0 && strlen(url) <= DIRECTORY_URL_MAX_BYTES) {
         store = directory_store_new(url + strlen("file://"));
     } else if (store_url_is_s3(url)) {
-        store = s3_store_new(config, url + strlen("s3://"), &error);
+        store = http_store_new(&s3_dialect, config, url + strlen("s3://"), &error);
     }
     if (store == NULL) {
         log_error("config", "Cannot use %s: %s.", key, error.text);

@@ -100,7 +100,7 @@ static void read_text(struct view input)
     assert(history_token_parse(view_text(history_token_name(token).text)).number == token.number);
     assert(sweep_grace_left_ms(text, "", 5000, 1000) <= 1000);
     backup_summary_parse(input, &summary);
-    aws_credentials_parse(input, "default", &(struct aws_credentials){0});
+    aws_credentials_parse(input, "default", &(struct store_credentials){0});
     bool is_loaded = xml_load(&failure);
     assert(is_loaded);
     xml_find(input, "/Error/Code", code, sizeof code);

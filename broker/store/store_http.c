@@ -1,17 +1,19 @@
 /* The message of an error response is not reported, because it may quote credentials. */
-#include "broker/store/aws_http.h"
+#include "broker/store/store_http.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "broker/store/xml.h"
+#include "security/openssl.h"
 
-enum { ERROR_BYTES = 65536, CODE_BYTES = 64 };
+enum { ERROR_BYTES = 65536, CODE_BYTES = 64, SHA256_BYTES = 32, MD5_BYTES = 16 };
 
-enum status aws_http_run(struct http_client *client, struct http_client_call *call,
-                         struct store_error *error)
+enum status store_http_run(struct http_client *client, struct http_client_call *call,
+                           struct store_error *error)
 {
     assert(call->method != NULL && call->response != NULL);
     if (strncmp(call->url, "http://", 7) != 0 && strncmp(call->url, "https://", 8) != 0) {
@@ -22,7 +24,7 @@ enum status aws_http_run(struct http_client *client, struct http_client_call *ca
     return status == STATUS_OK ? status : store_fail(error, status, "%s", call->error);
 }
 
-void aws_http_add_header(struct http_client_call *call, const char *line)
+void store_http_add_header(struct http_client_call *call, const char *line)
 {
     int count = 0;
     while (call->headers[count] != NULL) {
@@ -51,7 +53,7 @@ static const char *advice_for(const char *code)
     return "";
 }
 
-enum status aws_http_failure(const struct http_client_call *call, struct store_error *error)
+enum status store_http_failure(const struct http_client_call *call, struct store_error *error)
 {
     char code[CODE_BYTES] = "";
     if (call->response->length <= ERROR_BYTES) {
@@ -69,7 +71,35 @@ enum status aws_http_failure(const struct http_client_call *call, struct store_e
                       advice_for(code));
 }
 
-const char *aws_http_encode(struct arena *arena, struct view text)
+const char *store_http_base64(struct arena *arena, struct view bytes)
+{
+    struct buffer text = {0};
+    base64_encode(bytes, &text);
+    const char *copy = ARENA_TEXT(arena, "%.*s", (int)text.length, (const char *)text.data);
+    buffer_free(&text);
+    return copy;
+}
+
+const char *store_http_md5(struct arena *arena, struct view body)
+{
+    uint8_t digest[MD5_BYTES];
+    if (body.length == 0 ||
+        openssl.EVP_Digest(body.data, body.length, digest, NULL, openssl.EVP_md5(), NULL) != 1) {
+        return NULL;
+    }
+    return store_http_base64(arena, (struct view){digest, sizeof digest});
+}
+
+struct view store_http_hmac(struct arena *arena, struct view key, const char *text)
+{
+    uint8_t *digest = arena_take(arena, SHA256_BYTES, 1);
+    assert(digest != NULL && key.length > 0);
+    openssl.HMAC(openssl.EVP_sha256(), key.data, (int)key.length, (const uint8_t *)text,
+                 strlen(text), digest, NULL);
+    return (struct view){digest, SHA256_BYTES};
+}
+
+const char *store_http_encode(struct arena *arena, struct view text)
 {
     char *encoded = arena_take(arena, 3 * text.length + 1, 1);
     char *at = encoded;
