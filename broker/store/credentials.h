@@ -10,6 +10,7 @@ struct store_credentials {
     char key_id[256];
     char secret[256];
     char token[16384];  /* empty: none */
+    bool is_bearer;     /* the token is an OAuth access token */
     const char *source; /* static text */
     int64_t expires_ms; /* on the wall clock; 0: not known */
 };

@@ -63,7 +63,9 @@ static enum status attempt(struct http_store *store, struct http_client_call cal
     }
     arena_init(&arena, SIZE_MAX / 2);
     store->dialect->prepare(store, &call, &target, &credentials, &arena);
-    status = store_http_run(&store->http, &call, error);
+    status = credentials.is_bearer && !http_tls_is_https(call.url)
+                 ? store_fail(error, STATUS_IO, "%s needs an https endpoint", credentials.source)
+                 : store_http_run(&store->http, &call, error);
     if (status == STATUS_OK && call.status / 100 != 2) {
         status = store_http_failure(&call, error);
     } else if (status == STATUS_OK && target.name != NULL && !is_confirmed(&call)) {
@@ -71,7 +73,7 @@ static enum status attempt(struct http_store *store, struct http_client_call cal
         status = store_fail(error, STATUS_BUSY,
                             "%s, but the response has no ETag or is an error page", error->text);
     }
-    if (status != STATUS_OK && call.status == 403) {
+    if (status != STATUS_OK && (call.status == 401 || call.status == 403)) {
         store_fail(error, status, "%s, with credentials from %s", error->text, credentials.source);
     }
     arena_free(&arena);
@@ -172,11 +174,19 @@ static enum status list(struct object_store *base, const char *folder,
                         struct object_listing *listing, struct store_error *error)
 {
     char token[TOKEN_BYTES] = "";
+    struct buffer *bookmark = store_of(base)->dialect->ignores_after ? listing->bookmark : NULL;
+    if (bookmark != NULL && bookmark->length > 0) {
+        memcpy(token, bookmark->data, bookmark->length);
+    }
     for (int i = 0; i < MAX_PAGES; i++) {
         enum status status = list_page(store_of(base), folder, listing, token, error);
         if (status != STATUS_OK || token[0] == '\0' ||
             listing->names->length > OBJECT_LISTING_MAX_BYTES) {
             return status;
+        }
+        if (bookmark != NULL && listing->count == 0) { /* no later part needs the pages so far */
+            bookmark->length = 0;
+            buffer_append(bookmark, token, strlen(token));
         }
         if (listing->max_names > 0 && listing->count >= listing->max_names) {
             listing->is_partial = true;

@@ -32,6 +32,7 @@ struct store_dialect {
                     struct arena *arena);
     /* Elements of a page. Each page has `end_path`, and the last one has `end_text` there. */
     const char *object_path, *folder_path, *token_path, *end_path, *end_text;
+    bool ignores_after; /* so a listing in parts needs its bookmark */
 };
 
 /* `location` is BUCKET or BUCKET/PREFIX. Null if a setting is invalid or a library is missing.

@@ -157,8 +157,11 @@ enum status remote_node_open(struct broker *broker, struct service_memory *memor
     if (status != STATUS_OK || (url == NULL && source == NULL)) {
         return status;
     }
-    if (!store_url_is_s3(url) && !store_url_is_s3(source)) {
+    if (!store_url_has_scheme(url, "s3://") && !store_url_has_scheme(source, "s3://")) {
         config_log_unused(config, "ottla.remote.s3.", "Keys that have no effect without S3");
+    }
+    if (!store_url_has_scheme(url, "azure://") && !store_url_has_scheme(source, "azure://")) {
+        config_log_unused(config, "ottla.remote.azure.", "Keys that have no effect without Azure");
     }
     struct remote_node *node = memory_new_zero(1, sizeof *node);
     int64_t cache_bytes = config_long(config, CONFIG_OTTLA_REMOTE_CACHE_BYTES);

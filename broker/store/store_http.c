@@ -44,6 +44,10 @@ static const char *advice_for(const char *code)
         {"PermanentRedirect", " (check ottla.remote.s3.region)"},
         {"AuthorizationHeaderMalformed", " (check ottla.remote.s3.region)"},
         {"RequestTimeTooSkewed", " (check this machine's clock)"},
+        {"ContainerNotFound", " (the container does not exist)"},
+        {"AuthenticationFailed", " (a wrong or expired key or token, or a wrong clock)"},
+        {"AuthorizationFailure", " (check the credentials and the account's network rules)"},
+        {"AuthorizationPermissionMismatch", " (the credentials lack a permission)"},
     };
     for (size_t i = 0; i < sizeof advice / sizeof *advice; i++) {
         if (strcmp(code, advice[i][0]) == 0) {
@@ -61,7 +65,8 @@ enum status store_http_failure(const struct http_client_call *call, struct store
     }
     bool is_transient = call->status >= 500 || call->status == 408 || call->status == 429 ||
                         strcmp(code, "RequestTimeout") == 0;
-    bool is_missing = call->status == 404 && strcmp(code, "NoSuchKey") == 0;
+    bool is_missing = call->status == 404 &&
+                      (strcmp(code, "NoSuchKey") == 0 || strcmp(code, "BlobNotFound") == 0);
     return store_fail(error,
                       is_missing            ? STATUS_NOT_FOUND
                       : call->status == 416 ? STATUS_CORRUPT

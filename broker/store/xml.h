@@ -1,4 +1,4 @@
-/* The XML of S3 and STS, read with expat, which is loaded at its first use. */
+/* The XML of S3, STS and Azure, read with expat, which is loaded at its first use. */
 #ifndef OTTLA_BROKER_STORE_XML_H
 #define OTTLA_BROKER_STORE_XML_H
 

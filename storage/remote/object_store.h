@@ -29,12 +29,13 @@ struct object_range {
     bool is_whole; /* the whole object, which has at most `length` bytes */
 };
 
-/* A request for a folder's objects and subfolders, relative to it. Set the first four fields. */
+/* A request for a folder's objects and subfolders, relative to it. Set the first five fields. */
 struct object_listing {
     struct buffer *names; /* gets them in no order, each with a final zero byte */
     const char *after;    /* only names above this one; null: all */
     const char *before;   /* likewise, below */
     size_t max_names;     /* the lowest so many; 0: all. The buffer must be empty, and is sorted */
+    struct buffer *bookmark; /* null, or the store's own, kept between parts with rising `after` */
 
     bool is_partial; /* there may be higher ones */
     size_t count;

@@ -110,7 +110,7 @@ static enum status list_page(struct object_store *store, struct sweep *sweep,
     const struct object_name after = sweep->last;
     const struct object_name before = object_name("%020" PRId64, sweep->below);
     struct object_listing listing = {&sweep->page, after.text[0] != '\0' ? after.text : NULL,
-                                     before.text, PAGE_NAMES};
+                                     before.text, PAGE_NAMES, &sweep->bookmark};
     enum status status = object_list_part(store, sweep->folder.text, &listing, error);
     const char *previous = NULL;
     const char *last = NULL; /* before the last stem */
@@ -178,4 +178,5 @@ void sweep_free(struct sweep *sweep)
 {
     buffer_free(&sweep->live);
     buffer_free(&sweep->page);
+    buffer_free(&sweep->bookmark);
 }

@@ -28,6 +28,7 @@ struct sweep {
     size_t writes;
     struct buffer page;      /* names that are listed and not yet handled, in order */
     struct object_name last; /* of the page; empty if that is the folder's last one */
+    struct buffer bookmark;  /* of the listing */
 };
 
 /* The rest of the grace period that a marker starts: 0 if it has ended, and -1 unless the name is

@@ -2,9 +2,11 @@
  * XML, and a credentials file. The first byte selects the parser. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "broker/features/backup/catalog.h"
 #include "broker/store/aws_credentials.h"
+#include "broker/store/azure_credentials.h"
 #include "broker/store/xml.h"
 #include "storage/remote/chunk_index.h"
 #include "storage/remote/inventory.h"
@@ -101,6 +103,11 @@ static void read_text(struct view input)
     assert(sweep_grace_left_ms(text, "", 5000, 1000) <= 1000);
     backup_summary_parse(input, &summary);
     aws_credentials_parse(input, "default", &(struct store_credentials){0});
+    struct store_credentials azure = {0};
+    credential_copy(azure.token, sizeof azure.token, input);
+    assert(azure_credentials.fault_of(&azure) != NULL || strpbrk(azure.token, "\r\n #") == NULL);
+    credential_copy(azure.secret, sizeof azure.secret, input);
+    azure_credentials.fault_of(&azure);
     bool is_loaded = xml_load(&failure);
     assert(is_loaded);
     xml_find(input, "/Error/Code", code, sizeof code);

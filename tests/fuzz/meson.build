@@ -14,7 +14,7 @@ executable('fuzz_mirror', 'fuzz_mirror.c', '../../services/mirror/batches.c',
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_remote', 'fuzz_remote.c', '../../broker/features/backup/catalog.c',
   '../../broker/store/aws_credentials.c', '../../broker/store/store_http.c',
-  '../../broker/store/credentials.c',
+  '../../broker/store/azure_credentials.c', '../../broker/store/credentials.c',
   '../../broker/store/xml.c', dependencies: [config_dep, storage_dep],
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_config', 'fuzz_config.c', dependencies: config_dep, c_args: '-fsanitize=fuzzer',

@@ -149,6 +149,7 @@ def remote_seeds():
     yield b'\0' + struct.pack('>QIqqIIIhqqqq', 0, 1, 10, 5, 0, 100, 0, 0, 1, 2, 3, 4)
     yield b'\1' + struct.pack('>BBBqq', 70, 1, 1, 0, 0) + segment
     yield b'\2<Error><Code>NoSuchKey</Code></Error>'
+    yield b'\2sv=2021-12-02&sig=YQ%3D%3D'
     yield b'\2[default]\naws_access_key_id = a\naws_session_token=b'
     yield b'\2' + b'20260101T000000.000Z-1.json'
     yield b'\2' + b'%020d.%010d.%016x.log' % (1, 2, 3)
