@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/view_split.h"
 #include "broker/config/describe.h"
 #include "broker/config/group_keys.h"
 #include "broker/config/guards.h"
@@ -155,19 +156,19 @@ static struct view check_mqtt(const struct command *command, enum config_key key
     return is_rules ? mqtt_access_parse(text, command->arena, &(struct mqtt_access){0}) : VIEW_NULL;
 }
 
-/* A demotion outlives the registration, so only new ids must be those of brokers. */
-static struct view check_leaders(const struct command *command, enum config_key key,
-                                 const struct config_value *value)
+/* A demotion outlives the registration, so an id in the request may have either. */
+static struct view check_leaders(const struct command *command, struct topic_override result,
+                                 struct view named)
 {
-    const struct topic_override override = {key, value->text};
-    struct view why = command_check_override(command, override).why;
-    for (uint32_t i = 0; i < value->item_count && why.data == NULL; i++) {
+    struct view why = command_check_override(command, result).why;
+    while (result.key == CONFIG_OTTLA_LEADER_DEMOTED_BROKERS && named.length > 0 &&
+           why.data == NULL) {
+        struct view item = config_trim(view_take_field(&named, ','));
         int64_t id;
-        if (key == CONFIG_OTTLA_LEADER_DEMOTED_BROKERS &&
-            config_number_parse(value->items[i], &id) &&
-            !command_has_broker(command, (int32_t)id) &&
-            !leader_is_demoted(command->controller->image, (int32_t)id)) {
-            why = arena_format(command->arena, "Broker %d is not registered.", (int)id);
+        if (!config_number_parse(item, &id) || id < 0 || id > INT32_MAX ||
+            (!command_has_broker(command, (int32_t)id) &&
+             !leader_is_demoted(command->controller->image, (int32_t)id))) {
+            why = arena_format(command->arena, "Broker %.*s is not registered.", VIEW_PRINT(item));
         }
     }
     return why;
@@ -218,7 +219,8 @@ static enum status take_wish(const struct command *command, struct view broker,
         status = STATUS_INVALID;
     }
     if (status == STATUS_OK && text.data != NULL) {
-        why = leader_is_key(key) ? check_leaders(command, key, &value)
+        const struct topic_override result = {key, value.text};
+        why = leader_is_key(key) ? check_leaders(command, result, config_trim(wish->value))
                                  : check_mqtt(command, key, value.text);
         status = why.data != NULL ? STATUS_INVALID : STATUS_OK;
     }

@@ -33,6 +33,7 @@ TEXTS = {
     "config.providers": ["file"],
     "max.connections.per.ip.overrides": ["10.0.0.1:5"],
     "cordoned.log.dirs": ["*"],
+    "ottla.leader.demoted.brokers": ["1"],
     "ottla.retention.groups": ["billing"],
     "leader.replication.throttled.replicas": ["0:1"],
     "follower.replication.throttled.replicas": ["*"],

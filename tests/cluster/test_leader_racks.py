@@ -7,16 +7,17 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
 import metrics
 import toolchains
-from client import until, wait_equal, wait_log
+from client import LOST, batch, until, wait_equal, wait_for, wait_log
 from cluster import Cluster
 from commands import run_ottla
+from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
 from ottla import TOP, Broker
 
@@ -32,9 +33,9 @@ SETTINGS = {
 
 
 @contextmanager
-def started(racks, settings=None):
+def started(racks, settings=None, kind=Broker):
     each = {node: {"broker.rack": rack} | metrics.listener() for node, rack in enumerate(racks, 1)}
-    with Cluster(len(racks), SETTINGS | (settings or {}), each, voters=3) as cluster:
+    with Cluster(len(racks), SETTINGS | (settings or {}), each, voters=3, kind=kind) as cluster:
         until("the level", lambda: all(level_of(cluster, n) == FORMAT_LEVEL for n in cluster))
         yield cluster
 
@@ -122,6 +123,7 @@ def test_bad_lists_are_rejected():
     with Cluster(1) as cluster, cluster.connect() as client:
         until("the level", lambda: level_of(cluster, 1) == FORMAT_LEVEL)
         assert "Broker 9 is not registered" in ottla(cluster, "cluster demote 9", 1)
+        assert "Broker 9 is not registered" in ottla(cluster, "cluster promote 9", 1)
         assert "empty item" in ottla(cluster, f"topic create t -c {RACKS}=a,,b", 1)
         assert "2048 bytes" in ottla(cluster, f"topic create t -c {RACKS}={'a' * 2049}", 1)
         for value in "one", "-1", "+1", "01", "4294967297":
@@ -181,6 +183,30 @@ def test_a_demoted_broker_leads_only_while_no_other_can():
         wait_leaders(cluster, {1: 2})
         assert column(cluster, "replicaNodes") == [[2, 1]] * 2
         wait_log(cluster[2], "demoted or outside their preferred rack: 1, such as sole-0")
+
+
+@cases.tag("slow")
+def test_a_leadership_that_keeps_coming_back_is_transferred_ever_later():
+    with started("abc", {RACKS: "a"}, kind=Faulty) as cluster:
+        cluster.create_on("t", [1, 2])
+        wait_leaders(cluster, {1: 1})
+        for _ in range(8):
+            cluster.produce("t", 0, batch([bytes(500_000)]))
+        cluster.restart(1)
+        wait_leaders(cluster, {1: 1})
+        cluster[1].fault("EIO read /t-0/")
+        last_led = [time.monotonic()]
+
+        def stays_away():
+            with suppress(*LOST), cluster.connect(1) as client:
+                client.fetch("t", 0, 0)
+            if column(cluster, "leaderId") != [2]:
+                last_led[0] = time.monotonic()
+            return time.monotonic() - last_led[0] > 12
+
+        wait_for("12 s without a transfer", stays_away, 180, 0.2)
+        cluster[1].heal()
+        wait_leaders(cluster, {1: 1})
 
 
 @cases.tag("ci")
