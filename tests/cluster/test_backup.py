@@ -158,7 +158,7 @@ def test_mqtt_sessions_and_retained_messages_are_restored():
             mqtt.connect(old).publish("a/1", "queued")
             mqtt.connect(old).publish("b", "kept", retain=True)
             create(old)
-        with mqtt.mqtt_broker({"ottla.restore.url": store.url}) as new:
+        with mqtt.mqtt_broker(store.access | {"ottla.restore.url": store.url}) as new:
             wait_log(new, "The restore is complete")
             mqtt.connect(new).publish("a/1", "new")
             assert mqtt.connect(new, "device", **mqtt.STORED).payloads(2) == ["queued", "new"]

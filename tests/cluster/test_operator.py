@@ -10,6 +10,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+from azurite import azurite
 from operator_steps import Operator
 from s3_server import s3_server
 from tiering import directory
@@ -44,6 +45,15 @@ class Bucket:
             assert self.s3.put_as_admin(name[1:], "1")
 
 
+class Container(Bucket):
+    def damage(self, name, removes):
+        if removes:
+            assert self.s3.send("DELETE", name)
+            self.s3.objects.discard(name)
+        else:
+            assert self.s3.send("PUT", name, b"1")
+
+
 def play(first, count):
     for seed in range(OPTIONS.seed + first, OPTIONS.seed + first + count):  # noqa: F821
         print(f"operator seed {seed}")
@@ -71,6 +81,12 @@ def test_many_seeds():
 @cases.tag("slow")
 def test_a_long_day_on_s3():
     with s3_server() as s3, Operator(OPTIONS.seed, Bucket(s3)) as operator:  # noqa: F821
+        operator.play(60)
+
+
+@cases.tag("slow", "node")
+def test_a_long_day_on_azure():
+    with azurite() as server, Operator(OPTIONS.seed, Container(server)) as operator:  # noqa: F821
         operator.play(60)
 
 

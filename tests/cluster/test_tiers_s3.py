@@ -142,7 +142,7 @@ def test_a_hang_times_out_and_fails_a_backup():
 
 def test_a_leader_dies_or_is_deposed_at_every_step():
     s3 = server()
-    steps = [("PUT", r"\.log$"), ("PUT", r"\.chunks$"), ("GET", "%2F0%2F$"), ("DELETE", "")]
+    steps = [("PUT", r"\.log$"), ("PUT", r"\.chunks$"), ("GET", "%2F0%2F($|&)"), ("DELETE", "")]
     with new_cluster(3, s3.settings("steps") | {"ottla.remote.sweep.interval.ms": 500}) as cluster:
         log, end = Log.create(cluster, "t").fill(110).wait_remote(100), 110
         for verb, pattern in steps:
@@ -172,7 +172,7 @@ def test_a_listing_has_several_pages():
         Log.create(cluster, "t", internal_segment_bytes=500).fill(2600).wait_remote(2595)
         client.delete_topics(["t"])
         until("no object is left", lambda: not segments(s3, "pages"))
-    assert any("continuation-token" in request[1] for request in s3.requests)
+    assert any(re.search("continuation-token=|marker=", request[1]) for request in s3.requests)
 
 
 def expect(text, settings, env=None):

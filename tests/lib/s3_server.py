@@ -75,7 +75,7 @@ def serving(serve, tls=None):
             server.shutdown()
 
 
-class S3:
+class FaultProxy:
     """`fault(method, path)` returns None, "503", "reset", "short", "flip", "hang", or the arguments
     of a reply. A reset or a short body comes after the request took effect. A hang lasts until
     `fault` is replaced."""
@@ -88,6 +88,9 @@ class S3:
 
     def heal(self):
         self.fault = lambda method, path: None
+
+    def note_write(self, request):
+        (self.objects.add if request.command == "PUT" else self.objects.discard)(request.path)
 
     def serve(self, request):
         choose = self.fault
@@ -106,7 +109,7 @@ class S3:
             response = upstream.getresponse()
             body = response.read()
         if response.status < 300 and request.command in ("PUT", "DELETE"):
-            (self.objects.add if request.command == "PUT" else self.objects.discard)(request.path)
+            self.note_write(request)
         request.close_connection = fault in ("reset", "short")
         if fault == "reset":
             request.connection.setsockopt(
@@ -122,6 +125,8 @@ class S3:
                 etag=response.headers["ETag"],
             )
 
+
+class S3(FaultProxy):
     def settings(self, prefix):
         return {
             "ottla.remote.url": f"s3://{BUCKET}/{prefix}",

@@ -34,7 +34,7 @@ TIERED = {
     "local_retention_bytes": 1,
 }
 # A broker under test never sees the credentials or endpoints of whoever runs the tests.
-NO_AWS = {name: "" for name in os.environ if name.startswith("AWS_")}
+NO_AWS = {name: "" for name in os.environ if name.startswith(("AWS_", "AZURE_"))}
 NO_AWS |= {"HOME": "/nonexistent", "AWS_EC2_METADATA_DISABLED": "true"}
 
 
@@ -42,6 +42,7 @@ class Directory:
     def __init__(self, path):
         self.path, self.url = Path(path), f"file://{path}"
         self.settings = {"ottla.remote.url": self.url}
+        self.access = {}  # the settings that a node needs beside the URL
 
     def files(self, topic="", suffix=".log"):
         found = (Path(base, name) for base, _, names in os.walk(self.path) for name in names)
