@@ -75,8 +75,8 @@ void health_withdraw(int file)
     }
 }
 
-/* Testcontainers copies its start script into the running container. Its module for Node.js takes
- * the first passed health check for a ready broker. */
+/* Testcontainers copies its start script into the running container. A test may take the first
+ * passed health check for a ready broker. */
 static bool awaits_start_script(const char *root)
 {
     static const char script[] = "/testcontainers_start.sh";

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
 import { KafkaContainer } from "@testcontainers/kafka";
 import { RedpandaContainer } from "@testcontainers/redpanda";
+import { Wait } from "testcontainers";
 
 const [mode, image] = process.argv.slice(2);
 // Podman 4.3 lists an image's exposed ports as bindings, for which Testcontainers then waits.
@@ -25,6 +26,8 @@ if (mode === "redpanda") {
   );
 } else {
   const kafka = new KafkaContainer(image).withExposedPorts(...exposed);
+  // Without a strategy, this release returns before any image has started its broker.
+  kafka.withWaitStrategy(Wait.forHealthCheck());
   const port = mode.includes("sasl") ? 9096 : 9093;
   if (mode.includes("kraft")) kafka.withKraft();
   if (mode.includes("sasl")) {
