@@ -1,5 +1,6 @@
 # Prometheus alert rules for Ottla; see docs/monitoring.md. Scrape each cluster as a job of its own.
 # The rules with Kafka's metric names also apply to Apache Kafka brokers in the same Prometheus.
+# docs/alerts.md is generated from this file. Each rule needs a summary, a remedy and a runbook.
 groups:
   - name: ottla
     rules:
@@ -9,36 +10,63 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          remedy: >-
+            Start the node, and read in its log why it stopped. If it runs, check that Prometheus
+            reaches `ottla.http.listener` and can log in. If its disk is lost, replace it.
+          runbook: docs/failures.md#replace-a-dead-broker
       - alert: OttlaNodeNotReady
         expr: ottla_ready == 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not serve clients; /health/ready gives the reason."
+          remedy: >-
+            Get the reason from `/health/ready`. For `starting` and `no active controller`, check
+            that a majority of the voters runs; a recovery of the logs ends by itself. For `fenced`
+            and the reasons about storage, read the node's log and check its disks.
+          runbook: docs/monitoring.md#health-checks
       - alert: OttlaNoActiveController
         expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} active controllers. Start the voters that are down."
+          remedy: >-
+            Start the voters that are down, until a majority runs. If `ottla cluster quorum` shows
+            an active controller, check that the job scrapes all controllers, and only one cluster.
+            If most voters have lost their data, rebuild the quorum.
+          runbook: docs/failures.md#when-most-disks-are-lost
       - alert: OttlaOfflinePartitions
         expr: sum by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader: a majority of their replicas is down."
+          remedy: >-
+            Start the brokers that `ottla cluster status` shows as fenced. If their data is lost for
+            good, `ottla cluster recover` lists what an unclean election may lose.
+          runbook: docs/failures.md#a-lost-majority
       - alert: OttlaUnderMinIsrPartitions
         expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions are below min.insync.replicas and reject acks=all."
+          remedy: >-
+            Start the brokers that `ottla topic describe TOPIC` lists as replicas but not in the
+            ISR. If they run, `ottla doctor` shows a full or failed disk.
+          runbook: docs/troubleshooting.md#writes-time-out
       - alert: OttlaUnderReplicatedPartitions
         expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions have a replica outside the ISR."
+          remedy: >-
+            Run `ottla cluster status`, and start or replace a broker that is down. After a restart,
+            the replicas catch up by themselves. If they do not, `ottla doctor` shows a full disk,
+            offline replicas or copies that wait.
+          runbook: docs/failures.md#replace-a-dead-broker
       - alert: OttlaStorageOffline
         expr: >-
           kafka_log_logmanager_offlinelogdirectorycount > 0
@@ -47,6 +75,10 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has a failed disk or offline replicas. See its log."
+          remedy: >-
+            Find the cause in the broker's log. Repair the disk or the files, or raise the limit on
+            open files. The broker retries by itself.
+          runbook: docs/failures.md#other-failures
       - alert: OttlaDiskAlmostFull
         expr: >-
           ottla_disk_free_bytes / ottla_disk_size_bytes < 0.1
@@ -56,23 +88,38 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk free."
+          remedy: >-
+            Lower `retention.ms` or `retention.bytes` of the largest topics, or grow the volume.
+            With a further broker, `ottla cluster rebalance` spreads the data.
+          runbook: docs/findings.md#disk
       - alert: OttlaDiskFull
         expr: ottla_disk_full > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} rejects producers. Delete data or grow its volume."
+          remedy: >-
+            Delete a topic or records, lower the retention, or grow the volume. Producers then go on
+            without a restart.
+          runbook: docs/failures.md#a-full-disk
       - alert: OttlaJournalStalls
         expr: increase(ottla_journal_stalls_total[10m]) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "The journal of {{ $labels.instance }} fills up repeatedly. Raise journal.size.bytes."
+          remedy: >-
+            Run `ottla doctor` to rule out a slow or hung data disk. Then raise
+            `journal.size.bytes`, and restart the broker.
+          runbook: docs/failures.md#a-hung-disk
       - alert: OttlaSlowDisk
         expr: ottla_finding_start_timestamp_seconds{check="sync"}
         for: 30s
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.subject }} on {{ $labels.instance }} is slow. Run ottla doctor."
+          remedy: >-
+            Keep other programs off the disk, use a volume with more IOPS, or give the journal a
+            device of its own.
           runbook: docs/findings.md#sync
       - alert: OttlaDiskFailing
         expr: ottla_finding_start_timestamp_seconds{check="disk",level="error"}
@@ -80,12 +127,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.subject }} on {{ $labels.instance }} hangs, is offline or is nearly full. Run ottla doctor."
+          remedy: >-
+            `ottla doctor` says which it is. Free space on a full disk. For a hung or offline one,
+            read the broker's log, and repair or replace the disk.
           runbook: docs/findings.md#disk
       - alert: OttlaCertificateExpires
         expr: ottla_certificate_expiry_timestamp_seconds - time() < 21 * 86400
         labels: {severity: warning}
         annotations:
           summary: "A certificate of listener {{ $labels.listener }} on {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+          remedy: >-
+            Renew the certificate, and replace the key store's file. The broker reloads it without a
+            restart.
           runbook: docs/findings.md#certificate
       # All findings that have no alert of their own.
       - alert: OttlaFinding
@@ -94,6 +147,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a {{ $labels.check }} finding about {{ $labels.subject }}. ottla doctor has the cause."
+          remedy: >-
+            Run `ottla doctor`, which prints the finding's cause and its remedy. A node that is only
+            a controller has its findings in its log.
           runbook: "docs/findings.md#{{ $labels.check }}"
       - alert: OttlaFileDescriptorsLow
         expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) ottla_build_info
@@ -101,6 +157,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is near its limit on open files. Raise ulimit -n."
+          remedy: >-
+            Look for an application that leaks connections with `ottla client list`. Otherwise raise
+            `ulimit -n`, or `LimitNOFILE` under systemd, and restart the node.
+          runbook: docs/incidents.md#who-is-connected
       - alert: OttlaTransactionStuck
         expr: >-
           kafka_cluster_partition_laststableoffsetlag offset 20m > 0
@@ -111,6 +171,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "An open transaction has blocked read_committed consumers of {{ $labels.topic }}-{{ $labels.partition }} for 20 minutes. Run ottla transaction list."
+          remedy: >-
+            `ottla transaction list` names the client. Let it commit, or discard its records with
+            `ottla transaction abort ID`.
+          runbook: docs/incidents.md#open-transactions
       - alert: OttlaDelayedDeliveryLate
         expr: >-
           histogram_quantile(0.99, rate(ottla_delayed_delivery_lateness_seconds_bucket[5m])) > 5
@@ -118,18 +182,30 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} delivers delayed records more than 5 s late. Look for long transactions, or add partitions."
+          remedy: >-
+            Look for long transactions with `ottla transaction list`, and for a full or slow disk
+            with `ottla doctor`. If there is neither, add partitions to the topic.
+          runbook: docs/delayed-delivery.md#limits
       - alert: OttlaRemoteStoreUnavailable
         expr: ottla_remote_available == 0 or rate(ottla_remote_read_errors_total[2m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot read the remote store. Its log has the reason."
+          remedy: >-
+            Find the store's error in the broker's log, and correct the endpoint, the credentials or
+            the bucket's policy. If an object is lost for good, delete the records up to its end.
+          runbook: docs/tiered-storage.md#when-the-store-fails
       - alert: OttlaUploadBacklogGrowing
         expr: ottla_remote_backlog_bytes > 0 and ottla_remote_backlog_bytes >= ottla_remote_backlog_bytes offset 15m
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Uploads of {{ $labels.topic }} fall behind, so the disks fill up. Check the remote store and the copy rate limit."
+          remedy: >-
+            Look for failed uploads in the broker's log. If there are none, raise
+            `remote.log.manager.copy.max.bytes.per.second`. Watch the free disk space meanwhile.
+          runbook: docs/tiered-storage.md#when-the-store-fails
       - alert: OttlaBackupOverdue
         expr: >-
           max by (job) (ottla_backup_interval_seconds) > 0
@@ -139,36 +215,62 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The newest backup is older than two intervals. Run ottla backup status."
+          remedy: >-
+            Find the cause with `ottla backup status` and in the active controller's log. Remove it,
+            and run `ottla backup create`.
+          runbook: docs/backup.md#back-up
       - alert: OttlaBackupPartial
         expr: max by (job) (ottla_backup_partial) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The newest backup lacks records. ottla backup verify lists them."
+          remedy: >-
+            `ottla backup verify` lists the missing records. Bring their partitions back, and run
+            `ottla backup create`. After a permanent loss, first delete the records up to its end.
+          runbook: docs/backup.md#verification-and-partial-backups
       - alert: OttlaScrubOverdue
         expr: ottla_scrub_age_seconds > 2 * (ottla_scrub_interval_seconds > 0)
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not completed a scrub for two intervals. Raise ottla.scrub.max.bytes.per.second."
+          remedy: >-
+            `ottla scrub status` shows the progress. Raise `ottla.scrub.max.bytes.per.second` until
+            a pass fits into its interval.
+          runbook: docs/scrubbing.md
       - alert: OttlaDataCorrupt
         expr: ottla_corrupt_partition_groups > 0 or ottla_scrub_errors > 0
         for: 10m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has corrupt or unreadable data that is not repaired. Run ottla scrub status, and read its log."
+          remedy: >-
+            The broker's log names each file. Start the partition's other replicas, from which the
+            broker repairs corrupt batches. Without another replica, restore the records from a
+            backup. Replace a disk that cannot be read.
+          runbook: docs/scrubbing.md#findings
       - alert: OttlaReplicaDiverged
         expr: ottla_diverged_partition_groups > 0 or ottla_diverged_copies > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has records that the leaders of their partitions lack. Run ottla doctor, and read its log."
+          remedy: >-
+            Start all other replicas, and read the broker's log. When the replica has been moved
+            aside, save the records that you need from `diverged/` in the data directory, and remove
+            that folder.
+          runbook: docs/failures.md#volume-snapshots
       - alert: OttlaClientMemoryHigh
         expr: ottla_client_memory_bytes / ottla_client_memory_limit_bytes > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its memory for {{ $labels.kind }}. ottla_client_memory_top_bytes names the largest client."
+          remedy: >-
+            `ottla_client_memory_top_bytes` names the largest client. Let it reuse its producers,
+            group ids and transactional ids. If its use is right, raise `ottla.memory.bytes`.
+          runbook: docs/troubleshooting.md#a-client-is-slowed-for-memory
       - alert: OttlaClientsSlowed
         expr: >-
           max by (job, instance, kind, client, user, host) (ottla_client_memory_top_bytes)
@@ -177,34 +279,59 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} slows clients, because its memory for {{ $labels.kind }} is full. Most is from {{ $labels.client }} of {{ $labels.user }} at {{ $labels.host }}."
+          remedy: >-
+            Repair or stop the client that the alert's labels name. If its use is right, raise
+            `ottla.memory.bytes`.
+          runbook: docs/troubleshooting.md#a-client-is-slowed-for-memory
       - alert: OttlaConnectionsWaitForMemory
         expr: ottla_connections_waiting_for_memory > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} connections of {{ $labels.instance }} wait for memory. Check its disks, and read its log."
+          remedy: >-
+            Requests or responses are piling up. Look for a slow disk or a flood with `ottla
+            doctor`, and read the broker's log. If the load is right, raise `ottla.memory.bytes`.
+          runbook: docs/incidents.md#why-was-it-slow
       - alert: OttlaProducersEvictedEarly
         expr: increase(ottla_producer_early_evictions_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} forgets producers that may still retry. Raise ottla.memory.bytes."
+          remedy: >-
+            Find the application that makes many producers with `ottla_client_memory_top_bytes`, and
+            let it keep one. Otherwise raise `ottla.memory.bytes`.
+          runbook: docs/troubleshooting.md#a-client-is-slowed-for-memory
       - alert: OttlaMirrorFailing
         expr: max by (job, mirror) (ottla_mirror_problems + ottla_mirror_stopped_topics) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Mirror {{ $labels.mirror }} does not copy everything. Run ottla mirror status."
+          remedy: >-
+            `ottla mirror status NAME` names each problem. Restore the connection or the user's
+            rights at the source, and the mirror goes on by itself. A stopped topic needs the step
+            for its cause.
+          runbook: docs/mirror.md#problems
       - alert: OttlaMirrorMissedRecords
         expr: max by (job, mirror) (ottla_mirror_missed_offsets) > 0
         labels: {severity: warning}
         annotations:
           summary: "The source of mirror {{ $labels.mirror }} deleted records before they were copied."
+          remedy: >-
+            Raise the mirror's throttle or the source's retention, so that no more are missed. Then
+            accept the gap with `ottla mirror resume NAME --accept-loss`.
+          runbook: docs/mirror.md#losses
       - alert: OttlaMirrorPaused
         expr: max by (job, mirror) (ottla_mirror_state{state="paused"}) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "Mirror {{ $labels.mirror }} is paused, so its copy falls behind."
+          remedy: >-
+            Run `ottla mirror resume NAME` before the source's retention deletes records that are
+            not copied yet.
+          runbook: docs/mirror.md#commands
       - alert: OttlaConsumerLagGrowing
         expr: >-
           sum by (job, consumergroup, topic) (kafka_consumergroup_lag) > 1000
@@ -214,6 +341,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.consumergroup }} is {{ $value }} records behind in {{ $labels.topic }} and falls further behind."
+          remedy: >-
+            Run `ottla group describe GROUP`. Start the consumers if there are none. If all
+            partitions lag, add consumers, up to one for each partition. If only one does, `ottla
+            doctor` shows a stuck consumer or a hot partition.
+          runbook: docs/findings.md#group
       - alert: OttlaConsumerGroupLate
         expr: >-
           max by (job, group) (kafka_consumergroup_group_max_lag_seconds) > 900
@@ -223,3 +355,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The next record of {{ $labels.group }} is {{ $value | humanizeDuration }} old. Run ottla group describe."
+          remedy: >-
+            `ottla group describe GROUP` shows the partition, and `ottla doctor` an open transaction
+            that blocks it. Otherwise read the consumer's log. If it cannot process a record, move
+            the group past that record.
+          runbook: docs/incidents.md#seek-a-running-group

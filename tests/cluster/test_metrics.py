@@ -13,6 +13,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import monitoring_pages
 import tiering
 import toolchains
 import yaml
@@ -323,7 +324,7 @@ def test_the_alert_on_lag_in_time_spares_stopped_consumer_groups():
         run_promtool("test", "rules", file.name)
 
 
-def test_the_dashboard_the_alerts_and_the_docs_name_real_metrics():
+def test_the_dashboard_and_the_alerts_name_real_metrics():
     scrape = used_broker_scrape()
     real = {name for name, _, _ in scrape.samples}
     real |= set(re.findall(r"^# TYPE (ottla_(?:finding|certificate)_\S+)", scrape.text, re.M))
@@ -333,14 +334,18 @@ def test_the_dashboard_the_alerts_and_the_docs_name_real_metrics():
     named = set(re.findall(METRIC_NAME, " ".join(queries)))
     assert len(named) > 25 and named <= real, named - real
 
-    documented = set()
-    for line in Path(TOP, "docs", "monitoring.md").read_text().splitlines():
-        if re.match(r"\| `(kafka|ottla|process)_", line):
-            prefix, names = (re.findall("`([a-z_]+)`", cell) for cell in line.split("|")[1:3])
-            documented |= {prefix[0] + name for name in names}
-    families = set(re.findall(r"^# TYPE (\S+)", scrape.text, re.M))
-    assert documented == families, documented ^ families
+
+def test_the_page_of_metrics_is_current():
+    monitoring_pages.check("metrics.md", monitoring_pages.metrics(used_broker_scrape()))
+
+
+def test_the_page_of_alerts_is_current_and_each_has_a_remedy():
+    monitoring_pages.check("alerts.md", monitoring_pages.alerts())
 
 
 if __name__ == "__main__":
-    cases.main("cluster", globals())
+    if sys.argv[1:] == ["--write"]:
+        Path(TOP, "docs/metrics.md").write_text(monitoring_pages.metrics(used_broker_scrape()))
+        Path(TOP, "docs/alerts.md").write_text(monitoring_pages.alerts())
+    else:
+        cases.main("cluster", globals())

@@ -1,0 +1,148 @@
+"""Generates docs/metrics.md from a scrape, and docs/alerts.md from the alert rules.
+
+`test_metrics.py --write` writes them. The tables below have the facts that a scrape of one broker
+lacks. Their patterns are searched for in a metric's name, and the first match counts.
+"""
+
+import difflib
+import re
+from pathlib import Path
+
+import yaml
+from ottla import TOP
+
+COMMAND = "tests/cluster/test_metrics.py --write"
+SECTIONS = {
+    "^process_|_build_info|_ready$|_finding_|_shard_|_longest_job|avgidle": "Process and threads",
+    "^kafka_(broker|controller)|_raftmetrics_|_format_level|_relayed_": "Cluster and controller",
+    "_replicamanager_|^ottla_(raft|catch_ups)_": "Replicas",
+    "^kafka_(topic|cluster|log_log)_|_brokertopicmetrics_|_retention_": "Topics and partitions",
+    "consumer_?group|_consumption_": "Consumer groups",
+    "^ottla_share_": "Share groups",
+    "_producer_|_transaction": "Producers and transactions",
+    "_requestmetrics_|_socket_|^ottla_(request|application|quota)_": "Requests and clients",
+    "_memory": "Memory",
+    "_disk_|_journal_|_log_(dir|run)|_logmanager_": "Disks and journal",
+    "cleaner": "Compaction",
+    "^ottla_(corrupt|log|diverged|scrub)_": "Corruption and scrubbing",
+    "^ottla_(remote|backup)_": "Remote store and backups",
+    "^ottla_(certificate|audit|authorization)_": "Security",
+    "^ottla_delayed_": "Delayed delivery",
+    "^ottla_mirror_": "Mirrors",
+    "^ottla_registry_": "Schema Registry",
+    "^ottla_mqtt_": "MQTT",
+    "": "Others",
+}
+SOURCES = {
+    "^kafka_(broker|topic_partitions$)|_kafkacontroller_|^ottla_backup_": "controller",
+    "^kafka_(topic|cluster)_partition_|_uncleanleader|_remote_(size|backlog)_": "leader",
+    "^ottla_(partition_transactions|retention_held|delayed|mirror_lag|share)_": "leader",
+    "^kafka_consumergroup_|^ottla_(consumer_groups|transaction)": "coordinator",
+    "^ottla_mqtt_(wills|sessions|retained|state)": "coordinator",
+    "": "node",
+}
+# Of the metrics that may have no series on the scraped broker.
+LABELS = {
+    "ottla_finding_start_timestamp_seconds": "check level subject",
+    "ottla_certificate_expiry_timestamp_seconds": "listener",
+    "ottla_mirror_lag_offsets": "mirror topic",
+    "ottla_client_memory_top_bytes": "kind client user host",
+    "ottla_longest_job_cpu_seconds": "thread work",
+    "^ottla_application_": "application user software version",
+    "_group_lag_seconds": "cluster_name group topic partition",
+    "_group_max_lag_seconds": "cluster_name group",
+}
+NOTES = {
+    "^kafka_topic_partition_(leader|replicas|in_sync|under_)": (
+        "Without a leader, the active controller reports it."
+    ),
+    "_group_lag_seconds": "This [lag](incidents.md#lag-in-seconds) has kafka-lag-exporter's name.",
+    "_group_max_lag_seconds": "`cluster_name` is the cluster id.",
+    "_request_phase_": "See the [phases](incidents.md#why-was-it-slow).",
+    "_finding_start_": "Each [live finding](findings.md) has a series.",
+    "_application_received_": "A broker reports its [20 busiest](incidents.md#application-rates).",
+    "_log_runs_": "See [placed batches](internals/storage.md#placed-batches).",
+    "_log_dir_stalled_": "See [A hung disk](failures.md#a-hung-disk).",
+    "_diverged_copies": "See [Volume snapshots](failures.md#volume-snapshots).",
+    "_client_memory_bytes": "See the [kinds](troubleshooting.md#a-client-is-slowed-for-memory).",
+    "_catch_ups_waiting": "See [catch-up](findings.md#catch-up).",
+    "_longest_job_": "It covers the last ten minutes.",
+    "_service_memory_": "See [the services' part](internals/memory.md#the-services-part).",
+}
+METRICS_HEAD = f"""# Metrics
+
+<!-- Generated from a scrape by {COMMAND}. -->
+
+These are all metrics of `/metrics`, with their labels in braces. Those of an optional feature may
+be absent on a node that does not use it. [Monitoring](monitoring.md#prometheus-and-grafana) sets up
+Prometheus, and says [how to read them](monitoring.md#how-to-read-them).
+
+The column *from* says who reports a series: each *node*, the active *controller*, the partition's
+*leader*, or the *coordinator* of the group, transaction or MQTT session.
+"""
+ALERTS_HEAD = f"""# Alerts
+
+<!-- Generated from packaging/monitoring/alerts.yml by {COMMAND}. -->
+
+These are the rules of [`alerts.yml`](../packaging/monitoring/alerts.yml), which you
+[load into Prometheus](monitoring.md#prometheus-and-grafana). Each alert has the annotations
+`summary`, `remedy` and `runbook` for your notifications. [Metrics](metrics.md) explains the names
+in the conditions.
+"""
+
+
+def look_up(table, name):
+    return next((value for pattern, value in table.items() if re.search(pattern, name)), "")
+
+
+def labels_of(scrape, name):
+    series = scrape.select(name) or scrape.select(name + "_count")
+    seen = list(dict.fromkeys(label for labels, _ in series for label in labels))
+    listed = look_up(LABELS, name).split()
+    assert series or listed, f"{name} has no series, so add it to LABELS"
+    assert not (series and listed) or seen == listed, f"{name} has the labels {seen}"
+    return listed or seen
+
+
+def metrics(scrape):
+    families = re.findall(r"^# HELP (\S+) (.+)\n# TYPE \1 (\w+)$", scrape.text, re.M)
+    assert len(families) == scrape.text.count("\n# TYPE "), "a metric has no HELP text"
+    for pattern in (*SECTIONS, *SOURCES, *LABELS, *NOTES):
+        assert any(re.search(pattern, one[0]) for one in families), f"no metric has {pattern}"
+    rows = dict.fromkeys(SECTIONS.values(), "")
+    for name, meaning, kind in families:
+        labels = ", ".join(labels_of(scrape, name))
+        cells = [f"`{name}`" + (labels and f" {{{labels}}}"), kind, look_up(SOURCES, name)]
+        cells.append(f"{meaning} {look_up(NOTES, name)}".strip())
+        rows[look_up(SECTIONS, name)] += f"| {' | '.join(cells)} |\n"
+    head = "| metric | type | from | meaning |\n|---|---|---|---|\n"
+    return METRICS_HEAD + "".join(f"\n## {key}\n\n{head}{rows[key]}" for key in rows if rows[key])
+
+
+def alert(rule):
+    notes = rule["annotations"]
+    for key in ("summary", "remedy", "runbook"):
+        assert notes.get(key), f"{rule['alert']} has no {key}"
+    meaning = notes["summary"].split(". ")[0].removesuffix(".")  # the rest is a short remedy
+    meaning = re.sub(r"\{\{ \$(?:labels\.)?(\w+).*?\}\}", lambda one: one[1].upper(), meaning)
+    link = re.sub(r"^docs/|#\{\{.*", "", notes["runbook"])
+    title = Path(TOP, "docs", link.partition("#")[0]).read_text().splitlines()[0][2:]
+    when = f"after {rule['for']}" if "for" in rule else "at once"
+    condition = re.sub(r" (and|or|unless) ", r"\n\1 ", rule["expr"])
+    return (
+        f"\n## {rule['alert']}\n\n"
+        f"{rule['labels']['severity'].capitalize()}, {when}: {meaning}.\n\n"
+        f"**Remedy:** {notes['remedy']} See [{title.partition(':')[0]}]({link}).\n\n"
+        f"```\n{condition}\n```\n"
+    )
+
+
+def alerts():
+    groups = yaml.safe_load(Path(TOP, "packaging/monitoring/alerts.yml").read_text())["groups"]
+    return ALERTS_HEAD + "".join(alert(rule) for group in groups for rule in group["rules"])
+
+
+def check(page, text):
+    stored = Path(TOP, "docs", page).read_text()
+    changes = list(difflib.unified_diff(stored.splitlines(), text.splitlines(), n=0))
+    assert not changes, f"docs/{page} is out of date: run {COMMAND}\n" + "\n".join(changes)
