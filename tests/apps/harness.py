@@ -5,6 +5,7 @@ and its classes compiled, once for each version of these files.
 """
 
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -22,6 +23,13 @@ from leash import on_leash
 LAYER = "apps"
 WAIT_S = 120
 JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
+
+
+def documented(page, language):
+    """The only code block in this language on a page of the manual."""
+    text = (HERE.parents[1] / "docs" / page).read_text()
+    (block,) = re.findall(rf"^```{language}\n(.*?)^```", text, re.M | re.S)
+    return block
 
 
 def libraries(application):

@@ -37,7 +37,9 @@ class WordCount:
         self.random = random.Random(OPTIONS.seed)
 
     def start(self, name, state_dir, own=SETTINGS):
-        settings = [f"bootstrap.servers={self.bootstrap}", f"state.dir={state_dir}", *own]
+        page = harness.documented("streams.md", "properties")
+        settings = page.replace("localhost:9092", self.bootstrap).split()
+        settings += [f"state.dir={state_dir}", *own]
         return Application(name, harness.java_command("streams", "WordCount", *settings))
 
     def write(self, count):
