@@ -61,7 +61,7 @@ kafka-configs.sh --bootstrap-server $B --entity-type brokers --describe
 kafka-configs.sh --bootstrap-server $B --topic orders --describe --all
 kafka-configs.sh --bootstrap-server $B --broker 3 --alter --delete-config log.retention.bytes
 """,
-    "Grow": r"""
+    "Add a broker": r"""
 sed -e 's/^node.id=.*/node.id=4/' -e 's|/data/1$|/data/4|' \
   -e 's|^listeners=.*|listeners=PLAINTEXT://127.0.0.1:9098|' data/1.properties >data/4.properties
 echo process.roles=broker >>data/4.properties

@@ -293,7 +293,7 @@ CHECKS = {
     "Start": check_started,
     "See its state": check_seen,
     "Change settings": check_set,
-    "Grow": check_grown,
+    "Add a broker": check_grown,
     "Reassign partitions by hand": check_reassigned,
     "Take a broker away": check_taken_away,
     "Replace a dead broker": check_replaced,
