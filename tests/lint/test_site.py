@@ -13,6 +13,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 from ottla import TOP
 
+TAGS = {"*": "node"}
+
 
 def site(top, folder):
     return subprocess.run([Path(top, "scripts/site"), folder], capture_output=True, text=True)

@@ -102,6 +102,11 @@ def conda_programs(*packages: str) -> Path:
     return Path(conda.programs(*packages))
 
 
+def npm_packages(folder: Path) -> Path:
+    """The node_modules, in the cache, of this folder's package-lock.json."""
+    return Path(toolchains.node_program("node_modules", f"npm-{folder.name}", str(folder)))
+
+
 @contextlib.contextmanager
 def cached(kind: str, *inputs: str) -> Iterator[tuple[Path, bool]]:
     """A folder of the cache for these inputs, and whether the body must fill it."""

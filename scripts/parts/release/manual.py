@@ -12,12 +12,13 @@ import sys
 import tempfile
 from pathlib import Path
 
-from context import TOP, Failure, Release, conda_programs, run
+from context import TOP, Failure, Release, conda_programs, npm_packages, run
 from packages import write_tar
 
 TOOLS = ("mdbook==0.5.2", "lychee==0.23.0")
 DOCS = TOP / "docs"
 INDEX = DOCS / "README.md"
+SCRIPTS = TOP / "scripts/parts/site"
 MARK = ".ottla-site"
 LINK = r"\[(?P<text>[^\[\]]*)\]\((?P<path>(?!https?:|#)[^)#\s]+)(?P<anchor>#[^)\s]*)?\)"
 CODE_OR_LINK = re.compile(r"```.*?```|`[^`]*`|" + LINK, re.S)
@@ -30,12 +31,14 @@ create-missing = false
 no-section-label = true
 smart-punctuation = false
 additional-css = ["ottla.css"]
+additional-js = ["tables.js"]
 print.enable = false
 playground.runnable = false
 """
 STYLE = """:root { --content-max-width: 920px; }
-table { margin: 1em 0; }
-table td { padding: 4px 12px; vertical-align: top; }
+table { margin: 1em 0; font-size: 0.95em; }
+table td { padding: 4px 8px; vertical-align: top; }
+table thead th { padding: 4px 8px; }
 """
 
 
@@ -81,6 +84,16 @@ def summary(folder: Path) -> str:
     return "\n".join(lines) + "\n"
 
 
+def add_ranking(site: Path) -> None:
+    """Appends it to the index, so that it is loaded before the first search, and only for one."""
+    library = npm_packages(SCRIPTS) / "minisearch"
+    notice = f"/* MiniSearch\n\n{(library / 'LICENSE.txt').read_text()}*/"
+    code = re.sub(r"//# sourceMappingURL=.*", "", (library / "dist/umd/index.js").read_text())
+    (index,) = site.glob("searchindex*.js")
+    with index.open("a") as file:
+        file.write("\n".join(["", notice, code, (SCRIPTS / "ranking.js").read_text()]))
+
+
 def build(site: Path) -> None:
     """Replaces an earlier site in the folder."""
     if site.exists() and any(site.iterdir()) and not (site / MARK).exists():
@@ -92,10 +105,12 @@ def build(site: Path) -> None:
         (book / "src/SUMMARY.md").write_text(summary(book / "src"))
         (book / "book.toml").write_text(BOOK)
         (book / "ottla.css").write_text(STYLE)
+        shutil.copy(SCRIPTS / "tables.js", book)
         run(tools / "mdbook", "build", cwd=book)
         built = book / "book"
         check = ("--offline", "--include-fragments", "--no-progress", "--root-dir", built)
         run(tools / "lychee", *check, "**/*.html", cwd=built)
+        add_ranking(built)
         (built / MARK).touch()
         shutil.rmtree(site, ignore_errors=True)
         shutil.copytree(built, site)

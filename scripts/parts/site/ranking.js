@@ -1,0 +1,71 @@
+// Ranks the hits of the manual's search with MiniSearch (BM25), behind mdBook's search box.
+//
+// mdBook's own ranking favours short sections that have any one of the words. The build appends
+// this file to mdBook's index, which a page loads at its first search and passes to
+// elasticlunr.Index.load. No rule here may name a question or a page of the user's manual: if a
+// page is not found, give its section a heading in the reader's words.
+elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
+  const FIELD_WEIGHTS = { heading: 3, page: 2, body: 1 };
+  // For the pages about the source and its history.
+  const BACKGROUND = /^(internals\/|project\/(?!index|examples))/;
+  const BACKGROUND_WEIGHT = 0.4;
+  // For each better hit on the same page, so that one page does not fill the list.
+  const REPEAT_WEIGHT = 0.6;
+  // Kafka's users have two words for each of these.
+  const SYNONYMS = new Map(
+    [
+      ["message", "record"],
+      ["ssl", "tls"],
+      ["config", "configuration"],
+    ].map((pair) => pair.map(elasticlunr.stemmer)),
+  );
+
+  // A name such as log.dirs, ottla_ready or OttlaNodeDown counts whole, and as its parts.
+  function tokenize(text) {
+    const words = text.replace(/\w+n['’]t\b|['’]s\b/g, "").match(/\w+(?:[.-]\w+)*/g) ?? [];
+    return words.flatMap((word) => {
+      const parts = word.replace(/([a-z])([A-Z][a-z])/g, "$1_$2").split(/[._-]/);
+      return parts.length > 1 ? [word, ...parts] : parts;
+    });
+  }
+
+  function processTerm(token) {
+    const word = elasticlunr.stopWordFilter(token.toLowerCase());
+    if (!word || /[._]/.test(word)) return word;
+    const stem = elasticlunr.stemmer(word);
+    return SYNONYMS.get(stem) ?? stem;
+  }
+
+  const pageOf = (id) => window.search.doc_urls[id].split("#")[0];
+  const index = new MiniSearch({ fields: Object.keys(FIELD_WEIGHTS), tokenize, processTerm });
+  for (const { id, title, breadcrumbs, body } of Object.values(sections)) {
+    index.add({ id, heading: title, page: breadcrumbs.split(" » ")[0], body });
+  }
+
+  function find(query) {
+    const options = {
+      boost: FIELD_WEIGHTS,
+      boostDocument: (id) => (BACKGROUND.test(pageOf(id)) ? BACKGROUND_WEIGHT : 1),
+    };
+    // A pasted name finds only the sections that have it, if there are any.
+    const exact = /^\S+([._]|[a-z][A-Z])\S+$/.test(query)
+      ? index.search(query, { ...options, tokenize: (name) => [name] })
+      : [];
+    if (exact.length > 0) return exact;
+    // A word that the manual lacks is unfinished or misspelt.
+    const isUnknown = (term) => index.search(term, { processTerm: (same) => same }).length === 0;
+    return index.search(query, { ...options, prefix: isUnknown, fuzzy: isUnknown });
+  }
+
+  function search(query) {
+    const weights = new Map();
+    const hits = find(query).map(({ id, score }) => {
+      const weight = weights.get(pageOf(id)) ?? 1;
+      weights.set(pageOf(id), weight * REPEAT_WEIGHT);
+      return { ref: id, doc: sections[id], score: score * weight };
+    });
+    return hits.sort((a, b) => b.score - a.score);
+  }
+
+  return { search };
+};
