@@ -38,11 +38,11 @@ OPTIONS = None
 # The other cases of these scripts are about S3's own settings, or change the store's directory.
 SHARED = {
     test_tiers_s3: "a_long_read tiers_and_backups only_a_confirmed a_hang a_leader_dies a_listing",
-    test_tiers: "consumers delete_records turning search aborted share_groups a_new_replica a_topic_that "
-    "large_batches a_mirror rate_limits",
+    test_tiers: "consumers delete_records turning search aborted share_groups a_new_replica "
+    "a_topic_that large_batches a_mirror rate_limits",
     test_backup: "a_new_cluster mqtt a_deleted_key retention a_restore_does_not a_dedicated",
-    test_restore: "a_drill a_recreated topics_keep a_default the_longer a_restore_opens a_topic_comes "
-    "only_committed",
+    test_restore: "a_drill a_recreated topics_keep a_default the_longer a_restore_opens "
+    "a_topic_comes only_committed",
 }
 
 
