@@ -8,6 +8,7 @@ protocol_lib = static_library('protocol',
   'legacy/down_conversion.c', 'legacy/message.c', 'legacy/stored_messages.c',
   'legacy/up_conversion.c',
   'mqtt/packet.c', 'mqtt/record.c', 'mqtt/topic.c', 'mqtt/websocket.c', 'partitioner.c',
+  'search/fold.c', 'search/json_scan.c', 'search/needle.c', 'search/where.c',
   include_directories: [root, protocol_include],
   dependencies: [base_dep, isal, lz4, zstd, snappy, zlib])
 # Users include "messages/produce.h"; the headers are made before any of them is compiled.

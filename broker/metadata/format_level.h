@@ -36,6 +36,7 @@ enum {
     FORMAT_LEVEL_MOVE_IDS = 9,       /* the id of a reassignment in its partition group's log */
     FORMAT_LEVEL_LOST_TAILS = 9,     /* lost tails in partition logs, metadata and group state */
     FORMAT_LEVEL_LEADER_RANKS = 9,   /* preferred racks and demoted brokers */
+    FORMAT_LEVEL_SHARE_ORDER = 9,    /* ottla.share.order and ottla.share.filter */
     FORMAT_LEVEL_LOGIN_TERMS = 9,    /* PeerForward version 3 */
     FORMAT_LEVEL_SNAPSHOT_PARTS = 9, /* metadata snapshots of several batches */
     FORMAT_LEVEL_IMPORTS = 9,        /* transactional ids and SCRAM keys of another cluster */

@@ -16,7 +16,7 @@
 #include "cli/shortcuts/report.h"
 #include "cli/records/consume_records.h"
 #include "io/clock.h"
-#include "services/http_api/search/where.h"
+#include "protocol/search/where.h"
 
 static const struct option_spec options[] = {
     {"from|f", "position",
@@ -93,7 +93,7 @@ static bool is_selected(const struct printer *printer, const struct record *reco
 {
     return (printer->key.data == NULL ||
             (record->key.data != NULL && view_equal(record->key, printer->key))) &&
-           (printer->where == NULL || where_matches(printer->where, record->value));
+           (printer->where == NULL || where_matches(printer->where, record));
 }
 
 static bool print(void *context, const struct consumed *consumed)

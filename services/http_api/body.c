@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "services/http_api/search/json_scan.h"
+#include "protocol/search/json_scan.h"
 
 /* A write copies its records into batches and into a request. */
 enum { BODY_COPIES = 4 };

@@ -42,7 +42,15 @@ static void check_texts(struct exchange *exchange, const char *condition, struct
     const struct where *where;
     const char *error = where_parse(exchange->arena, condition, value.length % 2 == 0, &where);
     assert((where != NULL) == (error == NULL));
-    (void)(where != NULL && where_matches(where, value));
+    const struct record record = {.key = value, .value = value, .headers = value};
+    (void)(where != NULL && where_matches(where, &record));
+    static const char *const parts[] = {"", "key", "value.", "headers."};
+    EACH_OF(part, parts, 4) {
+        const char *filter = text_format(exchange->arena, "%s%s", *part, condition);
+        error = where_parse_filter(exchange->arena, view_text(filter), &where);
+        assert((where != NULL) == (error == NULL));
+        (void)(where != NULL && where_matches(where, &record));
+    }
     json_t *string = json_stringn((const char *)value.data, value.length);
     char *escaped = json_dumps(string, JSON_ENCODE_ANY | JSON_ENSURE_ASCII | JSON_ESCAPE_SLASH);
     if (escaped != NULL) {

@@ -47,9 +47,7 @@ executable('fuzz_acls', 'fuzz_acls.c', '../../broker/api/security/message_walk.c
   dependencies: [authorizer_dep, node_security_dep, jansson], c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
 executable('fuzz_search', 'fuzz_search.c', '../../services/http_api/exchange.c',
-  '../../services/http_api/search/filter.c', '../../services/http_api/search/json_scan.c',
-  '../../services/http_api/search/fold.c', '../../services/http_api/search/needle.c',
-  '../../services/http_api/search/where.c',
+  '../../services/http_api/search/filter.c',
   dependencies: [cli_dep, libevent, libevent_extra], c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
 foreach name : ['avro_schema', 'avro_data', 'json_schema', 'json_data', 'proto_text',

@@ -197,5 +197,5 @@ bool filter_matches(const struct filter *filter, const struct record *record)
     }
     return has_contained && has_header &&
            (filter->field == NULL || has_field(filter, record->value)) &&
-           (filter->where == NULL || where_matches(filter->where, record->value));
+           (filter->where == NULL || where_matches(filter->where, record));
 }

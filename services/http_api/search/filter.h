@@ -4,9 +4,9 @@
 
 #include "services/http_api/exchange.h"
 #include "client/records/fetcher.h"
-#include "services/http_api/search/json_scan.h"
-#include "services/http_api/search/needle.h"
-#include "services/http_api/search/where.h"
+#include "protocol/search/json_scan.h"
+#include "protocol/search/needle.h"
+#include "protocol/search/where.h"
 
 /* A record must meet all conditions that are not null. */
 struct filter {

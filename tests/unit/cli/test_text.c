@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "client/util/units.h"
-#include "services/http_api/search/fold.h"
+#include "protocol/search/fold.h"
 
 static struct arena arena;
 

@@ -1,14 +1,14 @@
 /* A recursive descent parser, and the evaluation of its tree. */
-#include "services/http_api/search/where.h"
+#include "protocol/search/where.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "client/util/text.h"
-#include "services/http_api/search/json_scan.h"
-#include "services/http_api/search/needle.h"
+#include "base/buffer.h"
+#include "protocol/search/json_scan.h"
+#include "protocol/search/needle.h"
 
 #define SPACE " \t\r\n"
 #define DELIMITERS SPACE "()=!<>\""
@@ -22,7 +22,9 @@ struct where {
     const struct where *left; /* null in a comparison */
     const struct where *right;
     bool needs_both;
-    struct json_step *path;
+    enum { IN_VALUE, IN_KEY, IN_HEADER } part;
+    struct view header;
+    struct json_step *path; /* without steps, the part is plain text */
     int32_t step_count;
     int outcomes;
     struct needle operand;
@@ -34,9 +36,11 @@ struct where {
 struct parser {
     struct arena *arena;
     const char *at;
+    const char *subject; /* of error messages */
     bool ignores_case;
+    bool is_filter;
     int terms;
-    const char *error;
+    struct view error;
 };
 
 static bool read_number(struct view text, long double *number)
@@ -56,12 +60,8 @@ static bool read_number(struct view text, long double *number)
 static struct where *expected(struct parser *parser, const char *what)
 {
     parser->at += strspn(parser->at, SPACE);
-    if (*parser->at == 0) {
-        parser->error = text_format(parser->arena, "\"where\" needs %s at its end.", what);
-    } else {
-        parser->error =
-            text_format(parser->arena, "\"where\" needs %s before: %s", what, parser->at);
-    }
+    parser->error = arena_format(parser->arena, "%s needs %s %s%s", parser->subject, what,
+                                 *parser->at == 0 ? "at its end." : "before: ", parser->at);
     return NULL;
 }
 
@@ -93,28 +93,60 @@ static struct view take_text(struct parser *parser, const char *ends, bool *is_q
     if (!*is_quoted) {
         return text;
     }
-    uint8_t *decoded = ARRAY_NEW(parser->arena, (int32_t)length + 4, uint8_t);
+    uint8_t *decoded = arena_take(parser->arena, length + 4, 1);
     return (struct view){decoded, json_scan_unescape(&text, decoded, length + 4)};
+}
+
+static bool take_dot(struct parser *parser)
+{
+    bool is_next = *parser->at == '.';
+    parser->at += is_next;
+    return is_next;
+}
+
+static int32_t index_of(struct arena *arena, struct view name, bool is_quoted)
+{
+    const char *digits = (const char *)arena_format(arena, "%.*s", VIEW_PRINT(name)).data;
+    char *end;
+    long long index = strtoll(digits, &end, 10);
+    if (digits[0] > ' ' && end == digits + name.length && index >= 0 && index <= INT32_MAX) {
+        return (int32_t)index;
+    }
+    return !is_quoted && view_is(name, "*") ? JSON_STEP_ANY : -1;
 }
 
 static bool take_path(struct parser *parser, struct where *where)
 {
-    struct arena *arena = parser->arena;
-    parser->at += strspn(parser->at, SPACE);
-    for (;; parser->at++) {
+    struct buffer steps = {0};
+    struct json_step step;
+    do {
         bool is_quoted;
-        struct json_step step = {take_text(parser, DELIMITERS ".", &is_quoted)};
-        if (step.name.data == NULL) {
-            return false;
-        }
-        if (!text_to_int32(text_of(arena, step.name), &step.index) || step.index < 0) {
-            step.index = !is_quoted && view_is(step.name, "*") ? JSON_STEP_ANY : -1;
-        }
-        *ARRAY_PUSH_TO(arena, where->path, where->step_count) = step;
-        if (*parser->at != '.') {
-            return true;
-        }
+        step.name = take_text(parser, DELIMITERS ".", &is_quoted);
+        step.index = index_of(parser->arena, step.name, is_quoted);
+        buffer_append(&steps, &step, sizeof step);
+        where->step_count++;
+    } while (step.name.data != NULL && take_dot(parser));
+    where->path = memcpy(arena_take(parser->arena, steps.length, 1), steps.data, steps.length);
+    buffer_free(&steps);
+    return step.name.data != NULL;
+}
+
+static bool take_filter_field(struct parser *parser, struct where *where)
+{
+    const char *start = parser->at;
+    bool is_quoted;
+    struct view part = take_text(parser, DELIMITERS ".", &is_quoted);
+    if (view_is(part, "key") || view_is(part, "value")) {
+        where->part = view_is(part, "key") ? IN_KEY : IN_VALUE;
+        return !take_dot(parser) || take_path(parser, where);
     }
+    if (view_is(part, "headers") && take_dot(parser)) {
+        where->part = IN_HEADER;
+        where->header = take_text(parser, DELIMITERS, &is_quoted);
+        return where->header.data != NULL;
+    }
+    parser->at = start;
+    return false;
 }
 
 static struct where *parse_comparison(struct parser *parser)
@@ -132,8 +164,12 @@ static struct where *parse_comparison(struct parser *parser)
                      {"contains", CONTAINS},
                      {"exists", ANY_OUTCOME}};
     struct arena *arena = parser->arena;
-    struct where *where = ARRAY_NEW(arena, 1, struct where);
-    if (!take_path(parser, where)) {
+    struct where *where = arena_take(arena, 1, sizeof(struct where));
+    parser->at += strspn(parser->at, SPACE);
+    if (parser->is_filter && !take_filter_field(parser, where)) {
+        return expected(parser, "key, headers.NAME or value.PATH");
+    }
+    if (!parser->is_filter && !take_path(parser, where)) {
         return expected(parser, "a field");
     }
     for (size_t i = 0; i < sizeof operators / sizeof *operators && where->outcomes == 0; i++) {
@@ -162,7 +198,7 @@ static struct where *parse_term(struct parser *parser)
 {
     if (++parser->terms > WHERE_MAX_TERMS) {
         parser->error =
-            text_format(parser->arena, "\"where\" has more than %d terms.", WHERE_MAX_TERMS);
+            arena_format(parser->arena, "%s has more than %d terms.", parser->subject, WHERE_MAX_TERMS);
         return NULL;
     }
     if (!take(parser, "(")) {
@@ -180,20 +216,34 @@ static struct where *parse_list(struct parser *parser, bool needs_both)
     if (left == NULL || !take(parser, needs_both ? "and" : "or")) {
         return left;
     }
-    struct where *pair = ARRAY_NEW(parser->arena, 1, struct where);
+    struct where *pair = arena_take(parser->arena, 1, sizeof(struct where));
     *pair = (struct where){left, parse_list(parser, needs_both), needs_both};
     return pair->right != NULL ? pair : NULL;
+}
+
+static const char *parse(struct parser parser, const struct where **where)
+{
+    *where = parse_list(&parser, false);
+    if (*where != NULL && parser.at[strspn(parser.at, SPACE)] != 0) {
+        *where = expected(&parser, "\"and\" or \"or\"");
+    }
+    return (const char *)parser.error.data;
 }
 
 const char *where_parse(struct arena *arena, const char *text, bool ignores_case,
                         const struct where **where)
 {
-    struct parser parser = {arena, text, ignores_case};
-    *where = parse_list(&parser, false);
-    if (*where != NULL && parser.at[strspn(parser.at, SPACE)] != 0) {
-        *where = expected(&parser, "\"and\" or \"or\"");
+    return parse((struct parser){arena, text, "\"where\"", ignores_case}, where);
+}
+
+const char *where_parse_filter(struct arena *arena, struct view text, const struct where **where)
+{
+    const char *copy = memcpy(arena_take(arena, text.length + 1, 1), text.data, text.length);
+    if (strlen(copy) < text.length) {
+        *where = NULL;
+        return "The filter has a zero byte.";
     }
-    return parser.error;
+    return parse((struct parser){arena, copy, "The filter", .is_filter = true}, where);
 }
 
 static int outcome_of(int order)
@@ -207,7 +257,8 @@ static int outcome_of(int order)
 static bool passes(const void *context, struct view member)
 {
     const struct where *where = context;
-    bool is_string = member.data[0] == '"';
+    bool is_plain = where->step_count == 0;
+    bool is_string = !is_plain && member.data[0] == '"';
     struct view text = is_string ? view_slice(member, 1, member.length - 2) : member;
     long double number;
     int outcome = UNORDERED;
@@ -215,12 +266,14 @@ static bool passes(const void *context, struct view member)
         return true;
     }
     if (where->outcomes == CONTAINS) {
-        return needle_is_in_string(&where->operand, text);
+        return is_plain ? needle_is_in(&where->operand, text) : needle_is_in_string(&where->operand, text);
     }
     if (where->is_number) {
         if (read_number(text, &number)) {
             outcome = outcome_of((number > where->number) - (number < where->number));
         }
+    } else if (is_plain) {
+        outcome = outcome_of(view_compare(text, where->operand.text));
     } else if (is_string) {
         outcome = outcome_of(needle_order_of_string(&where->operand, text));
     } else if (!where->is_quoted && view_equal(text, where->operand.text)) {
@@ -229,13 +282,30 @@ static bool passes(const void *context, struct view member)
     return (where->outcomes & outcome) != 0;
 }
 
-// NOLINTNEXTLINE(misc-no-recursion): bounded by WHERE_MAX_TERMS
-bool where_matches(const struct where *where, struct view value)
+static bool part_passes(const struct where *where, struct view bytes)
 {
-    if (where->left == NULL) {
-        return value.data != NULL &&
-               json_scan_any(value, where->path, where->step_count, passes, where);
+    if (bytes.data == NULL) {
+        return false;
     }
-    bool is_met = where_matches(where->left, value);
-    return is_met == where->needs_both ? where_matches(where->right, value) : is_met;
+    return where->step_count == 0 ? passes(where, bytes)
+               : json_scan_any(bytes, where->path, where->step_count, passes, where);
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): bounded by WHERE_MAX_TERMS
+bool where_matches(const struct where *where, const struct record *record)
+{
+    if (where->part == IN_HEADER) {
+        struct record_header header;
+        for (struct view rest = record->headers; record_next_header(&rest, &header) == STATUS_OK;) {
+            if (view_equal(header.key, where->header) && part_passes(where, header.value)) {
+                return true;
+            }
+        }
+        return false;
+    }
+    if (where->left == NULL) {
+        return part_passes(where, where->part == IN_KEY ? record->key : record->value);
+    }
+    bool is_met = where_matches(where->left, record);
+    return is_met == where->needs_both ? where_matches(where->right, record) : is_met;
 }

@@ -1,6 +1,6 @@
 /* Only letters whose cases have the same length are folded, so positions stay as they are. The C
  * library's mapping would need a locale, which a container image need not have. */
-#include "services/http_api/search/fold.h"
+#include "protocol/search/fold.h"
 
 #include <assert.h>
 #include <string.h>
@@ -56,12 +56,12 @@ struct folded_text fold_prepare(struct arena *arena, struct view text)
 {
     size_t window_bytes = 2 * text.length + MIN_STEP_BYTES;
     assert(window_bytes <= INT32_MAX);
-    uint8_t *lower = ARRAY_NEW(arena, (int32_t)text.length + 1, uint8_t);
+    uint8_t *lower = arena_take(arena, text.length + 1, 1);
     for (size_t i = 0; i < text.length; i++) {
         lower[i] = folded_at(text, i);
     }
     return (struct folded_text){
-        {lower, text.length}, ARRAY_NEW(arena, (int32_t)window_bytes, uint8_t), window_bytes};
+        {lower, text.length}, arena_take(arena, window_bytes, 1), window_bytes};
 }
 
 bool fold_contains(struct view bytes, const struct folded_text *text)

@@ -1,9 +1,9 @@
 /* A text to search for. It is also found where JSON has escaped it, as in "M\u00fcller". The time
  * is linear, and the memory does not depend on the record. */
-#ifndef OTTLA_SERVICES_HTTP_API_SEARCH_NEEDLE_H
-#define OTTLA_SERVICES_HTTP_API_SEARCH_NEEDLE_H
+#ifndef OTTLA_PROTOCOL_SEARCH_NEEDLE_H
+#define OTTLA_PROTOCOL_SEARCH_NEEDLE_H
 
-#include "services/http_api/search/fold.h"
+#include "protocol/search/fold.h"
 
 struct needle {
     struct view text;
@@ -13,7 +13,7 @@ struct needle {
     size_t window_bytes;
 };
 
-/* The text must stay valid. */
+/* The text must stay valid. The arena has no limit. */
 struct needle needle_prepare(struct arena *arena, struct view text, bool ignores_case);
 
 /* Whether the bytes have it: as they are, or with their escapes decoded if they start like JSON. */

@@ -1,17 +1,17 @@
 /* Escaped text is decoded into a window that slides over it. */
-#include "services/http_api/search/needle.h"
+#include "protocol/search/needle.h"
 
 #include <string.h>
 
 #include "base/min_max.h"
-#include "services/http_api/search/json_scan.h"
+#include "protocol/search/json_scan.h"
 
 enum { MIN_STEP_BYTES = 1024 };
 
 struct needle needle_prepare(struct arena *arena, struct view text, bool ignores_case)
 {
     struct needle needle = {text, ignores_case, .window_bytes = 2 * text.length + MIN_STEP_BYTES};
-    needle.window = ARRAY_NEW(arena, (int32_t)needle.window_bytes, uint8_t);
+    needle.window = arena_take(arena, needle.window_bytes, 1);
     if (ignores_case) {
         needle.folded = fold_prepare(arena, text);
     }

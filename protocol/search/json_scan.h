@@ -1,7 +1,7 @@
 /* Passes over JSON text that take linear time and build no tree. Jansson's tree of a text can take
  * more than a hundred times its size. */
-#ifndef OTTLA_SERVICES_HTTP_API_SEARCH_JSON_SCAN_H
-#define OTTLA_SERVICES_HTTP_API_SEARCH_JSON_SCAN_H
+#ifndef OTTLA_PROTOCOL_SEARCH_JSON_SCAN_H
+#define OTTLA_PROTOCOL_SEARCH_JSON_SCAN_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,9 +1,9 @@
 /* Comparisons that ignore case in UTF-8, for the common Latin, Greek and Cyrillic letters. Other
  * bytes match only themselves. The time is linear, and the memory does not depend on the record. */
-#ifndef OTTLA_SERVICES_HTTP_API_SEARCH_FOLD_H
-#define OTTLA_SERVICES_HTTP_API_SEARCH_FOLD_H
+#ifndef OTTLA_PROTOCOL_SEARCH_FOLD_H
+#define OTTLA_PROTOCOL_SEARCH_FOLD_H
 
-#include "client/util/array.h"
+#include "base/arena.h"
 
 struct folded_text {
     struct view text; /* in lower case */
@@ -11,7 +11,7 @@ struct folded_text {
     size_t window_bytes;
 };
 
-/* Prepares a text, which is shorter than 1 GiB, for fold_contains. */
+/* Prepares a text, which is shorter than 1 GiB, for fold_contains. The arena has no limit. */
 struct folded_text fold_prepare(struct arena *arena, struct view text);
 
 /* Whether the bytes contain the text. The null view contains none. */

@@ -1,9 +1,8 @@
 /* A validating recursive descent over RFC 8259, and a count of tokens. */
-#include "services/http_api/search/json_scan.h"
+#include "protocol/search/json_scan.h"
 
 #include <assert.h>
 #include <ctype.h>
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -122,13 +121,15 @@ static bool spells(struct view quoted, struct view name)
     if (memchr(inside.data, '\\', inside.length) == NULL) {
         return view_equal(inside, name);
     }
-    if (inside.length > ESCAPE_MAX_BYTES * name.length) {
-        return false;
+    while (inside.length > 0) {
+        uint8_t piece[64];
+        size_t length = json_scan_unescape(&inside, piece, sizeof piece);
+        if (!view_starts_with(name, (struct view){piece, length})) {
+            return false;
+        }
+        name = view_slice(name, length, name.length - length);
     }
-    json_t *string = json_loadb((const char *)quoted.data, quoted.length, JSON_DECODE_ANY, NULL);
-    bool is_equal = string != NULL && view_equal(view_text(json_string_value(string)), name);
-    json_decref(string);
-    return is_equal;
+    return name.length == 0;
 }
 
 static bool scan_value(struct scanner *scanner, int32_t steps_taken);

@@ -1,0 +1,25 @@
+/* A condition on a record: comparisons of fields, joined by `and` and `or`. It is the search's
+ * `where` (docs/http-api.md), and a share group's filter (docs/queues.md). */
+#ifndef OTTLA_PROTOCOL_SEARCH_WHERE_H
+#define OTTLA_PROTOCOL_SEARCH_WHERE_H
+
+#include "base/arena.h"
+#include "protocol/records.h"
+
+enum { WHERE_MAX_TERMS = 32 }; /* comparisons and pairs of parentheses */
+
+struct where;
+
+/* Returns an error message if the text is no condition, or null. Its fields are paths in a JSON
+ * value. The result refers to the text, and lives in the arena, which has no limit. */
+MUST_USE const char *where_parse(struct arena *arena, const char *text, bool ignores_case,
+                                 const struct where **where);
+
+/* The same for a filter, whose fields are key, value, paths in those, and headers.NAME. */
+MUST_USE const char *where_parse_filter(struct arena *arena, struct view text,
+                                        const struct where **where);
+
+/* Each comparison is one pass over a part of the record. */
+bool where_matches(const struct where *where, const struct record *record);
+
+#endif
