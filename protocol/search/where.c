@@ -1,4 +1,4 @@
-/* A recursive descent parser, and the evaluation of its tree. */
+/* A recursive descent parser, whose tree becomes a chain of comparisons. */
 #include "protocol/search/where.h"
 
 #include <errno.h>
@@ -19,9 +19,11 @@ enum { NUMBER_MAX_BYTES = 64 };
 enum { LESS = 1, EQUAL = 2, GREATER = 4, UNORDERED = 8, ANY_OUTCOME = 15, CONTAINS = 16 };
 
 struct where {
-    const struct where *left; /* null in a comparison */
-    const struct where *right;
+    struct where *left; /* null in a comparison */
+    struct where *right;
     bool needs_both;
+    const struct where *if_met; /* the next comparison; null: this one decides */
+    const struct where *if_unmet;
     enum { IN_VALUE, IN_KEY, IN_HEADER } part;
     struct view header;
     struct json_step *path; /* without steps, the part is plain text */
@@ -197,8 +199,8 @@ static struct where *parse_list(struct parser *parser, bool needs_both);
 static struct where *parse_term(struct parser *parser)
 {
     if (++parser->terms > WHERE_MAX_TERMS) {
-        parser->error =
-            arena_format(parser->arena, "%s has more than %d terms.", parser->subject, WHERE_MAX_TERMS);
+        parser->error = arena_format(parser->arena, "%s has more than %d terms.", parser->subject,
+                                     WHERE_MAX_TERMS);
         return NULL;
     }
     if (!take(parser, "(")) {
@@ -221,9 +223,24 @@ static struct where *parse_list(struct parser *parser, bool needs_both)
     return pair->right != NULL ? pair : NULL;
 }
 
+/* Returns the tree's first comparison. */
+// NOLINTNEXTLINE(misc-no-recursion): bounded by WHERE_MAX_TERMS
+static const struct where *chain(struct where *tree, const struct where *if_met,
+                                 const struct where *if_unmet)
+{
+    if (tree->left == NULL) {
+        tree->if_met = if_met;
+        tree->if_unmet = if_unmet;
+        return tree;
+    }
+    const struct where *rest = chain(tree->right, if_met, if_unmet);
+    return tree->needs_both ? chain(tree->left, rest, if_unmet) : chain(tree->left, if_met, rest);
+}
+
 static const char *parse(struct parser parser, const struct where **where)
 {
-    *where = parse_list(&parser, false);
+    struct where *tree = parse_list(&parser, false);
+    *where = tree != NULL ? chain(tree, NULL, NULL) : NULL;
     if (*where != NULL && parser.at[strspn(parser.at, SPACE)] != 0) {
         *where = expected(&parser, "\"and\" or \"or\"");
     }
@@ -266,7 +283,8 @@ static bool passes(const void *context, struct view member)
         return true;
     }
     if (where->outcomes == CONTAINS) {
-        return is_plain ? needle_is_in(&where->operand, text) : needle_is_in_string(&where->operand, text);
+        return is_plain ? needle_is_in(&where->operand, text)
+                        : needle_is_in_string(&where->operand, text);
     }
     if (where->is_number) {
         if (read_number(text, &number)) {
@@ -287,25 +305,29 @@ static bool part_passes(const struct where *where, struct view bytes)
     if (bytes.data == NULL) {
         return false;
     }
-    return where->step_count == 0 ? passes(where, bytes)
+    return where->step_count == 0
+               ? passes(where, bytes)
                : json_scan_any(bytes, where->path, where->step_count, passes, where);
 }
 
-// NOLINTNEXTLINE(misc-no-recursion): bounded by WHERE_MAX_TERMS
+const struct where *where_step(const struct where *where, const struct record *record, bool *is_met)
+{
+    struct view rest = record->headers;
+    struct record_header header;
+    *is_met = where->part != IN_HEADER &&
+              part_passes(where, where->part == IN_KEY ? record->key : record->value);
+    while (where->part == IN_HEADER && !*is_met &&
+           record_next_header(&rest, &header) == STATUS_OK) {
+        *is_met = view_equal(header.key, where->header) && part_passes(where, header.value);
+    }
+    return *is_met ? where->if_met : where->if_unmet;
+}
+
 bool where_matches(const struct where *where, const struct record *record)
 {
-    if (where->part == IN_HEADER) {
-        struct record_header header;
-        for (struct view rest = record->headers; record_next_header(&rest, &header) == STATUS_OK;) {
-            if (view_equal(header.key, where->header) && part_passes(where, header.value)) {
-                return true;
-            }
-        }
-        return false;
+    bool is_met = true;
+    while (where != NULL) {
+        where = where_step(where, record, &is_met);
     }
-    if (where->left == NULL) {
-        return part_passes(where, where->part == IN_KEY ? record->key : record->value);
-    }
-    bool is_met = where_matches(where->left, record);
-    return is_met == where->needs_both ? where_matches(where->right, record) : is_met;
+    return is_met;
 }

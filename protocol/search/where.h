@@ -22,4 +22,8 @@ MUST_USE const char *where_parse_filter(struct arena *arena, struct view text,
 /* Each comparison is one pass over a part of the record. */
 bool where_matches(const struct where *where, const struct record *record);
 
+/* Makes one comparison, and returns the rest of the condition. Null: `is_met` is the result. */
+const struct where *where_step(const struct where *where, const struct record *record,
+                               bool *is_met);
+
 #endif

@@ -132,6 +132,10 @@ static void set_state(struct share_partition *partition, struct share_run *run,
                               .width = state == SHARE_AVAILABLE ? run->width : 0,
                               .deliveries = run->deliveries,
                               .state = (int8_t)state};
+    if (partition->window != NULL && is_complete(run)) {
+        share_window_complete(partition->window, (struct share_span){run->first, run->last},
+                              run->version);
+    }
 }
 
 static void give_up(struct share_partition *partition, struct share_run *run, bool is_rejected)
@@ -200,6 +204,7 @@ void share_partition_free(struct share_partition *partition)
 {
     assert(partition->counters->locked >= (uint64_t)partition->locked_count);
     partition->counters->locked -= (uint64_t)partition->locked_count;
+    share_partition_configure(partition, SHARE_ORDER_NONE, false);
     free(partition->runs);
     *partition = (struct share_partition){.counters = partition->counters};
 }
@@ -217,23 +222,138 @@ static bool can_acquire(const struct share_run *run, int64_t room, bool is_end_c
            (run->deliveries > 0 || (room > 0 && (run->last < ENDLESS || !is_end_closed)));
 }
 
+void share_partition_configure(struct share_partition *partition, enum share_order order,
+                               bool has_filter)
+{
+    struct share_window *window = partition->window;
+    bool needs_window = order != SHARE_ORDER_NONE || has_filter;
+    if (needs_window && window == NULL) {
+        partition->window = memory_new(sizeof *window);
+        *partition->window = (struct share_window){order, .fence = partition->version};
+    } else if (needs_window && window->order != order) {
+        window->order = order;
+        share_window_refresh(window, partition->durable_version);
+    } else if (!needs_window && window != NULL) {
+        buffer_free(&window->entries);
+        buffer_free(&window->free);
+        free(window);
+        partition->window = NULL;
+    }
+}
+
+const struct share_run *share_partition_run(const struct share_partition *partition, int64_t offset)
+{
+    return &partition->runs[index_of(partition, offset)];
+}
+
+int64_t share_partition_unexamined(const struct share_partition *partition)
+{
+    if (partition->window == NULL) {
+        return INT64_MAX;
+    }
+    const struct share_run *run = share_partition_run(partition, partition->window->end);
+    while (is_complete(run)) {
+        run++;
+    }
+    return max_i64(run->first, partition->window->end);
+}
+
+/* Moves the window's end over offsets that have nothing to deliver. They are stored as accepted at
+ * the first delivery, so that they join their neighbours' runs. One that is out already stays. */
+static void pass_over(struct share_partition *partition, int64_t below)
+{
+    struct share_window *window = partition->window;
+    for (int64_t offset;
+         window->end < below && (offset = share_partition_unexamined(partition)) < below;) {
+        if (share_partition_run(partition, offset)->state == SHARE_AVAILABLE) {
+            struct share_run *run = isolate(partition, offset, below - 1);
+            run->deliveries = (int16_t)max_i64(run->deliveries, 1);
+            set_state(partition, run, SHARE_ACKNOWLEDGED);
+            window->end = run->last + 1;
+        } else {
+            const struct share_entry entry = {offset, SHARE_UNKNOWN_KEY, window->fence};
+            buffer_append(&window->entries, &entry, sizeof entry);
+            window->end = offset + 1;
+        }
+    }
+}
+
+void share_partition_examine(struct share_partition *partition, const struct share_entry *entries,
+                             size_t count, int64_t below)
+{
+    struct share_window *window = partition->window;
+    for (size_t i = 0; i < count && entries[i].offset < MAX_OFFSET; i++) {
+        struct share_entry entry = entries[i];
+        pass_over(partition, entry.offset);
+        window->end = share_partition_unexamined(partition);
+        if (window->end == entry.offset) {
+            entry.version = window->fence;
+            buffer_append(&window->entries, &entry, sizeof entry);
+            window->end++;
+        }
+    }
+    pass_over(partition, min_i64(below, MAX_OFFSET));
+    settle(partition);
+    share_window_refresh(window, partition->durable_version);
+}
+
+bool share_partition_is_full(const struct share_partition *partition)
+{
+    return share_window_count(partition->window) >= partition->settings.look_ahead ||
+           is_fragmented(partition) || partition->open_count >= partition->settings.max_locks;
+}
+
+/* The first consecutive offsets in [first, last] that are free, or else may be examined. */
+static struct share_span candidates_in(const struct share_partition *partition, int64_t first,
+                                       int64_t last)
+{
+    const struct share_window *window = partition->window;
+    struct share_span span = {first, last};
+    if (window == NULL) {
+        return span;
+    }
+    span = share_window_free_in(window, span);
+    if (span.first > span.last && !window->is_fenced &&
+        share_window_count(window) < partition->settings.look_ahead) {
+        return (struct share_span){max_i64(first, window->end), last};
+    }
+    return span;
+}
+
+/* For first deliveries. The oldest record of a window always has room, because all the records that
+ * count towards the limit may be waiting for it. */
+static int64_t room_of(const struct share_partition *partition)
+{
+    int64_t room = partition->settings.max_locks - partition->open_count;
+    const struct share_run *oldest = partition->runs;
+    if (room > 0 || partition->window == NULL || oldest->deliveries > 0) {
+        return room;
+    }
+    return candidates_in(partition, oldest->first, oldest->first).first == oldest->first;
+}
+
 int64_t share_partition_next(const struct share_partition *partition, int32_t max_records,
                              int64_t *below)
 {
     assert(max_records > 0);
-    int64_t room = partition->settings.max_locks - partition->open_count;
+    int64_t room = room_of(partition);
     int64_t wanted = max_records;
     int64_t first = -1;
     for (size_t i = 0; i < partition->run_count && wanted > 0; i++) {
         const struct share_run *run = &partition->runs[i];
-        if (first >= 0 && run->first - *below > MAX_DISTANCE) {
-            break;
-        }
-        if (can_acquire(run, room, is_fragmented(partition))) {
-            int64_t count =
-                min_i64(min_i64(length_of(run), wanted), run->deliveries ? wanted : room);
-            first = first >= 0 ? first : run->first;
-            *below = run->first + count;
+        for (int64_t offset = run->first;
+             wanted > 0 && can_acquire(run, room, is_fragmented(partition)); offset = *below) {
+            struct share_span span = candidates_in(partition, offset, run->last);
+            if (span.first > span.last) {
+                break;
+            }
+            if (first >= 0 && span.first - *below > MAX_DISTANCE) {
+                return first;
+            }
+            int64_t count = min_i64(min_i64(span.last - span.first + 1, wanted),
+                                    run->deliveries ? wanted : room);
+            first = first >= 0 ? first : span.first;
+            *below = span.first + count;
             wanted -= count;
             room -= run->deliveries == 0 ? count : 0;
         }
@@ -336,13 +456,17 @@ static void take_batch(struct share_partition *partition, struct taking *taking,
 {
     while (offset <= last) {
         struct share_run *run = &partition->runs[index_of(partition, offset)];
-        if (can_acquire(run, taking->room, taking->is_end_closed)) {
+        struct share_span span = {offset, min_i64(last, run->last)};
+        if (partition->window != NULL) {
+            span = share_window_free_in(partition->window, span);
+        }
+        if (span.first <= span.last && can_acquire(run, taking->room, taking->is_end_closed)) {
             int64_t count = allowance(partition, taking, run);
             if (count <= 0) {
                 taking->is_done = true;
                 return;
             }
-            run = isolate(partition, offset, min_i64(last, offset + count - 1));
+            run = isolate(partition, span.first, min_i64(span.last, span.first + count - 1));
             taking->room -= run->deliveries == 0 ? length_of(run) : 0;
             run->state = SHARE_ACQUIRED;
             run->holder = taking->acquisition->holder;
@@ -361,7 +485,7 @@ void share_partition_acquire(struct share_partition *partition,
 {
     assert(acquisition->holder != 0 && acquisition->record_count == 0);
     struct taking taking = {.acquisition = acquisition,
-                            .room = partition->settings.max_locks - partition->open_count,
+                            .room = room_of(partition),
                             .quota = -1,
                             .due_ms = now_ms + partition->settings.lock_ms,
                             .is_end_closed = is_fragmented(partition)};
@@ -564,4 +688,7 @@ void share_partition_written(struct share_partition *partition, uint64_t version
 {
     assert(version > partition->durable_version && version <= partition->version);
     partition->durable_version = version;
+    if (partition->window != NULL) {
+        share_window_refresh(partition->window, version);
+    }
 }

@@ -8,6 +8,7 @@
 #define OTTLA_BROKER_COORDINATOR_SHARE_PARTITION_H
 
 #include "broker/coordinator/share/state.h"
+#include "broker/coordinator/share/window.h"
 #include "messages/errors.h"
 #include "messages/share_acknowledge.h"
 #include "messages/share_fetch.h"
@@ -27,6 +28,7 @@ struct share_settings {
     int64_t max_backoff_ms;
     int32_t max_locks; /* of records that were delivered and are not complete */
     int32_t delivery_limit;
+    uint32_t look_ahead; /* a window with so many entries examines no more records */
     bool has_dead_letters;
     bool may_renew;
 };
@@ -58,6 +60,7 @@ struct share_run {
 struct share_partition {
     struct share_settings settings;
     struct share_counters *counters;
+    struct share_window *window; /* null without an order or a filter */
     /* From the start offset on, without holes. The last run is available and has no end. */
     struct share_run *runs;
     size_t run_count;
@@ -100,8 +103,28 @@ void share_partition_start(struct share_partition *partition, int64_t start_offs
 /* Releases its memory. Safe before it has started. */
 void share_partition_free(struct share_partition *partition);
 
+/* Sets the rules for later acquisitions. Safe before it has started. */
+void share_partition_configure(struct share_partition *partition, enum share_order order,
+                               bool has_filter);
+
+/* The first open offset that is not examined yet; INT64_MAX without a window. */
+int64_t share_partition_unexamined(const struct share_partition *partition);
+
+/* Adds the records to deliver from that offset up to `below` to the window, and completes the other
+ * available offsets. */
+void share_partition_examine(struct share_partition *partition, const struct share_entry *entries,
+                             size_t count, int64_t below);
+
+/* Whether a limit keeps it from examining new records. It has a window. */
+bool share_partition_is_full(const struct share_partition *partition);
+
+/* The run of an open offset. It is valid until the next change. */
+const struct share_run *share_partition_run(const struct share_partition *partition,
+                                            int64_t offset);
+
 /* The first offset that can be acquired now, which may be past the log end; -1: none. `below` gets
- * the offset up to which the log has to be read for `max_records` records. */
+ * the offset up to which the log has to be read for `max_records` records. Both count
+ * offsets that have to be examined first. */
 int64_t share_partition_next(const struct share_partition *partition, int32_t max_records,
                              int64_t *below);
 

@@ -4,7 +4,8 @@
  *
  * Checks that no record has two holders under one leader, that no record is delivered after its
  * acceptance or rejection was confirmed, and that in the end each record was accepted or has a
- * dead letter.
+ * dead letter. Odd seeds have an order and a filter, which may change: no record is delivered until
+ * the coordinator has committed the completion of all earlier ones with its key.
  *
  * usage: sim_share FIRST_SEED COUNT */
 #include <inttypes.h>
@@ -18,10 +19,12 @@
 #include "broker/coordinator/share/partition.h"
 
 enum { MAX_OFFSETS = 600, MEMBERS = 4, LEADERS = 2, MAX_CALLS = 16, LOCK_MS = 300 };
-enum { FAULT_STEPS = 6000, QUIET_STEPS = 400000 };
+enum { FAULT_STEPS = 6000, QUIET_STEPS = 4000000 };
 
 struct record_fate {
-    bool exists; /* it is a record to deliver */
+    bool exists;   /* it is a record to deliver */
+    uint64_t hash; /* of its key */
+    bool was_filtered;
     bool was_accepted;
     bool is_confirmed; /* a member got a success for its acceptance or rejection */
     bool has_dead_letter;
@@ -60,6 +63,9 @@ struct sim {
     bool has_faults;
     struct share_settings settings;
     struct share_counters counters;
+    enum share_order order;
+    int32_t filter; /* drops the offsets that it divides; 0: none */
+    int32_t key_count;
 
     struct share_log_batch batches[MAX_OFFSETS];
     size_t batch_count;
@@ -301,8 +307,63 @@ static void produce(struct sim *sim)
         sim->log_end = batch.last + 1;
         for (int64_t offset = first; offset <= batch.last; offset++) {
             sim->fates[offset].exists = !batch.is_skipped;
+            if (sim->key_count > 0) {
+                sim->fates[offset].hash = pick(sim, 20) == 0
+                                              ? pick(sim, SHARE_MIN_HASH)
+                                              : SHARE_MIN_HASH + 8 * pick(sim, sim->key_count);
+            }
         }
     }
+}
+
+static bool are_ordered(enum share_order order, uint64_t a, uint64_t b)
+{
+    return order == SHARE_ORDER_PARTITION ||
+           (a != SHARE_NO_KEY && b != SHARE_NO_KEY &&
+            (a == b || a == SHARE_UNKNOWN_KEY || b == SHARE_UNKNOWN_KEY));
+}
+
+static void check_order(const struct sim *sim, int64_t offset)
+{
+    const struct stored *log = (void *)sim->log.data;
+    struct share_snapshot_value state;
+    require(sim, share_value_read(log[sim->committed_count - 1].value, &state), "no state", offset);
+    for (int64_t earlier = state.start_offset; earlier < offset; earlier++) {
+        bool is_open = sim->fates[earlier].exists &&
+                       are_ordered(sim->order, sim->fates[earlier].hash, sim->fates[offset].hash);
+        for (int32_t i = 0; i < state.state_batches_count && is_open; i++) {
+            const struct SHARE_STATE_BATCH *batch = &state.state_batches[i];
+            is_open = earlier < batch->first_offset || earlier > batch->last_offset ||
+                      (batch->delivery_state != SHARE_ACKNOWLEDGED &&
+                       batch->delivery_state != SHARE_ARCHIVED);
+        }
+        require(sim, !is_open, "a record overtakes one with its key", offset);
+    }
+    free(state.state_batches);
+}
+
+static void examine(struct sim *sim, struct share_partition *machine)
+{
+    enum { MAX_STEP = 30 };
+    struct share_entry entries[MAX_STEP];
+    size_t count = 0;
+    int64_t offset = share_partition_unexamined(machine);
+    for (int left = pick(sim, MAX_STEP); left >= 0 && offset < sim->log_end; left--, offset++) {
+        struct record_fate *fate = &sim->fates[offset];
+        if (sim->filter != 0 && offset % sim->filter == 0) {
+            fate->was_filtered = true;
+        } else if (fate->exists) {
+            entries[count++] = (struct share_entry){offset, fate->hash};
+        }
+    }
+    share_partition_examine(machine, entries, count, offset);
+}
+
+static void choose_rules(struct sim *sim)
+{
+    sim->order = pick(sim, 3) == 0 ? SHARE_ORDER_KEY : (enum share_order)pick(sim, 3);
+    sim->filter = pick(sim, 2) == 0 ? 2 + pick(sim, 5) : 0;
+    sim->settings.look_ahead = 1 + pick(sim, 100);
 }
 
 static void deliver(struct sim *sim, struct leader *leader, uint64_t holder,
@@ -315,6 +376,9 @@ static void deliver(struct sim *sim, struct leader *leader, uint64_t holder,
                 "a record has two holders", offset);
         require(sim, range->delivery_count <= sim->settings.delivery_limit,
                 "a record is delivered too often", offset);
+        if (sim->order != SHARE_ORDER_NONE) {
+            check_order(sim, offset);
+        }
         leader->holders[offset] = holder;
         leader->lock_ends_ms[offset] = sim->now_ms + LOCK_MS;
     }
@@ -330,6 +394,11 @@ static void fetch(struct sim *sim, struct leader *leader, uint64_t holder)
     int64_t below;
     int64_t from = share_partition_next(&leader->machine, acquisition.max_records, &below);
     if (leader->epoch < sim->epoch || from < 0 || from >= sim->log_end) {
+        return;
+    }
+    int64_t unexamined = share_partition_unexamined(&leader->machine);
+    if (unexamined <= from || (unexamined < below && pick(sim, 2) == 0)) {
+        examine(sim, &leader->machine);
         return;
     }
     size_t first = 0;
@@ -420,6 +489,11 @@ static void step_leader(struct sim *sim, struct leader *leader)
 {
     uint64_t *member = &sim->members[pick(sim, MEMBERS)];
     int32_t choice = pick(sim, 8);
+    if (sim->seed % 4 == 3 && fault(sim, 60)) {
+        choose_rules(sim);
+    }
+    leader->machine.settings = sim->settings;
+    share_partition_configure(&leader->machine, sim->order, sim->filter != 0);
     if (leader->machine.deadline_ms <= sim->now_ms && pick(sim, 4) > 0) {
         share_partition_expire(&leader->machine, sim->now_ms);
     }
@@ -470,6 +544,10 @@ static void begin(struct sim *sim)
     sim->settings.delivery_limit = 2 + pick(sim, 6);
     sim->settings.has_dead_letters = true;
     sim->settings.may_renew = true;
+    if (sim->seed % 2 == 1) {
+        sim->key_count = 1 + pick(sim, 40);
+        choose_rules(sim);
+    }
     for (int i = 0; i < MEMBERS; i++) {
         sim->members[i] = ++sim->last_holder;
     }
@@ -519,7 +597,8 @@ static uint64_t run_seed(uint64_t seed)
     require(sim, is_drained(sim), "consumption stalls", -1);
     for (int64_t offset = 0; offset < sim->log_end; offset++) {
         const struct record_fate *fate = &sim->fates[offset];
-        require(sim, !fate->exists || fate->was_accepted || fate->has_dead_letter,
+        require(sim,
+                !fate->exists || fate->was_accepted || fate->has_dead_letter || fate->was_filtered,
                 "a record is lost", offset);
     }
     end(sim);

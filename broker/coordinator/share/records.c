@@ -1,0 +1,165 @@
+/* A scan keeps one record and 64 KiB unpacked, however far its batch expands. */
+#include "broker/coordinator/share/records.h"
+
+#include <string.h>
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "base/min_max.h"
+
+enum { THIN_MAX_UNPACKED_BYTES = 8 * 1024 * 1024 };
+
+static void examine(struct share_scan *scan, const struct where *condition)
+{
+    const struct record *record = &scan->record;
+    bool is_met = true;
+    scan->undecided = condition != NULL ? where_step(condition, record, &is_met) : NULL;
+    if (scan->undecided != NULL) {
+        return;
+    }
+    scan->next = record->offset + 1;
+    if (!is_met) {
+        scan->filtered_bytes += record->body.length;
+        return;
+    }
+    struct share_entry entry = {record->offset, SHARE_NO_KEY};
+    const struct view key = record->key;
+    if (key.data != NULL) {
+        entry.hash = max_u64(XXH64(key.data, key.length, scan->seed), SHARE_MIN_HASH);
+        entry.key_length = (uint8_t)min_u64(key.length, UINT8_MAX);
+        memcpy(entry.key, key.data, min_u64(key.length, sizeof entry.key));
+    }
+    buffer_append(&scan->entries, &entry, sizeof entry);
+}
+
+static bool start_batch(struct share_scan *scan)
+{
+    struct view batch;
+    struct batch_header header;
+    if (batch_next(&scan->batches, &batch, &header) != STATUS_OK ||
+        header.base_offset >= scan->below) {
+        scan->next = scan->below;
+        return true;
+    }
+    scan->next = max_i64(scan->next, header.base_offset);
+    scan->iterator = record_iterator_start(&header, VIEW_EMPTY);
+    return record_stream_start(&scan->stream, batch, &header) == STATUS_OK;
+}
+
+static bool unpack_more(struct share_scan *scan)
+{
+    const struct view left = scan->iterator.left;
+    struct view more;
+    if (left.length > SHARE_MAX_EXAMINED_BYTES ||
+        record_stream_bytes(&scan->stream, &more) != STATUS_OK) {
+        return false;
+    }
+    if (left.length < scan->unpacked.length) {
+        memmove(scan->unpacked.data, left.data, left.length);
+        scan->unpacked.length = left.length;
+    }
+    buffer_append(&scan->unpacked, more.data, more.length);
+    scan->iterator.left = buffer_view(&scan->unpacked);
+    return true;
+}
+
+/* False if the rest of the batch cannot be examined. */
+static bool advance(struct share_scan *scan)
+{
+    if (scan->iterator.left_count == 0) {
+        return start_batch(scan);
+    }
+    const struct view left = scan->iterator.left;
+    enum status status = record_next(&scan->iterator, &scan->record);
+    if (status == STATUS_TRUNCATED) {
+        scan->iterator.left = left;
+        return unpack_more(scan);
+    }
+    if (status == STATUS_OK && scan->record.offset >= scan->next &&
+        scan->record.offset < scan->below) {
+        examine(scan, scan->filter);
+    }
+    return status == STATUS_OK;
+}
+
+bool share_scan_step(struct share_scan *scan)
+{
+    if (scan->undecided != NULL) {
+        examine(scan, scan->undecided);
+    } else if (scan->next < scan->unknown_below) {
+        const struct share_entry entry = {scan->next++, SHARE_UNKNOWN_KEY};
+        buffer_append(&scan->entries, &entry, sizeof entry);
+    } else if (!advance(scan)) {
+        scan->unknown_below = batch_last_offset(&scan->iterator.header) + 1;
+        scan->iterator.left_count = 0;
+    }
+    return scan->next < scan->below &&
+           scan->entries.length / sizeof(struct share_entry) < scan->max_entries;
+}
+
+void share_scan_free(struct share_scan *scan)
+{
+    record_stream_free(&scan->stream);
+    buffer_free(&scan->unpacked);
+    buffer_free(&scan->entries);
+}
+
+/* As after compaction, the header keeps its offsets and times, so the records keep their bytes.
+ * False, with no change, if the batch is better sent whole. */
+static bool thin(struct record_iterator iterator, const struct SHARE_ACQUIRED_RANGE *range,
+                 const struct SHARE_ACQUIRED_RANGE *end, struct buffer *out)
+{
+    struct batch_header header = iterator.header;
+    size_t start = out->length;
+    buffer_extend(out, BATCH_HEADER_BYTES);
+    header.record_count = 0;
+    struct record record;
+    enum status status = STATUS_OK;
+    for (const uint8_t *at = iterator.left.data;
+         range < end && iterator.left_count > 0 &&
+         (status = record_next(&iterator, &record)) == STATUS_OK;
+         at = iterator.left.data) {
+        while (range < end && range->last_offset < record.offset) {
+            range++;
+        }
+        if (range < end && range->first_offset <= record.offset) {
+            buffer_append(out, at, (size_t)(iterator.left.data - at));
+            header.record_count++;
+        }
+    }
+    if (status != STATUS_OK || header.record_count == 0 ||
+        out->length - start >= batch_size_bytes(&header)) {
+        out->length = start;
+        return false;
+    }
+    header.attributes &= ~BATCH_COMPRESSION_MASK;
+    batch_seal(out->data + start, out->length - start, &header);
+    return true;
+}
+
+void share_batches_thin(struct view batches, const struct share_acquisition *acquisition,
+                        struct buffer *out)
+{
+    const struct SHARE_ACQUIRED_RANGE *range = (void *)acquisition->ranges.data;
+    const struct SHARE_ACQUIRED_RANGE *end = range + acquisition->ranges.length / sizeof *range;
+    size_t credit = THIN_MAX_UNPACKED_BYTES;
+    struct buffer unpacked = {0};
+    struct view batch;
+    struct batch_header header;
+    while (batch_next(&batches, &batch, &header) == STATUS_OK) {
+        while (range < end && range->last_offset < header.base_offset) {
+            range++;
+        }
+        if (range == end || range->first_offset > batch_last_offset(&header)) {
+            continue;
+        }
+        struct view records;
+        bool is_unpacked =
+            credit > 0 && batch_unpack(batch, &header, credit, &unpacked, &records) == STATUS_OK;
+        credit = is_unpacked ? credit - records.length : 0;
+        if (!is_unpacked || !thin(record_iterator_start(&header, records), range, end, out)) {
+            buffer_append(out, batch.data, batch.length);
+        }
+    }
+    buffer_free(&unpacked);
+}

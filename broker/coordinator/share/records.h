@@ -1,0 +1,45 @@
+/* The two passes of an ordered or filtered share partition over the records of verified batches:
+ * the scan for its window, and the thinning of a response. */
+#ifndef OTTLA_BROKER_COORDINATOR_SHARE_RECORDS_H
+#define OTTLA_BROKER_COORDINATOR_SHARE_RECORDS_H
+
+#include "broker/coordinator/share/partition.h"
+#include "protocol/record_stream.h"
+#include "protocol/search/where.h"
+
+/* A larger or malformed record, and the rest of its batch, pass the filter with an unknown key. */
+enum { SHARE_MAX_EXAMINED_BYTES = 4 * 1024 * 1024 };
+
+/* Set the first six fields, and zero the others. */
+struct share_scan {
+    struct view batches; /* all visible ones with offsets in [next, below) */
+    int64_t next;        /* the offsets before it are examined */
+    int64_t below;
+    size_t max_entries;
+    const struct where *filter; /* may be null */
+    uint64_t seed;              /* of the hashes */
+
+    struct buffer entries; /* struct share_entry: the records that match */
+    size_t filtered_bytes; /* of the others */
+
+    /* Private. */
+    struct record_stream stream;
+    struct record_iterator iterator; /* over the end of `unpacked` */
+    struct buffer unpacked;
+    struct record record;
+    const struct where *undecided; /* the rest of the filter for that record, or null */
+    int64_t unknown_below;
+};
+
+/* Makes at most one comparison on a record, or unpacks up to 64 KiB. False at the end. */
+bool share_scan_step(struct share_scan *scan);
+
+/* Releases its memory, also the entries. */
+void share_scan_free(struct share_scan *scan);
+
+/* Appends the batches that have offsets of the acquisition. Each keeps only those records, without
+ * compression, if that makes it smaller. At most 8 MiB are unpacked; further batches stay whole. */
+void share_batches_thin(struct view batches, const struct share_acquisition *acquisition,
+                        struct buffer *out);
+
+#endif
