@@ -76,6 +76,14 @@ static enum status take_wish(const struct command *command, struct change *chang
         }
         return STATUS_OK;
     }
+    if (!deletes &&
+        (key == GROUP_CONFIG_OTTLA_SHARE_ORDER || key == GROUP_CONFIG_OTTLA_SHARE_FILTER) &&
+        image_format_level(command->controller->image) < FORMAT_LEVEL_SHARE_ORDER) {
+        *refusal = REJECT(KAFKA_INVALID_CONFIG,
+                          "%s needs cluster format level %d. Finish the upgrade first.",
+                          config_keys[key].name, FORMAT_LEVEL_SHARE_ORDER);
+        return STATUS_OK;
+    }
     size_t at = key - GROUP_CONFIG_FIRST;
     assert(at < GROUP_CONFIG_COUNT);
     if (change->is_named[at]) {

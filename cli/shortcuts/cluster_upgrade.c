@@ -17,7 +17,7 @@ static const struct {
     {7, "write caching, topic guards, failover with two replicas, partial backups"},
     {8, "mirrors with --keep-identity, ottla.journal.dirs, groups from tokens"},
     {9, "reassignment ids and lost tails in the partitions' logs, a switch of transactional ids, "
-        "ottla user import, preferred racks, demoted brokers"},
+        "ottla user import, preferred racks, demoted brokers, ordered and filtered queues"},
 };
 
 struct level_survey {

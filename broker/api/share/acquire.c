@@ -1,11 +1,14 @@
 /* Reads a partition's log from its first available record, and acquires records of the batches.
- * Only batch headers are read here; the response refers to the log's memory or file. */
+ * Without an order or a filter only batch headers are read, and the response refers to the log's
+ * memory or file. */
 #include <assert.h>
 
+#include "base/min_max.h"
 #include "broker/api/share/fetch_state.h"
+#include "broker/coordinator/share/records.h"
 #include "io/clock.h"
 
-enum { MAX_ATTEMPTS = 8 }; /* reads that find only hidden batches, in one visit */
+enum { MAX_ATTEMPTS = 8 }; /* reads that examine or find only hidden batches, in one visit */
 
 /* The batches of one read. */
 struct scan {
@@ -22,8 +25,9 @@ static void add_batch(void *context, const struct read_batch *found)
     buffer_append(&scan->ends, &found->end_position, sizeof found->end_position);
 }
 
-/* Leaves out the batches before the first acquired record and after the last one. */
-static void trim(struct share_part *part, const struct scan *scan)
+/* Leaves out the batches before the first acquired record and after the last one. Returns the
+ * number of offsets that remain. */
+static int64_t trim(struct share_part *part, const struct scan *scan)
 {
     assert(part->acquisition.ranges.length > 0 && part->record_bytes == 0);
     const struct SHARE_ACQUIRED_RANGE *ranges = (void *)part->acquisition.ranges.data;
@@ -36,16 +40,47 @@ static void trim(struct share_part *part, const struct scan *scan)
         index++;
     }
     part->skipped_bytes = index > 0 ? ends[index - 1] : 0;
+    int64_t first = batches[index].first;
     while (batches[index].last < last) {
         index++;
     }
     assert(index < scan->ends.length / sizeof *ends);
     part->record_bytes = ends[index] - part->skipped_bytes;
+    return batches[index].last - first + 1;
+}
+
+/* Replaces the batches with a copy of their acquired records, unless that needs a wait. */
+static void thin(struct share_part *part, struct partition *partition)
+{
+    const struct SHARE_ACQUIRED_RANGE *ranges = (void *)part->acquisition.ranges.data;
+    const struct read_request request = {
+        .offset = ranges->first_offset,
+        .max_bytes = part->record_bytes,
+        .whole_first = true,
+        .below = ranges[part->acquisition.ranges.length / sizeof *ranges - 1].last_offset + 1};
+    struct read_copy copy = {0};
+    struct buffer out = {0};
+    if (replica_read_copy(&part->reader, partition, &request, &copy) == READ_OK &&
+        copy.next_offset >= request.below) {
+        share_batches_thin(buffer_view(&copy.batches), &part->acquisition, &out);
+    }
+    replica_reader_cancel(&part->reader);
+    if (out.length > 0 && out.length < part->record_bytes) {
+        struct log_read *read = &part->read.batches;
+        const struct log_part only = {slice_of(block_copy(buffer_view(&out)), 0, out.length),
+                                      .length_bytes = out.length};
+        read_result_release(&part->read);
+        *read = (struct log_read){read->few, 1, out.length, .few = {only}};
+        part->skipped_bytes = 0;
+        part->record_bytes = out.length;
+    }
+    buffer_free(&copy.batches);
+    buffer_free(&out);
 }
 
 /* Acquires from part->read, which begins at offset `from`. False if it does not fit. */
-static bool take(struct share_part *part, struct share_leader *leader, struct scan *scan,
-                 int64_t from)
+static bool take(struct share_part *part, struct share_leader *leader, struct partition *partition,
+                 struct scan *scan, int64_t from)
 {
     assert(part->acquisition.ranges.length == 0);
     struct share_fetch *fetch = part->fetch;
@@ -53,16 +88,22 @@ static bool take(struct share_part *part, struct share_leader *leader, struct sc
         fetch->byte_count + part->read.batches.total_bytes > fetch->max_bytes) {
         return false; /* only the first batch of a response may exceed the limit */
     }
+    /* With a whole batch, one member would hold all of its keys. */
+    const struct share_window *window = leader->machine.window;
+    bool is_ordered = window != NULL && window->order != SHARE_ORDER_NONE;
     part->acquisition = (struct share_acquisition){
         .holder = fetch->session->holder,
         .max_records = (int32_t)(fetch->max_records - fetch->record_count),
         .batch_size = fetch->batch_size,
-        .is_record_limit = fetch->is_record_limit};
+        .is_record_limit = fetch->is_record_limit || is_ordered};
     share_partition_acquire(&leader->machine, &part->acquisition, from, (void *)scan->batches.data,
                             scan->batches.length / sizeof(struct share_log_batch),
                             (int64_t)clock_monotonic_ms());
     if (part->acquisition.record_count > 0) {
-        trim(part, scan);
+        int64_t offsets = trim(part, scan);
+        if (window != NULL && part->acquisition.record_count < offsets - offsets / 4) {
+            thin(part, partition);
+        }
         fetch->record_count += part->acquisition.record_count;
         fetch->byte_count += part->record_bytes;
     }
@@ -75,8 +116,27 @@ static void read_woken(struct replica_reader *reader)
     share_part_acquire(part->shard, &part->part);
 }
 
-/* Returns whether it has acquired or skipped records. A slow read pauses the share partition
- * instead of the request, which has other partitions to serve. */
+static void resumed(struct shard_task *task)
+{
+    struct share_part *part = container_of(task, struct share_part, resume);
+    share_part_acquire(part->shard, &part->part);
+}
+
+/* A slow read pauses the share partition instead of the request, which has other partitions to
+ * serve. */
+static bool has_read(struct share_part *part, struct share_leader *leader,
+                     struct partition *partition, enum read_outcome outcome)
+{
+    if (outcome == READ_PENDING && part->reader.is_slow) {
+        replica_reader_cancel(&part->reader);
+        share_leader_pause(leader, partition);
+    } else if (outcome == READ_FAILED) {
+        part->part.error = part->reader.error;
+    }
+    return outcome == READ_OK;
+}
+
+/* Returns whether it has acquired, examined or skipped records. */
 static bool attempt(struct share_part *part, struct share_leader *leader,
                     struct partition *partition)
 {
@@ -90,32 +150,40 @@ static bool attempt(struct share_part *part, struct share_leader *leader,
     if (from < 0) {
         return false;
     }
+    size_t max_bytes = fetch->max_bytes - fetch->byte_count;
+    if (leader->machine.window != NULL) {
+        /* Records that are free go out after a few steps, even if they are fewer than wanted. */
+        int64_t unexamined = share_partition_unexamined(&leader->machine);
+        bool examines =
+            unexamined <= from || (unexamined < below && part->attempts < MAX_ATTEMPTS / 2);
+        if (share_part_waits(part, examines)) {
+            return false;
+        }
+        enum read_outcome outcome =
+            examines ? share_part_start_examining(part, leader, partition) : READ_PENDING;
+        /* Nor do they wait for later records that cannot be read now. */
+        if (outcome == READ_OK || unexamined <= from) {
+            return has_read(part, leader, partition, outcome) && share_part_examine(part, leader);
+        }
+        replica_reader_cancel(&part->reader);
+        below = min_i64(below, unexamined);
+        max_bytes = min_u64(max_bytes, SHARE_WINDOW_READ_BYTES);
+    }
     struct scan scan = {0};
     const struct read_request request = {.offset = from,
                                          .isolation = leader->isolation,
-                                         .max_bytes = fetch->max_bytes - fetch->byte_count,
+                                         .max_bytes = max_bytes,
                                          .whole_first = true,
                                          .below = below,
                                          .each = add_batch,
                                          .context = &scan};
     bool has_advanced = false;
-    part->reader.wake = read_woken;
-    switch (replica_read(&part->reader, partition, &request, &part->read)) {
-    case READ_OK:
+    if (has_read(part, leader, partition,
+                 replica_read(&part->reader, partition, &request, &part->read))) {
         if (scan.batches.length == 0) {
             share_partition_skip(&leader->machine, from, share_leader_end(leader, partition));
         }
-        has_advanced = scan.batches.length == 0 || take(part, leader, &scan, from);
-        break;
-    case READ_PENDING:
-        if (part->reader.is_slow) {
-            replica_reader_cancel(&part->reader);
-            share_leader_pause(leader, partition);
-        }
-        break;
-    case READ_FAILED:
-        part->part.error = part->reader.error;
-        break;
+        has_advanced = scan.batches.length == 0 || take(part, leader, partition, &scan, from);
     }
     if (part->acquisition.record_count == 0) {
         read_result_release(&part->read);
@@ -153,12 +221,21 @@ void share_part_acquire(struct shard *shard, struct part *base)
     assert(shard == part->shard && part->acquisition.record_count == 0);
     struct partition *partition;
     struct share_leader *leader = share_part_leader(shard, part, false, &partition, &base->error);
-    int attempts = leader != NULL && share_leader_is_current(leader, false) ? MAX_ATTEMPTS : 0;
-    for (; attempts > 0 && part->record_bytes == 0 && attempt(part, leader, partition);
-         attempts--) {
+    part->reader.wake = read_woken;
+    part->resume.run = resumed;
+    if (part->examination != NULL) {
+        if (!share_part_examine(part, leader)) {
+            return;
+        }
+        part->attempts++;
+    }
+    bool is_current = leader != NULL && share_leader_is_current(leader, false);
+    for (; is_current && part->attempts < MAX_ATTEMPTS && part->record_bytes == 0 &&
+           attempt(part, leader, partition);
+         part->attempts++) {
         share_leader_changed(leader);
     }
-    if (replica_reader_is_pending(&part->reader)) {
+    if (replica_reader_is_pending(&part->reader) || list_contains(&part->resume.link)) {
         return;
     }
     replica_reader_cancel(&part->reader);

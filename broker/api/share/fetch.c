@@ -266,7 +266,8 @@ static bool is_abandoned(const struct share_fetch *fetch)
            atomic_load(&fetch->session->state) != SHARE_SESSION_OPEN;
 }
 
-/* A partition with another error does not end the wait, or its client would fetch in a loop. */
+/* A partition with another error does not end the wait, or its client would fetch in a loop.
+ * Filtered records end it as a full response would, so that the quota applies. */
 static bool may_wait(const struct share_fetch *fetch)
 {
     bool has_partition = false;
@@ -276,7 +277,8 @@ static bool may_wait(const struct share_fetch *fetch)
         }
         has_partition |= wants_records(&fetch->parts[i]);
     }
-    return has_partition && fetch->max_wait_ms > 0 && !fetch->is_timed_out && !is_abandoned(fetch);
+    return has_partition && fetch->max_wait_ms > 0 && !fetch->is_timed_out &&
+           !is_abandoned(fetch) && fetch->filtered_bytes <= fetch->max_bytes;
 }
 
 static void wait_or_respond(struct share_fetch *fetch)
@@ -322,6 +324,7 @@ static void acquire_round(struct request *request)
         if (part->available_bytes > 0 && (shard == NULL || shard == part->shard)) {
             shard = part->shard;
             part->available_bytes = 0;
+            part->attempts = 0;
             add_part(fetch, part);
         }
     }

@@ -106,7 +106,7 @@ static void respond_to_fetch(struct share_fetch *fetch)
     }
     response.acquisition_lock_timeout_ms = lock_timeout_ms(fetch);
     if (request->quota != NULL) {
-        request_quota_charge_share_fetch(request, fetch->byte_count);
+        request_quota_charge_share_fetch(request, fetch->byte_count + fetch->filtered_bytes);
     }
     request->fill_gap = fill_gap;
     request_answer(request, request->home, &response);

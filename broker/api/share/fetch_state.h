@@ -1,5 +1,6 @@
 /* A ShareFetch or ShareAcknowledge request in flight, shared by fetch_request.c (its session and
- * partitions), fetch.c (its rounds), acquire.c (reading the log) and fetch_response.c. */
+ * partitions), fetch.c (its rounds), acquire.c and examine.c (reading the log) and
+ * fetch_response.c. */
 #ifndef OTTLA_BROKER_API_SHARE_FETCH_STATE_H
 #define OTTLA_BROKER_API_SHARE_FETCH_STATE_H
 
@@ -9,6 +10,9 @@
 #include "broker/features/share/session.h"
 #include "broker/request/fan_out.h"
 #include "broker/request/watch_set.h"
+
+/* Limits a read whose records may be decoded. */
+enum { SHARE_WINDOW_READ_BYTES = 1024 * 1024 };
 
 /* Stays with the connection. While it is armed and idle, its partition needs no probe. */
 struct share_watch {
@@ -45,6 +49,9 @@ struct share_part {
     int64_t seen_end;         /* of the log, at that estimate */
 
     struct replica_reader reader;
+    struct shard_task resume;              /* continues the acquire round in a later time slice */
+    struct share_examination *examination; /* in progress, or null */
+    int attempts;                          /* in this acquire round */
     struct confirm confirm;
     struct share_acquisition acquisition;
     struct read_result read; /* holds references while acquisition.record_count is above 0 */
@@ -72,6 +79,7 @@ struct share_fetch {
     /* Shards acquire one after the other, so these need no lock. */
     int64_t record_count;
     size_t byte_count;
+    size_t filtered_bytes; /* they count towards the quota */
 
     struct fan_out *fan;
     struct watch_set *watches; /* null if it fetches nothing */
@@ -97,6 +105,16 @@ struct share_leader *share_part_leader(struct shard *shard, struct share_part *p
 
 /* Runs a part of a round: acquires records within the limits that the request has left. */
 void share_part_acquire(struct shard *shard, struct part *base);
+
+/* Whether the part has to wait before it decodes records. Then `resume` runs later. */
+bool share_part_waits(struct share_part *part, bool examines);
+
+/* Reads the first records that are not examined. READ_OK sets `examination`. */
+enum read_outcome share_part_start_examining(struct share_part *part, struct share_leader *leader,
+                                             struct partition *partition);
+
+/* Continues it, or drops it if `leader` is null. False if `resume` runs later. */
+bool share_part_examine(struct share_part *part, struct share_leader *leader);
 
 /* Drops the records that the part has acquired from the response. */
 void share_part_drop_records(struct share_part *part);

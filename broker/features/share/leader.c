@@ -26,6 +26,8 @@ enum {
     SLOW_COORDINATOR_MS =
         1000, /* requests stop waiting for the state, and serve other partitions */
     IDLE_MS = 60000,
+    LOOK_AHEAD = 10000,
+    TIGHT_LOOK_AHEAD = 100, /* while the memory for sessions is short */
 };
 
 struct key_prefix {
@@ -33,8 +35,20 @@ struct key_prefix {
     int32_t partition;
 };
 
+static void count_window(struct share_leader *leader)
+{
+    const struct share_window *window = leader->machine.window;
+    size_t bytes = window != NULL ? window->entries.capacity + window->free.capacity : 0;
+    if (bytes != leader->window_bytes) {
+        client_memory_add(leader->shard, CLIENT_SESSIONS,
+                          (int64_t)bytes - (int64_t)leader->window_bytes);
+        leader->window_bytes = bytes;
+    }
+}
+
 void share_leader_changed(struct share_leader *leader)
 {
+    count_window(leader);
     shard_defer(leader->shard, &leader->task);
 }
 
@@ -94,12 +108,21 @@ static void update_settings(struct share_leader *leader)
         .max_backoff_ms = number_of(leader, GROUP_CONFIG_OTTLA_SHARE_RETRY_BACKOFF_MAX_MS),
         .max_locks = (int32_t)number_of(leader, GROUP_CONFIG_SHARE_PARTITION_MAX_RECORD_LOCKS),
         .delivery_limit = (int32_t)number_of(leader, GROUP_CONFIG_SHARE_DELIVERY_COUNT_LIMIT),
+        .look_ahead = LOOK_AHEAD,
         .has_dead_letters =
             text_of(leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_TOPIC_NAME).length > 0,
         .may_renew = group_config_bool(cluster, leader->shard->broker->config, leader->group,
                                        GROUP_CONFIG_SHARE_RENEW_ACKNOWLEDGE_ENABLE)};
     struct view isolation = text_of(leader, GROUP_CONFIG_SHARE_ISOLATION_LEVEL);
     leader->isolation = view_is(isolation, "read_committed") ? READ_COMMITTED : READ_UNCOMMITTED;
+    struct view name = text_of(leader, GROUP_CONFIG_OTTLA_SHARE_ORDER);
+    enum share_order order = view_is(name, "key") ? SHARE_ORDER_KEY : SHARE_ORDER_PARTITION;
+    bool had_window = leader->machine.window != NULL;
+    share_partition_configure(&leader->machine, view_is(name, "none") ? SHARE_ORDER_NONE : order,
+                              text_of(leader, GROUP_CONFIG_OTTLA_SHARE_FILTER).length > 0);
+    if (had_window) {
+        share_leader_changed(leader); /* records may have become free */
+    }
 }
 
 /* ---- Calls to the coordinator --------------------------------------------------------------- */
@@ -312,6 +335,10 @@ int64_t share_leader_next(struct share_leader *leader, const struct partition *p
             share_leader_changed(leader);
         }
     }
+    if (machine->window != NULL) {
+        bool is_tight = client_memory_is_tight(leader->shard, CLIENT_SESSIONS);
+        machine->settings.look_ahead = is_tight ? TIGHT_LOOK_AHEAD : LOOK_AHEAD;
+    }
     int64_t end = share_leader_end(leader, partition);
     int64_t first = share_partition_next(machine, max_records, below);
     if (first < 0 || first >= end || list_contains(&leader->pause.link)) {
@@ -387,6 +414,7 @@ static void run_closed(struct share_leader *leader)
     wake_all(&leader->watchers, leader->error);
     if (!leader->is_calling && !list_contains(&leader->task.link)) {
         share_partition_free(&leader->machine);
+        count_window(leader);
         cluster_image_unref(leader->cluster);
         arena_free(&leader->arena);
         client_memory_add(leader->shard, CLIENT_SESSIONS,

@@ -52,6 +52,7 @@ struct share_leader {
     struct shard_timer timer;
     uint64_t timer_ms; /* when the timer is due; all times are monotonic */
     uint64_t used_ms;
+    size_t window_bytes; /* in the account of client memory */
     struct list watchers;
     struct list checkers;
     struct list writers; /* in the order of their versions */

@@ -18,6 +18,7 @@ void share_shard_open(struct shard *shard)
 {
     shard->share = memory_new_zero(1, sizeof *shard->share);
     list_init(&shard->share->retries);
+    list_init(&shard->share->examiners);
     if (shard->number == 0) {
         shard->share->sessions = share_sessions_new();
     }
