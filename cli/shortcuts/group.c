@@ -153,6 +153,7 @@ static int describe(struct command *command)
         json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
         json_of_number(admin_total_lag(&status)), "partitions", rows, "members", members_of(group));
     json_object_set_new(report, "lag_seconds", json_of_number(ages.max_seconds));
+    admin_add_waits(command->arena, ages, report);
     return report_print(command, report, "");
 }
 

@@ -224,12 +224,14 @@ json_t *api_get_group(struct exchange *exchange)
                                                               &holders, ages.holders[i])));
         }
     }
-    return json_pack("{sosssososisososososb}", "id", json_of_string(group->id), "type",
-                     admin_group_type_name(group->type), "state", json_of_string(group->state),
-                     "assignor", json_of_string(group->assignor), "coordinator",
-                     group->coordinator.id, "lag", json_of_number(admin_total_lag(&status)),
-                     "lag_seconds", json_of_number(ages.max_seconds), "members", members_of(group),
-                     "offsets", offsets, "complete", !group->lacks_partitions);
+    json_t *result = json_pack(
+        "{sosssososisososososb}", "id", json_of_string(group->id), "type",
+        admin_group_type_name(group->type), "state", json_of_string(group->state), "assignor",
+        json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
+        json_of_number(admin_total_lag(&status)), "lag_seconds", json_of_number(ages.max_seconds),
+        "members", members_of(group), "offsets", offsets, "complete", !group->lacks_partitions);
+    admin_add_waits(exchange->arena, ages, result);
+    return result;
 }
 
 json_t *api_delete_group(struct exchange *exchange)

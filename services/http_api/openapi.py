@@ -496,6 +496,16 @@ def group_paths() -> Json:
         host=TEXT,
         partitions=array(members(**PARTITION)),
     )
+    wait = members(
+        **PARTITION,
+        offset=INT,
+        key=about(nullable(TEXT), "Its first 36 bytes. Null without one, or without Read."),
+        state=one_of("available locked backoff dead-letter"),
+        deliveries=INT,
+        behind=about(INT, "The examined records that wait for it."),
+        oldest=about(FLAG, "It is the oldest open record of its partition."),
+        window_full=about(FLAG, "A limit makes all later records of the partition wait."),
+    )
     group = members(
         **summary,
         assignor=nullable(TEXT),
@@ -503,6 +513,7 @@ def group_paths() -> Json:
         **lag,
         members=array(member),
         offsets=array(members(**PARTITION, offset=KNOWN_INT, **lag, held_by_=HOLDER)),
+        waits_for_=about(array(wait), "Open records of an ordered or filtered share group."),
         complete=about(FLAG, "False if members have more partitions than are shown."),
     )
     reset = body(

@@ -11,6 +11,8 @@ from confluent_kafka import AcknowledgeType
 
 import delayed
 import share
+import wire
+from client import until
 
 TAGS = {
     "a_reset_is_previewed_and_waits_for_the_members_with_login": "slow",
@@ -143,6 +145,24 @@ def test_a_reset_to_a_time_uses_only_the_keyboard(tab):
     expect(tab.dialog).to_have_count(0)
     expect(opener).to_be_focused()
     assert workload.committed(cluster, "meters", topic, 1) == [2]
+
+
+@flow(OPEN)
+def test_an_ordered_queue_shows_what_it_waits_for(tab):
+    cluster, topic = tab.cluster, "ordered"
+    cluster.create_topic(topic)
+    for key, count in (b"alice", 1), (b"<b>bob</b>", 3), (b"carol", 12_000):
+        cluster.produce(topic, 0, wire.batch([b"job"] * count, key=key))
+    with workload.share_member(cluster, "cooks", topic, {"ottla.share.order": "key"}) as worker:
+        until("records", lambda: len(worker.poll(0.2)))
+        with share.Queue(cluster, topic, "cooks").member() as idle:
+            idle.send_fetch(maxWaitMs=60_000)
+            page = tab.open(route("cooks"))
+            table = page.get_by_role("table", name="Waiting for")
+            expect_column(table, 1, ["carol", "<b>bob</b>", "alice"])
+            expect_column(table, 3, ["4", "1", "oldest 0"])
+            expect(page.get_by_text("The window is full in ordered-0")).to_be_visible()
+            tab.screenshot("group-waits")
 
 
 @flow(OPEN, LOGIN)

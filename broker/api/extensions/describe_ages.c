@@ -1,6 +1,9 @@
-/* DescribeAges: the lag of offsets in time. A slow disk leaves an age unknown. */
+/* DescribeAges: the lag of offsets in time, and the records that a queue waits for. A slow disk
+ * leaves an age unknown. */
+#include "base/min_max.h"
 #include "broker/api/access.h"
 #include "broker/api/extensions/handlers.h"
+#include "broker/features/share/leader.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/read.h"
 #include "broker/replica/replicas.h"
@@ -10,16 +13,57 @@
 #include "messages/steering.h"
 #include "protocol/steering.h"
 
-enum { DISK_WAIT_MS = 1000 };
+enum { DISK_WAIT_MS = 1000, MAX_WAITS = 6 };
+
+struct waits {
+    struct view group;
+    struct describe_ages_response_wait items[MAX_WAITS];
+    struct share_entry entries[MAX_WAITS]; /* copies, for their keys */
+};
 
 struct age_part {
     struct part part;
     int64_t offset;
     bool may_read;
     struct describe_ages_response_age *out;
+    struct waits *waits; /* null: not requested */
     struct replica_reader reader;
     struct shard_timer deadline;
 };
+
+static const char *state_of(const struct share_run *run)
+{
+    if (run->state == SHARE_AVAILABLE) {
+        return run->due_ms != 0 ? "backoff" : "available";
+    }
+    return run->state == SHARE_ACQUIRED ? "locked" : "dead-letter";
+}
+
+static void find_waits(struct shard *shard, struct age_part *part, struct partition *partition)
+{
+    struct waits *waits = part->waits;
+    const struct share_leader *leader = share_leader_find(shard, waits->group, partition, false);
+    if (leader == NULL || leader->machine.window == NULL) {
+        return;
+    }
+    const struct share_entry *found[MAX_WAITS];
+    part->out->is_full = share_partition_is_full(&leader->machine);
+    part->out->waits = waits->items;
+    part->out->waits_count =
+        (int32_t)share_window_blockers(leader->machine.window, found, MAX_WAITS);
+    for (int32_t i = 0; i < part->out->waits_count; i++) {
+        struct share_entry *entry = &waits->entries[i];
+        *entry = *found[i];
+        const struct share_run *run = share_partition_run(&leader->machine, entry->offset);
+        struct describe_ages_response_wait *out = &waits->items[i];
+        *out = (struct describe_ages_response_wait){entry->offset, view_text(state_of(run)),
+                                                    run->deliveries, entry->behind};
+        if (part->may_read && entry->hash >= SHARE_MIN_HASH) {
+            out->key = (struct view){entry->key, min_u64(entry->key_length, sizeof entry->key)};
+            out->is_key_cut = entry->key_length > sizeof entry->key;
+        }
+    }
+}
 
 static void finish(struct age_part *part)
 {
@@ -38,10 +82,12 @@ static void search(struct shard *shard, struct part *base)
     struct age_part *part = container_of(base, struct age_part, part);
     struct partition *partition = part_partition(shard, base);
     struct record_age age;
+    bool leads = partition != NULL && partition_error(partition) == KAFKA_NONE;
+    if (leads && part->waits != NULL) {
+        find_waits(shard, part, partition);
+    }
     enum read_outcome outcome =
-        partition != NULL && partition_error(partition) == KAFKA_NONE
-            ? replica_record_age(&part->reader, partition, part->offset, &age)
-            : READ_FAILED;
+        leads ? replica_record_age(&part->reader, partition, part->offset, &age) : READ_FAILED;
     if (outcome == READ_OK) {
         part->out->age_ms = age.age_ms;
         part->out->producer_id = part->may_read ? age.producer_id : ANY_PRODUCER_ID;
@@ -81,6 +127,9 @@ void describe_ages_handle(struct request *request)
                                       sizeof *response->ages);
     response->ages_count = message->offsets_count;
     request->state = response;
+    bool has_group =
+        message->share_group.length > 0 &&
+        request_may_quietly(request, home, ACL_DESCRIBE, ACL_GROUP, message->share_group);
     for (size_t i = 0; i < count; i++) {
         const struct describe_ages_request_offset *asked = &message->offsets[i];
         const struct topic_image *topic = metadata_topic(home->metadata, asked->topic);
@@ -92,6 +141,10 @@ void describe_ages_handle(struct request *request)
         part->offset = asked->offset;
         part->may_read = request_may_quietly(request, home, ACL_READ, ACL_TOPIC, topic->name);
         part->out = &response->ages[i];
+        if (has_group) {
+            part->waits = request_take(request, 1, sizeof *part->waits);
+            part->waits->group = message->share_group;
+        }
         part->reader.wake = woken;
         part->deadline.run = timed_out;
         fan_out_add(fan, &part->part, topic, asked->partition);

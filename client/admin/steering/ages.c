@@ -11,12 +11,19 @@ struct question {
     int32_t index; /* in the ages */
 };
 
+struct queue_wait {
+    struct question question;
+    const struct describe_ages_response_age *age;
+    const struct describe_ages_response_wait *record;
+};
+
 struct asker {
     struct client *client;
     struct arena *arena;
     struct silent_brokers *silent;
     uint64_t deadline;
     struct group_ages ages;
+    struct view share_group;
     int32_t count; /* of the ages so far */
     struct {
         struct question *items;
@@ -46,7 +53,7 @@ static void ask(struct asker *asker, const struct question *questions, int32_t c
         ints_contain((struct ints){silent->ids, silent->count}, questions->leader)) {
         return;
     }
-    struct describe_ages_request request = {0};
+    struct describe_ages_request request = {.share_group = asker->share_group};
     struct describe_ages_response response;
     EACH_OF(question, questions, count) {
         *ADMIN_PUSH(asker->arena, request.offsets) = question->place;
@@ -61,6 +68,10 @@ static void ask(struct asker *asker, const struct question *questions, int32_t c
         const struct describe_ages_response_age *age = &response.ages[i];
         asker->ages.seconds[questions[i].index] = age->age_ms >= 0 ? age->age_ms / 1000 : -1;
         asker->ages.holders[questions[i].index] = age->is_held ? age->holder_id : -1;
+        EACH_FIELD(record, age->waits) {
+            *ARRAY_PUSH(asker->arena, asker->ages.waits) =
+                (struct queue_wait){questions[i], age, record};
+        }
     }
 }
 
@@ -84,6 +95,7 @@ struct group_ages admin_group_ages(struct client *client, struct arena *arena,
     struct group_ages ages = {ARRAY_NEW(arena, count, int64_t), ARRAY_NEW(arena, count, int64_t),
                               -1};
     struct asker asker = {client, arena, silent, client_retry_start(client).deadline, ages};
+    asker.share_group = status->shared.count > 0 ? view_text(status->group.id) : VIEW_NULL;
     int32_t unknown = count; /* of those that have an offset */
     EACH(lag, status->lags) {
         add(&asker, lag->key, lag->committed, admin_partition_lag(lag));
@@ -94,10 +106,46 @@ struct group_ages admin_group_ages(struct client *client, struct arena *arena,
         unknown -= offset->start < 0;
     }
     ask_all(&asker);
+    ages.waits = asker.ages.waits;
     EACH_OF(seconds, ages.seconds, count) {
         ages.max_seconds = *seconds > ages.max_seconds ? *seconds : ages.max_seconds;
         unknown -= *seconds >= 0;
     }
     ages.max_seconds = ages.max_seconds == 0 && unknown > 0 ? -1 : ages.max_seconds;
     return ages;
+}
+
+static int compare_waits(const void *left, const void *right)
+{
+    const struct queue_wait *a = left;
+    const struct queue_wait *b = right;
+    if (a->record->behind != b->record->behind) {
+        return a->record->behind > b->record->behind ? -1 : 1;
+    }
+    return a->age == b->age ? (int)(a->record - b->record) : a->question.index - b->question.index;
+}
+
+void admin_add_waits(struct arena *arena, struct group_ages ages, json_t *description)
+{
+    enum { MAX_ROWS = 100 };
+    if (ages.waits.count == 0) {
+        return;
+    }
+    json_t *rows = json_array();
+    ARRAY_SORT(ages.waits, compare_waits);
+    EACH_OF(wait, ages.waits.items, ages.waits.count < MAX_ROWS ? ages.waits.count : MAX_ROWS) {
+        const struct describe_ages_response_wait *record = wait->record;
+        const char *key = text_format(arena, "%s%s", text_printable(arena, record->key),
+                                      record->is_key_cut ? "..." : "");
+        json_array_append_new(rows, json_pack("{sosisosososisisbsb}", "topic",
+                                              json_of_text(wait->question.place.topic), "partition",
+                                              wait->question.place.partition, "offset",
+                                              json_of_number(record->offset), "key",
+                                              json_of_string(record->key.data != NULL ? key : NULL),
+                                              "state", json_of_text(record->state), "deliveries",
+                                              record->deliveries, "behind", record->behind,
+                                              "oldest", record == wait->age->waits, "window_full",
+                                              wait->age->is_full));
+    }
+    json_object_set_new(description, "waits_for", rows);
 }

@@ -23,6 +23,7 @@ import { href, useQueryState } from "../../lib/router";
 import { type Sample, seriesOf } from "./lagHistory";
 import { ResetDialog } from "./ResetDialog";
 import { type Group, type GroupOffset, type Holder, type Member } from "./types";
+import { Waits } from "./Waits";
 
 // Shorter transactions are routine.
 const HELD_MS = 2000;
@@ -185,6 +186,7 @@ export function Lag({ group, samples }: { group: Group; samples: Sample[] }) {
     <>
       <HeldNotices offsets={group.offsets} />
       <Partitions group={group} />
+      {group.waits_for && <Waits waits={group.waits_for} />}
       {samples.length > 1 && (
         <Card title="Lag over time" description="Sampled while this page is open." padded>
           <Chart

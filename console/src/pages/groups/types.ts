@@ -37,6 +37,17 @@ export interface GroupOffset extends TopicPartition {
   lag_seconds: number | null;
 }
 
+/** An open record of an ordered or filtered share group. */
+export interface Wait extends TopicPartition {
+  offset: number;
+  key: string | null;
+  state: "available" | "locked" | "backoff" | "dead-letter";
+  deliveries: number;
+  behind: number;
+  oldest: boolean;
+  window_full: boolean;
+}
+
 export interface Group {
   id: string;
   type: GroupType;
@@ -47,6 +58,7 @@ export interface Group {
   lag_seconds: number | null;
   members: Member[];
   offsets: GroupOffset[];
+  waits_for?: Wait[];
   /** False if members have more partitions than are shown. */
   complete: boolean;
 }

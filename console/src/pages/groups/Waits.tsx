@@ -1,0 +1,61 @@
+// The open records that an ordered or filtered share group waits for.
+import { partitionKey } from "../../api/partitions";
+import { Card, Name } from "../../components/Layout";
+import { LongTable } from "../../components/Pager";
+import { Notice } from "../../components/States";
+import type { Column } from "../../components/Table";
+import { formatNumber, UNKNOWN } from "../../lib/format";
+import { path } from "../../lib/query";
+import { href } from "../../lib/router";
+import { idOf } from "../messages/record";
+import type { Wait } from "./types";
+
+const STATES = {
+  available: "Waits for a member",
+  locked: "With a member",
+  backoff: "Waits for a retry",
+  "dead-letter": "Waits for its dead letter",
+};
+
+const placeOf = ({ topic, partition }: Wait) => `${topic}-${partition}`;
+
+function Offset({ topic, partition, offset, oldest }: Wait) {
+  const place = { partition, from: "offset", at: offset, record: idOf({ partition, offset }) };
+  return (
+    <>
+      {oldest && <span class="muted">oldest </span>}
+      <a href={href(path`/topics/${topic}/messages`, place)}>{formatNumber(offset)}</a>
+    </>
+  );
+}
+
+const COLUMNS: Column<Wait>[] = [
+  { title: "Key", kind: "wide", cell: ({ key }) => <Name text={key ?? UNKNOWN} /> },
+  { title: "Partition", minor: true, cell: (wait) => <Name text={placeOf(wait)} /> },
+  { title: "Offset", kind: "number", cell: Offset },
+  { title: "State", minor: true, cell: ({ state }) => STATES[state] },
+  { title: "Deliveries", kind: "number", minor: true, cell: ({ deliveries }) => deliveries },
+  { title: "Behind it", kind: "number", cell: ({ behind }) => formatNumber(behind) },
+];
+
+export function Waits({ waits }: { waits: Wait[] }) {
+  const full = [...new Set(waits.filter((wait) => wait.window_full).map(placeOf))];
+  return (
+    <Card
+      title="Waiting for"
+      description="The oldest open record of each partition, and the keys with the most records behind them."
+    >
+      {full.length > 0 && (
+        <Notice tone="warn">
+          The window is full in {full.join(", ")}, so later records of all keys wait.
+        </Notice>
+      )}
+      <LongTable
+        label="Waiting for"
+        columns={COLUMNS}
+        rows={waits}
+        rowKey={(wait) => `${partitionKey(wait)} ${wait.offset}`}
+      />
+    </Card>
+  );
+}
