@@ -31,7 +31,7 @@ enum { THREAD_STACK_BYTES = 4 * 1024 * 1024 };
 enum state { DUE, SETTLED, RELEASED /* an optional topic that may be auto-created */ };
 
 /* The steps, after which comes one for each topic. */
-enum { STEP_USERS, STEP_ACLS, STEP_SCHEMAS, STEP_TOPICS };
+enum { STEP_USERS, STEP_ACLS, STEP_GROUPS, STEP_SCHEMAS, STEP_TOPICS };
 
 /* The reasons for another attempt, and failures. */
 enum { NEEDS_RETRY = 1, NEEDS_BROKERS = 2, HAS_FAILED = 4 };
@@ -169,6 +169,8 @@ static void run_step(struct provisioner *self, struct apply *apply, int step)
         apply_users(apply);
     } else if (step == STEP_ACLS) {
         apply_acls(apply);
+    } else if (step == STEP_GROUPS) {
+        apply_groups(apply);
     } else if (step == STEP_SCHEMAS && schemas_must_wait(self, apply)) {
         self->outcome = NEEDS_BROKERS;
     } else if (step == STEP_SCHEMAS) {

@@ -43,6 +43,7 @@ bool apply_manifest(struct apply *apply)
     memset(apply->counts, 0, sizeof apply->counts);
     apply_users(apply);
     apply_acls(apply);
+    apply_groups(apply);
     apply_schemas(apply);
     EACH(topic, apply->manifest->topics) {
         apply_topic(apply, topic);

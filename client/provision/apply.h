@@ -41,6 +41,7 @@ bool apply_manifest(struct apply *apply);
 /* Its steps, in their order. apply_topic also writes the seed records. */
 void apply_users(struct apply *apply);
 void apply_acls(struct apply *apply);
+void apply_groups(struct apply *apply);
 void apply_schemas(struct apply *apply);
 void apply_topic(struct apply *apply, const struct manifest_topic *topic);
 

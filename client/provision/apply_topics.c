@@ -1,4 +1,5 @@
-/* A topic of a manifest: its creation, or else its partitions, replicas and settings. */
+/* A topic of a manifest: its creation, or else its partitions, replicas and settings. A group has
+ * only settings. */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -62,27 +63,34 @@ static bool is_same_value(struct arena *arena, const char *declared, const char 
         return integers[0] == integers[1];
     }
     bool is_flag = same_text(described, "true") || same_text(described, "false");
-    return is_same_number || (is_flag && strcasecmp(declared, described) == 0) ||
+    return is_same_number || same_text(text_trim(arena, declared), described) ||
+           (is_flag && strcasecmp(declared, described) == 0) ||
            same_text(strings_join(arena, text_split(arena, declared, ','), ","), described);
 }
 
-static void update_config(struct apply *apply, const struct manifest_topic *topic)
+/* A group counts as missing while it has none of the declared settings. */
+static void update_config(struct apply *apply, enum admin_resource type,
+                          const struct manifest_topic *topic)
 {
+    const char *noun = type == ADMIN_TOPIC ? "topic" : "group";
+    int own = type == ADMIN_TOPIC ? ADMIN_SOURCE_TOPIC : ADMIN_SOURCE_GROUP;
+    bool exists = type == ADMIN_TOPIC;
     struct arena *arena = apply->arena;
     const char *name = topic->name;
     struct resource_configs configs;
     struct props changes = {0};
     struct strings texts = {0};
-    if (!admin_describe_configs(apply->client, arena, ADMIN_TOPIC, (struct strings){&name, 1},
-                                false, &configs) ||
+    if (!admin_describe_configs(apply->client, arena, type, (struct strings){&name, 1}, false,
+                                &configs) ||
         !client_check(apply->client, configs.items->failure.code,
                       view_text(configs.items->failure.message))) {
-        apply_outcome(apply, false, topic->place, "read the settings of topic %s", name);
+        apply_outcome(apply, false, topic->place, "read the settings of %s %s", noun, name);
         return;
     }
     EACH(setting, topic->config) {
         const struct admin_config *old = ARRAY_FIND(configs.items->entries, setting->key);
-        bool is_set = old != NULL && old->source == ADMIN_SOURCE_TOPIC && old->value != NULL;
+        bool is_set = old != NULL && old->source == own && old->value != NULL;
+        exists |= is_set;
         if (!is_set || !is_same_value(arena, setting->value, old->value)) {
             props_set(arena, &changes, setting->key, setting->value);
             strings_add(arena, &texts,
@@ -91,16 +99,16 @@ static void update_config(struct apply *apply, const struct manifest_topic *topi
         }
     }
     const char *text = strings_join(arena, texts, ", ");
-    if (changes.count > 0 && apply->only_creates) {
-        apply_report(apply, APPLY_DIFFERENCE, topic->place, "topic %s is declared with %s", name,
+    if (changes.count > 0 && exists && apply->only_creates) {
+        apply_report(apply, APPLY_DIFFERENCE, topic->place, "%s %s is declared with %s", noun, name,
                      text);
     } else if (changes.count > 0) {
         bool is_done = apply->is_check
-                           ? admin_validate_config(apply->client, arena, ADMIN_TOPIC, name, changes)
-                           : admin_alter_config(apply->client, arena, ADMIN_TOPIC, name, changes,
+                           ? admin_validate_config(apply->client, arena, type, name, changes)
+                           : admin_alter_config(apply->client, arena, type, name, changes,
                                                 (struct strings){0});
         apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
-                      "give topic %s %s", name, text);
+                      "give %s %s %s", noun, name, text);
     }
 }
 
@@ -166,21 +174,36 @@ static void reconcile(struct apply *apply, const struct manifest_topic *topic)
     } else {
         update_layout(apply, topic, found.items);
         if (topic->config.count > 0) {
-            update_config(apply, topic);
+            update_config(apply, ADMIN_TOPIC, topic);
         }
         apply_seeds(apply, topic, false);
     }
 }
 
-void apply_topic(struct apply *apply, const struct manifest_topic *topic)
+static void apply_entry(struct apply *apply, enum admin_resource type,
+                        const struct manifest_topic *topic)
 {
     struct arena *outer = apply->arena;
     struct arena scratch;
     array_arena_init(&scratch);
     apply->arena = &scratch;
-    if (!apply->is_cut_off) {
+    if (!apply->is_cut_off && type == ADMIN_TOPIC) {
         reconcile(apply, topic);
+    } else if (!apply->is_cut_off) {
+        update_config(apply, type, topic);
     }
     apply->arena = outer;
     arena_free(&scratch);
+}
+
+void apply_topic(struct apply *apply, const struct manifest_topic *topic)
+{
+    apply_entry(apply, ADMIN_TOPIC, topic);
+}
+
+void apply_groups(struct apply *apply)
+{
+    EACH(group, apply->manifest->groups) {
+        apply_entry(apply, ADMIN_GROUP, group);
+    }
 }

@@ -60,7 +60,7 @@ static bool has_room(struct reader *reader, const struct tree *node, int32_t add
 {
     bool fits = manifest_size(reader->manifest) + added <= MANIFEST_MAX_ITEMS;
     if (!fits) {
-        FAIL(reader, node, "there are more than %d topics, users, ACLs and schemas",
+        FAIL(reader, node, "there are more than %d topics, groups, users, ACLs and schemas",
              MANIFEST_MAX_ITEMS);
     }
     return fits;
@@ -321,6 +321,16 @@ static void read_topic(struct reader *reader, const struct tree *node)
     }
 }
 
+static void read_group(struct reader *reader, const struct tree *node)
+{
+    if (expect(reader, node, "a group", "name, config")) {
+        struct manifest_topic *group = ARRAY_PUSH(reader->arena, reader->manifest->groups);
+        group->name = name_of(reader, node, "name", NULL);
+        group->place = place_of(reader, node);
+        read_config(reader, member_of(node, "config"), group);
+    }
+}
+
 /* Users --------------------------------------------------------------------------------------- */
 
 static void read_acl(struct reader *reader, const struct tree *node, const char *principal)
@@ -471,10 +481,23 @@ void manifest_parse(struct manifest *manifest, const char *path, struct view tex
     }
     EACH(document, documents) {
         if (document->kind != TREE_NULL &&
-            expect(&reader, document, "the file", "topics, users, schemas")) {
+            expect(&reader, document, "the file", "topics, users, schemas, groups")) {
             read_each(&reader, document, "topics", read_topic);
+            read_each(&reader, document, "groups", read_group);
             read_each(&reader, document, "users", read_user);
             read_each(&reader, document, "schemas", read_schema);
+        }
+    }
+}
+
+static void sort_distinct(struct manifest *manifest, const char *noun, struct manifest_topic *items,
+                          int32_t count)
+{
+    array_sort(items, count, sizeof *items, array_compare_names);
+    EACH_OF(item, items, count) {
+        if (item != items && strcmp(item[-1].name, item->name) == 0) {
+            manifest_fail(manifest, item->place, "%s %s is also declared at %s", noun, item->name,
+                          item[-1].place);
         }
     }
 }
@@ -484,15 +507,10 @@ bool manifest_finish(struct manifest *manifest)
     if (manifest->error != NULL) {
         return false;
     }
-    ARRAY_SORT(manifest->topics, array_compare_names);
+    sort_distinct(manifest, "topic", manifest->topics.items, manifest->topics.count);
+    sort_distinct(manifest, "group", manifest->groups.items, manifest->groups.count);
     ARRAY_SORT(manifest->users, array_compare_names);
     ARRAY_SORT(manifest->acls, binding_compare);
-    EACH(topic, manifest->topics) {
-        if (topic != manifest->topics.items && strcmp(topic[-1].name, topic->name) == 0) {
-            manifest_fail(manifest, topic->place, "topic %s is also declared at %s", topic->name,
-                          topic[-1].place);
-        }
-    }
     EACH(user, manifest->users) {
         if (user != manifest->users.items && strcmp(user[-1].name, user->name) == 0) {
             manifest_fail(manifest, user->place, "user %s also has a password at %s", user->name,

@@ -1,5 +1,5 @@
-/* A manifest: the topics, users, ACLs, schemas and seed records that provisioning files declare
- * (docs/provisioning.md). A `place` is "FILE:LINE", for messages. */
+/* A manifest: the topics, groups, users, ACLs, schemas and seed records that provisioning files
+ * declare (docs/provisioning.md). A `place` is "FILE:LINE", for messages. */
 #ifndef OTTLA_CLIENT_PROVISION_MANIFEST_H
 #define OTTLA_CLIENT_PROVISION_MANIFEST_H
 
@@ -10,7 +10,7 @@
 
 enum {
     MANIFEST_MAX_BYTES = 16 * 1024 * 1024, /* of all files together, with those that they name */
-    MANIFEST_MAX_ITEMS = 100000,           /* topics, users, ACLs and schemas together */
+    MANIFEST_MAX_ITEMS = 100000,           /* entries of all kinds together */
     MANIFEST_MAX_SEED_BYTES = 1000 * 1000, /* of a topic's records, so that they fit one batch */
 };
 
@@ -74,7 +74,7 @@ struct manifest {
     struct {
         struct manifest_topic *items;
         int32_t count;
-    } topics;
+    } topics, groups; /* a group has only a name, a place and a config */
     struct {
         struct manifest_user *items;
         int32_t count;
@@ -94,7 +94,7 @@ struct manifest {
 static inline int32_t manifest_size(const struct manifest *manifest)
 {
     return manifest->topics.count + manifest->users.count + manifest->acls.count +
-           manifest->schemas.count;
+           manifest->schemas.count + manifest->groups.count;
 }
 
 /* Adds the text of one file, to whose directory its paths are relative. */
