@@ -193,6 +193,22 @@ def test_a_share_group_gets_only_its_unacknowledged_records():
             assert member.take() == [(3, 3, 2), (7, 7, 2)]
 
 
+@cases.tag("ci")
+def test_a_share_group_keeps_its_order_and_filter():
+    rules = {"ottla.share.order": "partition", "ottla.share.filter": "value exists"}
+    with pair() as (source, target):
+        words = ("--reset-offsets", "--group", "g", "--topic", "t", "--to-earliest", "--execute")
+        ottla(source, "kafka-share-groups", *words)
+        share.configure(source, "g", rules)
+        with share.Queue(source, "t", "g").member() as member:
+            assert member.take() == [(0, 0, 1)]
+            assert member.close_session((0, 0, share.ACCEPT)) == 0
+        Mirror(target).create(source).run("promote")
+        share.wait_configured(target, "g", rules)
+        with share.Queue(target, "t", "g").member() as member:
+            assert member.take() == [(1, 1, 1)]
+
+
 def test_delayed_records_keep_their_content_time_and_order():
     with pair() as (source, target), source.connect() as client:
         send_later(source, 1200)

@@ -186,6 +186,8 @@ def test_losses_are_listed_and_need_consent():
             delayed.wait_value(cluster, "delivered", b"v")
             brokers.create("plain", ottla_read_only="false", retention_ms=5000000)
             brokers.configure(GROUP, "workers", {"ottla.share.retry.backoff.ms": 5})
+            rules = {"ottla.share.order": "key", "ottla.share.filter": "key exists"}
+            brokers.configure(GROUP, "workers", rules)
             brokers.configure(BROKER, "", {"ottla.scrub.interval.ms": 99999999})
             mqtt.connect(broker).publish("a/b", retain=True)
             live = run_ottla("export-kafka", "--dry-run", "-b", broker.bootstrap, status=1).stderr
@@ -198,7 +200,7 @@ def test_losses_are_listed_and_need_consent():
             start = int(min(targets(broker)[0].glob("tiered-0/*.log")).stem)
             assert start >= 50 and sorted(losses) == [
                 "Brokers and groups: the dynamic configs ottla.scrub.interval.ms, "
-                "ottla.share.retry.backoff.ms.",
+                "ottla.share.filter, ottla.share.order, ottla.share.retry.backoff.ms.",
                 "MQTT: the sessions, subscriptions and retained messages.",
                 "delivered: the configs ottla.delayed.delivery.enable.",
                 "later: 3 delayed records are not delivered yet.",

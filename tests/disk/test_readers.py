@@ -90,6 +90,11 @@ class ShareFetch:
             assert until("an error", errors) == {CORRUPT_MESSAGE}
 
 
+class OrderedShareFetch(ShareFetch):
+    def __init__(self, log):
+        super().__init__(log, "ordered", {"ottla.share.order": "key"})
+
+
 class DeadLetters:
     """All records are rejected at once, and their letters wait for the dead-letter topic."""
 
@@ -138,7 +143,7 @@ class Mqtt:
         assert mqtt.connect(self.broker, "device", **mqtt.STORED).disconnect() == []
 
 
-READERS = (Fetch, ShareFetch, DeadLetters, Mqtt)
+READERS = (Fetch, ShareFetch, OrderedShareFetch, DeadLetters, Mqtt)
 
 # ---- Contents: each writes the records, and returns the numbers of those that readers must get.
 

@@ -8,6 +8,8 @@ executable('fuzz_storage', 'fuzz_storage.c', '../sim/sim_disk.c', '../sim/sim_fi
   link_args: '-fsanitize=fuzzer')
 executable('fuzz_takeover', 'fuzz_takeover.c', dependencies: takeover_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
+executable('fuzz_share', 'fuzz_share.c', dependencies: share_dep,
+  c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_delay', 'fuzz_delay.c', '../../storage/delay/schedule_format.c',
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_mirror', 'fuzz_mirror.c', '../../services/mirror/batches.c',

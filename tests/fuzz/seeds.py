@@ -194,6 +194,7 @@ def provision_seeds():
     yield (b'schemas:\n- {subject: a, file: f, references: [{name: n, subject: b}]}\n'
            b'- {subject: b, file: f, type: AVRO, compatibility: FULL}\n'
            b'- {subject: b, schema: x, references: [{name: m, subject: b, version: 1}]}\n\0"int"')
+    yield b'groups:\n- {name: g, config: {ottla.share.order: key}}\n- {name: g}\n'
     yield b'{"api":"Produce","topic":"a","partition":0,"error":"REQUEST_TIMED_OUT","count":-1}'
     yield b'{"api":"Heartbeat","node":1,"group":"g","delay_ms":5,"disconnect":"after"}'
 
@@ -207,6 +208,7 @@ def main():
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
               'stores': stores_seeds, 'takeover': takeover_seeds,
+              'share': batch_seeds,
               **SCHEMA_SEEDS,
               'login': login_seeds, 'tokens': tokens_seeds, 'acls': acls_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)

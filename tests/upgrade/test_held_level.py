@@ -17,6 +17,7 @@ import level7
 import level8
 import mirroring
 import releases
+import share
 import state
 import tiering
 import token_users
@@ -230,6 +231,23 @@ def groups(release):
             expect(create(client), NONE)
 
 
+def queue_rules(release):
+    """The release would ignore them, so they wait until a rollback is impossible."""
+    rules = {"ottla.share.order": "key", "ottla.share.filter": "key exists"}
+    cluster = SingleNode(HELD)
+    cluster[1].binary = release
+    with cluster:
+        restart_all(cluster, Cluster.stop, None)
+        with cluster.connect() as client:
+            for key, value in rules.items():
+                result = client.alter_configs(share.GROUP_RESOURCE, "g", {key: value})
+                assert f"{key} needs cluster format level 9" in str(result["errorMessage"]), result
+        restart_all(cluster, Cluster.stop, release)
+        restart_all(cluster, Cluster.stop, None)
+        upgrade_command(cluster[1], "--finalize")
+        share.configure(cluster, "g", rules)
+
+
 def test_a_new_cluster_has_the_latest_level():
     for cluster in (SingleNode(HELD), Cluster(3, HELD)):
         with cluster:
@@ -245,4 +263,5 @@ if __name__ == "__main__":
         scenarios[f"{one.__name__}_under_load"] = partial(newer_features, one, 3)
     chosen = releases.cases_for(releases.commits()[-1:], scenarios)
     chosen |= releases.for_levels(7, finalize=finalize) | releases.for_levels(7, 7, groups=groups)
+    chosen |= releases.for_levels(8, 8, queue_rules=queue_rules)
     cases.main("upgrade", globals() | chosen)
