@@ -55,7 +55,7 @@ groups:
           remedy: >-
             Start the brokers that `ottla topic describe TOPIC` lists as replicas but not in the
             ISR. If they run, `ottla doctor` shows a full or failed disk.
-          runbook: docs/troubleshooting.md#writes-time-out
+          runbook: docs/troubleshooting.md#a-producer-gets-a-timeout
       - alert: OttlaUnderReplicatedPartitions
         expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 5m

@@ -75,7 +75,7 @@ BLOCK_1
 in_sync
 kafka-leader-election.sh --bootstrap-server $B --election-type preferred --all-topic-partitions
 """,
-    "Take a broker away": r"""
+    "Remove a broker": r"""
 BLOCK_1
 await prints '"partitions":\[\]' \
   ottla kafka-log-dirs --bootstrap-server $B --describe --broker-list 4

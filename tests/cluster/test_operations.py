@@ -295,7 +295,7 @@ CHECKS = {
     "Change settings": check_set,
     "Add a broker": check_grown,
     "Reassign partitions by hand": check_reassigned,
-    "Take a broker away": check_taken_away,
+    "Remove a broker": check_taken_away,
     "Replace a dead broker": check_replaced,
     "Rolling restart and upgrade": check_restarted,
     "Run a dynamic quorum": check_voters,

@@ -37,6 +37,16 @@ QUESTIONS = {
     "log.retention.hours": "configuration",
     "under replicated partitions": "alerts failures",
     "kafka connect": "connect",
+    "decommission a node": "operations balancing",
+    "store old data in s3": "tiered-storage",
+    "how do I set up ACLs": "authorization security",
+    "helm install": "kubernetes",
+    "limit producer throughput": "quotas",
+    "who deleted my topic": "incidents",
+    "avro schema compatibility": "schema-registry",
+    "NOT_ENOUGH_REPLICAS": "troubleshooting",
+    "broker won't start": "failures troubleshooting log-messages",
+    "replicate to another datacenter": "mirror",
 }
 SEARCH = """(query) => {
     const box = document.getElementById("mdbook-searchbar");

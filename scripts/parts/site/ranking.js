@@ -11,18 +11,26 @@ elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
   const BACKGROUND_WEIGHT = 0.4;
   // For each better hit on the same page, so that one page does not fill the list.
   const REPEAT_WEIGHT = 0.6;
+  const KEPT_STOP_WORDS = new Set(["not", "who"]);
+  // These words of a question say nothing about its subject.
+  const FILLERS = /(^|\s)(set ?up|turn on|enable|configure|use|using)(?=\s+\S)/gi;
   // Kafka's users have two words for each of these.
   const SYNONYMS = new Map(
     [
       ["message", "record"],
       ["ssl", "tls"],
       ["config", "configuration"],
+      ["node", "broker"],
+      ["decommission", "remove"],
+      ["auth", "authentication"],
+      ["k8s", "kubernetes"],
     ].map((pair) => pair.map(elasticlunr.stemmer)),
   );
 
   // A name such as log.dirs, ottla_ready or OttlaNodeDown counts whole, and as its parts.
   function tokenize(text) {
-    const words = text.replace(/\w+n['’]t\b|['’]s\b/g, "").match(/\w+(?:[.-]\w+)*/g) ?? [];
+    const plain = text.replace(/\b(\w+n['’]t|cannot)\b/gi, "not").replace(/['’]s\b/g, "");
+    const words = plain.match(/\w+(?:[.-]\w+)*/g) ?? [];
     return words.flatMap((word) => {
       const parts = word.replace(/([a-z])([A-Z][a-z])/g, "$1_$2").split(/[._-]/);
       return parts.length > 1 ? [word, ...parts] : parts;
@@ -30,8 +38,9 @@ elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
   }
 
   function processTerm(token) {
-    const word = elasticlunr.stopWordFilter(token.toLowerCase());
-    if (!word || /[._]/.test(word)) return word;
+    const word = token.toLowerCase();
+    if (!elasticlunr.stopWordFilter(word) && !KEPT_STOP_WORDS.has(word)) return null;
+    if (/[._]/.test(word)) return word;
     const stem = elasticlunr.stemmer(word);
     return SYNONYMS.get(stem) ?? stem;
   }
@@ -39,7 +48,9 @@ elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
   const pageOf = (id) => window.search.doc_urls[id].split("#")[0];
   const index = new MiniSearch({ fields: Object.keys(FIELD_WEIGHTS), tokenize, processTerm });
   for (const { id, title, breadcrumbs, body } of Object.values(sections)) {
-    index.add({ id, heading: title, page: breadcrumbs.split(" » ")[0], body });
+    // The page's name in the sidebar, and its title.
+    const page = [...new Set(breadcrumbs.split(" » ", 2))].join(" ");
+    index.add({ id, heading: title, page, body });
   }
 
   function find(query) {
@@ -54,7 +65,8 @@ elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
     if (exact.length > 0) return exact;
     // A word that the manual lacks is unfinished or misspelt.
     const isUnknown = (term) => index.search(term, { processTerm: (same) => same }).length === 0;
-    return index.search(query, { ...options, prefix: isUnknown, fuzzy: isUnknown });
+    const subject = query.replace(FILLERS, "");
+    return index.search(subject, { ...options, prefix: isUnknown, fuzzy: isUnknown });
   }
 
   function search(query) {
