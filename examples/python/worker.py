@@ -9,6 +9,7 @@ config = {
     "bootstrap.servers": "localhost:9092",
     "group.id": "cooks",
     "share.acknowledgement.mode": "explicit",
+    "log_level": 3,  # Errors only. librdkafka warns that its share consumer is a preview.
 }
 stop = threading.Event()
 signal.signal(signal.SIGINT, lambda *_: stop.set())
