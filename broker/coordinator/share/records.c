@@ -32,6 +32,12 @@ static void examine(struct share_scan *scan, const struct where *condition)
     buffer_append(&scan->entries, &entry, sizeof entry);
 }
 
+static bool is_in_place(const struct batch_header *header)
+{
+    return batch_compression(header) == COMPRESSION_NONE &&
+           batch_size_bytes(header) <= SHARE_MAX_EXAMINED_BYTES;
+}
+
 static bool start_batch(struct share_scan *scan)
 {
     struct view batch;
@@ -43,6 +49,10 @@ static bool start_batch(struct share_scan *scan)
     }
     scan->next = max_i64(scan->next, header.base_offset);
     scan->iterator = record_iterator_start(&header, VIEW_EMPTY);
+    if (is_in_place(&header)) {
+        return batch_unpack(batch, &header, batch.length, &scan->unpacked, &scan->iterator.left) ==
+               STATUS_OK;
+    }
     return record_stream_start(&scan->stream, batch, &header) == STATUS_OK;
 }
 
@@ -71,7 +81,7 @@ static bool advance(struct share_scan *scan)
     }
     const struct view left = scan->iterator.left;
     enum status status = record_next(&scan->iterator, &scan->record);
-    if (status == STATUS_TRUNCATED) {
+    if (status == STATUS_TRUNCATED && !is_in_place(&scan->iterator.header)) {
         scan->iterator.left = left;
         return unpack_more(scan);
     }

@@ -24,7 +24,7 @@ struct share_scan {
 
     /* Private. */
     struct record_stream stream;
-    struct record_iterator iterator; /* over the end of `unpacked` */
+    struct record_iterator iterator; /* over the batch, or the end of `unpacked` */
     struct buffer unpacked;
     struct record record;
     const struct where *undecided; /* the rest of the filter for that record, or null */
