@@ -531,7 +531,7 @@ static bool is_full(const struct shard_dir *dir)
 static void apply_retention(struct replicas *replicas, struct group *group)
 {
     work_watch_name("retention");
-    int64_t wall_ms = leader_clock_retention_ms(group);
+    int64_t wall_ms = leader_clock_expiry_ms(group);
     bool may_delete = group_is_online(group) && !metadata_lags(&replicas->lag) &&
                       !claims_must_wait(&group->claims, CLAIM_TRIM);
     for (int32_t i = 0; i < group->partition_count && may_delete; i++) {

@@ -10,6 +10,7 @@ import re
 import shutil
 import struct
 import sys
+import tempfile
 from pathlib import Path
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -510,6 +511,67 @@ def test_the_clock_of_a_leader_is_a_month_ahead():
             )
         with cluster.connect(2) as client:
             assert client.list_offset("t", 0, -2)[2] == 0, "consumers skip the records"
+
+
+@cases.tag("slow")
+def test_the_clock_of_a_leader_of_a_tiered_topic_is_a_month_ahead():
+    """Its retention raises the start offset of all replicas, and deletes remote segments."""
+    settings = {"log.initial.task.delay.ms": 0, "log.retention.check.interval.ms": 100}
+    settings |= {"ottla.node.silent.ms": 5000, "remote.log.manager.task.interval.ms": 100}
+    tiered = {"remote_storage_enable": "true", "internal_segment_bytes": 1024, "replication": 4}
+
+    def start_offset(topic):
+        with cluster.connect(2) as client:
+            return client.list_offset(topic, 0, -2)[2]
+
+    def fill(topic):
+        return [cluster.produce(topic, 0, batch([bytes(600)])) for _ in range(3)][0]
+
+    with tempfile.TemporaryDirectory() as store:
+        settings |= {"ottla.remote.url": "file://" + store}
+        cluster = volumes.new_cluster(settings | {"remote.log.storage.system.enable": "true"})
+        clock = with_clock(cluster, 2)
+        with cluster:
+            for topic, retention_ms in (("t", 24 * HOUR_MS), ("short", 1)):
+                cluster.create_topic(topic, retention_ms=retention_ms, **tiered)
+                cluster.give_lead(topic, 0, 2)
+            fill("t")
+            for days in (0, 30, 30, 30):  # each round shows that the leader's retention has run
+                clock.set_wall(days * 24 * HOUR_MS)
+                offset = fill("short")
+                until("the expiry", lambda offset=offset: start_offset("short") > offset)
+            assert start_offset("t") == 0, "the records are deleted"
+
+
+@cases.tag("slow")
+def test_the_clock_of_a_leader_is_beyond_the_compaction_lag():
+    cluster = volumes.new_cluster({"log.cleaner.backoff.ms": 50, "ottla.node.silent.ms": 5000})
+    clock = with_clock(cluster, 2)
+    compacted = {"cleanup_policy": "compact", "internal_segment_bytes": 1024}
+    compacted["min_cleanable_dirty_ratio"] = 0
+
+    def overwrite(topic):
+        """Each batch fills a segment. Returns the first value, which the others supersede."""
+        values = [os.urandom(600) for _ in range(3)]
+        for value in values:
+            cluster.produce(topic, 0, batch([value], key=b"key"))
+        return values[0]
+
+    def has(topic, value):
+        with cluster.connect(2) as client:
+            return value in client.fetch_to_end(topic, 0)["records"]
+
+    with cluster:
+        for topic, lag in (("t", 24 * HOUR_MS), ("eager", 0)):
+            cluster.create_topic(topic, replication=4, min_compaction_lag_ms=lag, **compacted)
+            cluster.give_lead(topic, 0, 2)
+        first = overwrite("t")
+        assert has("t", first)
+        clock.set_wall(30 * 24 * HOUR_MS)
+        for _ in range(3):  # each round shows that the leader's cleaner has run
+            value = overwrite("eager")
+            until("the cleaning", lambda value=value: not has("eager", value))
+        assert has("t", first), "a consumer within the lag skips the record"
 
 
 def restore_the_only_voter_of_two(stop):

@@ -44,13 +44,10 @@ int64_t leader_clock_ms(const struct group *group)
 
 int64_t leader_clock_expiry_ms(const struct group *group)
 {
-    int64_t leader_ms = leader_clock_ms(group);
     int64_t own_ms = clock_wall_ms();
+    if (raft_role(group->raft) == RAFT_LEADER) {
+        return confirmed_ms(group, own_ms);
+    }
+    int64_t leader_ms = leader_clock_ms(group);
     return leader_ms < own_ms ? leader_ms : own_ms;
-}
-
-int64_t leader_clock_retention_ms(const struct group *group)
-{
-    return raft_role(group->raft) == RAFT_LEADER ? confirmed_ms(group, clock_wall_ms())
-                                                 : leader_clock_expiry_ms(group);
 }

@@ -11,11 +11,8 @@ struct group;
  * for a leader of release 0.3.0 or older. */
 int64_t leader_clock_ms(const struct group *group);
 
-/* The earlier of that and the local clock. */
+/* The earlier of that and the local clock. A leader that is more than a minute ahead of every
+ * reachable member takes the latest of their clocks. */
 int64_t leader_clock_expiry_ms(const struct group *group);
-
-/* The same, but a leader that is more than a minute ahead of every reachable member takes the
- * latest of their clocks. The cleaner does not, because it measures from its own timestamps. */
-int64_t leader_clock_retention_ms(const struct group *group);
 
 #endif

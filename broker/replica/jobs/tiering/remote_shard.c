@@ -185,9 +185,9 @@ static void scan(struct replicas *replicas, struct group *group)
         return;
     }
     for (int32_t i = 0; i < group->partition_count && group_is_online(group); i++) {
-        tier_retention_trim(group->partitions[i], leader_clock_retention_ms(group));
+        tier_retention_trim(group->partitions[i], leader_clock_expiry_ms(group));
         if (partition_is_tiered(group->partitions[i])) {
-            tier_retention_expire(group->partitions[i], clock_wall_ms());
+            tier_retention_expire(group->partitions[i], leader_clock_expiry_ms(group));
         }
     }
     if (!group->leads) {
