@@ -10,6 +10,7 @@ from cross_toolchain import ARCHIVES, GCC, HEADER_ONLY, Toolchain, toolchain
 
 SYFT = "syft==1.44.0"
 RUNTIME_ARCHIVES = {"libc_nonshared.a", "libgcc.a", "libgcc_eh.a", "libstdc++.a"}
+RUNTIME_LICENSE = "GPL-3.0-with-GCC-exception"
 INTRODUCTION = f"""Ottla is under the Apache License 2.0. The program also contains the code below.
 
 Each library's text is that of its Debian source package, so it also covers tools and tests that are
@@ -42,8 +43,9 @@ def copyright_path(package: Path) -> str:
 
 
 def notices(chain: Toolchain, build: Path) -> str:
-    exception = chain.programs.parent / "share/licenses/gcc/RUNTIME.LIBRARY.EXCEPTION"
-    text = INTRODUCTION + exception.read_text()
+    terms = Path(f"/usr/share/doc/gcc-{GCC}-base/copyright").read_text()
+    (exception,) = re.findall(r"(?s)GCC RUNTIME LIBRARY EXCEPTION.*?the license of GCC\.\n", terms)
+    text = INTRODUCTION + exception
     for package in packages(chain, build):
         title = run("dpkg-deb", "-W", "--showformat=${source:Package} ${source:Version}", package)
         text += f"\n==== {title}\n\n{(chain.libraries / copyright_path(package)).read_text()}"
@@ -59,10 +61,11 @@ def write_inventory(chain: Toolchain, build: Path, folder: Path) -> None:
         "etc/os-release": 'ID=debian\nVERSION_ID="12"\n',
         **{path: (chain.libraries / path).read_text() for path in map(copyright_path, found)},
     }
-    for record in chain.programs.parent.glob("conda-meta/lib*-devel_*.json"):
-        fields = json.loads(record.read_text())
-        kept = {key: fields[key] for key in ("name", "version", "license")}
-        files[f"conda-meta/{fields['name']}.json"] = json.dumps(kept)
+    runtime = (f"libgcc-{GCC}-dev", f"libstdc++-{GCC}-dev")
+    suffix = "-arm64-cross" if chain.machine == "aarch64" else ""
+    files["var/lib/dpkg/status"] += run("dpkg-query", "-s", *(name + suffix for name in runtime))
+    for name in runtime:
+        files[f"usr/share/doc/{name}{suffix}/copyright"] = f"License: {RUNTIME_LICENSE}\n"
     for path, text in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(text)

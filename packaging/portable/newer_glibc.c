@@ -1,5 +1,5 @@
-/* The two functions of glibc 2.36 that Debian's static libevent refers to. With them the released
- * program runs on glibc 2.34. */
+/* The functions of glibc 2.36 that Debian's static libevent and libgcc refer to. With them the
+ * released program runs on glibc 2.34. */
 #include <errno.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -21,4 +21,12 @@ uint32_t arc4random(void)
     uint32_t value = 0;
     arc4random_buf(&value, sizeof value);
     return value;
+}
+
+/* For the unwinding of C++ exceptions. The program catches none, so one ends it in any case. */
+int find_no_object(void) __asm__("_dl_find_object");
+
+__attribute__((visibility("hidden"))) int find_no_object(void)
+{
+    return -1;
 }
