@@ -37,6 +37,9 @@ if cc.get_define('__GLIBC_MINOR__', prefix: '#include <features.h>').version_com
     language: 'c')
 endif
 
+# For code that no record passes. This level compiles much faster, and keeps _FORTIFY_SOURCE.
+quick_to_compile = get_option('optimization') in ['2', '3'] ? ['optimization=g'] : []
+
 python = find_program('python3')
 root = include_directories('.')
 threads = dependency('threads')
@@ -79,9 +82,12 @@ subdir('console')
 # Runs at every build, and rewrites its output only if the commit has changed.
 build_commit = vcs_tag(input: 'cli/build_commit.c.in', output: 'build_commit.c', fallback: '',
   command: ['sh', meson.project_source_root() / 'cli/build_commit.sh', meson.project_source_root()])
-executable('ottla', cli_sources, http_api_sources, rest_proxy_sources, console_sources,
+program_deps = [cli_dep, takeover_dep, mirror_dep, registry_dep, broker_dep]
+executable('ottla', cli_record_sources, http_api_sources, rest_proxy_sources, console_sources,
   version_header, build_commit,
-  dependencies: [cli_dep, takeover_dep, mirror_dep, registry_dep, broker_dep],
+  link_whole: static_library('commands', cli_sources, version_header, dependencies: program_deps,
+    override_options: quick_to_compile),
+  dependencies: program_deps,
   install: true)
 subdir('packaging')
 if get_option('tests')

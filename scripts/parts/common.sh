@@ -16,7 +16,8 @@ CONSOLE=${OTTLA_CONSOLE:-true}
 SETUP_LOG=$BUILD/setup.log
 
 # Meson finds ccache by itself and passes it relative paths, so all clones share the objects.
-export CCACHE_DIR=${CCACHE_DIR:-$CACHE/ccache} CCACHE_NOHASHDIR=1
+# In its depend mode, a miss does not run the preprocessor twice.
+export CCACHE_DIR=${CCACHE_DIR:-$CACHE/ccache} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
 { mkdir -p "$CCACHE_DIR" 2>/dev/null && [ -w "$CCACHE_DIR" ]; } || export CCACHE_DISABLE=1
 
 . "$TOP/scripts/parts/requirements.sh"
@@ -115,6 +116,15 @@ install_node() {
   has_node || die "the console's linters need Node.js 18 or later and npm first on PATH"
 }
 
+# Both scripts pass this option, so that they share their objects. Warnings are errors only with the
+# versions of GCC that the layer systems tests, because another compiler may have further ones.
+werror_option() {
+  local compiler tested='gcc version (12|14|16)\.'
+  read -ra compiler <<<"${CC:-cc}"
+  if [[ $(LC_ALL=C "${compiler[@]}" -v 2>&1) =~ $tested ]]; then echo -Dwerror=true
+  else echo -Dwerror=false; fi
+}
+
 # build_product DIR TARGET [MESON OPTION..]: build_broker, with the console if CONSOLE says so.
 build_product() {
   build_broker "$@" "-Dconsole=$CONSOLE"
@@ -124,7 +134,7 @@ build_product() {
 # it, and neither does the console unless OTTLA_CONSOLE demands it.
 build_program() {
   local options=(--buildtype=release)
-  [ -e "$BUILD/build.ninja" ] || options+=(-Dtests=false)
+  [ -e "$BUILD/build.ninja" ] || options+=(-Dtests=false "$(werror_option)")
   configure_build "$BUILD" "${options[@]}" "-Dconsole=$CONSOLE"
   if [[ $CONSOLE = true && -z ${OTTLA_CONSOLE:-} ]] &&
     ! logged ninja -C "$BUILD" console/console_files.c 2>/dev/null; then
@@ -135,6 +145,6 @@ build_program() {
   fi
   logged ninja -C "$BUILD" ottla && return
   has_option "$BUILD" -Dwerror=true || die "the build in $BUILD failed"
-  say "scripts/test has made warnings errors in $BUILD; building again without that"
+  say "warnings are errors in $BUILD; building again without that"
   build_broker "$BUILD" ottla -Dwerror=false
 }

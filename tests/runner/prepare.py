@@ -1,8 +1,6 @@
 """Installs and builds what the selected tests need, and no more."""
 
 import os
-import re
-import shlex
 import shutil
 import subprocess
 import sys
@@ -16,8 +14,6 @@ PACKAGES = (
     "mosquitto-clients ca-certificates check ccache"
 )
 JAVA = "default-jdk-headless maven libzookeeper-java"
-# The versions of GCC with which the layer systems runs the tests.
-CHECKED_COMPILERS = re.compile(r"^gcc version (12|14|16)\.", re.M)
 SANITIZERS = {"sanitize": "address,undefined", "threads": "thread"}
 # The programs that a file of cases runs besides the broker.
 PROGRAMS = {
@@ -27,19 +23,19 @@ PROGRAMS = {
 RUNTIMES = {"java": "jvm", "javac": "jvm", "keytool": "jvm", "mvn": "jvm", "go": "go"}
 
 
-def shell(*words):
+def shell(*words, stdout=None):
     """Calls a function of scripts/parts/common.sh, which explains its own failure."""
     script = 'set -euo pipefail; . "$1"; shift; "$@"'
-    if subprocess.call(["bash", "-c", script, "test", TOP / "scripts/parts/common.sh", *words]):
+    command = ["bash", "-c", script, "test", TOP / "scripts/parts/common.sh", *words]
+    done = subprocess.run(command, stdout=stdout, text=True)
+    if done.returncode:
         sys.exit(1)
+    return done.stdout
 
 
 def for_tests():
-    """Meson's options. Another compiler may have warnings that no test has seen."""
-    words = [*shlex.split(os.environ.get("CC") or "cc"), "-v"]
-    done = subprocess.run(words, capture_output=True, text=True, env=os.environ | {"LC_ALL": "C"})
-    werror = "true" if CHECKED_COMPILERS.search(done.stderr) else "false"
-    return "-Dtests=true", f"-Dwerror={werror}"
+    """Meson's options."""
+    return "-Dtests=true", shell("werror_option", stdout=subprocess.PIPE).strip()
 
 
 def configure():

@@ -15,6 +15,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 from ottla import TOP, free_port
 
+sys.path.append(os.path.join(TOP, "tests", "runner"))
+import prepare
+
 TAGS = {"*": "ci"}
 TARGETS = """
 python = find_program('python3')
@@ -59,7 +62,6 @@ def test_it_builds_without_apt_and_the_npm_registry():
         status, output = run(home, **closed)
         assert status == 0 and (home / "build/ottla").exists(), output
         assert "without the web console" in output and "Cannot download" in output, output
-        assert "Werror" not in output, output
         status, output = run(home, **closed, OTTLA_CONSOLE="true")
         assert status == 1 and "Cannot download" in output, output
 
@@ -70,6 +72,18 @@ def test_a_warning_that_stopped_the_tests_does_not_stop_it():
         subprocess.run(setup, cwd=home, env={"PATH": f"{home}/bin"}, check=True)
         status, output = run(home, OTTLA_CONSOLE="false")
         assert status == 0 and "building again" in output, output
+
+
+def test_the_tests_compile_nothing_again():
+    with system_without() as home:
+        (home / "main.c").write_text("int main(void) { return 0; }\n")
+        text = (home / "meson.build").read_text()
+        (home / "meson.build").write_text(text.replace("assert(not get_option('tests'))", ""))
+        assert run(home, OTTLA_CONSOLE="false")[0] == 0
+        compiled = (home / "build/ottla.p/main.c.o").stat().st_mtime_ns
+        for words in (["meson", "configure", *prepare.for_tests()], ["ninja"]):
+            subprocess.run(words, cwd=home / "build", env={"PATH": f"{home}/bin"}, check=True)
+        assert (home / "build/ottla.p/main.c.o").stat().st_mtime_ns == compiled
 
 
 def test_it_names_what_is_missing():

@@ -14,7 +14,6 @@ sim_cluster = executable('sim_cluster',
   'checks/check_records.c', 'copies/importer.c', 'copies/restorer.c', 'corruption/bit_flips.c',
   'checks/check_histories.c', 'checks/check_metadata.c', 'checks/check_runs.c',
   'checks/check_reads.c', 'checks/check_recovery.c', 'remote/check_remote.c', 'remote/sim_store.c',
-  '../sim_clock.c', '../sim_disk.c', '../sim_file.c', '../sim_image.c',
   'rollback/lost_controllers.c', '../../../cli/recover.c', '../../../cli/recover_log.c',
   '../../../cli/recover_quorum.c', '../../../cli/format_voters.c',
   'rollback/lost_majority.c', 'rollback/lost_tails.c', 'rollback/rollback.c', 'rollback/scenario.c',
@@ -43,7 +42,7 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=move_epoch_allows_target',
     '-Wl,--wrap=group_step', '-Wl,--wrap=placed_boot_restore',
     '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append', '-Wl,--wrap=node_call'],
-  dependencies: [broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
+  dependencies: [sim_io_dep, broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
 test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)
 test('sim_cluster_tiers', sim_cluster, args: ['--tiers', '1', '150'], suite: ['sim', 'cluster'],

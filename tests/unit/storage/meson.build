@@ -12,27 +12,22 @@ endforeach
 foreach name : ['delay_schedule', 'journal', 'journal_move', 'journal_scripts', 'journal_sizes',
     'log_cleaner', 'log_crash', 'log_flips', 'log_gaps', 'log_gathering',
     'log_transactions', 'log_unread', 'many_producers', 'sim_disk', 'sim_image']
-  test(name, executable('test_' + name, 'test_' + name + '.c', '../../sim/sim_disk.c',
-    '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
-    dependencies: [storage_dep, check]),
+  test(name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [sim_io_dep, storage_dep, check]),
     suite: ['unit', 'storage'], protocol: 'tap', timeout: 120,
     env: name in ['log_crash', 'log_transactions'] ? one_leak_check : [])
 endforeach
-test('log_direct', executable('test_log_direct', 'test_log_direct.c', '../../sim/sim_disk.c',
-  '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
-  dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write']),
+test('log_direct', executable('test_log_direct', 'test_log_direct.c',
+  dependencies: [sim_io_dep, storage_dep, check], link_args: ['-Wl,--wrap=file_write']),
   suite: ['unit', 'storage'], protocol: 'tap')
-test('io_errors', executable('test_io_errors', 'test_io_errors.c', '../../sim/sim_disk.c',
-  '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
-  dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write']),
+test('io_errors', executable('test_io_errors', 'test_io_errors.c',
+  dependencies: [sim_io_dep, storage_dep, check], link_args: ['-Wl,--wrap=file_write']),
   suite: ['unit', 'storage'], protocol: 'tap', timeout: 120)
 test('power_cuts', executable('test_power_cuts', 'test_power_cuts.c', '../../sim/log_oracle.c',
-  '../../sim/sim_disk.c', '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
-  dependencies: [storage_dep, check]),
+  dependencies: [sim_io_dep, storage_dep, check]),
   suite: ['unit', 'storage'], protocol: 'tap', timeout: 120, env: one_leak_check)
-test('write_pacer', executable('test_write_pacer', 'test_write_pacer.c', '../../sim/sim_disk.c',
-  '../../sim/sim_file.c', '../../sim/sim_image.c', '../../sim/sim_clock.c',
-  dependencies: [storage_dep, check], link_args: ['-Wl,--wrap=file_write_back']),
+test('write_pacer', executable('test_write_pacer', 'test_write_pacer.c',
+  dependencies: [sim_io_dep, storage_dep, check], link_args: ['-Wl,--wrap=file_write_back']),
   suite: ['unit', 'storage'], protocol: 'tap')
 test('paced_removal', executable('test_paced_removal', 'test_paced_removal.c',
   link_with: storage_support, dependencies: [storage_dep, io_dep, check],
