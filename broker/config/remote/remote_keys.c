@@ -138,14 +138,6 @@ static const char *retention_fault(const struct topic_settings *topic)
     return NULL;
 }
 
-bool remote_key_is_for_topics(enum config_key key)
-{
-    const char *name = config_keys[key].name;
-    assert(config_keys[key].scope == CONFIG_SCOPE_TOPIC);
-    return strstr(name, "remote.") == name || strstr(name, "local.retention.") == name ||
-           key == TOPIC_CONFIG_OTTLA_RESTORE_SOURCE;
-}
-
 bool remote_keys_enable_tiers(const struct config *config)
 {
     return config_bool(config, CONFIG_REMOTE_LOG_STORAGE_SYSTEM_ENABLE) && has_store(config);

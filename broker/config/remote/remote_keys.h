@@ -17,9 +17,6 @@ bool remote_key_is_used(const struct config *config, struct view name);
 /* The name of a key of the plug-in that asks for encryption; the null view if none does. */
 struct view remote_key_for_encryption(const struct config *config);
 
-/* Whether a topic key is about the remote store, and so belongs to one cluster. */
-bool remote_key_is_for_topics(enum config_key key);
-
 /* Whether there is a store, and remote.log.storage.system.enable is set. */
 bool remote_keys_enable_tiers(const struct config *config);
 
