@@ -2,6 +2,7 @@
  * was committed (tests/sim/log_oracle.h). */
 #include <inttypes.h>
 
+#include "broker/peer/peers.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/topic_logs.h"
@@ -50,15 +51,28 @@ void check_compaction(void)
     all_replicas(is_sound);
 }
 
+/* A follower takes the earlier of its own clock and its leader's. A leader that is more than a
+ * minute ahead of all members that it reaches takes the latest of theirs. */
+static int64_t expiry_ahead_ms(const struct group *group)
+{
+    const struct sim_node *leader = node_find(raft_leader(group->raft));
+    const struct sim_node *own = node_find(group->shard->broker->node_id);
+    const struct sim_node *other = leader != own ? leader : NULL;
+    for (uint32_t i = 0; leader == own && i < group->members.count; i++) {
+        const struct sim_node *member = node_find(group->members.items[i].id);
+        if (member != own && peers_is_alive(own->broker, member->id) &&
+            (other == NULL || member->wall_ahead_ms > other->wall_ahead_ms)) {
+            other = member;
+        }
+    }
+    int64_t lead_ms = other != NULL ? own->wall_ahead_ms - other->wall_ahead_ms : 0;
+    return own->wall_ahead_ms - (lead_ms > (leader == own ? 60000 : 0) ? lead_ms : 0);
+}
+
 static bool is_purged(const struct partition *partition)
 {
     const struct partition_log *log = partition->log;
-    const struct sim_node *leader = node_find(raft_leader(partition->group->raft));
-    int64_t ahead_ms = node_find(partition->group->shard->broker->node_id)->wall_ahead_ms;
-    /* Tombstones expire by the earlier of the two clocks. */
-    sim_clock_set(world.now_ns, leader != NULL && leader->wall_ahead_ms < ahead_ms
-                                    ? leader->wall_ahead_ms
-                                    : ahead_ms);
+    sim_clock_set(world.now_ns, expiry_ahead_ms(partition->group));
     if (log == NULL || partition->group->log_settings.delete_retention_ms > 0 ||
         log_cleaner_expired_offset(log, clock_wall_ms()) == 0) {
         return true;
