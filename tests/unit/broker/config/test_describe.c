@@ -198,7 +198,7 @@ END_TEST
 
 START_TEST(groups_and_client_metrics_are_as_in_kafka)
 {
-    resource_is_kafkas(CONFIG_RESOURCE_GROUP, "group", "g", 2);
+    resource_is_kafkas(CONFIG_RESOURCE_GROUP, "group", "g", 4);
     resource_is_kafkas(CONFIG_RESOURCE_CLIENT_METRICS, "client-metrics", "s", 0);
 }
 END_TEST
