@@ -78,7 +78,7 @@ export function ElectButton({ onDone }: { onDone: () => void }) {
           onClose={onClose}
         >
           <p>
-            The first replica of each partition becomes its leader, if it is in sync. No data moves,
+            The preferred replica of each partition becomes its leader, if it is in sync. No data moves,
             and clients follow the new leaders by themselves.
           </p>
         </FormDialog>
