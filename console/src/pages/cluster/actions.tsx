@@ -78,8 +78,8 @@ export function ElectButton({ onDone }: { onDone: () => void }) {
           onClose={onClose}
         >
           <p>
-            The preferred replica of each partition becomes its leader, if it is in sync. No data moves,
-            and clients follow the new leaders by themselves.
+            The preferred replica of each partition becomes its leader, if it is in sync. No data
+            moves, and clients follow the new leaders by themselves.
           </p>
         </FormDialog>
       )}
