@@ -45,7 +45,7 @@ def copyright_path(package: Path) -> str:
 def notices(chain: Toolchain, build: Path) -> str:
     terms = Path(f"/usr/share/doc/gcc-{GCC}-base/copyright").read_text()
     (exception,) = re.findall(r"(?s)GCC RUNTIME LIBRARY EXCEPTION.*?the license of GCC\.\n", terms)
-    text = INTRODUCTION + exception
+    text: str = INTRODUCTION + exception
     for package in packages(chain, build):
         title = run("dpkg-deb", "-W", "--showformat=${source:Package} ${source:Version}", package)
         text += f"\n==== {title}\n\n{(chain.libraries / copyright_path(package)).read_text()}"
