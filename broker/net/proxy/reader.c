@@ -36,11 +36,12 @@ void peer_address_print(const struct sockaddr_storage *peer, char *text)
         snprintf(text, CONNECTION_ADDRESS_BYTES, "%s:%d", host, ntohs(in->sin_port));
         return;
     }
-    const struct sockaddr_in6 *in6 = (const void *)peer;
-    inet_ntop(AF_INET6, &in6->sin6_addr, host, sizeof host);
-    bool mapped = IN6_IS_ADDR_V4MAPPED(&in6->sin6_addr);
+    struct sockaddr_in6 in6;
+    memcpy(&in6, peer, sizeof in6);
+    inet_ntop(AF_INET6, &in6.sin6_addr, host, sizeof host);
+    bool mapped = IN6_IS_ADDR_V4MAPPED(&in6.sin6_addr);
     snprintf(text, CONNECTION_ADDRESS_BYTES, mapped ? "%s:%d" : "[%s]:%d",
-             mapped ? host + strlen("::ffff:") : host, ntohs(in6->sin6_port));
+             mapped ? host + strlen("::ffff:") : host, ntohs(in6.sin6_port));
 }
 
 bool proxy_is_expected(const struct config *config, struct view listener)
