@@ -9,7 +9,7 @@ enum { LEADER_LIST_MAX_BYTES = 2048 };
 /* Whether it is one of these keys, of brokers or of topics. */
 bool leader_is_key(enum config_key key);
 
-/* What is wrong with the parsed list, as the rest of a sentence about the key; or null. */
+/* Validates the parsed list. Returns the error text that follows the key name, or null. */
 const char *leader_key_fault(enum config_key key, struct view list);
 
 #endif

@@ -264,7 +264,7 @@ void compare_cancel(struct comparison *comparison)
 
 /* The receiver ------------------------------------------------------------------------------ */
 
-/* What counts as a difference depends on how much of a committed batch the leader has:
+/* The sign of divergence depends on how much of a committed batch the leader has:
  * - the whole batch: another leader epoch or CRC;
  * - a part of it, after compaction: another leader epoch;
  * - a gap, after compaction: a later leader epoch at that offset;
