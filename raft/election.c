@@ -13,6 +13,9 @@
 #include "base/planted.h"
 #include "raft/state.h"
 
+/* The `round` of a VOTE and of a VOTE_REPLY. Release 0.5.0 and older send 0, and repeat a vote. */
+enum { REQUEST_RECOUNT = 1, REPLY_FIRST_COUNT = 1 };
+
 bool raft_in_lease(const struct raft *raft)
 {
     return raft->role == RAFT_LEADER ||
@@ -122,17 +125,51 @@ static bool has_won(const struct raft *raft)
             raft_sees_all_tails(raft, said_intact_yes, has_no_better_log));
 }
 
+static uint32_t count_voters(const struct raft *raft, uint8_t flags)
+{
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < raft->active.count; i++) {
+        voters += (raft->active.members[i].flags & flags) != 0 ? 1 : 0;
+    }
+    return voters;
+}
+
+static void request_vote(struct raft *raft, enum raft_message_kind kind, uint64_t term, int32_t to)
+{
+    struct raft_message *message = raft_emit_message(raft, kind, to);
+    message->term = term;
+    message->index = raft_window_last(&raft->window);
+    message->log_term = raft_window_last_term(&raft->window);
+    message->transfer = raft->by_order;
+    message->round = raft->recounts ? REQUEST_RECOUNT : 0;
+}
+
 static void request_votes(struct raft *raft, enum raft_message_kind kind, uint64_t term)
 {
     for (uint32_t i = 0; i < raft->peer_count && !raft->uses_grant; i++) {
-        if ((raft->peers[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) == 0) {
-            continue;
+        if ((raft->peers[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0) {
+            request_vote(raft, kind, term, raft->peers[i].id);
         }
-        struct raft_message *message = raft_emit_message(raft, kind, raft->peers[i].id);
-        message->term = term;
-        message->index = raft_window_last(&raft->window);
-        message->log_term = raft_window_last_term(&raft->window);
-        message->transfer = raft->by_order;
+    }
+}
+
+/* From five voters on, one can lose its disk after its vote, and rejoin the old leader before the
+ * others have voted. A second reply from each shows that all the votes existed at one time. */
+static bool needs_recount(const struct raft *raft)
+{
+    return !raft->recounts && !raft->uses_grant &&
+           (count_voters(raft, RAFT_VOTER) > 4 || count_voters(raft, RAFT_OLD_VOTER) > 4);
+}
+
+static void recount(struct raft *raft)
+{
+    raft->recounts = true;
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
+        struct raft_peer *peer = &raft->peers[i];
+        if (peer->ballot == RAFT_BALLOT_YES || peer->ballot == RAFT_BALLOT_FORGETFUL) {
+            peer->ballot = RAFT_BALLOT_OPEN;
+            request_vote(raft, RAFT_VOTE, raft->term, peer->id);
+        }
     }
 }
 
@@ -143,6 +180,8 @@ static void count_ballots(struct raft *raft)
     if (raft->uses_grant || has_won(raft)) {
         if (raft->role == RAFT_PRE_CANDIDATE) {
             raft_campaign(raft, false);
+        } else if (needs_recount(raft)) {
+            recount(raft);
         } else {
             raft->may_have_lost = !raft_sees_all_tails(raft, said_intact_yes, said_intact_yes) &&
                                   has_flagged_vote(raft) && !raft->uses_grant;
@@ -154,15 +193,6 @@ static void count_ballots(struct raft *raft)
         raft_reason(raft, "a majority refused");
         raft_become_follower(raft, raft->term, RAFT_NO_NODE);
     }
-}
-
-static uint32_t count_voters(const struct raft *raft, uint8_t flags)
-{
-    uint32_t voters = 0;
-    for (uint32_t i = 0; i < raft->active.count; i++) {
-        voters += (raft->active.members[i].flags & flags) != 0 ? 1 : 0;
-    }
-    return voters;
 }
 
 /* With fewer than three voters, all take part in an election, so none can know a later term. */
@@ -179,6 +209,7 @@ void raft_campaign(struct raft *raft, bool ask_first)
     raft->leader = RAFT_NO_NODE;
     raft->listens = false;
     raft->vote_sent = false;
+    raft->recounts = false;
     raft->by_order = false;
     raft->role = ask_first ? RAFT_PRE_CANDIDATE : RAFT_CANDIDATE;
     raft_wake(raft);
@@ -261,12 +292,14 @@ static void own_vote_saved(struct raft *raft)
     count_ballots(raft);
 }
 
-static void grant(struct raft *raft, int32_t candidate)
+static struct raft_message *grant(struct raft *raft, int32_t candidate)
 {
     struct raft_message *reply = raft_emit_message(raft, RAFT_VOTE_REPLY, candidate);
     reply->accepted = true;
     reply->forgot = raft->forgot;
     reply->commit = raft->tail_nonce;
+    reply->round = REPLY_FIRST_COUNT;
+    return reply;
 }
 
 void raft_handle_saved(struct raft *raft, uint64_t term, int32_t voted_for)
@@ -366,9 +399,23 @@ static void defend_lease(struct raft *raft, const struct raft_message *request)
     }
 }
 
+static void repeat_vote(struct raft *raft, const struct raft_message *request)
+{
+    if (request->term == raft->term && raft->voted_for == request->from && raft_is_saved(raft)) {
+        grant(raft, request->from)->round = 0;
+        raft_reset_timer(raft);
+    } else {
+        refuse(raft, request, "there is no such vote to repeat");
+    }
+}
+
 void raft_handle_vote_request(struct raft *raft, const struct raft_message *message)
 {
     bool ask_first = message->kind == RAFT_PRE_VOTE;
+    if (!ask_first && message->round == REQUEST_RECOUNT) {
+        repeat_vote(raft, message);
+        return;
+    }
     /* The leader itself asks only when it does not lead any more. */
     if (message->term > raft->term && raft_in_lease(raft) && !message->transfer &&
         message->from != raft->leader) {
@@ -409,7 +456,7 @@ void raft_handle_vote_reply(struct raft *raft, const struct raft_message *messag
     bool pre = message->kind == RAFT_PRE_VOTE_REPLY;
     uint64_t asked = pre && message->accepted ? raft->term + 1 : raft->term;
     if (raft->role != (pre ? RAFT_PRE_CANDIDATE : RAFT_CANDIDATE) || message->term != asked ||
-        (!pre && !raft->vote_sent)) {
+        (!pre && !raft->vote_sent) || (raft->recounts && message->round == REPLY_FIRST_COUNT)) {
         return;
     }
     struct raft_peer *peer = raft_find_peer(raft, message->from);

@@ -118,6 +118,7 @@ struct raft {
     bool listens; /* it started as the sole voter with `hold`, and has not campaigned since */
     bool may_have_lost; /* leader: raft_election_may_have_lost */
     bool vote_sent; /* candidate: own vote is durable and the requests are out */
+    bool recounts;  /* candidate: it has won, and has asked for those votes again */
 
     uint8_t told_role; /* the latest ROLE action */
     bool told_ticks;

@@ -70,8 +70,8 @@ static void add_message(struct line *line, const struct raft_message *m)
     switch (m->kind) {
     case RAFT_PRE_VOTE:
     case RAFT_VOTE:
-        add(line, " last=%" PRIu64 "@%" PRIu64 "%s", m->index, m->log_term,
-            m->transfer ? " by-order" : "");
+        add(line, " last=%" PRIu64 "@%" PRIu64 "%s%s", m->index, m->log_term,
+            m->transfer ? " by-order" : "", m->round != 0 ? " recount" : "");
         break;
     case RAFT_PRE_VOTE_REPLY:
     case RAFT_VOTE_REPLY:

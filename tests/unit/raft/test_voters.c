@@ -107,6 +107,14 @@ START_TEST(a_vote_that_comes_twice_counts_once)
     stand(&node);
     vote_for(&node, 2);
     vote_for(&node, 2);
+    vote_for(&node, 5);
+    /* Five voters have a recount, which takes no reply to the first request. */
+    vote_for(&node, 2);
+    vote_for(&node, 2);
+    for (int32_t id = 3; id <= 5; id++) {
+        node_message(&node, (struct raft_message){.kind = RAFT_VOTE_REPLY, .from = id,
+                            .term = raft_term(node.raft), .accepted = true, .round = 1});
+    }
     ck_assert_int_eq(raft_role(node.raft), RAFT_CANDIDATE);
     vote_for(&node, 5);
     ck_assert_int_eq(raft_role(node.raft), RAFT_LEADER);
