@@ -401,7 +401,8 @@ static void defend_lease(struct raft *raft, const struct raft_message *request)
 
 static void repeat_vote(struct raft *raft, const struct raft_message *request)
 {
-    if (request->term == raft->term && raft->voted_for == request->from && raft_is_saved(raft)) {
+    if (request->term == raft->term && raft->voted_for == request->from && raft_is_saved(raft) &&
+        !raft->withdrawn) {
         grant(raft, request->from)->round = 0;
         raft_reset_timer(raft);
     } else {
