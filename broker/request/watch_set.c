@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "broker/net/clients/client_memory.h"
 #include "broker/net/shard.h"
+#include "io/clock.h"
 
 /* A watch can have both: it was armed again before the queue was emptied. */
 enum { ARMED = 1, QUEUED = 2 };
@@ -26,6 +27,7 @@ struct watch_set {
     struct standing_watch *last_held;
     size_t watch_bytes;
     size_t counted_bytes;
+    uint64_t phase_ms;
     struct standing_watch *_Atomic queue;
     atomic_bool is_waiting; /* whoever clears it ends the wait */
     struct shard *waiter;
@@ -58,6 +60,7 @@ struct watch_set *watch_set_take(struct watch_set **place, struct shard *here, s
         set = memory_new_zero(1, own_bytes(here->broker));
         set->broker = here->broker;
         set->watch_bytes = watch_bytes;
+        set->phase_ms = clock_monotonic_ns() / 1000 % PERIOD_MS;
     }
     return set;
 }
@@ -65,7 +68,7 @@ struct watch_set *watch_set_take(struct watch_set **place, struct shard *here, s
 /* Each set has its own phase, so that readers do not all visit their partitions at once. */
 uint64_t watch_set_period(const struct watch_set *set, uint64_t now_ms)
 {
-    return 1 + (now_ms + (uintptr_t)set / 16 % PERIOD_MS) / PERIOD_MS;
+    return 1 + (now_ms + set->phase_ms) / PERIOD_MS;
 }
 
 static void close_ending(struct watch_set *set)

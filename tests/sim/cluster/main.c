@@ -466,7 +466,7 @@ static void tune_allocator(void)
 static uint64_t first_seed;
 static bool are_few; /* each is printed */
 static bool tells;
-static bool compares; /* two runs of the first */
+static bool compares; /* two runs of the first three, of which one has random time slices */
 
 static void run_one(uint64_t number, struct tally *tally)
 {
@@ -500,7 +500,7 @@ static void run_one(uint64_t number, struct tally *tally)
         power_cut_run(seed, tells);
     }
     struct outcome outcome = run(seed, tells);
-    if (number == 0 && compares) {
+    if (number < 3 && compares) {
         world_require(run(seed, false).trace == outcome.trace, "the same seed gives another run");
     }
     tally->virtual_ns += outcome.virtual_ns;
