@@ -243,6 +243,11 @@ void topic_plan_record(struct command *command, const struct topic_plan *plan)
 {
     struct topic_record topic = {.name = plan->name, .topic_id = plan->id,
                                  .inherited_producer_ids = plan->inherited_producer_ids};
+    const struct image *image = command->controller->image;
+    /* A restore that creates __consumer_offsets brings the topic's own offsets. */
+    topic.needs_offset_ids = image_format_level(image) >= FORMAT_LEVEL_OFFSET_IDS &&
+                             image_may_have_deleted(image, plan->name) &&
+                             image_topic(image, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS)) != NULL;
     record_list_add(command->records, &topic_record_type, 0, &topic);
     struct partition_groups_record groups = plan->groups;
     groups.topic_id = plan->id;

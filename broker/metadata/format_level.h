@@ -35,6 +35,7 @@ enum {
     FORMAT_LEVEL_GROUPS = 8,         /* the groups of a principal, in requests between nodes */
     FORMAT_LEVEL_MOVE_IDS = 9,       /* the id of a reassignment in its partition group's log */
     FORMAT_LEVEL_LOST_TAILS = 9,     /* lost tails in partition logs, metadata and group state */
+    FORMAT_LEVEL_OFFSET_IDS = 9,     /* a topic id in each committed offset of a recreated topic */
     FORMAT_LEVEL_LEADER_RANKS = 9,   /* preferred racks and demoted brokers */
     FORMAT_LEVEL_SHARE_ORDER = 9,    /* ottla.share.order and ottla.share.filter */
     FORMAT_LEVEL_LOGIN_TERMS = 9,    /* PeerForward version 3 */

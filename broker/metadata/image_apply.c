@@ -41,6 +41,7 @@ static enum status apply_topic(struct image *image, const void *message,
         return STATUS_INVALID;
     }
     image_draft_new(image, record->name, record->topic_id);
+    image->draft.needs_offset_ids = record->needs_offset_ids;
     if (record->inherited_producer_ids > 0) {
         image->draft.inherited_producer_ids = record->inherited_producer_ids;
     }

@@ -272,6 +272,8 @@ static struct topic_image *build(struct image *image, const struct topic_draft *
                                 .override_count = draft->override_count};
     parts.inherited_producer_ids = draft->before != NULL ? draft->before->inherited_producer_ids
                                                          : draft->inherited_producer_ids;
+    parts.needs_offset_ids =
+        draft->before != NULL ? draft->before->needs_offset_ids : draft->needs_offset_ids;
     return topic_image_new(
         &parts, image_settings_share(image, draft->overrides, draft->override_count));
 }

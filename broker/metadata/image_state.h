@@ -30,6 +30,7 @@ struct topic_draft {
     struct view name;
     struct uuid id;
     int64_t inherited_producer_ids; /* if the topic is new */
+    bool needs_offset_ids;          /* likewise */
     uint16_t *slots;
     struct partition_group *groups;
     struct topic_override *overrides;

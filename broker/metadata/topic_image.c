@@ -128,6 +128,7 @@ struct topic_image *topic_image_new(const struct topic_parts *parts, struct sett
                                   .group_count = parts->group_count,
                                   .override_count = parts->override_count,
                                   .inherited_producer_ids = parts->inherited_producer_ids,
+                                  .needs_offset_ids = parts->needs_offset_ids,
                                   .is_internal = topic_is_internal(parts->name)};
     atomic_init(&topic->references, 1);
     copy_groups(parts, groups, (int32_t *)(void *)(bytes + at.replicas));
@@ -164,6 +165,7 @@ struct topic_parts topic_image_parts(const struct topic_image *topic)
     return (struct topic_parts){.name = topic->name,
                                 .id = topic->id,
                                 .inherited_producer_ids = topic->inherited_producer_ids,
+                                .needs_offset_ids = topic->needs_offset_ids,
                                 .slots = topic->slots,
                                 .partition_count = topic->partition_count,
                                 .groups = topic->groups,

@@ -59,6 +59,7 @@ struct topic_image {
     uint32_t group_count;
     uint32_t override_count;
     int64_t inherited_producer_ids; /* lower ids may have used a deleted topic of this name */
+    bool needs_offset_ids;          /* a committed offset without a topic id is of such a topic */
     bool is_internal;
 };
 
@@ -73,6 +74,7 @@ struct topic_parts {
     const struct topic_override *overrides;
     uint32_t override_count;
     int64_t inherited_producer_ids;
+    bool needs_offset_ids;
 };
 
 /* A new share with one reference, resolved with the broker's configuration. */

@@ -75,6 +75,31 @@ def test_a_deletion_while_the_coordinator_is_down_removes_the_offsets():
         until("the tombstone", lambda: (stored("again"), stored("kept")) == (0, 1))
 
 
+def test_a_new_topic_inherits_no_offset_without_a_topic_id():
+    """Kafka's record for a commit with a retention time has no id."""
+
+    def commit(topic, offset):
+        topics = [{"name": topic, "partitions": [{"committedOffset": offset}]}]
+        with cluster.connect(coordinator) as client:
+            client.call("OffsetCommit", 2, groupId="g", retentionTimeMs=10**7, topics=topics)
+        assert served_offset(cluster, coordinator, topic) == offset
+
+    with SeparateRoles(1, 2, SETTINGS | {"offsets.topic.replication.factor": 1}) as cluster:
+        coordinator = start_with_offsets(cluster)
+        for topic in ("again", "kept"):
+            commit(topic, 8)
+        cluster.kill(coordinator)
+        others = cluster.running()
+        recreate(cluster, "again", others)
+        cluster.start(coordinator)
+        cluster.wait_replicas("again", others, [coordinator])
+        cluster.restart(coordinator)
+        assert served_offset(cluster, coordinator, "again") == -1
+        commit("again", 1)
+        cluster.restart(coordinator)
+        assert [served_offset(cluster, coordinator, one) for one in ("again", "kept")] == [1, 8]
+
+
 def test_a_coordinator_with_older_metadata_keeps_the_offsets_of_the_new_topic():
     with SeparateRoles(1, 3, SETTINGS) as cluster:
         start_with_offsets(cluster)

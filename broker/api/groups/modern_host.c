@@ -47,7 +47,8 @@ static bool find_topic(void *owner, struct view name, struct uuid id, struct coo
     if (topic == NULL || topic->partition_count == 0) {
         return false;
     }
-    *out = (struct coordinator_topic){topic->name, topic->id, topic->partition_count};
+    *out = (struct coordinator_topic){topic->name, topic->id, topic->partition_count,
+                                      topic->needs_offset_ids};
     return true;
 }
 

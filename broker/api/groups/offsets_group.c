@@ -38,6 +38,7 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
     found->name = arena_copy(call->arena, topic->name);
     found->id = topic->id;
     found->partition_count = topic->partition_count;
+    found->needs_offset_ids = topic->needs_offset_ids;
     if ((api == API_OFFSET_COMMIT || api == API_TXN_OFFSET_COMMIT || api == API_SEEK_GROUP) &&
         call->client != NULL && consumption_is_archived(topic)) {
         struct buffer client = {0};

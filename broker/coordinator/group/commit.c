@@ -336,6 +336,10 @@ static enum kafka_error commit_partition(const struct committing *committing,
     batch->origin = found->topic.origin.data != NULL ? found->topic.origin : batch->origin;
     rewind_check_commit(coordinator, committing->group_id, found->topic.name, in->partition_index,
                         &offset);
+    if (offset.expire_timestamp_ms != -1 && offset.lost_tail_epoch == 0 &&
+        !found->topic.needs_offset_ids) {
+        offset.topic_id = (struct uuid){{0}}; /* Kafka's record with an expiry has none */
+    }
     coordinator_batch_put_offset(batch, committing->group_id, found->topic.name,
                                  in->partition_index, &offset);
     return KAFKA_NONE;

@@ -58,6 +58,7 @@ struct coordinator_topic {
     struct view name;
     struct uuid id;
     int32_t partition_count;
+    bool needs_offset_ids; /* as in struct topic_image */
     /* Optional, for a commit: comes back in struct offset_move. It lives as long as `name`. */
     struct view origin;
 };

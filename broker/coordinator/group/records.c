@@ -58,7 +58,8 @@ void coordinator_write_offset_value(struct buffer *buffer, const struct coordina
         .lost_tail_epoch = offset->lost_tail_epoch,
         .tagged_expiry = offset->expire_timestamp_ms,
     };
-    bool is_old = offset->expire_timestamp_ms != -1 && offset->lost_tail_epoch == 0;
+    bool is_old = offset->expire_timestamp_ms != -1 && offset->lost_tail_epoch == 0 &&
+                  uuid_is_zero(offset->topic_id);
     int16_t version = is_old ? OFFSET_VALUE_VERSION_WITH_EXPIRY : OFFSET_VALUE_VERSION;
     write_message(buffer, version, &offset_commit_value_type, version, &value);
 }

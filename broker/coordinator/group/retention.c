@@ -155,6 +155,13 @@ static bool is_unknown(const struct coordinator *coordinator, struct uuid id)
            !modern_topic_by_id(coordinator->modern, id, &topic);
 }
 
+static bool needs_id(const struct coordinator *coordinator, struct view name)
+{
+    struct coordinator_topic topic;
+    return coordinator->host.modern != NULL && modern_topic(coordinator->modern, name, &topic) &&
+           topic.needs_offset_ids;
+}
+
 /* `deleted` is the entry of the topic's name, or null. */
 static enum offset_topic topic_of(const struct coordinator *coordinator,
                                   const struct deleted_topic *deleted,
@@ -162,7 +169,7 @@ static enum offset_topic topic_of(const struct coordinator *coordinator,
 {
     struct uuid id = offset_store_value(topic, index).topic_id;
     bool is_older = deleted != NULL && topic->offsets[index].order <= deleted->order;
-    if (uuid_is_zero(id) ? is_older : had_id(deleted, id)) {
+    if (uuid_is_zero(id) ? is_older || needs_id(coordinator, topic->name) : had_id(deleted, id)) {
         return OFFSET_TOPIC_DELETED;
     }
     if (!is_unknown(coordinator, id)) {
