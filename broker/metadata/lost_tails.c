@@ -33,6 +33,19 @@ static const struct lost_tail_record *of_partition(const struct record_table *ta
     return uuid_equal(at->topic_id, key->topic_id) && at->partition == key->partition ? at : NULL;
 }
 
+int32_t lost_tails_list(const struct record_table *table, struct uuid topic_id, int32_t partition,
+                        struct lost_tail out[LOST_TAILS_PER_PARTITION])
+{
+    const struct lost_tail_record key = {topic_id, partition};
+    const struct lost_tail_record *at;
+    int32_t count = 0;
+    for (size_t i = record_table_lower_bound(table, &key); (at = of_partition(table, i, &key));
+         i++) {
+        out[count++] = (struct lost_tail){at->leader_epoch, at->end_offset};
+    }
+    return count;
+}
+
 struct lost_tail lost_tails_find(const struct record_table *table, struct uuid topic_id,
                                  int32_t partition, int32_t valid_epoch)
 {

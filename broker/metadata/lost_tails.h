@@ -24,6 +24,10 @@ struct lost_tail {
 struct lost_tail lost_tails_find(const struct record_table *table, struct uuid topic_id,
                                  int32_t partition, int32_t valid_epoch);
 
+/* Copies the partition's tails, oldest first, and returns their number. */
+int32_t lost_tails_list(const struct record_table *table, struct uuid topic_id, int32_t partition,
+                        struct lost_tail out[LOST_TAILS_PER_PARTITION]);
+
 /* Adds a valid record that is later than the partition's others. Returns whether it did. */
 bool lost_tails_add(struct record_table **table, const struct lost_tail_record *record);
 

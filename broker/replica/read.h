@@ -81,6 +81,9 @@ const struct producer_state *replica_producers(const struct partition *partition
 /* The leader epoch, which is the Raft term. */
 int32_t partition_epoch(const struct partition *partition);
 
+/* The latest lost tail that the partition's log records. The metadata may lack it yet. */
+struct lost_tail partition_last_lost_tail(const struct partition *partition);
+
 /* The largest epoch up to `epoch`, and where the next one begins or the log ends. A leader knows
  * every epoch up to its own, with or without records. Both are -1 if the epoch is unknown. */
 struct log_epoch_end partition_epoch_end(const struct partition *partition, int32_t epoch);

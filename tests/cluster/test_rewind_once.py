@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import share
+import stale_metadata
 import volumes
 from client import NONE, batch, wait_log
 from cluster import Cluster, new_cluster_id
@@ -194,6 +195,33 @@ def test_a_cut_off_coordinator_skips_nothing_and_keeps_commits_with_epochs():
         cluster.start(1)
         wait_log(cluster[2], "Moved consumer group unaware back from offset 8 to 0")
         assert [offset_of(cluster, group) for group in ("aware", "unaware")] == [8, 0]
+
+
+def test_a_cut_off_share_coordinator_learns_the_event_from_the_read():
+    """The controller is down, and the leader that had to report the event has restarted."""
+    with volumes.new_cluster(GROUPS | {"broker.session.timeout.ms": 600_000}) as cluster:
+        place_coordinators(cluster)
+        cluster.reassign(share.STATE, [2])
+        cluster.wait_replicas(share.STATE, [2], nodes=[1])
+        cluster.create_on("t", [3])
+        write(cluster, b"lost", 5)
+        queue = share.Queue(cluster, "t")
+        queue.initialize(5)
+        stale_metadata.pause(cluster, [2])
+        cluster.kill(3)
+        shutil.rmtree(cluster[3].data_dir)
+        cluster.start(3)
+        write(cluster, b"new", 10)  # the first one is held, and may be sent twice
+        last = cluster.produce("t", 0, batch([b"last"]))
+        cluster.restart(3)
+        cluster.wait_leader("t")
+        cluster.kill(1)
+        cluster.resume(2)
+        accept_all(queue, 0, last)
+        cluster.start(1)
+        cluster.create_on("later", [2])  # so node 2 has the event in its metadata
+        cluster.restart(2)
+        assert queue.summary()["startOffset"] == last + 1
 
 
 def test_a_sole_replica_that_returns_empty_moves_its_groups():

@@ -100,10 +100,9 @@ def read_schema(path, messages, with_private=False):
                 stack = [message.fields, message.structs.setdefault(words[1], [])]
             else:
                 field = Field(words, message)
-                if (field.tag or 0) >= FIRST_PRIVATE_TAG and not with_private:
-                    continue
                 del stack[depth:]
-                stack[depth - 1].append(field)
+                if (field.tag or 0) < FIRST_PRIVATE_TAG or with_private:
+                    stack[depth - 1].append(field)
                 if field.kind not in PLAIN:
                     field.struct = message.structs.setdefault(field.kind, [])
                     stack.append(field.struct)

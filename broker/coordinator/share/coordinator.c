@@ -265,10 +265,9 @@ static struct lost_tail lost_tail_of(const struct share_coordinator *coordinator
 
 /* The state carries the latest lost tail that it was checked against, so it is moved once. */
 static void check_lost_tails(struct share_coordinator *coordinator, struct entry *entry,
-                             int64_t now_ms)
+                             struct lost_tail tail, int64_t now_ms)
 {
     struct share_snapshot_value *value = &entry->value;
-    const struct lost_tail tail = lost_tail_of(coordinator, entry);
     if (entry->is_deleted || tail.epoch <= value->lost_tail_epoch) {
         return;
     }
@@ -298,7 +297,8 @@ void share_coordinator_rewind(struct share_coordinator *coordinator, int64_t now
 {
     enum { STATES_PER_STEP = 1024 };
     for (int i = 0; i < STATES_PER_STEP && coordinator->next_rewound != NULL; i++) {
-        check_lost_tails(coordinator, coordinator->next_rewound, now_ms);
+        check_lost_tails(coordinator, coordinator->next_rewound,
+                         lost_tail_of(coordinator, coordinator->next_rewound), now_ms);
         coordinator->next_rewound = coordinator->next_rewound->hh.next;
     }
 }
@@ -313,7 +313,13 @@ static void run(struct share_coordinator *coordinator, struct share_operation *o
     struct entry *known = find(coordinator, key);
     struct entry *entry = known != NULL && !known->is_deleted ? known : NULL;
     if (entry != NULL) {
-        check_lost_tails(coordinator, entry, now_ms);
+        check_lost_tails(coordinator, entry, lost_tail_of(coordinator, entry), now_ms);
+        for (int32_t i = 0; i < operation->tail_count && i <= LOST_TAILS_PER_PARTITION; i++) {
+            const struct lost_tail tail = operation->tails[i];
+            if (tail.end_offset >= 0 && tail.epoch <= operation->leader_epoch) {
+                check_lost_tails(coordinator, entry, tail, now_ms);
+            }
+        }
     }
     check(coordinator, entry, operation);
     if (operation->error != KAFKA_NONE) {

@@ -27,6 +27,8 @@ struct share_operation {
     int32_t delivery_complete_count;
     struct SHARE_STATE_BATCH *batches;
     int32_t batch_count;
+    struct lost_tail *tails; /* of a read: those that the leader knows, oldest first */
+    int32_t tail_count;
     /* A write needs exactly the stored epochs. That also fences a leader that read the state before
      * it was deleted and initialized again with the same state epoch. */
     bool is_strict;

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/clients/client_memory.h"
+#include "broker/replica/read.h"
 #include "broker/replica/status.h"
 #include "broker/features/share/dead_letters.h"
 #include "broker/features/share/shard_state.h"
@@ -231,7 +232,15 @@ static void start_call(struct share_leader *leader, enum api_key api)
                                         .state_epoch = leader->state_epoch,
                                         .leader_epoch = leader->leader_epoch};
     struct share_operation *operations = &operation;
-    if (api == API_WRITE_SHARE_GROUP_STATE) {
+    if (api == API_READ_SHARE_GROUP_STATE) { /* the coordinator's metadata may be stale */
+        const struct lost_tail last = partition_last_lost_tail(share_leader_partition(leader));
+        operation.tails = arena_take(&leader->arena, LOST_TAILS_PER_PARTITION + 1, sizeof last);
+        operation.tail_count =
+            lost_tails_list(leader->shard->metadata->cluster->lost_tails, leader->topic_id,
+                            leader->partition, operation.tails);
+        operation.tails[operation.tail_count] = last;
+        operation.tail_count += last.epoch > 0;
+    } else if (api == API_WRITE_SHARE_GROUP_STATE) {
         struct buffer batches = {0};
         share_partition_changes(machine, &batches);
         operation.batches = arena_take(&leader->arena, batches.length, 1);

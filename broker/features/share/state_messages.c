@@ -17,6 +17,8 @@
                    "one layout")
 ASSERT_IS_STATE_BATCH(read_share_group_state_response_state_batch);
 ASSERT_IS_STATE_BATCH(write_share_group_state_request_state_batch);
+_Static_assert(sizeof(struct read_share_group_state_request_lost_tail) == sizeof(struct lost_tail),
+               "one layout");
 
 /* An array field, as it lies in a message. */
 struct array {
@@ -47,6 +49,7 @@ static const struct binding bindings[] = {
     BIND("startOffset", start_offset, sizeof(int64_t), false),
     BIND("deliveryCompleteCount", delivery_complete_count, sizeof(int32_t), false),
     BIND("stateBatches", batches, ARRAY_BYTES, false),
+    BIND("lostTails", tails, ARRAY_BYTES, false),
 };
 
 enum { BINDING_COUNT = sizeof bindings / sizeof bindings[0] };

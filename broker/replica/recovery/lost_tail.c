@@ -9,6 +9,7 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/peer_service.h"
+#include "broker/replica/read.h"
 #include "broker/replica/startup.h"
 #include "io/random.h"
 #include "storage/checkpoint.h"
@@ -32,6 +33,16 @@ static struct lost_tail event_of(const struct group *group, int32_t index)
     }
     return (struct lost_tail){(int32_t)load_be32(event->data),
                               (int64_t)load_be64(event->data + at)};
+}
+
+struct lost_tail partition_last_lost_tail(const struct partition *partition)
+{
+    const struct group *group = partition->group;
+    int32_t index = 0;
+    while (event_of(group, index).epoch > 0 && group->partitions[index] != partition) {
+        index++;
+    }
+    return event_of(group, index);
 }
 
 static bool is_valid(struct view event)
