@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "base/min_max.h"
 #include "broker/features/mqtt/writer.h"
 #include "broker/mqtt_listener/cursor.h"
 #include "io/clock.h"
@@ -80,6 +81,34 @@ void mqtt_dispatch_missed(struct mqtt_feed *feed)
     }
 }
 
+static void cut_starts(struct mqtt_client *client)
+{
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        for (int32_t i = 0; at->share == NULL && i < at->item.starts_count; i++) {
+            struct mqtt_subscriptions_start *start = &at->item.starts[i];
+            struct lost_tail tail = mqtt_lost_tail(client->hub->shard, start->topic_id,
+                                                   start->partition, start->tail_epoch);
+            start->offset = min_i64(start->offset, tail.end_offset);
+        }
+    }
+}
+
+void mqtt_dispatch_rewound(struct mqtt_feeds *feeds)
+{
+    const struct mqtt_hub *hub = container_of(feeds, struct mqtt_hub, feeds);
+    for (struct mqtt_client *client = hub->clients; client != NULL; client = client->hh.next) {
+        cut_starts(client);
+        LIST_EACH(struct mqtt_cursor, cursor, &client->out.cursors, link) {
+            if (uuid_equal(cursor->topic_id, cursor->feed->topic_id)) {
+                cursor->offset = min_i64(cursor->offset, cursor->feed->head);
+                cursor->offline_end = min_i64(cursor->offline_end, cursor->feed->head);
+                cursor->queued_end = min_i64(cursor->queued_end, cursor->feed->head);
+                cursor->fence = min_i64(cursor->fence, cursor->feed->head);
+            }
+        }
+    }
+}
+
 /* A record beyond the head is either new, or was lost with the log's tail, as in a power failure
  * with write caching. A wrong guess only sends its retained message twice. */
 static bool may_be_truncated(const struct mqtt_hub *hub, const struct mqtt_message *message)
@@ -102,6 +131,9 @@ bool mqtt_backlog_has(const struct mqtt_subscription *subscription,
     bool is_dropped = cursor != NULL && message->offset < cursor->offline_end &&
                       (message->qos == 0 || subscription->offline_qos == 0);
     is_dropped |= message->offset >= feed->head && may_be_truncated(client->hub, message);
+    is_dropped |= message->offset >= mqtt_lost_tail(client->hub->shard, feed->topic_id,
+                                                    feed->partition, message->tail_epoch)
+                                         .end_offset;
     return !is_dropped && message->offset >= mqtt_backlog_position(client, feed) &&
            mqtt_subscription_wants(&subscription->item, client->id, message);
 }
@@ -119,6 +151,7 @@ void mqtt_backlog_restore(struct mqtt_client *client, const struct mqtt_progress
     int32_t found = 0;
     uint64_t topics = queued_topics(client);
     assert(list_is_empty(&client->out.cursors));
+    cut_starts(client);
     for (struct mqtt_feed *feed = NULL;
          (feed = mqtt_feeds_next(&client->hub->feeds, client->own_topics, feed)) != NULL;) {
         int64_t offset = 0; /* of a partition that is newer than the save */
@@ -127,8 +160,10 @@ void mqtt_backlog_restore(struct mqtt_client *client, const struct mqtt_progress
             next = (next + 1) % count;
             if (position->partition == feed->partition &&
                 uuid_equal(position->topic_id, feed->topic_id)) {
-                offset = position->offset;
-                found += offset <= feed->head;
+                struct lost_tail tail = mqtt_lost_tail(client->hub->shard, feed->topic_id,
+                                                       feed->partition, position->tail_epoch);
+                offset = min_i64(position->offset, tail.end_offset);
+                found += position->offset <= min_i64(feed->head, tail.end_offset);
                 break;
             }
         }
@@ -154,6 +189,7 @@ void mqtt_backlog_store(const struct mqtt_client *client, struct arena *arena,
         progress->positions[progress->positions_count++] =
             (struct mqtt_progress_position){.topic_id = feed->topic_id,
                                             .partition = feed->partition,
+                                            .tail_epoch = feed->tail_epoch,
                                             .offset = mqtt_backlog_position(client, feed)};
     }
 }

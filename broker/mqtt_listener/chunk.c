@@ -14,6 +14,7 @@ struct decoder {
     struct mqtt_walk walk;
     int topic;
     struct mqtt_chunk *chunk;
+    int32_t tail_epoch;
     struct buffer properties;
 };
 
@@ -36,6 +37,7 @@ static bool add_record(struct mqtt_walk *walk, const struct record *record)
         message.properties.length > 0 ? arena_copy(arena, message.properties) : VIEW_EMPTY;
     message.topic_id = walk->topic_id;
     message.partition = walk->partition;
+    message.tail_epoch = decoder->tail_epoch;
     buffer_append(&decoder->chunk->messages, &message, sizeof message);
     return arena->used_bytes + decoder->chunk->messages.length < MAX_BYTES;
 }
@@ -46,8 +48,10 @@ struct mqtt_chunk *mqtt_chunk_new(struct shard *shard, int topic,
 {
     assert(response->next_offset > request->offset);
     struct mqtt_chunk *chunk = memory_new_zero(1, sizeof *chunk);
-    struct decoder decoder = {
-        {shard, request->topic_id, request->partition, add_record}, topic, chunk};
+    struct decoder decoder = {{shard, request->topic_id, request->partition, add_record},
+                              topic,
+                              chunk,
+                              response->tail_epoch};
     bool is_cut = request->below > request->offset && request->below < response->next_offset;
     int64_t end = is_cut ? request->below : response->next_offset;
     arena_init(&chunk->arena, SIZE_MAX);

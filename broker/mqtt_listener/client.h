@@ -308,6 +308,7 @@ void mqtt_handle_ack(struct mqtt_client *client, const struct mqtt_packet *packe
 /* backlog.c. The callbacks of the feeds. */
 void mqtt_dispatch(struct mqtt_feed *feed, const struct mqtt_message *message);
 void mqtt_dispatch_missed(struct mqtt_feed *feed);
+void mqtt_dispatch_rewound(struct mqtt_feeds *feeds);
 
 /* The offset of the next record that the client has to look at. */
 int64_t mqtt_backlog_position(const struct mqtt_client *client, const struct mqtt_feed *feed);

@@ -226,6 +226,7 @@ bool mqtt_deliver(struct mqtt_client *client, const struct mqtt_message *message
         .topic_id = message->topic_id,
         .partition = message->partition,
         .offset = message->offset,
+        .tail_epoch = message->tail_epoch,
         .subscription = origin == FROM_RETAINED ? matches->item.serial : 0,
         .retain = origin == FROM_RETAINED};
     for (const struct mqtt_subscription *at = matches; at != NULL; at = at->next_match) {
@@ -303,6 +304,14 @@ static struct span next_span(const struct mqtt_outbound *out)
     return span;
 }
 
+/* Null if its record went with its topic or with a lost tail. */
+static struct mqtt_feed *feed_of(struct mqtt_hub *hub, const struct mqtt_progress_delivery *at)
+{
+    struct lost_tail tail = mqtt_lost_tail(hub->shard, at->topic_id, at->partition, at->tail_epoch);
+    return at->offset < tail.end_offset ? mqtt_feeds_find(&hub->feeds, at->topic_id, at->partition)
+                                        : NULL;
+}
+
 bool mqtt_deliver_queued(struct mqtt_client *client)
 {
     struct mqtt_outbound *out = &client->out;
@@ -315,8 +324,7 @@ bool mqtt_deliver_queued(struct mqtt_client *client)
             out->sent++;
             continue;
         }
-        struct mqtt_feed *feed =
-            mqtt_feeds_find(&client->hub->feeds, delivery->topic_id, delivery->partition);
+        struct mqtt_feed *feed = feed_of(client->hub, delivery);
         struct mqtt_range range = {0};
         if (out->sent >= out->window ||
             (feed != NULL && !mqtt_feed_read(feed, next_span(out), &out->waiter, &range))) {
@@ -338,8 +346,7 @@ bool mqtt_deliveries_drop_lost(struct mqtt_client *client)
     assert(out->sent == 0);
     for (uint32_t i = count_of(out); i-- > 0;) {
         const struct mqtt_progress_delivery *delivery = delivery_at(out, i);
-        const struct mqtt_feed *feed =
-            mqtt_feeds_find(&client->hub->feeds, delivery->topic_id, delivery->partition);
+        const struct mqtt_feed *feed = feed_of(client->hub, delivery);
         if (delivery->state != MQTT_RELEASED && delivery->subscription == 0 &&
             (feed == NULL || delivery->offset < feed->log_start)) {
             give_up(out, i);

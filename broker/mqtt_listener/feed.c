@@ -7,6 +7,7 @@
 
 #include "base/list_each.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/features/mqtt/writer.h"
@@ -187,7 +188,9 @@ static void read_done(struct node_call *call, const void *message)
     assert(read->is_pending);
     read->is_pending = false;
     bool is_valid = response != NULL && response->error_code == KAFKA_NONE &&
-                    uuid_equal(read->request.topic_id, feed->topic_id);
+                    uuid_equal(read->request.topic_id, feed->topic_id) &&
+                    response->tail_epoch == feed->tail_epoch;
+    feed->leader_epoch = is_valid ? response->leader_epoch : feed->leader_epoch;
     bool has_advanced = is_valid && response->next_offset > read->request.offset;
     if (is_valid && response->start_offset > 0) { /* the probes of release 0.3.0 give 0 */
         feed->log_start = response->start_offset;
@@ -242,6 +245,36 @@ static void add_feed(struct mqtt_feeds *feeds, int index)
     restart(topic->feeds[topic->count++], topic);
 }
 
+static void forget_log(struct mqtt_feeds *feeds, struct mqtt_feed *feed)
+{
+    feed->log_start = 0;
+    LIST_EACH(struct mqtt_chunk, chunk, &feed->chunks, in_feed) {
+        evict(feeds, chunk);
+    }
+    wake(feeds, &feed->waiters, 0, INT64_MAX);
+    LIST_EACH(struct mqtt_seeker, seeker, &feed->seekers, link) {
+        list_remove(&seeker->link);
+        seeker->is_sent = false;
+        seeker->found(seeker, NULL);
+    }
+}
+
+/* Returns whether there is a new one. */
+static bool follow_lost_tails(struct mqtt_feed *feed)
+{
+    const struct lost_tail tail =
+        mqtt_lost_tail(feed->feeds->shard, feed->topic_id, feed->partition, feed->tail_epoch);
+    bool is_new = tail.epoch > feed->tail_epoch;
+    if (is_new) {
+        feed->tail_epoch = tail.epoch;
+        feed->head = min_i64(feed->head, tail.end_offset);
+        feed->checkpoint = min_i64(feed->checkpoint, tail.end_offset);
+        feed->probed_end = -1;
+        forget_log(feed->feeds, feed);
+    }
+    return is_new;
+}
+
 static void follow_metadata(struct mqtt_feeds *feeds, int index)
 {
     struct feed_topic *topic = &feeds->topics[index];
@@ -250,15 +283,8 @@ static void follow_metadata(struct mqtt_feeds *feeds, int index)
     while (topic->count > 0 && (image == NULL || !uuid_equal(image->id, topic->id))) {
         struct mqtt_feed *feed = topic->feeds[--topic->count];
         feed->topic_id = (struct uuid){0};
-        feed->log_start = 0;
-        LIST_EACH(struct mqtt_chunk, chunk, &feed->chunks, in_feed) {
-            evict(feeds, chunk);
-        }
-        wake(feeds, &feed->waiters, 0, INT64_MAX);
-        LIST_EACH(struct mqtt_seeker, seeker, &feed->seekers, link) {
-            list_remove(&seeker->link);
-            seeker->found(seeker, NULL);
-        }
+        feed->tail_epoch = 0;
+        forget_log(feeds, feed);
         feeds->generation++;
     }
     while (image != NULL && topic->count < image->partition_count) {
@@ -271,6 +297,7 @@ static void run(struct shard_task *task)
 {
     struct mqtt_feeds *feeds = container_of(task, struct mqtt_feeds, task);
     const struct mqtt_rules *rules = &feeds->shard->broker->mqtt->rules;
+    bool is_rewound = false;
     for (int index = 0; index < rules->topic_count; index++) {
         struct feed_topic *topic = &feeds->topics[index];
         if (topic->wanted_barrier > topic->passed_barrier &&
@@ -282,8 +309,12 @@ static void run(struct shard_task *task)
         }
         for (int32_t i = 0; i < topic->count; i++) {
             topic->feeds[i]->is_backing_off = false;
+            is_rewound |= follow_lost_tails(topic->feeds[i]);
             run_feed(topic->feeds[i]);
         }
+    }
+    if (is_rewound) {
+        feeds->rewound(feeds);
     }
 }
 

@@ -21,7 +21,7 @@ struct mqtt_seeker {
     bool is_sent;
     /* Sets the offsets and the filters of each attempt. */
     void (*ask)(struct mqtt_seeker *seeker, struct arena *arena, struct mqtt_read_request *request);
-    /* The response is null if the topic was deleted. It must not call into the feeds. */
+    /* The response is null if the log is gone or cut. It must not call into the feeds. */
     void (*found)(struct mqtt_seeker *seeker, const struct mqtt_read_response *response);
 };
 
@@ -40,6 +40,8 @@ struct mqtt_feed {
     struct uuid topic_id;
     int64_t head; /* all messages below it were dispatched; -1: not known */
     int64_t log_start;
+    int32_t tail_epoch;   /* of the latest lost tail that the head was cut to */
+    int32_t leader_epoch; /* of the latest response */
 
     /* Private. */
     int64_t probed_end; /* -1: reached */
@@ -69,6 +71,8 @@ struct mqtt_feeds {
     void (*dispatch)(struct mqtt_feed *feed, const struct mqtt_message *message);
     /* The same for records from the head on that were deleted before they were read. */
     void (*missed)(struct mqtt_feed *feed);
+    /* Lost tails may have moved heads back. */
+    void (*rewound)(struct mqtt_feeds *feeds);
     uint32_t generation; /* positions that were stored in an earlier one should be renewed */
     struct feed_topic topics[MQTT_MAX_TOPICS];
     uint64_t barrier;

@@ -116,6 +116,7 @@ static struct mqtt_hub *new_hub(struct shard *shard)
     hub->feeds.shard = shard;
     hub->feeds.dispatch = mqtt_dispatch;
     hub->feeds.missed = mqtt_dispatch_missed;
+    hub->feeds.rewound = mqtt_dispatch_rewound;
     hub->status_ms = clock_monotonic_ms() + STATUS_PERIOD_MS;
     update_memory(hub);
     mqtt_feeds_init(&hub->feeds);

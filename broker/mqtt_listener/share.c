@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
@@ -72,15 +73,28 @@ bool mqtt_shares_are_due(struct mqtt_client *client)
     return false;
 }
 
-static int64_t position_of(const struct mqtt_group *group, const struct mqtt_feed *feed)
+/* An empty offer at the group's position. */
+static struct mqtt_state_request_offer new_offer(const struct mqtt_group *group,
+                                                 const struct mqtt_feed *feed)
 {
+    struct mqtt_state_request_offer offer = {feed->topic_id, feed->partition};
     for (int32_t i = 0; i < group->positions_count; i++) {
         const struct mqtt_group_position *at = &group->positions[i];
         if (at->partition == feed->partition && uuid_equal(at->topic_id, feed->topic_id)) {
-            return at->offset > 0 ? at->offset : 0;
+            offer.from = max_i64(at->offset, 0);
+            offer.from_epoch = at->tail_epoch;
+            break;
         }
     }
-    return 0;
+    offer.tail_epoch = feed->tail_epoch;
+    if (offer.tail_epoch > offer.from_epoch) {
+        offer.valid_end =
+            mqtt_lost_tail(feed->feeds->shard, feed->topic_id, feed->partition, offer.from_epoch)
+                .end_offset;
+        offer.from = min_i64(offer.from, offer.valid_end);
+    }
+    offer.to = offer.from;
+    return offer;
 }
 
 static void scan(struct mqtt_subscription *member, struct mqtt_feed *feed, struct budget *budget,
@@ -108,7 +122,8 @@ static void scan(struct mqtt_subscription *member, struct mqtt_feed *feed, struc
     }
 }
 
-/* Each round starts at another partition, so that none starves. */
+/* Each round starts at another partition, so that none starves. A feed that has last read from a
+ * leader before the position's lost tail offers nothing. */
 static void add_offers(struct mqtt_subscription *member, const struct mqtt_group *group,
                        struct arena *arena, struct mqtt_state_request_share *out)
 {
@@ -118,7 +133,8 @@ static void add_offers(struct mqtt_subscription *member, const struct mqtt_group
     size_t count = 0;
     for (struct mqtt_feed *feed = NULL;
          (feed = mqtt_feeds_next(feeds, member->topics, feed)) != NULL;) {
-        if (position_of(group, feed) < feed->head) {
+        const struct mqtt_state_request_offer offer = new_offer(group, feed);
+        if (offer.from < feed->head && offer.from_epoch <= feed->leader_epoch) {
             buffer_append(&behind, &feed, sizeof(struct mqtt_feed *));
             count++;
         }
@@ -130,12 +146,8 @@ static void add_offers(struct mqtt_subscription *member, const struct mqtt_group
         struct mqtt_feed *feed =
             ((struct mqtt_feed **)(void *)behind.data)[(i + member->share->round) % count];
         struct mqtt_state_request_offer *offer = &out->offers[out->offers_count++];
-        int64_t from = position_of(group, feed);
-        *offer = (struct mqtt_state_request_offer){.topic_id = feed->topic_id,
-                                                   .partition = feed->partition,
-                                                   .from = from,
-                                                   .to = from,
-                                                   .offsets = budget.offsets + budget.offered};
+        *offer = new_offer(group, feed);
+        offer->offsets = budget.offsets + budget.offered;
         scan(member, feed, &budget, offer);
     }
     member->share->is_cut_short = budget.offered == MAX_OFFERED || budget.scanned >= MAX_SCANNED;
@@ -186,13 +198,17 @@ static void take(struct mqtt_client *client, struct mqtt_subscription *member, s
         const struct mqtt_group_entry *entry = &group.entries[taken];
         const struct topic_image *topic =
             metadata_topic_by_id(client->hub->shard->metadata, entry->topic_id);
-        if (topic != NULL && !topic_image_has(topic, entry->partition)) {
+        const struct mqtt_feed *feed =
+            mqtt_feeds_find(&client->hub->feeds, entry->topic_id, entry->partition);
+        if ((topic != NULL && !topic_image_has(topic, entry->partition)) ||
+            (feed != NULL && feed->head >= 0 && feed->leader_epoch < entry->tail_epoch)) {
             break;
         }
         const struct mqtt_progress_delivery delivery = {
             .topic_id = entry->topic_id,
             .partition = entry->partition,
             .offset = entry->offset,
+            .tail_epoch = entry->tail_epoch,
             .subscription = member->item.serial,
             .qos = (int8_t)(member->item.options & MQTT_QOS_MASK),
             .state = MQTT_QUEUED,

@@ -171,8 +171,8 @@ static struct mqtt_subscription *add_new(struct mqtt_client *client, struct view
     hub->scratch.length = 0;
     for (struct mqtt_feed *feed = NULL;
          (feed = mqtt_feeds_next(&hub->feeds, topics, feed)) != NULL;) {
-        const struct mqtt_subscriptions_start start = {
-            .topic_id = feed->topic_id, .partition = feed->partition, .offset = feed->head};
+        const struct mqtt_subscriptions_start start = {feed->topic_id, feed->partition, feed->head,
+                                                       feed->tail_epoch};
         assert(feed->head >= 0);
         if (is_shared || mqtt_backlog_position(client, feed) < feed->head) {
             buffer_append(&hub->scratch, &start, sizeof start);

@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/api/mqtt/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
@@ -102,7 +103,9 @@ static void next_partition(struct count *count)
     for (int32_t i = 0; i < count->progress.positions_count; i++) {
         const struct mqtt_progress_position *at = &count->progress.positions[i];
         if (at->partition == walk->partition && uuid_equal(at->topic_id, walk->topic_id)) {
-            count->seek.offset = at->offset > 0 ? at->offset : 0;
+            struct lost_tail tail =
+                mqtt_lost_tail(walk->shard, at->topic_id, at->partition, at->tail_epoch);
+            count->seek.offset = min_i64(max_i64(at->offset, 0), tail.end_offset);
         }
     }
 }

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/api/mqtt/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
@@ -103,11 +104,21 @@ static bool seek(struct reading *reading, struct mqtt_indexer *indexer, int64_t 
     return true;
 }
 
+static void set_epochs(struct reading *reading, const struct partition *partition)
+{
+    const struct part *part = &reading->base.part;
+    reading->response.leader_epoch = partition_epoch(partition);
+    reading->response.tail_epoch = (int32_t)max_i64(
+        partition_last_lost_tail(partition).epoch,
+        mqtt_lost_tail(reading->base.shard, part->topic_id, part->partition, 0).epoch);
+}
+
 static bool serve(struct reading *reading, struct partition *partition)
 {
     int64_t start = partition_start_offset(partition);
     int64_t from = reading->request.offset > start ? reading->request.offset : start;
     int64_t end = replica_synced_end(partition, READ_COMMITTED);
+    set_epochs(reading, partition);
     reading->response.start_offset = start;
     reading->response.next_offset = from;
     struct part *part = &reading->base.part;
@@ -187,6 +198,7 @@ static void look_up_end(struct confirmed_part *part, struct partition *partition
     if (!mqtt_local(part->shard)->is_stopped) { /* a session may start at this end */
         mqtt_indexer(part->shard, part->part.topic_id, part->part.group_id, part->part.partition);
     }
+    set_epochs(container_of(part, struct reading, base), partition);
     response->start_offset = partition_start_offset(partition);
     response->next_offset = replica_end(partition, READ_COMMITTED);
     response->unsynced = response->next_offset - replica_synced_end(partition, READ_COMMITTED);

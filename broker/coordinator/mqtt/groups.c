@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/coordinator/mqtt/state.h"
 #include "protocol/mqtt/topic.h"
 
@@ -75,7 +76,8 @@ static void forget(struct mqtt_machine *machine, struct shared_group *group)
 }
 
 /* A partition that is newer than the group starts at 0. */
-static int64_t *position_of(struct mqtt_group *state, struct uuid topic_id, int32_t partition)
+static struct mqtt_group_position *position_of(struct mqtt_group *state, struct uuid topic_id,
+                                               int32_t partition)
 {
     int32_t i = 0;
     while (i < state->positions_count && (state->positions[i].partition != partition ||
@@ -88,7 +90,7 @@ static int64_t *position_of(struct mqtt_group *state, struct uuid topic_id, int3
         state->positions[i] =
             (struct mqtt_group_position){.topic_id = topic_id, .partition = partition};
     }
-    return &state->positions[i].offset;
+    return &state->positions[i];
 }
 
 static void add_entry(struct mqtt_group *state, struct mqtt_group_entry entry)
@@ -139,8 +141,9 @@ static void join(struct mqtt_machine *machine, struct session *session,
     if (group == NULL) {
         group = add(machine, item->filter);
         for (int32_t i = 0; i < item->starts_count; i++) {
-            *position_of(&group->state, item->starts[i].topic_id, item->starts[i].partition) =
-                item->starts[i].offset;
+            const struct mqtt_subscriptions_start *at = &item->starts[i];
+            *position_of(&group->state, at->topic_id, at->partition) = (struct mqtt_group_position){
+                at->topic_id, at->partition, at->offset, at->tail_epoch};
         }
         touch(machine, group);
     }
@@ -211,6 +214,7 @@ void mqtt_groups_release(struct mqtt_machine *machine, struct session *session, 
             add_entry(&member->group->state,
                       (struct mqtt_group_entry){.topic_id = delivery.topic_id,
                                                 .partition = delivery.partition,
+                                                .tail_epoch = delivery.tail_epoch,
                                                 .offset = delivery.offset});
             touch(machine, member->group);
         } else {
@@ -228,7 +232,7 @@ static bool has_entry(const struct mqtt_group *state, const struct mqtt_group_en
     for (int32_t i = 0; i < state->entries_count; i++) {
         const struct mqtt_group_entry *at = &state->entries[i];
         if (at->offset == entry->offset && at->partition == entry->partition &&
-            uuid_equal(at->topic_id, entry->topic_id)) {
+            at->tail_epoch == entry->tail_epoch && uuid_equal(at->topic_id, entry->topic_id)) {
             return true;
         }
     }
@@ -280,14 +284,24 @@ static int64_t take_turn(struct mqtt_machine *machine, struct shared_group *grou
 static void accept_offer(struct mqtt_machine *machine, struct shared_group *group,
                          const struct mqtt_state_request_offer *offer)
 {
-    int64_t *position = position_of(&group->state, offer->topic_id, offer->partition);
+    struct mqtt_group_position *at = position_of(&group->state, offer->topic_id, offer->partition);
+    int64_t *position = &at->offset;
     int64_t reached = offer->to;
+    if (offer->from_epoch != at->tail_epoch) {
+        return;
+    }
+    if (offer->tail_epoch > at->tail_epoch) {
+        at->tail_epoch = offer->tail_epoch;
+        at->offset = min_i64(at->offset, offer->valid_end);
+        touch(machine, group);
+    }
     if (offer->from > *position || offer->to <= *position) {
         return;
     }
     for (int32_t i = 0; i < offer->offsets_count; i++) {
         struct mqtt_group_entry entry = {.topic_id = offer->topic_id,
                                          .partition = offer->partition,
+                                         .tail_epoch = offer->tail_epoch,
                                          .offset = offer->offsets[i]};
         if (entry.offset < *position) {
             continue;
@@ -354,7 +368,7 @@ bool mqtt_groups_replay(struct mqtt_machine *machine, struct view name, struct v
         group = add(machine, name);
         for (int32_t i = 0; i < state.positions_count; i++) {
             *position_of(&group->state, state.positions[i].topic_id, state.positions[i].partition) =
-                state.positions[i].offset;
+                state.positions[i];
         }
         for (int32_t i = 0; i < state.entries_count; i++) {
             add_entry(&group->state, state.entries[i]);

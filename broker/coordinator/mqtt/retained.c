@@ -111,7 +111,8 @@ void mqtt_machine_retain(struct mqtt_machine *machine, const struct mqtt_message
     if (retained != NULL &&
         mqtt_data_decode(&mqtt_message_type, stored_view(retained->value), NULL, &old) &&
         uuid_equal(old.topic_id, message->topic_id) && old.partition == message->partition &&
-        old.offset > message->offset && (old.producer_id >= 0 || message->producer_id >= 0)) {
+        old.tail_epoch >= message->tail_epoch && old.offset > message->offset &&
+        (old.producer_id >= 0 || message->producer_id >= 0)) {
         return;
     }
     struct view value = message->payload.length > 0

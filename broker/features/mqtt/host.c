@@ -128,13 +128,15 @@ static void end_write(struct host *host, struct mqtt_call *call)
 
 static void conclude(struct host *host, struct publication *publication, enum mqtt_reason reason)
 {
-    const struct mqtt_message *message = &publication->write.message;
+    struct mqtt_message *message = &publication->write.message;
     int64_t now_ms = hosted_begin_event(host->hosted);
     assert(host->reserved.retained_bytes >= publication->growth.retained_bytes);
     list_remove(&publication->link);
     host->reserved.retained -= publication->growth.retained;
     host->reserved.retained_bytes -= publication->growth.retained_bytes;
     if (reason == MQTT_OK && message->retain && message->offset >= 0) {
+        const struct shard *shard = hosted_shard(host->hosted);
+        message->tail_epoch = mqtt_lost_tail(shard, message->topic_id, message->partition, 0).epoch;
         mqtt_machine_retain(host->machine, message);
     } else if (reason == MQTT_OK && publication->is_over_limit) {
         mqtt_machine_remove_retained(host->machine, message->topic);

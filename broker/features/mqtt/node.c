@@ -40,6 +40,12 @@ bool mqtt_is_upgraded(const struct shard *shard)
     return shard->metadata->cluster->format_level >= FORMAT_LEVEL_MQTT_FLEETS;
 }
 
+struct lost_tail mqtt_lost_tail(const struct shard *shard, struct uuid topic_id, int32_t partition,
+                                int32_t tail_epoch)
+{
+    return lost_tails_find(shard->metadata->cluster->lost_tails, topic_id, partition, tail_epoch);
+}
+
 const struct topic_image *mqtt_state_topic(const struct shard *shard)
 {
     const struct topic_image *topic =

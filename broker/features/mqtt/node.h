@@ -4,6 +4,7 @@
 #define OTTLA_BROKER_FEATURES_MQTT_NODE_H
 
 #include "broker/features/mqtt/rules.h"
+#include "broker/metadata/lost_tails.h"
 #include "broker/net/shard.h"
 #include "broker/security/acl.h"
 #include "io/service_memory.h"
@@ -84,6 +85,10 @@ bool mqtt_may_log(const struct shard *shard);
 
 /* Whether the cluster has FORMAT_LEVEL_MQTT_FLEETS. */
 bool mqtt_is_upgraded(const struct shard *shard);
+
+/* lost_tails_find in the shard's metadata. */
+struct lost_tail mqtt_lost_tail(const struct shard *shard, struct uuid topic_id, int32_t partition,
+                                int32_t tail_epoch);
 
 /* __mqtt_state; null before it exists, and below FORMAT_LEVEL_MQTT. */
 const struct topic_image *mqtt_state_topic(const struct shard *shard);
