@@ -15,6 +15,7 @@
 #include "base/status.h"
 #include "base/uuid.h"
 #include "broker/replica/replicas.h"
+#include "protocol/transaction_history.h"
 
 struct batch_header;
 struct journal;
@@ -205,9 +206,11 @@ struct transaction_write {
     void (*done)(struct transaction_write *write, int16_t error);
     /* Set with a successful verification: markers up to this one ended earlier transactions. */
     struct marker_position last_marker;
+    struct transaction_history history;
 
     struct partition *partition; /* set by the gate; null once leadership is lost */
     struct list_link link;
+    bool is_probe; /* the producer's open transaction may have lost its marker */
     bool is_stale; /* a marker came during the verification, which has to be repeated */
 };
 
@@ -226,6 +229,7 @@ struct transaction_marker {
     int64_t number; /* within the coordinator epoch; 0 from a tool or from release 0.4.0 */
     bool commit;
     bool raises_epoch; /* transaction version 2: its epoch is above that of its transaction */
+    struct transaction_history history;
 };
 
 /* The caller zeroes it and sets the first three fields. */

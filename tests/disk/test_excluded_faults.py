@@ -388,37 +388,6 @@ def aborted_offsets(cluster):
     return [one["firstOffset"] for one in part["abortedTransactions"] or ()]
 
 
-def send_in_transaction(cluster, producer, value):
-    until("the partition in the transaction", lambda: producer.add("t", 0) == NONE)
-    at_coordinator = producer.client
-    with cluster.connect(cluster.wait_leader("t")) as producer.client:
-        producer.write("t", 0, [value])
-    producer.client = at_coordinator
-
-
-@cases.tag("slow")
-def test_an_unclean_election_loses_a_commit_marker():
-    """The transaction is open again, and ends as the producer's next one does."""
-    with volumes.new_cluster(ONE_COORDINATOR) as cluster, cluster.connect(1) as client:
-        place_coordinators(cluster)
-        cluster.create_on("t", [2, 3, 4])
-        producer = TransactionalProducer(client, "app")
-        send_in_transaction(cluster, producer, b"committed")
-        volumes.wait_equal(cluster, [b"committed"])
-        cluster.stop(4)
-        producer.end(commit=True)
-        for node in (2, 3):
-            cluster.kill(node)
-        cluster.start(4)
-        elect_uncleanly(cluster)
-        with cluster.connect(cluster.wait_leader("t")) as reader:
-            part = reader.fetch_partition("t", 0, 0, committed=True)
-        assert (part["lastStableOffset"], part["highWatermark"]) == (0, 1), part
-        send_in_transaction(cluster, producer, b"aborted")
-        producer.end(commit=False)
-        assert aborted_offsets(cluster) == [0]
-
-
 def test_a_late_write_joins_the_next_transaction_of_version_1():
     with started(1, ONE_COORDINATOR) as (cluster, client):
         cluster.create_topic("t")

@@ -41,6 +41,7 @@ static void begin_transaction(struct request *request, const struct IN_TRANSACTI
     *asked = (struct transaction_request){
         .operation = in->verify_only ? TRANSACTION_VERIFY : TRANSACTION_ADD,
         .id = in->transactional_id,
+        .is_probe = in->is_probe,
         .producer_id = in->producer_id,
         .epoch = in->producer_epoch,
         .version = request->api_version >= BATCHED_VERSION ? TRANSACTION_VERSION_2 : 0,
@@ -112,6 +113,8 @@ static void respond(struct request *request)
         if (request->connection == NULL) {
             results[i].coordinator_epoch = call->coordinator_epoch;
             results[i].last_marker_number = call->request.last_marker;
+            results[i].history = TRANSACTION_HISTORY_AS(add_partitions_to_txn_response_history,
+                                                        call->request.history);
         }
     }
     if (request->api_version >= BATCHED_VERSION) {

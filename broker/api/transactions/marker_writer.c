@@ -274,6 +274,8 @@ void marker_writer_write(struct marker_writer *writer, const struct transaction_
     job->marker.coordinator_epoch = writer->coordinator_epoch;
     job->marker.transaction_version = (int8_t)markers->version;
     job->marker.marker_number = markers->number;
+    job->marker.history =
+        TRANSACTION_HISTORY_AS(write_txn_markers_request_history, markers->history);
     partition_set_add(&job->remaining, markers->partitions->topics,
                       markers->partitions->topic_count);
     job->timer.run = round_due;

@@ -50,6 +50,8 @@ static void responded(struct node_call *call, const void *message)
         verification->write.last_marker =
             (struct marker_position){response->results_by_transaction->coordinator_epoch,
                                      response->results_by_transaction->last_marker_number};
+        verification->write.history =
+            TRANSACTION_HISTORY_AS(transaction_history, response->results_by_transaction->history);
     }
     transaction_gate_verified(&verification->write, error_for_client(verification, error));
 }
@@ -77,6 +79,7 @@ static void verify(struct transaction_write *write)
         .producer_id = write->producer_id,
         .producer_epoch = write->epoch,
         .verify_only = !verification->adds,
+        .is_probe = write->is_probe,
         .topics = &topic,
         .topics_count = 1};
     struct add_partitions_to_txn_request message = add_partitions_to_txn_request_default;

@@ -67,6 +67,7 @@ static void add_part(struct request *request, const struct IN_MARKER *in, struct
                                                       .commit = in->transaction_result,
                                                       .raises_epoch = in->transaction_version >=
                                                                       TRANSACTION_VERSION_2};
+    part->append.marker.history = TRANSACTION_HISTORY_AS(transaction_history, in->history);
     part->append.leader_epoch = leader_epoch;
     part->append.done = appended;
     if (!state->is_allowed) {

@@ -26,6 +26,7 @@
 #include "messages/describe_transactions.h"
 #include "messages/errors.h"
 #include "messages/list_transactions.h"
+#include "protocol/transaction_history.h"
 
 struct transaction_coordinator;
 
@@ -100,6 +101,7 @@ struct transaction_request {
     struct arena *arena;                     /* for the result */
     bool commit;                             /* END */
     uint8_t state;                           /* IMPORT: enum transaction_state */
+    bool is_probe;                           /* VERIFY: it permits no first write */
 
     int16_t next_epoch;
     enum kafka_error error;
@@ -107,6 +109,7 @@ struct transaction_request {
     bool has_aborted;         /* INIT: a new instance has ended an open transaction */
     bool *is_included;        /* VERIFY: for each partition, in the order of the request */
     int64_t last_marker;      /* its number, when the request was served */
+    struct transaction_history history; /* ADD, VERIFY */
     struct describe_transactions_response_transaction_state description;
     struct list_transactions_response_transaction_state *listed;
     int32_t listed_count;
@@ -125,6 +128,7 @@ struct transaction_markers {
     bool commit;
     int64_t number;                         /* rises with each transaction that ends */
     const struct partition_set *partitions; /* not empty */
+    struct transaction_history history;
 };
 
 enum transaction_outcome { OUTCOME_COMMITTED, OUTCOME_ABORTED, OUTCOME_TIMED_OUT };

@@ -12,7 +12,7 @@
 #include "broker/coordinator/transaction/partition_set.h"
 
 /* The max size of a key and value, without the id and the partitions. */
-enum { TRANSACTION_RECORD_FIXED_BYTES = 80 };
+enum { TRANSACTION_RECORD_FIXED_BYTES = 98 };
 
 /* The state of a transactional id as the log holds it. */
 struct transaction_value {
@@ -27,6 +27,8 @@ struct transaction_value {
     int64_t start_ms;    /* of the last transaction; -1: none */
     int64_t update_ms;
     struct partition_set partitions;
+    struct transaction_history history; /* the log does not hold `unwritten` */
+    int32_t aborted_below; /* no transaction of this epoch or a later one has aborted */
 };
 
 /* Append a key or a value. The id and the topic names came in requests, so they fit. */

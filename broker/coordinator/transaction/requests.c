@@ -148,6 +148,9 @@ static int init(struct transaction_coordinator *coordinator, struct transaction 
     value->previous_producer_id = is_exhausted ? value->producer_id : value->previous_producer_id;
     value->producer_id = producer_id;
     value->epoch = (int16_t)(is_exhausted ? 0 : value->epoch + 1);
+    if (is_exhausted) {
+        value->aborted_below = value->history.committed_to = 0;
+    }
     return succeed(transaction, request);
 }
 
@@ -176,6 +179,7 @@ static int import(struct transaction_coordinator *coordinator, struct transactio
     value->timeout_ms = request->timeout_ms;
     value->version = TRANSACTION_VERSION_2; /* the last EndTxn may be repeated */
     value->is_interrupted = is_open;
+    value->aborted_below = epoch + 1; /* the source's outcomes are unknown */
     transaction->last_epoch = (int16_t)(is_open ? request->epoch : -1);
     return succeed(transaction, request);
 }
@@ -207,6 +211,12 @@ static int add(struct transaction_coordinator *coordinator, struct transaction *
         return is_interrupted(transaction, request) ? abortable_error(request) : error;
     }
     struct transaction_value *value = &transaction->value;
+    if (request->version >= TRANSACTION_VERSION_2) {
+        value->history.unwritten = 0; /* its writes need no VERIFY */
+    } else if (value->state != TRANSACTION_ONGOING) {
+        value->history.unwritten = INT64_MAX;
+    }
+    request->history = value->history;
     size_t more_bytes = added_bytes(&value->partitions, request);
     if (more_bytes == 0 && value->state == TRANSACTION_ONGOING) {
         return KAFKA_NONE;
@@ -228,7 +238,7 @@ static int add(struct transaction_coordinator *coordinator, struct transaction *
     return KAFKA_NONE;
 }
 
-static int verify(const struct transaction *transaction, struct transaction_request *request)
+static int verify(struct transaction *transaction, struct transaction_request *request)
 {
     int error =
         is_interrupted(transaction, request) ? KAFKA_NONE : check_producer(transaction, request);
@@ -238,6 +248,11 @@ static int verify(const struct transaction *transaction, struct transaction_requ
         for (int32_t p = 0; p < topic->partition_ids_count; p++) {
             *next++ = partition_set_has(&transaction->value.partitions, topic->topic,
                                         topic->partition_ids[p]);
+            if (!request->is_probe) {
+                transaction->value.history.unwritten &=
+                    ~transaction_history_bit(topic->topic, topic->partition_ids[p]);
+            }
+            request->history = transaction->value.history;
         }
     }
     return error;

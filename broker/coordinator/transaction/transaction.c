@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/transaction/machine.h"
 
@@ -33,6 +34,7 @@ struct transaction *transaction_new(struct transaction_coordinator *coordinator,
     transaction->id = (struct view){(const uint8_t *)view_copy_text(id), id.length};
     transaction->value = (struct transaction_value){
         .producer_id = -1, .previous_producer_id = -1, .next_producer_id = -1, .start_ms = -1};
+    transaction->value.history.is_known = true;
     transaction->last_epoch = -1;
     list_init(&transaction->parked);
     HASH_ADD_KEYPTR(hh, coordinator->transactions, transaction->id.data, id.length, transaction);
@@ -206,8 +208,21 @@ void transaction_write_markers(struct transaction_coordinator *coordinator,
         .commit = value->state == TRANSACTION_PREPARE_COMMIT,
         .number = coordinator->config.marker_base + ++coordinator->marker_count,
         .partitions = &value->partitions,
+        .history = value->history,
     };
     coordinator->host.write_markers(coordinator->host.owner, &markers);
+}
+
+static void add_to_history(struct transaction_value *value)
+{
+    int32_t epoch = value->epoch - (value->version >= TRANSACTION_VERSION_2);
+    if (value->state == TRANSACTION_COMPLETE_ABORT) {
+        value->aborted_below = epoch + 1;
+        value->history.committed_to = (int32_t)min_i64(value->history.committed_to, epoch);
+    } else if (epoch >= value->aborted_below) {
+        value->history.committed_from = value->aborted_below;
+        value->history.committed_to = epoch + 1;
+    }
 }
 
 void transaction_complete(struct transaction_coordinator *coordinator,
@@ -219,11 +234,13 @@ void transaction_complete(struct transaction_coordinator *coordinator,
                       value->state == TRANSACTION_PREPARE_COMMIT ? TRANSACTION_COMPLETE_COMMIT
                                                                  : TRANSACTION_COMPLETE_ABORT);
     partition_set_clear(&value->partitions);
+    add_to_history(value);
     if (value->next_producer_id >= 0) {
         value->previous_producer_id = value->producer_id;
         value->producer_id = value->next_producer_id;
         value->next_producer_id = -1;
         value->epoch = 0;
+        value->aborted_below = value->history.committed_to = 0;
     }
     coordinator_timer_stop(&coordinator->timers, &transaction->parked_timer);
     requests_resume(coordinator, &transaction->parked);

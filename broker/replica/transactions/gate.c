@@ -2,12 +2,15 @@
 #include "broker/replica/transactions/gate.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <uthash.h>
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/core/partition.h"
+#include "broker/replica/read.h"
 #include "messages/errors.h"
 
 struct gated_producer {
@@ -99,9 +102,34 @@ static void remove_if_unused(struct partition *partition, struct gated_producer 
     }
 }
 
+/* Whether the producer's open transaction began before a lost tail, and is not verified since. */
+static bool is_in_doubt(const struct partition *partition, int64_t id)
+{
+    const struct gated_producer *producer = find(partition, id);
+    struct producer_info info;
+    if ((producer != NULL && (producer->verified_epoch >= 0 || producer->markers > 0)) ||
+        !producer_state_find(partition_log_producers(partition->log), id, &info) ||
+        info.transaction_first_offset < 0) {
+        return false;
+    }
+    const struct lost_tail tail = partition_last_lost_tail(partition);
+    return info.transaction_first_offset < partition->lost_tail.end_offset ||
+           (tail.epoch > 0 && info.transaction_first_offset < tail.end_offset);
+}
+
+/* Whether it is an earlier one than the coordinator's, which has this epoch. */
+static bool has_lost_marker(const struct partition *partition, int64_t id, int epoch,
+                            const struct transaction_history *history)
+{
+    return history->is_known && is_in_doubt(partition, id) &&
+           (view_of(partition, id).open_epoch < epoch ||
+            (history->unwritten &
+             transaction_history_bit(partition->group->topic->name, partition->number)) != 0);
+}
+
 static bool may_pass(const struct transaction_write *write)
 {
-    return write->epoch >= 0 &&
+    return write->epoch >= 0 && !is_in_doubt(write->partition, write->producer_id) &&
            view_of(write->partition, write->producer_id).open_epoch == write->epoch;
 }
 
@@ -114,6 +142,7 @@ static struct transaction_write *first_write(const struct gated_producer *produc
 static void verify(struct transaction_write *write)
 {
     write->is_stale = false;
+    write->is_probe = is_in_doubt(write->partition, write->producer_id);
     write->verify(write);
 }
 
@@ -153,6 +182,30 @@ static void run_queue(struct partition *partition, int64_t id)
     }
 }
 
+struct replacement {
+    struct marker_append append;
+    struct transaction_write *write;
+};
+
+static void replaced(struct marker_append *append, int16_t error)
+{
+    struct replacement *replacement = container_of(append, struct replacement, append);
+    struct transaction_write *write = replacement->write;
+    free(replacement);
+    transaction_gate_verified(write, error == KAFKA_NONE ? error : KAFKA_COORDINATOR_NOT_AVAILABLE);
+}
+
+/* Like any marker, it makes the write's verification stale. */
+static void replace_marker(struct transaction_write *write)
+{
+    struct replacement *replacement = memory_new(sizeof *replacement);
+    const struct transaction_marker marker = {write->producer_id, write->epoch,
+                                              write->last_marker.coordinator_epoch,
+                                              .history = write->history};
+    *replacement = (struct replacement){{marker, -1, replaced}, write};
+    partition_append_marker(write->partition, &replacement->append);
+}
+
 void transaction_gate_verified(struct transaction_write *write, int16_t error)
 {
     struct partition *partition = write->partition;
@@ -169,6 +222,10 @@ void transaction_gate_verified(struct transaction_write *write, int16_t error)
     }
     if (error == KAFKA_NONE && write->epoch < view_of(partition, id).epoch) {
         error = KAFKA_INVALID_PRODUCER_EPOCH;
+    }
+    if (error == KAFKA_NONE && has_lost_marker(partition, id, write->epoch, &write->history)) {
+        replace_marker(write);
+        return;
     }
     if (error == KAFKA_NONE) {
         producer->verified_epoch = write->epoch;
@@ -221,7 +278,7 @@ static bool ends_earlier_transaction(const struct gated_producer *producer,
 }
 
 int16_t transaction_gate_begin_marker(struct partition *partition,
-                                      const struct transaction_marker *marker)
+                                      struct transaction_marker *marker)
 {
     assert(marker->producer_id >= 0 && marker->epoch >= 0);
     struct producer_view view = view_of(partition, marker->producer_id);
@@ -235,13 +292,24 @@ int16_t transaction_gate_begin_marker(struct partition *partition,
         ends_earlier_transaction(find(partition, marker->producer_id), marker)) {
         return KAFKA_TRANSACTION_COORDINATOR_FENCED;
     }
+    const struct transaction_history *history = &marker->history;
+    if (has_lost_marker(partition, marker->producer_id, marker->epoch - marker->raises_epoch,
+                        history)) {
+        marker->commit =
+            view.open_epoch >= history->committed_from && view.open_epoch < history->committed_to;
+        log_warn("rewind",
+                 "A transaction of producer %" PRId64 " has lost its marker in %.*s-%d; %s.",
+                 marker->producer_id, VIEW_PRINT(partition->group->topic->name), partition->number,
+                 marker->commit ? "committing it again" : "aborting it, as no commit is known");
+    }
     struct gated_producer *producer = find_or_add(partition, marker->producer_id);
     producer->markers++;
     producer->last_marker = *marker;
     producer->verified_epoch = -1;
     producer->has_batch = false;
     struct transaction_write *write = first_write(producer);
-    if (write != NULL && !(marker->raises_epoch && marker->epoch <= write->epoch)) {
+    if (write != NULL &&
+        (write->is_probe || !(marker->raises_epoch && marker->epoch <= write->epoch))) {
         write->is_stale = true; /* the marker may end the very transaction that is verified */
     }
     return KAFKA_NONE;

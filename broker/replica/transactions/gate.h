@@ -26,9 +26,9 @@ enum append_cause transaction_gate_check(struct partition *partition,
                                          const struct batch_header *header, bool starts_at_zero);
 
 /* Checks a marker that is about to be proposed. On KAFKA_NONE the gate is closed for its producer
- * until transaction_gate_end_marker. */
+ * until transaction_gate_end_marker. One that replaces a lost marker gets that one's outcome. */
 int16_t transaction_gate_begin_marker(struct partition *partition,
-                                      const struct transaction_marker *marker);
+                                      struct transaction_marker *marker);
 
 /* The marker is committed or has failed, within the same leadership. */
 void transaction_gate_end_marker(struct partition *partition, int64_t producer_id);

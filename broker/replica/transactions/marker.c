@@ -55,7 +55,7 @@ static void appended(struct append *base)
 
 void partition_append_marker(struct partition *partition, struct marker_append *append)
 {
-    const struct transaction_marker *marker = &append->marker;
+    struct transaction_marker *marker = &append->marker;
     assert(append->done != NULL && append->append.payload.block == NULL);
     int16_t error = partition_error(partition);
     /* The gate knows only transactions that began in this leader epoch. Version 2 needs no help. */
