@@ -47,6 +47,14 @@ static inline void list_push_back(struct list *list, struct list_link *link)
     list->head.previous = link;
 }
 
+/* Appends the link unless it is in a list already. */
+static inline void list_push_back_once(struct list *list, struct list_link *link)
+{
+    if (!list_contains(link)) {
+        list_push_back(list, link);
+    }
+}
+
 static inline void list_remove(struct list_link *link)
 {
     assert(link->next != NULL);
@@ -54,6 +62,14 @@ static inline void list_remove(struct list_link *link)
     link->next->previous = link->previous;
     link->next = NULL;
     link->previous = NULL;
+}
+
+/* Removes the link from its list, if it is in one. */
+static inline void list_unlink(struct list_link *link)
+{
+    if (list_contains(link)) {
+        list_remove(link);
+    }
 }
 
 /* The first link, or null when the list is empty. */
@@ -82,6 +98,16 @@ static inline struct list_link *list_pop_front(struct list *list)
 static inline struct list_link *list_next(const struct list *list, const struct list_link *link)
 {
     return link->next == &list->head ? NULL : link->next;
+}
+
+/* The number of links, in linear time. */
+static inline size_t list_length(const struct list *list)
+{
+    size_t length = 0;
+    for (struct list_link *at = list_first(list); at != NULL; at = list_next(list, at)) {
+        length++;
+    }
+    return length;
 }
 
 /* Moves all links of `other` to the end of the list, in constant time. */

@@ -206,15 +206,11 @@ static bool try_reserve(struct memory_reservation *reservation, size_t bytes)
     if (!is_large(reservation) && try_ordinary(reservation, bytes)) {
         return true;
     }
-    if (!list_contains(&reservation->turn)) {
-        list_push_back(turns, &reservation->turn);
-    }
+    list_push_back_once(turns, &reservation->turn);
     if (list_first(turns) != &reservation->turn) {
         return false;
     }
-    if (!list_contains(&reservation->link)) {
-        list_push_back(&account->large, &reservation->link);
-    }
+    list_push_back_once(&account->large, &reservation->link);
     bool fits = list_first(&account->large) == &reservation->link ||
                 bytes <= room_for(account, reservation->bytes);
     if (fits) {

@@ -194,9 +194,7 @@ void log_drop_below_start(struct partition_log *log, int64_t now_ms)
 {
     while (is_below_start(log) && can_drop_first(log)) {
         if (log->shard->renames >= MAX_RENAMES) {
-            if (!list_contains(&log->content->dropping)) {
-                list_push_back(&log->shard->dropping, &log->content->dropping);
-            }
+            list_push_back_once(&log->shard->dropping, &log->content->dropping);
             return;
         }
         drop_first(log, now_ms);

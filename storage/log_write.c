@@ -487,9 +487,7 @@ static bool must_wait(const struct partition_log *log)
 void log_write_submit(struct partition_log *log)
 {
     struct log_content *content = log->content;
-    if (list_contains(&content->dirty)) {
-        list_remove(&content->dirty);
-    }
+    list_unlink(&content->dirty);
     if (content->flying != NULL || content->segment_count == 0 || must_wait(log)) {
         return; /* the job in flight is followed by the next */
     }

@@ -231,15 +231,9 @@ void log_content_free(struct partition_log *log)
     log->shard->unwritten_bytes -= content->unwritten_bytes;
     log_tail_free(&content->tail);
     log_content_drop_segments(log, content->segment_count);
-    if (list_contains(&content->dirty)) {
-        list_remove(&content->dirty);
-    }
-    if (list_contains(&content->tail_use)) {
-        list_remove(&content->tail_use);
-    }
-    if (list_contains(&content->dropping)) {
-        list_remove(&content->dropping);
-    }
+    list_unlink(&content->dirty);
+    list_unlink(&content->tail_use);
+    list_unlink(&content->dropping);
     log_epochs_free(&content->epochs);
     buffer_free(&content->roll_snapshot);
     free(content->segments);
@@ -468,9 +462,7 @@ static void touch_tail(struct partition_log *log, int64_t now_ms)
 {
     struct log_content *content = log->content;
     content->last_append_ms = now_ms;
-    if (list_contains(&content->tail_use)) {
-        list_remove(&content->tail_use);
-    }
+    list_unlink(&content->tail_use);
     list_push_back(&log->shard->tails, &content->tail_use);
 }
 

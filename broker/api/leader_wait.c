@@ -49,22 +49,13 @@ static void look_again(struct shard *shard)
     }
 }
 
-static size_t count(const struct list *list)
-{
-    size_t found = 0;
-    for (struct list_link *at = list_first(list); at != NULL; at = list_next(list, at)) {
-        found++;
-    }
-    return found;
-}
-
 static void look(struct shard_timer *timer)
 {
     struct connections *connections = container_of(timer, struct connections, leader_timer);
     struct shard *shard = timer->shard;
     uint64_t now_ms = clock_monotonic_ms();
     struct list_link *at;
-    size_t left = count(&connections->leaderless);
+    size_t left = list_length(&connections->leaderless);
     while (left > 0 && !shard_slice_is_over(shard) &&
            (at = list_pop_front(&connections->leaderless)) != NULL) {
         struct leader_wait *wait = container_of(at, struct leader_wait, link);

@@ -112,17 +112,13 @@ static void take_slot_or_pause(struct http_connection *connection)
     }
     bufferevent_disable(stream_of(connection), EV_READ);
     event_del(connection->timer);
-    if (!list_contains(&connection->paused_link)) {
-        list_push_back(&owner->paused, &connection->paused_link);
-    }
+    list_push_back_once(&owner->paused, &connection->paused_link);
     schedule_tick(owner);
 }
 
 static void stop_waiting_for_slot(struct http_connection *connection)
 {
-    if (list_contains(&connection->paused_link)) {
-        list_remove(&connection->paused_link);
-    }
+    list_unlink(&connection->paused_link);
 }
 
 static void resume_paused(struct http_connections *owner)

@@ -32,9 +32,7 @@ void mqtt_client_yield(struct mqtt_client *client)
 void mqtt_client_poll(struct mqtt_client *client)
 {
     struct mqtt_hub *hub = client->hub;
-    if (!list_contains(&client->polling)) {
-        list_push_back(&hub->polling, &client->polling);
-    }
+    list_push_back_once(&hub->polling, &client->polling);
     if (!hub->poll_timer.set) {
         shard_timer_set(hub->shard, &hub->poll_timer, POLL_MS);
     }
@@ -116,13 +114,6 @@ static void put_error(struct mqtt_client *client, enum mqtt_reason reason)
     }
 }
 
-static void unlink_from(struct list_link *link)
-{
-    if (list_contains(link)) {
-        list_remove(link);
-    }
-}
-
 void mqtt_client_close(struct mqtt_client *client, enum mqtt_reason reason)
 {
     struct shard *shard = client->hub->shard;
@@ -153,8 +144,8 @@ void mqtt_client_close(struct mqtt_client *client, enum mqtt_reason reason)
     client->state = CLIENT_CLOSED;
     client->active_ms = clock_monotonic_ms();
     mqtt_socket_end(client);
-    unlink_from(&client->out.waiter.link);
-    unlink_from(&client->task.link); /* background tasks do not run at shutdown */
+    list_unlink(&client->out.waiter.link);
+    list_unlink(&client->task.link); /* background tasks do not run at shutdown */
     mqtt_client_wake(client);
 }
 
@@ -322,8 +313,8 @@ static void free_client(struct mqtt_client *client)
     for (enum mqtt_pool pool = POOL_INPUT; pool < POOL_COUNT; pool++) {
         set_charge(client, pool, 0);
     }
-    unlink_from(&client->task.link);
-    unlink_from(&client->polling);
+    list_unlink(&client->task.link);
+    list_unlink(&client->polling);
     assert(!list_contains(&client->out.waiter.link));
     HASH_DEL(hub->clients, client);
     for (size_t i = 0; i < sizeof client->names / sizeof *client->names; i++) {

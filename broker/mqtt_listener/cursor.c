@@ -74,9 +74,7 @@ struct mqtt_cursor *mqtt_cursor_find(const struct mqtt_client *client, const str
 
 void mqtt_cursor_free(struct mqtt_cursor *cursor)
 {
-    if (list_contains(&cursor->seeker.link)) {
-        list_remove(&cursor->seeker.link);
-    }
+    list_unlink(&cursor->seeker.link);
     cursor->client->hub->span_bytes -= spans_bytes(&cursor->spans);
     spans_free(&cursor->spans);
     list_remove(&cursor->link);

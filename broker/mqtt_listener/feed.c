@@ -402,9 +402,7 @@ bool mqtt_feeds_sync(struct mqtt_feeds *feeds, uint64_t topics, uint64_t *barrie
         }
         has_passed &= topic->passed_barrier >= *barrier;
     }
-    if (list_contains(&waiter->link)) {
-        list_remove(&waiter->link);
-    }
+    list_unlink(&waiter->link);
     if (has_passed) {
         *barrier = 0;
     } else {

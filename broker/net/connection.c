@@ -158,9 +158,7 @@ static void release(struct connection *connection)
 {
     assert(connection->closed);
     assert(connection->request_count == 0);
-    if (list_contains(&connection->flush.link)) {
-        list_remove(&connection->flush.link);
-    }
+    list_unlink(&connection->flush.link);
     client_history_add(connection);
     free(connection->principal);
     block_unref(connection->groups);
@@ -252,9 +250,7 @@ static void leave_shard(struct connection *connection)
     transport_detach(connection->transport);
     connection_stop_waiting(connection);
     list_remove(&connection->link);
-    if (list_contains(&connection->paused)) {
-        list_remove(&connection->paused);
-    }
+    list_unlink(&connection->paused);
     assert(count_of(connection->shard) > 0);
     atomic_fetch_sub_explicit(&connections->count, 1, memory_order_relaxed);
 }

@@ -52,18 +52,9 @@ static bool has_unread(const struct connection *connection)
     return connection->reading && transport_peek(connection->transport) == TRANSPORT_HAS_BYTES;
 }
 
-static size_t length_of(const struct list *list)
-{
-    size_t length = 0;
-    for (struct list_link *at = list_first(list); at != NULL; at = list_next(list, at)) {
-        length++;
-    }
-    return length;
-}
-
 size_t connections_waiting_for_memory(const struct connections *connections)
 {
-    return length_of(&connections->paused) + length_of(&connections->responses.waiting);
+    return list_length(&connections->paused) + list_length(&connections->responses.waiting);
 }
 
 static void log_memory_wait(struct connections *connections, const struct connection *oldest,

@@ -10,12 +10,8 @@ bool connection_is_postponed(struct connection *connection)
 
 void connection_stop_waiting(struct connection *connection)
 {
-    if (list_contains(&connection->resume.link)) {
-        list_remove(&connection->resume.link);
-    }
-    if (list_contains(&connection->turn.link)) {
-        list_remove(&connection->turn.link);
-    }
+    list_unlink(&connection->resume.link);
+    list_unlink(&connection->turn.link);
 }
 
 bool connection_may_begin(struct connection *connection, int16_t api_key)

@@ -43,10 +43,7 @@ void probation_begin(struct connection *connection)
                                : PLAINTEXT_DEADLINE_MS);
     probation->is_over_limit = true;
     list_push_back(all, &probation->link);
-    int count = 0;
-    for (struct list_link *at = list_first(all); at != NULL; at = list_next(all, at)) {
-        count++;
-    }
+    int count = (int)list_length(all);
     if (count > MIN_PER_SHARD && count > PROBATION_MAX_CONNECTIONS / broker->shard_count) {
         connection_close(container_of(list_first(all), struct probation, link)->connection, NULL);
     }

@@ -83,9 +83,7 @@ static void run_background(struct shard *shard)
     struct list_link *link;
     list_init(&steps);
     shard->slice_end_ms = 0;
-    while ((link = list_pop_front(&shard->background)) != NULL) {
-        list_push_back(&steps, link);
-    }
+    list_append_all(&steps, &shard->background);
     while ((link = list_pop_front(&steps)) != NULL) {
         struct shard_task *task = container_of(link, struct shard_task, link);
         work_watch_name("a task");
@@ -263,17 +261,13 @@ void shard_batch_end(void)
 void shard_defer(struct shard *shard, struct shard_task *task)
 {
     assert(task->run != NULL);
-    if (!list_contains(&task->link)) {
-        list_push_back(&shard->after, &task->link);
-    }
+    list_push_back_once(&shard->after, &task->link);
 }
 
 void shard_background(struct shard *shard, struct shard_task *task)
 {
     assert(task->run != NULL);
-    if (!list_contains(&task->link)) {
-        list_push_back(&shard->background, &task->link);
-    }
+    list_push_back_once(&shard->background, &task->link);
 }
 
 void shard_keep_time(struct shard *shard, bool on)

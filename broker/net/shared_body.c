@@ -38,10 +38,7 @@ struct shared_body *shared_body_add(struct shard *shard, struct buffer *key, str
                                     struct view error_codes)
 {
     struct list *cache = &shard->connections->shared_bodies;
-    int count = 0;
-    for (struct list_link *at = list_first(cache); at != NULL; at = list_next(cache, at)) {
-        count++;
-    }
+    int count = (int)list_length(cache);
     if (count == MAX_BODIES) {
         evict(body_of(list_first(cache)));
     }

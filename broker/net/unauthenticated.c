@@ -46,9 +46,7 @@ void unauthenticated_remove(struct connection *connection)
     assert(set_of(connection)->charged_bytes >= charge_of(state));
     set_of(connection)->charged_bytes -= charge_of(state);
     list_remove(&state->link);
-    if (list_contains(&state->charged)) {
-        list_remove(&state->charged);
-    }
+    list_unlink(&state->charged);
     *state = (struct unauthenticated){0};
 }
 
@@ -59,9 +57,7 @@ static void charge(struct connection *connection, size_t bytes)
     size_t limit = UNAUTHENTICATED_POOL_BYTES / (size_t)connection->shard->broker->shard_count;
     assert(unauthenticated_is_pending(state));
     set->charged_bytes += bytes;
-    if (!list_contains(&state->charged)) {
-        list_push_back(&set->charged, &state->charged);
-    }
+    list_push_back_once(&set->charged, &state->charged);
     struct list_link *link = list_first(&set->charged);
     while (set->charged_bytes > limit && link != NULL) {
         struct connection *other = container_of(link, struct connection, unauthenticated.charged);

@@ -713,9 +713,7 @@ void link_free(struct peer_link *link)
 {
     disconnect(link);
     assert(list_is_empty(&link->calls));
-    if (list_contains(&link->due)) {
-        list_remove(&link->due);
-    }
+    list_unlink(&link->due);
     shard_timer_stop(&link->timer);
     evbuffer_free(link->out);
     raft_outbox_free(&link->outbox);

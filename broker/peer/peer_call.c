@@ -49,9 +49,7 @@ void peers_cancel(struct shard *shard, struct peer_call *call)
 {
     assert(shard->peers != NULL);
     (void)shard;
-    if (list_contains(&call->link)) {
-        list_remove(&call->link);
-    }
+    list_unlink(&call->link);
 }
 
 static struct peer_call *find_call(const struct peer_link *link, int32_t correlation_id)
@@ -109,9 +107,7 @@ void peer_calls_fail(struct peers *peers)
     struct list now; /* what is added meanwhile has its turn later */
     struct list_link *at;
     list_init(&now);
-    while ((at = list_pop_front(&peers->failed)) != NULL) {
-        list_push_back(&now, at);
-    }
+    list_append_all(&now, &peers->failed);
     while ((at = list_first(&now)) != NULL) {
         end(container_of(at, struct peer_call, link), STATUS_CLOSED, (struct slice){0});
     }

@@ -48,9 +48,7 @@ struct peer_link *peers_link(const struct shard *shard, int32_t node)
 void peers_due(struct peer_link *link)
 {
     struct peers *peers = link->shard->peers;
-    if (!list_contains(&link->due)) {
-        list_push_back(&peers->due, &link->due);
-    }
+    list_push_back_once(&peers->due, &link->due);
     shard_defer(link->shard, &peers->flush);
 }
 
@@ -236,9 +234,7 @@ void peers_close(struct shard *shard)
     peer_calls_fail(peers);
     free_leaving(peers);
     assert(list_is_empty(&peers->due));
-    if (list_contains(&peers->flush.link)) {
-        list_remove(&peers->flush.link);
-    }
+    list_unlink(&peers->flush.link);
     shard_timer_stop(&peers->beat);
     shard->peers = NULL;
     free(peers);

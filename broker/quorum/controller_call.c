@@ -218,9 +218,7 @@ static void try_all(struct shard *shard)
     struct list due;
     struct list_link *link;
     list_init(&due);
-    while ((link = list_pop_front(&shard->controller_calls->waiting)) != NULL) {
-        list_push_back(&due, link);
-    }
+    list_append_all(&due, &shard->controller_calls->waiting);
     while ((link = list_pop_front(&due)) != NULL) {
         attempt(container_of(link, struct controller_call, link));
     }

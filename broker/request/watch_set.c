@@ -229,9 +229,7 @@ bool standing_watch_is_armed(const struct standing_watch *watch)
 
 void standing_watch_arm(struct standing_watch *watch, struct list_link *link)
 {
-    if (list_contains(link)) {
-        list_remove(link);
-    }
+    list_unlink(link);
     watch->link = link;
     atomic_fetch_or(&watch->state, ARMED);
 }

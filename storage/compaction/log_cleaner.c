@@ -419,7 +419,5 @@ void log_pin_take(struct log_pin *pin, struct partition_log *log)
 
 void log_pin_release(struct log_pin *pin)
 {
-    if (list_contains(&pin->link)) {
-        list_remove(&pin->link);
-    }
+    list_unlink(&pin->link);
 }

@@ -480,9 +480,7 @@ void fetch_converter_close(struct shard *shard)
     }
     assert(head_of(converter) == NULL);
     shard_timer_stop(&converter->timer);
-    if (list_contains(&converter->task.link)) {
-        list_remove(&converter->task.link);
-    }
+    list_unlink(&converter->task.link);
     free(converter);
     shard->converter = NULL;
 }

@@ -178,9 +178,7 @@ static void timed_out(struct shard_timer *timer)
     struct reading *reading = container_of(timer, struct reading, timer);
     reading->is_timed_out = true;
     replica_reader_cancel(&reading->reader);
-    if (list_contains(&reading->watch.link)) {
-        list_remove(&reading->watch.link);
-    }
+    list_unlink(&reading->watch.link);
     woken(&reading->watch);
 }
 

@@ -49,9 +49,7 @@ static void drop_partition(struct fetch_session *session, struct session_partiti
 {
     session->bytes -= bytes_of(partition);
     HASH_DEL(session->partitions, partition);
-    if (list_contains(&partition->active)) {
-        list_remove(&partition->active);
-    }
+    list_unlink(&partition->active);
     standing_watch_release(partition->watch);
     free(partition->topic);
     free(partition);
@@ -273,10 +271,7 @@ static int by_order(const void *left, const void *right)
 struct session_partition **fetch_session_list(struct fetch_session *session, size_t *count)
 {
     struct list *active = &session->active;
-    *count = 0;
-    for (struct list_link *at = list_first(active); at != NULL; at = list_next(active, at)) {
-        ++*count;
-    }
+    *count = list_length(active);
     struct session_partition **listed = memory_new(*count * sizeof(struct session_partition *));
     for (size_t i = 0; i < *count; i++) {
         listed[i] = container_of(list_pop_front(active), struct session_partition, active);

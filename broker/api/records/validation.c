@@ -202,9 +202,7 @@ void validator_cancel_all(struct shard *shard)
     cancel_queue(validator, &validator->large); /* first: successors join the usual queue */
     cancel_queue(validator, &validator->parked);
     cancel_queue(validator, &validator->usual);
-    if (list_contains(&validator->task.link)) {
-        list_remove(&validator->task.link);
-    }
+    list_unlink(&validator->task.link);
 }
 
 void validator_open(struct shard *shard)

@@ -65,12 +65,8 @@ static void close_leader(struct share_leader *leader, int16_t error)
         shard_timer_stop(&leader->timer);
         replica_reader_cancel(&leader->seeker);
         dead_letters_cancel(leader);
-        if (list_contains(&leader->pause.link)) {
-            list_remove(&leader->pause.link);
-        }
-        if (list_contains(&leader->watch.link)) {
-            list_remove(&leader->watch.link);
-        }
+        list_unlink(&leader->pause.link);
+        list_unlink(&leader->watch.link);
     }
     share_leader_changed(leader);
 }

@@ -55,9 +55,7 @@ static void hand_back(struct list_link *link, enum status status)
 
 static void job_free(struct job *job)
 {
-    if (list_contains(&job->link)) {
-        list_remove(&job->link);
-    }
+    list_unlink(&job->link);
     if (job->delay != NULL) {
         event_free(job->delay);
     }

@@ -210,9 +210,7 @@ void tls_relay_free(struct tls_relay *relay)
     if (relay == NULL) {
         return;
     }
-    if (list_contains(&relay->link)) {
-        list_remove(&relay->link);
-    }
+    list_unlink(&relay->link);
     close_side(&relay->client);
     close_side(&relay->evhttp);
     event_free(relay->deadline);

@@ -35,12 +35,8 @@ void placing_close(struct group *group)
     struct placing *placing = &group->placing;
     assert(!group_may_write(group));
     group_journal_dispatch(group, SIZE_MAX);
-    if (list_contains(&placing->unsealed)) {
-        list_remove(&placing->unsealed);
-    }
-    if (list_contains(&placing->holding)) {
-        list_remove(&placing->holding);
-    }
+    list_unlink(&placing->unsealed);
+    list_unlink(&placing->holding);
     if (placing->runs > 0) {
         placing->runs = 0; /* the logs orphan them */
         placing->failure = STATUS_CLOSED;
@@ -145,9 +141,7 @@ void placing_checkpoint_ended(struct group *group)
 
 void placing_hold(struct group *group)
 {
-    if (!list_contains(&group->placing.holding)) {
-        list_push_back(&group->dir->runs.holders, &group->placing.holding);
-    }
+    list_push_back_once(&group->dir->runs.holders, &group->placing.holding);
 }
 
 const struct raft_entry *placing_entry_with(const struct raft *raft, uint64_t index,

@@ -106,9 +106,7 @@ void admission_tick(struct replicas *replicas, uint64_t now_ms)
             admit(group, first_held(group));
         }
     }
-    while ((link = list_pop_front(&visited)) != NULL) {
-        list_push_back(waiting, link);
-    }
+    list_append_all(waiting, &visited);
 }
 
 static void look(struct shard_task *task)

@@ -53,9 +53,7 @@ void elections_init(struct elections *elections, int most)
 void elections_end(struct elections *elections)
 {
     assert(list_is_empty(&elections->waiting));
-    if (list_contains(&elections->begin.link)) {
-        list_remove(&elections->begin.link);
-    }
+    list_unlink(&elections->begin.link);
 }
 
 bool elections_hold(const struct group *group)
@@ -111,9 +109,7 @@ void elections_stepped(struct group *group)
 
 void elections_leave(struct group *group)
 {
-    if (list_contains(&group->election.link)) {
-        list_remove(&group->election.link);
-    }
+    list_unlink(&group->election.link);
     if (group->election.is_electing) {
         end(group);
         look(elections_of(group), group->shard);

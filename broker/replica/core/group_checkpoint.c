@@ -51,9 +51,7 @@ void group_mark_dirty(struct group *group)
 
 void group_mark_clean(struct group *group)
 {
-    if (list_contains(&group->checkpoint.dirty)) {
-        list_remove(&group->checkpoint.dirty);
-    }
+    list_unlink(&group->checkpoint.dirty);
 }
 
 void group_checkpoint_lock(struct group *group)

@@ -48,9 +48,7 @@ void partition_wake(struct partition *partition)
     struct list_link *link;
     list_init(&woken);
     /* A woken watcher may watch again: only those that are here now are run. */
-    while ((link = list_pop_front(&partition->watches)) != NULL) {
-        list_push_back(&woken, link);
-    }
+    list_append_all(&woken, &partition->watches);
     while ((link = list_pop_front(&woken)) != NULL) {
         struct watch *watch = container_of(link, struct watch, link);
         watch->wake(watch);

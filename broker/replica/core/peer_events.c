@@ -279,9 +279,7 @@ void replicas_raft_tick(struct replicas *replicas, uint64_t now_ms)
     tell_gone(replicas, now_ms);
     early_tick(&replicas->early, now_ms);
     list_init(&due);
-    while ((link = list_pop_front(&replicas->ticking)) != NULL) {
-        list_push_back(&due, link);
-    }
+    list_append_all(&due, &replicas->ticking);
     /* A tick may put its group, or another one, to rest: then it is off the list. */
     assert(list_is_empty(&replicas->ticking));
     while ((link = list_pop_front(&due)) != NULL) {

@@ -57,9 +57,7 @@ static void enqueue(struct delay_store *store)
         shard_timer_set(group_of(store)->shard, &leader->timer, HELD_POLL_MS);
         return;
     }
-    if (!list_contains(&leader->link)) {
-        list_push_back(&queue_of(store)->ready, &leader->link);
-    }
+    list_push_back_once(&queue_of(store)->ready, &leader->link);
     shard_background(group_of(store)->shard, &queue_of(store)->task);
 }
 
@@ -344,9 +342,7 @@ void delay_queue_end(struct delay_queue *queue)
     assert(list_is_empty(&queue->leaders));
     assert(list_is_empty(&queue->ready) && queue->pending_bytes == 0);
     shard_timer_stop(&queue->retry);
-    if (list_contains(&queue->task.link)) {
-        list_remove(&queue->task.link);
-    }
+    list_unlink(&queue->task.link);
 }
 
 void delay_leader_start(struct delay_store *store)
@@ -367,9 +363,7 @@ void delay_leader_stop(struct delay_store *store)
     discard_state(leader);
     shard_timer_stop(&leader->timer);
     log_prefetch_cancel(&leader->prefetch);
-    if (list_contains(&leader->link)) {
-        list_remove(&leader->link);
-    }
+    list_unlink(&leader->link);
 }
 
 int64_t delay_leader_waiting(const struct delay_store *store)

@@ -177,9 +177,7 @@ void disk_waits_retry(struct replicas *replicas)
 {
     struct unopened_group *unopened;
     struct unopened_group *next;
-    if (list_contains(&replicas->waits.retry.link)) {
-        list_remove(&replicas->waits.retry.link);
-    }
+    list_unlink(&replicas->waits.retry.link);
     HASH_ITER(hh, replicas->waits.unopened, unopened, next) {
         if (is_closing(replicas) || unopened->is_of_first_round ||
             may_open(replicas, unopened->topic, unopened->id)) {

@@ -62,9 +62,7 @@ static struct cache_entry *oldest_of(const struct list *list)
 /* To the end of a list, or into none. */
 static void move_to(struct chunk_cache *cache, struct cache_entry *entry, struct list *list)
 {
-    if (list_contains(&entry->link)) {
-        list_remove(&entry->link);
-    }
+    list_unlink(&entry->link);
     cache->evictable_bytes -= entry->is_evictable ? entry->charged_bytes : 0;
     entry->is_evictable = list == &cache->evictable;
     cache->evictable_bytes += entry->is_evictable ? entry->charged_bytes : 0;

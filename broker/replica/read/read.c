@@ -1,6 +1,5 @@
 /* Reads from the local log or the remote tier. local_outcome and remote_outcome turn the status of
  * each tier into the outcome that all callers share. */
-
 #include <assert.h>
 #include <stdlib.h>
 
@@ -35,9 +34,7 @@ bool replica_reader_is_pending(const struct replica_reader *reader)
 void replica_reader_cancel(struct replica_reader *reader)
 {
     log_prefetch_cancel(&reader->prefetch);
-    if (list_contains(&reader->download.link)) {
-        list_remove(&reader->download.link);
-    }
+    list_unlink(&reader->download.link);
 }
 
 struct read_mark replica_mark(const struct partition *partition, bool is_slow)

@@ -103,9 +103,7 @@ bool catch_up_slots_take(struct group *group, int32_t node, struct catch_up_slot
 
 void catch_up_slots_end_wait(struct group *group)
 {
-    if (list_contains(&group->catch_up_wait.link)) {
-        list_remove(&group->catch_up_wait.link);
-    }
+    list_unlink(&group->catch_up_wait.link);
 }
 
 struct group_count replicas_waiting_catch_ups(const struct replicas *replicas)

@@ -49,9 +49,7 @@ void group_move_note(struct group *group)
 
 void group_move_end(struct group *group)
 {
-    if (list_contains(&group->move.link)) {
-        list_remove(&group->move.link);
-    }
+    list_unlink(&group->move.link);
 }
 
 /* ---- Members ------------------------------------------------------------------------------- */

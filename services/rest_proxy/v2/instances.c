@@ -343,9 +343,7 @@ struct rest_instance *rest_instance_take(struct rest_exchange *exchange, bool in
     if (instance != NULL && !instance->is_busy) {
         instance->is_busy = true;
         atomic_store(&instance->is_wanted, false);
-        if (list_contains(&instance->due_link)) {
-            list_remove(&instance->due_link);
-        }
+        list_unlink(&instance->due_link);
         exchange->instance = instance;
     }
     pthread_mutex_unlock(&table->lock);

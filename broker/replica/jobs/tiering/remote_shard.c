@@ -168,9 +168,7 @@ void remote_shard_stop_leading(struct group *group)
     group_backup_end(leader);
     group->remote = NULL;
     leader->group = NULL;
-    if (list_contains(&leader->link)) {
-        list_remove(&leader->link);
-    }
+    list_unlink(&leader->link);
     if (!leader->is_busy) {
         free_leader(leader);
     }
