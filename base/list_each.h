@@ -4,10 +4,11 @@
 
 #include "base/list.h"
 
-/* The element of a link, or null for the list's head. */
+/* The element of a link, or null for the list's head. As for list_first, a zeroed list is
+ * empty. */
 static inline void *list_element(const struct list *list, struct list_link *link, size_t offset)
 {
-    return link == &list->head ? NULL : (char *)link - offset;
+    return link == NULL || link == &list->head ? NULL : (char *)link - offset;
 }
 
 /* The body may remove or free the current element, but no other. */

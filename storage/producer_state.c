@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/list.h"
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "protocol/crc32c.h"
 #include "storage/producer_table.h"
@@ -443,9 +443,7 @@ void producer_state_forget_from(struct producer_state *state, int64_t offset)
 /* Takes back the markers, and the start of a transaction, at or above the offset. */
 static void undo_from(const struct producer *producer, int64_t offset, struct producer_info *info)
 {
-    for (struct list_link *link = list_first(&producer->history); link != NULL;
-         link = list_next(&producer->history, link)) {
-        const struct marker_undo *undo = container_of(link, struct marker_undo, of_producer);
+    LIST_EACH(const struct marker_undo, undo, &producer->history, of_producer) {
         if (undo->offset >= offset) {
             info->epoch = undo->epoch;
             info->coordinator_epoch = undo->coordinator_epoch;

@@ -1,6 +1,7 @@
 /* Passes over all connections of a shard: timeouts, draining at shutdown, and the final close. */
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
@@ -85,10 +86,7 @@ void connections_tick(struct shard *shard, uint64_t now_ms)
     }
     unauthenticated_tick(shard, now_ms);
     shared_bodies_expire(shard, now_ms);
-    struct list_link *link = list_first(&connections->all);
-    while (link != NULL) {
-        struct list_link *next = list_next(&connections->all, link);
-        struct connection *connection = container_of(link, struct connection, link);
+    LIST_EACH(struct connection, connection, &connections->all, link) {
         const char *why =
             why_stale(connection, now_ms, shard->broker->connection_limits->max_idle_ms);
         if (why != NULL && !has_unread(connection)) {
@@ -96,7 +94,6 @@ void connections_tick(struct shard *shard, uint64_t now_ms)
         } else if (why == NULL && now_ms - connection->active_ms < 1000) {
             break; /* all that follow were active later */
         }
-        link = next;
     }
 }
 

@@ -2,6 +2,7 @@
  * the time is over. */
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "broker/peer/data_link.h"
 #include "broker/peer/peer_table.h"
@@ -54,9 +55,7 @@ void peers_cancel(struct shard *shard, struct peer_call *call)
 
 static struct peer_call *find_call(const struct peer_link *link, int32_t correlation_id)
 {
-    for (struct list_link *at = list_first(&link->calls); at != NULL;
-         at = list_next(&link->calls, at)) {
-        struct peer_call *call = container_of(at, struct peer_call, link);
+    LIST_EACH(struct peer_call, call, &link->calls, link) {
         if (call->correlation_id == correlation_id) {
             return call;
         }
@@ -116,9 +115,7 @@ void peer_calls_fail(struct peers *peers)
 /* The list may change with each call that ends: then the search begins anew. */
 static bool end_one_late(struct peer_link *link, uint64_t now_ms)
 {
-    for (struct list_link *at = list_first(&link->calls); at != NULL;
-         at = list_next(&link->calls, at)) {
-        struct peer_call *call = container_of(at, struct peer_call, link);
+    LIST_EACH(struct peer_call, call, &link->calls, link) {
         if (now_ms >= call->deadline_ms) {
             end(call, STATUS_TIMEOUT, (struct slice){0});
             return true;

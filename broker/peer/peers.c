@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "broker/net/detail_counters.h"
 #include "broker/node.h"
@@ -34,9 +35,7 @@ struct peer_link *peers_link(const struct shard *shard, int32_t node)
     if (*hint != NULL && (*hint)->node == node) {
         return *hint;
     }
-    for (struct list_link *at = list_first(&peers->links); at != NULL;
-         at = list_next(&peers->links, at)) {
-        struct peer_link *link = container_of(at, struct peer_link, link);
+    LIST_EACH(struct peer_link, link, &peers->links, link) {
         if (link->node == node && link->main == NULL) {
             *hint = link;
             return link;

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/list.h"
+#include "base/list_each.h"
 #include "base/memory.h"
 
 enum { THREADS_MOST = 4 };       /* so many names may have a name server that does not answer */
@@ -174,9 +174,7 @@ static bool wake_thread(struct resolver *resolver)
 static struct question *find_question(const struct resolver *resolver,
                                       const struct resolve_job *job)
 {
-    struct list_link *link = list_first(&resolver->questions);
-    for (; link != NULL; link = list_next(&resolver->questions, link)) {
-        struct question *question = container_of(link, struct question, link);
+    LIST_EACH(struct question, question, &resolver->questions, link) {
         const struct resolve_job *first = question->jobs;
         if (first->port == job->port && strcmp(first->host, job->host) == 0) {
             return question;

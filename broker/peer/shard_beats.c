@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "broker/node.h"
 #include "broker/peer/data_link.h"
@@ -30,8 +31,7 @@ bool shard_beats_are_watched(const struct shard *shard)
         return false;
     }
     const struct list *links = &shard->peers->links;
-    for (struct list_link *at = list_first(links); at != NULL; at = list_next(links, at)) {
-        const struct peer_link *link = container_of(at, struct peer_link, link);
+    LIST_EACH(const struct peer_link, link, links, link) {
         if (link->state == LINK_UP && link->version < HELLO_VERSION_SHARD_BEATS) {
             return false;
         }
@@ -131,8 +131,7 @@ void shard_beats_extend(struct peer_link *main)
 static struct watch *find_watch(const struct peers *peers, int32_t node, uint64_t number)
 {
     const struct list *watches = &peers->watches;
-    for (struct list_link *at = list_first(watches); at != NULL; at = list_next(watches, at)) {
-        struct watch *watch = container_of(at, struct watch, link);
+    LIST_EACH(struct watch, watch, watches, link) {
         if (watch->sender.node == node && watch->sender.shard == number) {
             return watch;
         }

@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "broker/config/listeners.h"
 #include "broker/metadata/image.h"
@@ -229,20 +230,16 @@ static void try_all(struct shard *shard)
 static void give_up_silent(struct shard *shard)
 {
     struct controller_calls *calls = shard->controller_calls;
-    struct list_link *link = list_first(&calls->asked);
-    while (link != NULL) {
-        struct list_link *next = list_next(&calls->asked, link);
-        struct controller_call *call = container_of(link, struct controller_call, link);
+    LIST_EACH(struct controller_call, call, &calls->asked, link) {
         assert(call->peer.done != NULL);
         if (!peers_is_alive(shard->broker, call->peer.node)) {
             peers_cancel(shard, &call->peer);
-            list_remove(link);
-            list_push_back(&calls->waiting, link);
+            list_remove(&call->link);
+            list_push_back(&calls->waiting, &call->link);
             if (call->peer.sent && !call->repeatable) {
                 call->deadline_ms = 0;
             }
         }
-        link = next;
     }
 }
 

@@ -4,6 +4,7 @@
  * ends groups; the last one that has no group starting any more sends the round home; who waited
  * for what was in it is told. Nothing here can fail: a group that cannot be opened is there,
  * offline. A round is shared by all shards and freed on shard 0. */
+#include "base/list_each.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/startup.h"
@@ -57,15 +58,11 @@ static void end_waits(struct metadata_log *log, int16_t error,
                       bool (*is_due)(const struct metadata_wait *wait, int64_t limit),
                       int64_t limit)
 {
-    struct list_link *link = list_first(&log->waits);
-    while (link != NULL) {
-        struct list_link *next = list_next(&log->waits, link);
-        struct metadata_wait *wait = container_of(link, struct metadata_wait, link);
+    LIST_EACH(struct metadata_wait, wait, &log->waits, link) {
         if (is_due(wait, limit)) {
-            list_remove(link);
+            list_remove(&wait->link);
             metadata_wait_end(wait, error);
         }
-        link = next;
     }
 }
 

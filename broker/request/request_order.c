@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "broker/request/accounting.h"
 #include "broker/request/request.h"
 #include "broker/net/connection.h"
@@ -80,9 +81,7 @@ void requests_add(struct connection *connection, struct request *request)
 void requests_forget(struct connection *connection)
 {
     assert(connection->closed);
-    struct list_link *link = list_first(&connection->requests);
-    for (; link != NULL; link = list_next(&connection->requests, link)) {
-        struct request *request = container_of(link, struct request, link);
+    LIST_EACH(struct request, request, &connection->requests, link) {
         if (!request->begun) {
             request->begun = true;
             request->silent = true;

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "services/schema_registry/names.h"
 
@@ -85,9 +86,7 @@ struct vector catalog_uses(struct task *task, const struct entry *entry, bool in
 {
     struct vector versions = {0};
     assert(!list_is_empty(&entry->versions));
-    for (struct list_link *at = list_first(&entry->versions); at != NULL;
-         at = list_next(&entry->versions, at)) {
-        const struct version *version = container_of(at, struct version, link);
+    LIST_EACH(const struct version, version, &entry->versions, link) {
         if (includes_deleted || !version->is_deleted) {
             vector_add(task, &versions, version);
         }

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "broker/features/backup/state.h"
 #include "broker/config/describe.h"
@@ -82,9 +83,7 @@ bool restore_is_cancelled(const struct operation *operation)
 
 static void note_completions(struct backups *backups)
 {
-    for (struct list_link *link = list_first(&backups->recent); link != NULL;
-         link = list_next(&backups->recent, link)) {
-        struct operation *operation = container_of(link, struct operation, link);
+    LIST_EACH(struct operation, operation, &backups->recent, link) {
         const struct topic_image *topic =
             image_topic_by_id(backups_image(backups), operation->restoring_id);
         if (topic != NULL && !topic_image_settings(topic)->is_restoring) {

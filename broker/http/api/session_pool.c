@@ -8,7 +8,7 @@
 #include <string.h>
 #include <uthash.h>
 
-#include "base/list.h"
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "io/clock.h"
@@ -122,9 +122,7 @@ void session_pool_free(struct session_pool *pool)
 static void *take_session(struct session_pool *pool, const struct principal *principal)
 {
     struct entry *newest = NULL;
-    for (struct list_link *at = list_first(&pool->entries); at != NULL;
-         at = list_next(&pool->entries, at)) {
-        struct entry *entry = container_of(at, struct entry, link);
+    LIST_EACH(struct entry, entry, &pool->entries, link) {
         if (view_is(principal->user, entry->user) && view_is(host_of(principal), entry->host) &&
             (entry->groups != NULL ? view_is(principal->groups, entry->groups)
                                    : principal->groups.length == 0)) {

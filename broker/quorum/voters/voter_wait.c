@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/machine.h"
 #include "messages/errors.h"
@@ -74,16 +75,12 @@ int32_t voter_pending(const struct broker *broker)
 
 void voter_waits_tick(struct metadata_log *log, uint64_t now_ms)
 {
-    struct list_link *link = list_first(&log->voter_waits);
-    while (link != NULL) {
-        struct list_link *next = list_next(&log->voter_waits, link);
-        struct metadata_wait *wait = container_of(link, struct metadata_wait, link);
+    LIST_EACH(struct metadata_wait, wait, &log->voter_waits, link) {
         bool over = is_over(log, container_of(wait, struct voter_wait, wait));
         if (over || wait->deadline_ms <= now_ms) {
-            list_remove(link);
+            list_remove(&wait->link);
             metadata_wait_end(wait, over ? KAFKA_NONE : KAFKA_REQUEST_TIMED_OUT);
         }
-        link = next;
     }
 }
 

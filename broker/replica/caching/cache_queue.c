@@ -3,6 +3,7 @@
 #include "broker/replica/caching/cache_queue.h"
 
 #include "base/bytes.h"
+#include "base/list_each.h"
 #include "base/min_max.h"
 #include "broker/replica/caching/cache_state.h"
 #include "broker/replica/core/group_journal.h"
@@ -93,10 +94,7 @@ void cache_queue_add(struct write_cache *cache)
 static void start_syncs(struct cache_queue *queue, bool syncs_all)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    struct list_link *link = list_first(&queue->unsynced);
-    while (link != NULL) {
-        struct write_cache *cache = container_of(link, struct write_cache, unsynced);
-        link = list_next(&queue->unsynced, link);
+    LIST_EACH(struct write_cache, cache, &queue->unsynced, unsynced) {
         if (now_ms >= drain_ms(cache)) {
             write_cache_drain(cache->group);
         } else if (syncs_all || now_ms >= sync_ms(cache, 4)) {
@@ -139,8 +137,7 @@ static enum status write_files(struct log_job *job)
 static bool is_still_needed(struct log_job *job)
 {
     const struct list *runs = &container_of(job, struct cache_queue, job)->runs;
-    for (struct list_link *link = list_first(runs); link != NULL; link = list_next(runs, link)) {
-        struct log_job *run = container_of(link, struct log_job, link);
+    LIST_EACH(struct log_job, run, runs, link) {
         if (run->waits_for_space(run)) {
             return true;
         }

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/list_each.h"
 #include "broker/node.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/memory/replay_limit.h"
@@ -81,10 +82,7 @@ static void admit(struct group *group, struct append *append)
 
 static void end_late(struct group *group, uint64_t now_ms)
 {
-    struct list_link *link = list_first(&group->admission.held);
-    while (link != NULL) {
-        struct append *append = container_of(link, struct append, proposal.link);
-        link = list_next(&group->admission.held, link);
+    LIST_EACH(struct append, append, &group->admission.held, proposal.link) {
         if (append->proposal.deadline_ms != 0 && append->proposal.deadline_ms <= now_ms) {
             take(group, append);
             partition_refuse(append, CAUSE_TIMEOUT);

@@ -6,6 +6,7 @@
 
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "broker/replica/core/group.h"
 #include "broker/replica/core/in_sync.h"
 #include "broker/replica/core/partition.h"
@@ -20,9 +21,7 @@ static void end(struct confirm *confirm, bool leads)
 /* The oldest one of a round that is not answered. */
 static struct confirm *first_waiting(const struct group *group, uint64_t round)
 {
-    for (struct list_link *at = list_first(&group->confirms.waiting); at != NULL;
-         at = list_next(&group->confirms.waiting, at)) {
-        struct confirm *confirm = container_of(at, struct confirm, link);
+    LIST_EACH(struct confirm, confirm, &group->confirms.waiting, link) {
         if (confirm->round == round && !confirm->is_answered) {
             return confirm;
         }
@@ -43,9 +42,7 @@ static bool is_alike(const struct confirm *one, const struct confirm *other)
 /* Those who ask for another node, or for none, wait for the next round. */
 static void leave_alike(struct group *group, uint64_t round, const struct confirm *first)
 {
-    for (struct list_link *at = list_first(&group->confirms.waiting); at != NULL;
-         at = list_next(&group->confirms.waiting, at)) {
-        struct confirm *confirm = container_of(at, struct confirm, link);
+    LIST_EACH(struct confirm, confirm, &group->confirms.waiting, link) {
         confirm->round += confirm->round == round && !is_alike(confirm, first) ? 1 : 0;
     }
 }
@@ -124,9 +121,7 @@ void confirms_failed(struct group *group, uint64_t round)
 /* The first one that is ready and whose index is applied. */
 static struct confirm *next_ready(const struct group *group)
 {
-    for (struct list_link *at = list_first(&group->confirms.waiting); at != NULL;
-         at = list_next(&group->confirms.waiting, at)) {
-        struct confirm *confirm = container_of(at, struct confirm, link);
+    LIST_EACH(struct confirm, confirm, &group->confirms.waiting, link) {
         if (confirm->is_answered && confirm->index <= group->applied_index) {
             return confirm;
         }

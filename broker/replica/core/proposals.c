@@ -5,6 +5,7 @@
 
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "base/planted.h"
 #include "broker/replica/core/in_sync.h"
 #include "io/clock.h"
@@ -148,21 +149,16 @@ void proposals_complete(struct group *group)
 static void take_expired(struct group *group, struct list *from, uint64_t now_ms,
                          struct list *expired)
 {
-    struct list_link *link = list_first(from);
-    while (link != NULL) {
-        struct list_link *next = list_next(from, link);
-        const struct proposal *proposal = container_of(link, struct proposal, link);
+    LIST_EACH(struct proposal, proposal, from, link) {
         if (proposal->deadline_ms == 0) {
-            link = next;
             continue;
         }
         if (proposal->deadline_ms <= now_ms) {
-            list_remove(link);
-            list_push_back(expired, link);
+            list_remove(&proposal->link);
+            list_push_back(expired, &proposal->link);
         } else if (proposal->deadline_ms < group->proposals.deadline_ms) {
             group->proposals.deadline_ms = proposal->deadline_ms;
         }
-        link = next;
     }
 }
 

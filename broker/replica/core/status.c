@@ -1,4 +1,5 @@
 /* Copies the state of replicas for the layers above. */
+#include "base/list_each.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/delay/delay_store.h"
@@ -91,8 +92,7 @@ bool replicas_delayed_records(const struct replicas *replicas, struct buffer *fi
 {
     const struct list *leaders = &replicas->delay_queue.leaders;
     bool is_loaded = true;
-    for (struct list_link *at = list_first(leaders); at != NULL; at = list_next(leaders, at)) {
-        const struct delay_store *store = container_of(at, struct delay_store, leader.active);
+    LIST_EACH(const struct delay_store, store, leaders, leader.active) {
         assert(store->leader.is_active);
         is_loaded = is_loaded && (store->leader.is_loaded || delay_leader_is_held(store));
         add_figure(figures, store->logs[LOG_RECORDS], delay_leader_waiting(store));

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
@@ -291,9 +292,7 @@ static void retry_due(struct shard_timer *timer)
 /* A slow or full directory does not hold up the stores in other ones. */
 static struct delay_store *first_writable(const struct delay_queue *queue)
 {
-    for (struct list_link *link = list_first(&queue->ready); link != NULL;
-         link = list_next(&queue->ready, link)) {
-        struct delay_store *store = container_of(link, struct delay_store, leader.link);
+    LIST_EACH(struct delay_store, store, &queue->ready, leader.link) {
         const struct shard_dir *dir = group_of(store)->dir;
         if (!log_shard_is_behind(dir->logs) && !disk_space_is_full(dir->data->disk_space) &&
             !lost_tail_holds(group_of(store))) {

@@ -1,6 +1,7 @@
 /* Ranks catch-ups. The bytes that a replica lacks are estimated from its Raft index. */
 #include "broker/replica/reassignment/catch_up_slots.h"
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "broker/config/topic_name.h"
 #include "broker/replica/core/in_sync.h"
@@ -111,8 +112,7 @@ struct group_count replicas_waiting_catch_ups(const struct replicas *replicas)
     const struct list *waiting = &replicas->catch_ups.waiting;
     uint64_t now_ms = clock_monotonic_ms();
     struct group_count found = {0};
-    for (struct list_link *at = list_first(waiting); at != NULL; at = list_next(waiting, at)) {
-        const struct group *group = container_of(at, struct group, catch_up_wait.link);
+    LIST_EACH(const struct group, group, waiting, catch_up_wait.link) {
         if (now_ms - group->catch_up_wait.refused_ms < WAIT_ENDS_MS && found.count++ == 0) {
             found.first = group;
         }

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/node.h"
@@ -408,17 +409,13 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
 void install_end_pause(struct group *group)
 {
     struct list *paused = &group->shard->replicas->paused;
-    struct list_link *link = list_first(paused);
-    while (link != NULL) {
-        struct list_link *next = list_next(paused, link);
-        struct install *install = container_of(link, struct install, paused);
+    LIST_EACH(struct install, install, paused, paused) {
         if (install->group == group) {
             assert(!group_is_online(group));
-            list_remove(link);
+            list_remove(&install->paused);
             shard_timer_stop(&install->pause);
             end(install, KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
         }
-        link = next;
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/list_each.h"
 #include "broker/request/request.h"
 #include "messages/api_keys.h"
 
@@ -27,9 +28,7 @@ static void count_software(const struct connection *connection, int listener,
 
 static void count_requests(const struct connection *connection, struct request_counts *counts)
 {
-    for (struct list_link *at = list_first(&connection->requests); at != NULL;
-         at = list_next(&connection->requests, at)) {
-        const struct request *request = container_of(at, struct request, link);
+    LIST_EACH(const struct request, request, &connection->requests, link) {
         bool waits = request->begun && !request->answered;
         counts->queued += !request->begun;
         counts->answered += request->answered;
@@ -44,8 +43,7 @@ void details_sample(const struct shard *shard, struct detail_sample *sample)
     sample->counters = shard->broker->details[shard->number];
     memcpy(sample->traffic, sample->counters.deleted_traffic, sizeof sample->traffic);
     topic_traffic_add_all(shard, sample->traffic);
-    for (struct list_link *at = list_first(all); at != NULL; at = list_next(all, at)) {
-        const struct connection *connection = container_of(at, struct connection, link);
+    LIST_EACH(const struct connection, connection, all, link) {
         int listener = counted_listener(shard->broker, connection->listener);
         sample->connections[listener]++;
         if (connection->peer == NULL && listener < COUNTED_LISTENERS) {

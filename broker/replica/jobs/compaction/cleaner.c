@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/min_max.h"
@@ -111,10 +112,7 @@ static void release_slot(struct replicas *replicas, struct run *run)
 
 void cleaner_dir_failed(struct replicas *replicas, const struct shard_dir *dir)
 {
-    struct list_link *link = list_first(&replicas->cleaner->runs);
-    while (link != NULL) {
-        struct run *run = container_of(link, struct run, link);
-        link = list_next(&replicas->cleaner->runs, link);
+    LIST_EACH(struct run, run, &replicas->cleaner->runs, link) {
         if (run->group->dir == dir) {
             release_slot(replicas, run);
         }

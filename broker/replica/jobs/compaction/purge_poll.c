@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/core/shard_replicas.h"
@@ -197,10 +198,7 @@ struct peer_clean_response replicas_serve_clean(struct replicas *replicas, int32
 
 void purge_poll_cancel_all(struct replicas *replicas)
 {
-    struct list_link *link = list_first(&replicas->cleaner->polls);
-    while (link != NULL) {
-        struct poll *poll = container_of(link, struct poll, link);
-        link = list_next(&replicas->cleaner->polls, link);
+    LIST_EACH(struct poll, poll, &replicas->cleaner->polls, link) {
         for (size_t i = 0; i < poll->call_count; i++) {
             if (list_contains(&poll->calls[i].call.link)) {
                 peers_cancel(replicas->shard, &poll->calls[i].call);
