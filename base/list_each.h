@@ -19,6 +19,12 @@ static inline void *list_element(const struct list *list, struct list_link *link
          item != NULL &&                                                                      \
          (item##_next = list_element(list, item->member.next, offsetof(type, member)), true); \
          item = item##_next)
+
+/* Removes each first element before the body runs, until the list is empty. The body may change
+ * the list. */
+#define LIST_DRAIN(type, item, list, member)      \
+    for (type * item; list_first(list) != NULL && \
+                      (item = container_of(list_pop_front(list), type, member), true);)
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 #endif

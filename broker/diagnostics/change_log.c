@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/min_max.h"
@@ -132,9 +133,7 @@ static void serve_queued(struct change_log *log)
     }
     bool has_lost_lines = log->has_lost_lines;
     pthread_mutex_unlock(&log->lock);
-    struct list_link *link;
-    while ((link = list_pop_front(&queries)) != NULL) {
-        struct change_query *query = container_of(link, struct change_query, link);
+    LIST_DRAIN(struct change_query, query, &queries, link) {
         query->is_incomplete = has_lost_lines;
         for (enum change_kind kind = 0; kind < CHANGE_KINDS; kind++) {
             int32_t found = search_file(query, file_name_of(log, kind, false).path, query->limit);

@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory_cache.h"
 #include "io/work_watch.h"
@@ -67,10 +68,8 @@ static void run_slice(struct shard *shard, struct list *tasks)
 
 static void run_deferred(struct shard *shard)
 {
-    struct list_link *link;
     shard->slice_end_ms = 0;
-    while ((link = list_pop_front(&shard->after)) != NULL) {
-        struct shard_task *task = container_of(link, struct shard_task, link);
+    LIST_DRAIN(struct shard_task, task, &shard->after, link) {
         work_watch_name("a task");
         task->run(task);
     }
@@ -80,12 +79,10 @@ static void run_deferred(struct shard *shard)
 static void run_background(struct shard *shard)
 {
     struct list steps;
-    struct list_link *link;
     list_init(&steps);
     shard->slice_end_ms = 0;
     list_append_all(&steps, &shard->background);
-    while ((link = list_pop_front(&steps)) != NULL) {
-        struct shard_task *task = container_of(link, struct shard_task, link);
+    LIST_DRAIN(struct shard_task, task, &steps, link) {
         work_watch_name("a task");
         task->run(task);
     }

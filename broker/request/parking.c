@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdatomic.h>
 
+#include "base/list_each.h"
 #include "broker/net/connection.h"
 #include "broker/net/probation.h"
 #include "broker/node.h"
@@ -37,9 +38,7 @@ static bool is_early(const struct request *request)
 /* They begin again like new requests, so that many of them do not take one turn. */
 static void start_all(struct list *parked)
 {
-    struct list_link *link;
-    while ((link = list_pop_front(parked)) != NULL) {
-        struct request *request = container_of(link, struct request, parked);
+    LIST_DRAIN(struct request, request, parked, parked) {
         request->cancel = NULL;
         request->begun = false;
         request->connection->waiting_count++;

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "base/list_each.h"
 #include "storage/log_shard.h"
 #include "storage/space/disk_space.h"
 
@@ -39,14 +40,12 @@ void log_space_note_append(struct log_shard *shard, size_t bytes)
 void log_space_tick(struct log_shard *shard)
 {
     struct log_space *space = &shard->space;
-    struct list_link *link;
     if (shard->now_ms >= space->checked_ms && shard->now_ms - space->checked_ms < CHECK_EVERY_MS) {
         return;
     }
     space->checked_ms = shard->now_ms;
     check(shard);
-    while ((link = list_pop_front(&space->waiting)) != NULL) {
-        struct log_job *job = container_of(link, struct log_job, link);
+    LIST_DRAIN(struct log_job, job, &space->waiting, link) {
         assert(job->not_before_ms == 0);
         if (job->waits_for_space(job)) {
             log_writer_submit(shard->writer, shard, job);
@@ -58,9 +57,7 @@ void log_space_tick(struct log_shard *shard)
 
 void log_space_end(struct log_shard *shard)
 {
-    struct list_link *link;
-    while ((link = list_pop_front(&shard->space.waiting)) != NULL) {
-        struct log_job *job = container_of(link, struct log_job, link);
+    LIST_DRAIN(struct log_job, job, &shard->space.waiting, link) {
         job->done(job, STATUS_CLOSED);
     }
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/clients/client_memory.h"
@@ -142,11 +143,9 @@ static void require_call(struct share_leader *leader)
 static void wake_all(struct list *waiters, int16_t error)
 {
     struct list woken;
-    struct list_link *link;
     list_init(&woken);
     list_append_all(&woken, waiters);
-    while ((link = list_pop_front(&woken)) != NULL) {
-        struct share_waiter *waiter = container_of(link, struct share_waiter, link);
+    LIST_DRAIN(struct share_waiter, waiter, &woken, link) {
         waiter->wake(waiter, error);
     }
 }

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/list_each.h"
 #include "base/memory.h"
 #include "broker/features/share/shard_state.h"
 #include "broker/features/share/state_host.h"
@@ -259,9 +260,7 @@ void share_state_call(struct shard *shard, struct share_state_call *call)
 
 void share_state_calls_stop(struct shard *shard)
 {
-    struct list_link *link;
-    while ((link = list_pop_front(&shard->share->retries)) != NULL) {
-        struct job *job = container_of(link, struct job, link);
+    LIST_DRAIN(struct job, job, &shard->share->retries, link) {
         shard_timer_stop(&job->timer);
         shard_defer(shard, &job->finish);
     }

@@ -165,9 +165,7 @@ static void acknowledge(struct write_cache *cache)
 static void files_written(struct log_job *job, enum status status)
 {
     struct cache_queue *queue = container_of(job, struct cache_queue, job);
-    struct list_link *link;
-    while ((link = list_pop_front(&queue->runs)) != NULL) {
-        struct log_job *run = container_of(link, struct log_job, link);
+    LIST_DRAIN(struct log_job, run, &queue->runs, link) {
         run->done(run, status);
     }
     struct data_dir *data = dir_of(queue)->data;
@@ -184,8 +182,7 @@ static void files_written(struct log_job *job, enum status status)
     if (queue->records.capacity > KEPT_BUFFER_BYTES) {
         buffer_free(&queue->records);
     }
-    while ((link = list_pop_front(&queue->writing)) != NULL) {
-        struct write_cache *cache = container_of(link, struct write_cache, writing);
+    LIST_DRAIN(struct write_cache, cache, &queue->writing, writing) {
         if (status != STATUS_OK) {
             write_cache_drain(cache->group);
         } else if (cache->written < cache->writing_end) {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
+#include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
@@ -45,12 +46,10 @@ struct partition *partition_new(struct group *group, int32_t number)
 void partition_wake(struct partition *partition)
 {
     struct list woken;
-    struct list_link *link;
     list_init(&woken);
     /* A woken watcher may watch again: only those that are here now are run. */
     list_append_all(&woken, &partition->watches);
-    while ((link = list_pop_front(&woken)) != NULL) {
-        struct watch *watch = container_of(link, struct watch, link);
+    LIST_DRAIN(struct watch, watch, &woken, link) {
         watch->wake(watch);
     }
 }

@@ -164,9 +164,7 @@ static void take_expired(struct group *group, struct list *from, uint64_t now_ms
 
 static void end_all(struct list *proposals, enum status status)
 {
-    struct list_link *link;
-    while ((link = list_pop_front(proposals)) != NULL) {
-        struct proposal *proposal = container_of(link, struct proposal, link);
+    LIST_DRAIN(struct proposal, proposal, proposals, link) {
         proposal->done(proposal, status);
     }
 }
