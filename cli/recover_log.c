@@ -2,11 +2,11 @@
 #include "cli/recover_log.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/min_max.h"
+#include "base/sorted.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/image.h"
 #include "broker/quorum/history_guard.h"
@@ -131,9 +131,7 @@ enum status recover_log_restore(const struct log_dir *dir, struct boot *boot)
     status = status == STATUS_OK ? file_list_if_present(walk.from, verify_segment, &walk) : status;
     struct slice *payloads = (void *)later.data;
     size_t count = later.length / sizeof *payloads;
-    if (count > 0) {
-        qsort(payloads, count, sizeof *payloads, by_offset);
-    }
+    sort_items(payloads, count, sizeof *payloads, by_offset);
     for (size_t i = 0; i < count; i++) {
         struct batch_header header;
         if (read_header(payloads[i], &header) && header.base_offset == *next_offset) {

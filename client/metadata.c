@@ -7,6 +7,7 @@
 #include <uthash.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "client/state.h"
 #include "messages/describe_cluster.h"
 #include "messages/find_coordinator.h"
@@ -25,9 +26,7 @@ int client_compare_ids(const void *a, const void *b)
 {
     _Static_assert(offsetof(struct node_info, id) == 0, "the id comes first");
     _Static_assert(offsetof(struct partition_info, index) == 0, "the index comes first");
-    int32_t left = *(const int32_t *)a;
-    int32_t right = *(const int32_t *)b;
-    return (left > right) - (left < right);
+    return compare_i32(a, b);
 }
 
 static const void *find_id(const void *items, int32_t count, size_t size, int32_t id)

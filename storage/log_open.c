@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "io/clock.h"
 #include "storage/bypass/log_place.h"
 #include "storage/bypass/log_places.h"
@@ -68,9 +69,7 @@ static int compare_offsets(const void *a, const void *b)
 
 static void sort_offsets(struct offsets *offsets)
 {
-    if (offsets->count > 1) {
-        qsort(offsets->values, offsets->count, sizeof(int64_t), compare_offsets);
-    }
+    sort_items(offsets->values, offsets->count, sizeof(int64_t), compare_offsets);
 }
 
 /* Whether a file could not be read for now, which says nothing about its content. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 
 enum { COPY_BELOW_BYTES = 8 * 1024, CHUNK_BYTES_MIN = 4 * 1024, CHUNK_BYTES_MAX = 64 * 1024,
     RING_START = 4 };
@@ -76,17 +77,7 @@ void log_tail_add(struct log_tail *tail, struct view bytes, struct block *block,
 
 size_t log_tail_find(const struct log_tail *tail, int64_t offset)
 {
-    size_t low = 0;
-    size_t high = tail->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (log_tail_at(tail, middle)->last_offset >= offset) {
-            high = middle;
-        } else {
-            low = middle + 1;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, tail->count, log_tail_at(tail, i)->last_offset < offset);
 }
 
 size_t log_tail_drop(struct log_tail *tail)

@@ -14,6 +14,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "io/random.h"
 #include "protocol/control.h"
 #include "storage/compaction/cleaner_state.h"
@@ -173,16 +174,8 @@ struct log_segment *log_active(const struct log_content *content)
 
 size_t log_segment_at(const struct log_content *content, int64_t offset)
 {
-    size_t low = 0;
-    size_t high = content->segment_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (content->segments[middle]->base_offset <= offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    size_t low =
+        LOWER_BOUND(i, content->segment_count, content->segments[i]->base_offset <= offset);
     return low == 0 ? 0 : low - 1;
 }
 

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "base/sorted.h"
 #include "broker/api/extensions/handlers.h"
 #include "broker/api/faults/injection.h"
 #include "broker/api/grants/handlers.h"
@@ -246,16 +247,7 @@ static const struct service *find_row(int16_t key)
     if (key >= 0 && key < SERVICE_COUNT && services[key].key == key) {
         return &services[key]; /* Produce and Fetch */
     }
-    size_t low = 0;
-    size_t high = SERVICE_COUNT;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        if (services[middle].key < key) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    size_t low = LOWER_BOUND(i, (size_t)SERVICE_COUNT, services[i].key < key);
     return low < SERVICE_COUNT && services[low].key == key ? &services[low] : NULL;
 }
 

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/sorted.h"
 #include "base/view_split.h"
 #include "broker/authorizer/acl_host.h"
 #include "broker/config/describe.h"
@@ -63,17 +64,8 @@ static int compare(const struct access_control_entry_record *acl, const struct k
 
 static size_t lower_bound(const struct acl_question *question, const struct key *key)
 {
-    size_t low = 0;
-    size_t high = record_table_count(question->acls);
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (compare(acl_at(question, middle), key) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, record_table_count(question->acls),
+                       compare(acl_at(question, i), key) < 0);
 }
 
 static bool is_at(const struct acl_question *question, size_t index, const struct key *key)

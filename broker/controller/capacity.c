@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sorted.h"
 
 struct capacity {
     int64_t partitions;
@@ -13,15 +14,7 @@ struct capacity {
 static int index_of(const struct image *image, int32_t id)
 {
     int count = image_broker_count(image);
-    int low = 0;
-    for (int high = count; low < high;) {
-        int middle = (low + high) / 2;
-        if (image_broker(image, middle)->broker_id < id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    int low = LOWER_BOUND(i, count, image_broker(image, i)->broker_id < id);
     return low < count && image_broker(image, low)->broker_id == id ? low : count;
 }
 

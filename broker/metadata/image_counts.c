@@ -3,21 +3,13 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "broker/metadata/image_state.h"
 
 /* The node's index, or where it would be inserted. */
 static size_t index_of(const struct image *image, int32_t node)
 {
-    size_t low = 0;
-    for (size_t high = image->node_count; low < high;) {
-        size_t middle = (low + high) / 2;
-        if (image->node_replicas[middle].node < node) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, image->node_count, image->node_replicas[i].node < node);
 }
 
 static struct node_replicas *entry_of(struct image *image, int32_t node)

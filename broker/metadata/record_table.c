@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "protocol/codec.h"
 
 struct entry {
@@ -93,14 +94,8 @@ static void chunk_unref(struct chunk *chunk)
 /* The last slot that begins at or before the index. */
 static size_t slot_of(const struct record_table *table, size_t index)
 {
-    size_t low = 0;
-    size_t high = table->slot_count;
-    assert(high > 0);
-    while (high - low > 1) {
-        size_t middle = low + (high - low) / 2;
-        *(table->slots[middle].first <= index ? &low : &high) = middle;
-    }
-    return low;
+    assert(table->slot_count > 0);
+    return LOWER_BOUND(i, table->slot_count - 1, table->slots[i + 1].first <= index);
 }
 
 struct record_table *record_table_ref(struct record_table *table)
@@ -139,17 +134,8 @@ const void *record_table_at(const struct record_table *table, size_t index)
 
 size_t record_table_lower_bound(const struct record_table *table, const void *key)
 {
-    size_t low = 0;
-    size_t high = record_table_count(table);
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (table->order->compare(record_table_at(table, middle), key) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, record_table_count(table),
+                       table->order->compare(record_table_at(table, i), key) < 0);
 }
 
 static bool has_key_at(const struct record_table *table, size_t index, const void *key)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "broker/config/topic_name.h"
 
 struct settings_share *settings_share_new(const struct config *config,
@@ -182,15 +183,6 @@ size_t topic_image_bytes(const struct topic_image *topic)
 
 const struct partition_group *topic_image_find_group(const struct topic_image *topic, uint64_t id)
 {
-    uint32_t low = 0;
-    uint32_t high = topic->group_count;
-    while (low < high) {
-        uint32_t middle = (low + high) / 2;
-        if (topic->groups[middle].id < id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = LOWER_BOUND(i, topic->group_count, topic->groups[i].id < id);
     return low < topic->group_count && topic->groups[low].id == id ? &topic->groups[low] : NULL;
 }

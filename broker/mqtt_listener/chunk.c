@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "broker/features/mqtt/walk.h"
 #include "protocol/mqtt/record.h"
 
@@ -88,14 +89,9 @@ struct mqtt_range mqtt_chunk_range(const struct mqtt_chunk *chunk, int64_t offse
     assert(offset >= chunk->from && offset < chunk->to);
     struct mqtt_range range = {
         .at = (const void *)chunk->messages.data, .to = chunk->to, .log_start = chunk->log_start};
-    range.end = range.at != NULL ? range.at + chunk->messages.length / sizeof *range.at : NULL;
-    for (const struct mqtt_message *high = range.end; range.at != high;) {
-        const struct mqtt_message *middle = range.at + (high - range.at) / 2;
-        if (middle->offset < offset) {
-            range.at = middle + 1;
-        } else {
-            high = middle;
-        }
+    if (range.at != NULL) {
+        range.end = range.at + chunk->messages.length / sizeof *range.at;
+        range.at += LOWER_BOUND(i, range.end - range.at, range.at[i].offset < offset);
     }
     return range;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "broker/peer/liveness.h"
 
 static const struct history_claim no_claim = {.first.offset = -1, .last.offset = -1};
@@ -74,17 +75,7 @@ static bool are_equal(struct history_mark one, struct history_mark other)
 /* The index of the first mark at or above the offset. */
 static size_t lower_bound(const struct histories *histories, int64_t offset)
 {
-    size_t low = 0;
-    size_t high = histories->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (histories->marks[middle].offset < offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, histories->count, histories->marks[i].offset < offset);
 }
 
 static const char *conflict(const struct histories *histories, const struct history_claim *claim)

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/sorted.h"
+
 enum { MAX_REFERENCE_DEPTH = 100 };
 
 static int compare_schemas(const void *left, const void *right)
@@ -17,16 +19,7 @@ static int compare_schemas(const void *left, const void *right)
 static struct manifest_schema *last_of(const struct manifest *manifest, const char *subject)
 {
     struct manifest_schema *all = manifest->schemas.items;
-    int32_t low = 0;
-    int32_t high = manifest->schemas.count;
-    while (low < high) {
-        int32_t middle = low + (high - low) / 2;
-        if (strcmp(all[middle].subject, subject) <= 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    int32_t low = LOWER_BOUND(i, manifest->schemas.count, strcmp(all[i].subject, subject) <= 0);
     return low > 0 && strcmp(all[low - 1].subject, subject) == 0 ? &all[low - 1] : NULL;
 }
 

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/sorted.h"
+
 void assignment_init(struct assignment *assignment)
 {
     *assignment = (struct assignment){0};
@@ -54,16 +56,8 @@ void assignment_sort(struct assignment *assignment)
 struct assigned *assignment_find(const struct assignment *assignment, struct view topic,
                                  int32_t partition)
 {
-    int32_t low = 0;
-    int32_t high = assignment->count;
-    while (low < high) {
-        int32_t middle = low + (high - low) / 2;
-        int order = compare_to(&assignment->items[middle], topic, partition);
-        if (order == 0) {
-            return &assignment->items[middle];
-        }
-        low = order < 0 ? middle + 1 : low;
-        high = order > 0 ? middle : high;
-    }
-    return NULL;
+    struct assigned *items = assignment->items;
+    int32_t at = LOWER_BOUND(i, assignment->count, compare_to(&items[i], topic, partition) < 0);
+    bool is_found = at < assignment->count && compare_to(&items[at], topic, partition) == 0;
+    return is_found ? &items[at] : NULL;
 }

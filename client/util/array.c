@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "base/sorted.h"
 #include "client/util/text.h"
 
 void array_arena_init(struct arena *arena)
@@ -113,16 +114,9 @@ bool ints_contain(struct ints ints, int32_t value)
     return false;
 }
 
-static int compare_ints(const void *a, const void *b)
-{
-    int32_t left = *(const int32_t *)a;
-    int32_t right = *(const int32_t *)b;
-    return (left > right) - (left < right);
-}
-
 void ints_sort_unique(struct ints *ints)
 {
-    ARRAY_SORT(*ints, compare_ints);
+    ARRAY_SORT(*ints, compare_i32);
     int32_t kept = 0;
     EACH(item, *ints) {
         if (kept == 0 || ints->items[kept - 1] != *item) {

@@ -5,6 +5,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/sorted.h"
+
 const char *const proto_label_names[] = {"", "optional", "required", "repeated", NULL};
 const char *const proto_type_names[] = {"",         "double",   "float",   "int64",  "uint64",
                                         "int32",    "fixed64",  "fixed32", "bool",   "string",
@@ -70,16 +72,11 @@ const struct proto_decl *proto_lookup(struct task *task, const struct proto_decl
 
 const struct proto_decl *proto_by_number(const struct proto_decl *scope, int64_t number)
 {
-    const struct proto_decl *found = NULL;
     assert(scope->by_number.count == scope->members.count);
-    for (int low = 0, high = scope->by_number.count; low < high;) {
-        int middle = (low + high) / 2;
-        const struct proto_decl *member = scope->by_number.items[middle];
-        found = member->number == number ? member : found;
-        low = member->number < number ? middle + 1 : low;
-        high = member->number < number ? high : middle;
-    }
-    return found;
+    const struct vector all = scope->by_number;
+    int at = LOWER_BOUND(i, all.count, ((const struct proto_decl *)all.items[i])->number < number);
+    const struct proto_decl *found = at < all.count ? all.items[at] : NULL;
+    return found != NULL && found->number == number ? found : NULL;
 }
 
 const struct proto_decl *proto_by_name(struct task *task, const struct proto_decl *scope,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "security/setting.h"
 
 /* A claim's own name may have dots, so the longest name that exists wins at each level. */
@@ -63,9 +64,7 @@ static bool join_names(struct buffer *names, struct buffer *text)
 {
     struct view *items = (struct view *)(void *)names->data;
     size_t count = names->length / sizeof *items;
-    if (count > 0) {
-        qsort(items, count, sizeof *items, compare_names);
-    }
+    sort_items(items, count, sizeof *items, compare_names);
     for (size_t i = 0; i < count; i++) {
         if (memchr(items[i].data, '\n', items[i].length) != NULL) {
             return false;

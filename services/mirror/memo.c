@@ -6,6 +6,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/sorted.h"
+
 uint64_t memo_hash(uint64_t hash, struct view bytes)
 {
     return XXH64(bytes.data != NULL ? bytes.data : (const uint8_t *)"", bytes.length, hash);
@@ -21,26 +23,17 @@ void memo_add(struct buffer *next, uint64_t hash)
     buffer_append(next, &hash, sizeof hash);
 }
 
-static int compare_hashes(const void *a, const void *b)
-{
-    uint64_t left = *(const uint64_t *)a;
-    uint64_t right = *(const uint64_t *)b;
-    return (left > right) - (left < right);
-}
-
 void memo_replace(struct buffer *memo, struct buffer *next)
 {
     assert(memo != next && next->length % sizeof(uint64_t) == 0);
     buffer_free(memo);
     *memo = *next;
     *next = (struct buffer){0};
-    if (memo->length > 0) {
-        qsort(memo->data, memo->length / sizeof(uint64_t), sizeof(uint64_t), compare_hashes);
-    }
+    sort_items(memo->data, memo->length / sizeof(uint64_t), sizeof(uint64_t), compare_u64);
 }
 
 bool memo_has(const struct buffer *memo, uint64_t hash)
 {
-    return memo->length > 0 && bsearch(&hash, memo->data, memo->length / sizeof hash, sizeof hash,
-                                       compare_hashes) != NULL;
+    return memo->length > 0 &&
+           bsearch(&hash, memo->data, memo->length / sizeof hash, sizeof hash, compare_u64) != NULL;
 }

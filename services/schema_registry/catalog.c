@@ -5,6 +5,7 @@
 
 #include "base/list_each.h"
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "services/schema_registry/names.h"
 
 _Static_assert(sizeof(struct identity) == 20, "a hash key has no padding");
@@ -31,14 +32,8 @@ struct vector catalog_versions(const struct subject *subject)
 /* The count of versions up to the number. */
 static int rank_of(struct vector versions, int32_t number)
 {
-    int low = 0;
-    for (int high = versions.count; low < high;) {
-        int middle = (low + high) / 2;
-        bool is_above = ((const struct version *)versions.items[middle])->number > number;
-        low = is_above ? low : middle + 1;
-        high = is_above ? middle : high;
-    }
-    return low;
+    return LOWER_BOUND(i, versions.count,
+                       ((const struct version *)versions.items[i])->number <= number);
 }
 
 struct version *catalog_version(const struct subject *subject, int32_t number,

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/sorted.h"
 #include "storage/log_content.h"
 
 enum { WINDOW_OFFSETS = 128 * 1024, ENTRIES_PER_READ = 480 };
@@ -93,10 +94,8 @@ static enum status move_window(struct aborted_window *window, size_t number, int
         status = aborted_window_scan(window, load.number, load.position, add_txn, &load);
         load.position = 0;
     }
-    if (window->txns.length > 0) {
-        qsort(window->txns.data, window->txns.length / sizeof(struct aborted_txn),
-              sizeof(struct aborted_txn), compare_txns);
-    }
+    sort_items(window->txns.data, window->txns.length / sizeof(struct aborted_txn),
+               sizeof(struct aborted_txn), compare_txns);
     return status;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "storage/remote/layout.h"
 
 static int by_offset(const void *left, const void *right)
@@ -83,16 +84,7 @@ enum status inventory_read(struct object_store *store, const char *folder,
 
 size_t inventory_seek(const struct inventory *inventory, int64_t offset)
 {
-    size_t low = 0;
-    for (size_t high = inventory->count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        if (inventory->items[middle].segment.base_offset < offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, inventory->count, inventory->items[i].segment.base_offset < offset);
 }
 
 const struct stored_segment *inventory_find(const struct inventory *inventory,

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "storage/remote/partition_manifest.h"
 
 enum { COUNT_BYTES = 4, NAME_BYTES = 32, RUN_BYTES = 16, INDEX_MAX_BYTES = 256 * 1024 * 1024 };
@@ -48,9 +49,7 @@ static void merge_runs(struct reference_index *index)
     struct run *runs = (void *)index->runs.data;
     size_t count = index->runs.length / RUN_BYTES;
     size_t kept = 0;
-    if (count > 0) {
-        qsort(runs, count, RUN_BYTES, by_id_and_first);
-    }
+    sort_items(runs, count, RUN_BYTES, by_id_and_first);
     for (size_t i = 0; i < count; i++) {
         struct run *last = kept > 0 ? &runs[kept - 1] : NULL;
         if (last != NULL && last->id == runs[i].id && last->end >= runs[i].first) {

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "protocol/records.h"
 
 enum { RECORD_VERSION = 1, HEAD_BYTES = 18 };
@@ -98,17 +99,7 @@ const struct remote_segment *segment_list_at(const struct segment_list *list, si
 
 size_t segment_list_find(const struct segment_list *list, int64_t offset)
 {
-    size_t low = 0;
-    size_t high = list->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (segment_list_at(list, middle)->end_offset <= offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, list->count, segment_list_at(list, i)->end_offset <= offset);
 }
 
 int64_t segment_list_end(const struct segment_list *list, int64_t record_offset)

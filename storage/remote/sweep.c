@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sorted.h"
 #include "storage/remote/reference_index.h"
 #include "storage/remote/remote_segment.h"
 
@@ -19,13 +20,6 @@ struct entry {
     uint64_t id;
     bool is_live;
 };
-
-static int by_id(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left;
-    uint64_t b = *(const uint64_t *)right;
-    return (a > b) - (a < b);
-}
 
 int64_t sweep_grace_left_ms(const char *name, const char *prefix, int64_t now_ms, int64_t grace_ms)
 {
@@ -50,9 +44,7 @@ static void find_candidates(struct sweep *sweep, struct buffer *entries)
 {
     const struct object_name below = object_name("%020" PRId64, sweep->below);
     size_t count = sweep->live.length / sizeof(uint64_t);
-    if (count > 0) {
-        qsort(sweep->live.data, count, sizeof(uint64_t), by_id);
-    }
+    sort_items(sweep->live.data, count, sizeof(uint64_t), compare_u64);
     EACH_OBJECT(name, &sweep->page) {
         struct entry entry = {name};
         int64_t epoch;
@@ -60,8 +52,8 @@ static void find_candidates(struct sweep *sweep, struct buffer *entries)
             strcmp(name, below.text) >= 0) {
             continue;
         }
-        entry.is_live = count > 0 &&
-                        bsearch(&entry.id, sweep->live.data, count, sizeof entry.id, by_id) != NULL;
+        entry.is_live = count > 0 && bsearch(&entry.id, sweep->live.data, count, sizeof entry.id,
+                                             compare_u64) != NULL;
         if (!entry.is_live || grace_left_ms(sweep, name) >= 0) {
             buffer_append(entries, &entry, sizeof entry);
         }

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/sorted.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/security/message_walk.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -132,9 +133,7 @@ struct fault_subject fault_subject_of(struct request *request)
     struct fault_subject subject = {field_of(request, "groupId"),
                                     field_of(request, "transactionalId"),
                                     request_take(request, count + 1, sizeof *subject.targets)};
-    if (count > 0) {
-        qsort(all, count, sizeof *all, compare_mentions);
-    }
+    sort_items(all, count, sizeof *all, compare_mentions);
     for (size_t i = 0; i < count; i++) {
         if (!all[i].is_forgotten &&
             (i == 0 || compare_targets(&all[i - 1].target, &all[i].target) != 0)) {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sorted.h"
 #include "broker/api/grants/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
@@ -57,9 +58,7 @@ struct surveyed_group *survey_find(const struct survey *survey, uint64_t id)
 static void remove_repeats(struct survey *survey)
 {
     size_t kept = 0;
-    if (survey->count > 0) {
-        qsort(survey->groups, survey->count, sizeof *survey->groups, by_id);
-    }
+    sort_items(survey->groups, survey->count, sizeof *survey->groups, by_id);
     for (size_t i = 0; i < survey->count; i++) {
         if (kept > 0 && by_id(&survey->groups[kept - 1], &survey->groups[i]) == 0) {
             topic_image_unref(survey->groups[i].topic);

@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "base/min_max.h"
+#include "base/sorted.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/group/offset_store.h"
@@ -237,9 +238,7 @@ static void check_offset(struct group_watch *watch, const struct watched_offset 
 static void end_pass(struct group_watch *watch)
 {
     inspection_end_pass(&watch->source);
-    if (mark_count(watch) > 0) {
-        qsort(watch->marks.data, mark_count(watch), sizeof(struct mark), by_key);
-    }
+    sort_items(watch->marks.data, mark_count(watch), sizeof(struct mark), by_key);
     buffer_free(&watch->last_marks);
     watch->last_marks = watch->marks;
     watch->marks = (struct buffer){0};

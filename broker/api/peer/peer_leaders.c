@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
 #include "broker/replica/peer_service.h"
@@ -58,9 +59,7 @@ static void end_leadership(const struct shard *shard, uint64_t group, int32_t le
 static void end_others(const struct shard *shard, struct leaders_leg *leg)
 {
     struct directory *directory = shard->broker->directory;
-    if (leg->count > 0) {
-        qsort(leg->told, leg->count, sizeof leg->told[0], by_group);
-    }
+    sort_items(leg->told, leg->count, sizeof leg->told[0], by_group);
     unsigned number = (unsigned)shard->number;
     unsigned count = (unsigned)shard->broker->shard_count;
     for (uint64_t group = directory_next_led(directory, 0, number, count, leg->leader);

@@ -1,7 +1,7 @@
 /* DescribeTransactions, and ListTransactions over the coordinators that this broker runs. */
 #include <assert.h>
-#include <stdlib.h>
 
+#include "base/sorted.h"
 #include "broker/api/handlers.h"
 #include "broker/api/transactions/calls.h"
 #include "broker/coordinator/common/pattern.h"
@@ -184,10 +184,8 @@ void list_transactions_handle(struct request *request)
                                     .producer_ids = message->producer_id_filters,
                                     .producer_id_count = (size_t)message->producer_id_filters_count,
                                     .longer_than_ms = message->duration_filter};
-    if (filter->producer_id_count > 1) {
-        qsort(message->producer_id_filters, filter->producer_id_count, sizeof(int64_t),
-              transaction_compare_producer_ids);
-    }
+    sort_items(message->producer_id_filters, filter->producer_id_count, sizeof(int64_t),
+               transaction_compare_producer_ids);
     for (int32_t i = 0; i < calls->count; i++) {
         calls->parts[i].call.request =
             (struct transaction_request){.operation = TRANSACTION_LIST, .filter = filter};

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sorted.h"
 #include "broker/features/backup/metadata_copy.h"
 #include "broker/features/backup/state.h"
 #include "broker/quorum/metadata_state.h"
@@ -76,9 +77,7 @@ static void describe_topics(struct publisher *publisher, const struct broker *br
             buffer_append(&digests, &digest, sizeof digest);
         }
     }
-    if (digests.length > 0) {
-        qsort(digests.data, digests.length / sizeof(uint64_t), sizeof(uint64_t), by_digest);
-    }
+    sort_items(digests.data, digests.length / sizeof(uint64_t), sizeof(uint64_t), by_digest);
     buffer_free(&publisher->stored);
     publisher->stored = digests;
     arena_free(&arena);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/min_max.h"
+#include "base/sorted.h"
 #include "broker/metadata/leader_rank.h"
 
 void *model_take(const struct model *model, int32_t count, size_t size)
@@ -16,14 +17,6 @@ void *model_take(const struct model *model, int32_t count, size_t size)
     return items;
 }
 
-/* Also orders structs that start with an id. */
-static int by_id(const void *left, const void *right)
-{
-    int32_t a = *(const int32_t *)left;
-    int32_t b = *(const int32_t *)right;
-    return (a > b) - (a < b);
-}
-
 static int by_name(const void *left, const void *right)
 {
     return view_compare((*(const struct topic_image *const *)left)->name,
@@ -32,8 +25,8 @@ static int by_name(const void *left, const void *right)
 
 int32_t model_find_broker(const struct model *model, int32_t id)
 {
-    const struct plan_broker *found =
-        bsearch(&id, model->plan.brokers, (size_t)model->plan.broker_count, sizeof *found, by_id);
+    const struct plan_broker *found = bsearch(
+        &id, model->plan.brokers, (size_t)model->plan.broker_count, sizeof *found, compare_i32);
     return found != NULL ? (int32_t)(found - model->plan.brokers) : -1;
 }
 
@@ -45,7 +38,7 @@ static void add_broker_id(struct model *model, int32_t id)
         struct plan_broker *brokers = model_take(model, plan->broker_count + 1, sizeof *brokers);
         memcpy(brokers, plan->brokers, (size_t)plan->broker_count * sizeof *brokers);
         brokers[plan->broker_count++].id = id;
-        qsort(brokers, (size_t)plan->broker_count, sizeof *brokers, by_id);
+        qsort(brokers, (size_t)plan->broker_count, sizeof *brokers, compare_i32);
         plan->brokers = brokers;
     }
 }

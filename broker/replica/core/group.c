@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/planted.h"
+#include "base/sorted.h"
 #include "broker/node.h"
 #include "broker/peer/peers.h"
 #include "broker/replica/caching/held_batches.h"
@@ -34,16 +35,7 @@ static struct replicas *replicas_of(const struct group *group)
 
 struct partition *group_partition(const struct group *group, int32_t number)
 {
-    int32_t low = 0;
-    int32_t high = group->partition_count;
-    while (low < high) {
-        int32_t middle = (low + high) / 2;
-        if (group->partitions[middle]->number < number) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    int32_t low = LOWER_BOUND(i, group->partition_count, group->partitions[i]->number < number);
     bool found = low < group->partition_count && group->partitions[low]->number == number;
     return found ? group->partitions[low] : NULL;
 }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sorted.h"
+
 enum { IDLE_MS = 60 * 1000 };
 
 void write_latency_sample(struct write_latency *latency, uint64_t writes, uint64_t write_ns,
@@ -31,11 +33,6 @@ int32_t write_latency_sustained_us(const struct write_latency *latency)
     return min_us;
 }
 
-static int ascending(const void *left, const void *right)
-{
-    return *(const int32_t *)left - *(const int32_t *)right;
-}
-
 int32_t write_latency_median_us(const struct write_latency *latency)
 {
     struct write_latency sorted = *latency;
@@ -43,6 +40,6 @@ int32_t write_latency_median_us(const struct write_latency *latency)
     while (count < WRITE_LATENCY_SAMPLES && sorted.samples_us[count] > 0) {
         count++;
     }
-    qsort(sorted.samples_us, count, sizeof *sorted.samples_us, ascending);
+    qsort(sorted.samples_us, count, sizeof *sorted.samples_us, compare_i32);
     return sorted.samples_us[count / 2];
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "protocol/varint.h"
 
 enum { ENCODING_VERSION = 1 };
@@ -17,17 +18,7 @@ struct id_range {
 /* The index of the first range whose end is at or above the id. */
 static size_t lower_bound(const struct id_ranges *set, int64_t id)
 {
-    size_t low = 0;
-    size_t high = set->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (set->items[middle].end < id) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return LOWER_BOUND(i, set->count, set->items[i].end < id);
 }
 
 bool id_ranges_has(const struct id_ranges *set, int64_t id)

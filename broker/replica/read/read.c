@@ -1,8 +1,8 @@
 /* Reads from the local log or the remote tier. local_outcome and remote_outcome turn the status of
  * each tier into the outcome that all callers share. */
 #include <assert.h>
-#include <stdlib.h>
 
+#include "base/sorted.h"
 #include "broker/replica/core/group.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/read.h"
@@ -115,9 +115,7 @@ static int by_first_offset(const void *left, const void *right)
 static void sort_aborted(struct buffer *aborted)
 {
     size_t size = sizeof(struct fetch_response_aborted_transaction);
-    if (aborted->length > size) {
-        qsort(aborted->data, aborted->length / size, size, by_first_offset);
-    }
+    sort_items(aborted->data, aborted->length / size, size, by_first_offset);
 }
 
 static enum status read_local(struct partition_log *log, const struct read_request *request,

@@ -1,5 +1,4 @@
 /* Each shard publishes the id of its next partition group, and the lowest id has the turn. */
-
 #include <assert.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -8,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/sorted.h"
 #include "broker/config/value.h"
 #include "broker/node.h"
 #include "broker/replica/admin.h"
@@ -124,10 +124,8 @@ static void join_pass(const struct scrubber *scrubber, struct shard *shard)
             buffer_append(&state->targets, &target, sizeof target);
         }
     }
-    if (state->targets.length > 0) {
-        qsort(state->targets.data, state->targets.length / sizeof(struct target),
-              sizeof(struct target), by_falling_id);
-    }
+    sort_items(state->targets.data, state->targets.length / sizeof(struct target),
+               sizeof(struct target), by_falling_id);
 }
 
 static struct target next_target(const struct scrub_shard *state)
