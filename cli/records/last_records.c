@@ -91,10 +91,8 @@ static bool list_tails(struct client *client, struct arena *arena,
         }
     }
     admin_sort_unique(&chosen);
-    if (!admin_list_offsets(client, arena, chosen, ADMIN_EARLIEST, &starts) ||
-        !admin_check_offsets(client, starts) ||
-        !admin_list_offsets(client, arena, chosen, ADMIN_LATEST, &ends) ||
-        !admin_check_offsets(client, ends)) {
+    if (!admin_require_offsets(client, arena, chosen, ADMIN_EARLIEST, &starts) ||
+        !admin_require_offsets(client, arena, chosen, ADMIN_LATEST, &ends)) {
         return false;
     }
     assert(starts.count == chosen.count && ends.count == chosen.count);

@@ -67,21 +67,15 @@ bool rpk_range_parse(struct arena *arena, const char *text, struct rpk_range *ra
     return false;
 }
 
-static bool list(struct rpk_call *call, struct topic_partitions partitions, int64_t timestamp,
-                 struct partition_offsets *offsets)
-{
-    return admin_list_offsets(call->client, call->arena, partitions, timestamp, offsets) &&
-           admin_check_offsets(call->client, *offsets);
-}
-
 bool rpk_offsets_find(struct rpk_call *call, struct topic_partitions partitions,
                       struct rpk_offset wanted, struct partition_offsets *offsets)
 {
     struct partition_offsets starts;
     struct partition_offsets timed = {0};
-    if (!list(call, partitions, ADMIN_EARLIEST, &starts) ||
-        !list(call, partitions, ADMIN_LATEST, offsets) ||
-        (wanted.base >= 0 && !list(call, partitions, wanted.base, &timed))) {
+    if (!admin_require_offsets(call->client, call->arena, partitions, ADMIN_EARLIEST, &starts) ||
+        !admin_require_offsets(call->client, call->arena, partitions, ADMIN_LATEST, offsets) ||
+        (wanted.base >= 0 &&
+         !admin_require_offsets(call->client, call->arena, partitions, wanted.base, &timed))) {
         return false;
     }
     for (int32_t i = 0; i < offsets->count; i++) {

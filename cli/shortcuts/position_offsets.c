@@ -3,13 +3,6 @@
 
 #include <inttypes.h>
 
-static bool list(struct command *command, struct topic_partitions partitions, int64_t timestamp,
-                 struct partition_offsets *offsets)
-{
-    return admin_list_offsets(command->client, command->arena, partitions, timestamp, offsets) &&
-           admin_check_offsets(command->client, *offsets);
-}
-
 static bool check_offset(struct command *command, int64_t offset, struct partition_offsets starts,
                          struct partition_offsets ends)
 {
@@ -34,14 +27,15 @@ bool position_offsets(struct command *command, struct topic_partitions partition
 {
     struct partition_offsets found;
     bool is_offset = position.kind == POSITION_OFFSET;
-    if (!list(command, partitions, ADMIN_LATEST, offsets)) {
+    if (!admin_require_offsets(command->client, command->arena, partitions, ADMIN_LATEST,
+                               offsets)) {
         return false;
     }
     if (position.kind == POSITION_LAST) {
         return true;
     }
-    if (!list(command, partitions, is_offset ? ADMIN_EARLIEST : position_timestamp(position),
-              &found) ||
+    if (!admin_require_offsets(command->client, command->arena, partitions,
+                               is_offset ? ADMIN_EARLIEST : position_timestamp(position), &found) ||
         (is_offset && !check_offset(command, position.value, found, *offsets))) {
         return false;
     }
@@ -58,7 +52,8 @@ bool position_count_before(struct command *command, struct partition_offsets off
                            int64_t *count)
 {
     struct partition_offsets starts;
-    if (!list(command, ADMIN_KEYS(command->arena, offsets), ADMIN_EARLIEST, &starts)) {
+    if (!admin_require_offsets(command->client, command->arena, ADMIN_KEYS(command->arena, offsets),
+                               ADMIN_EARLIEST, &starts)) {
         return false;
     }
     *count = 0;

@@ -70,8 +70,7 @@ static bool list_log_ends(struct client *client, struct arena *arena, struct top
         }
     }
     admin_sort_unique(&led);
-    return admin_list_offsets(client, arena, led, ADMIN_LATEST, ends) &&
-           admin_check_offsets(client, *ends);
+    return admin_require_offsets(client, arena, led, ADMIN_LATEST, ends);
 }
 
 bool admin_group_lag(struct client *client, struct arena *arena,
@@ -136,13 +135,6 @@ static bool check_partitions(struct client *client, struct arena *arena,
                        strings_join(arena, leaderless, ","));
 }
 
-static bool list_all(struct client *client, struct arena *arena, struct topic_partitions keys,
-                     int64_t timestamp, struct partition_offsets *offsets)
-{
-    return admin_list_offsets(client, arena, keys, timestamp, offsets) &&
-           admin_check_offsets(client, *offsets);
-}
-
 static void complete_step(struct reset_step *step, enum reset_kind kind, int64_t value,
                           int64_t start, int64_t end)
 {
@@ -182,9 +174,9 @@ bool admin_plan_reset(struct client *client, struct arena *arena,
     struct partition_offsets timed = {0};
     /* The end comes before the time, so that a record that arrives in between is not skipped. */
     if (!check_partitions(client, arena, keys) ||
-        !list_all(client, arena, keys, ADMIN_EARLIEST, &starts) ||
-        !list_all(client, arena, keys, ADMIN_LATEST, &ends) ||
-        (kind == RESET_TO_TIME && !list_all(client, arena, keys, value, &timed))) {
+        !admin_require_offsets(client, arena, keys, ADMIN_EARLIEST, &starts) ||
+        !admin_require_offsets(client, arena, keys, ADMIN_LATEST, &ends) ||
+        (kind == RESET_TO_TIME && !admin_require_offsets(client, arena, keys, value, &timed))) {
         return false;
     }
     EACH(step, plan) {

@@ -250,3 +250,11 @@ bool admin_check_offsets(struct client *client, struct partition_offsets offsets
     }
     return true;
 }
+
+bool admin_require_offsets(struct client *client, struct arena *arena,
+                           struct topic_partitions partitions, int64_t timestamp,
+                           struct partition_offsets *offsets)
+{
+    return admin_list_offsets(client, arena, partitions, timestamp, offsets) &&
+           admin_check_offsets(client, *offsets);
+}

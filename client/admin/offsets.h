@@ -50,4 +50,9 @@ MUST_USE bool admin_delete_records(struct client *client, struct arena *arena,
 /* True if no offset has a failure; otherwise the first one becomes the client's. */
 MUST_USE bool admin_check_offsets(struct client *client, struct partition_offsets offsets);
 
+/* admin_list_offsets that also fails if a single partition does. */
+MUST_USE bool admin_require_offsets(struct client *client, struct arena *arena,
+                                    struct topic_partitions partitions, int64_t timestamp,
+                                    struct partition_offsets *offsets);
+
 #endif

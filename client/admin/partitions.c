@@ -35,14 +35,7 @@ struct topic_partitions admin_keys(struct arena *arena, const void *items, int32
 
 void admin_sort_unique(struct topic_partitions *partitions)
 {
-    ARRAY_SORT(*partitions, admin_compare_partitions);
-    int32_t kept = 0;
-    EACH(key, *partitions) {
-        if (kept == 0 || admin_compare_partitions(&partitions->items[kept - 1], key) != 0) {
-            partitions->items[kept++] = *key;
-        }
-    }
-    partitions->count = kept;
+    ARRAY_SORT_UNIQUE(*partitions, admin_compare_partitions);
 }
 
 struct strings admin_topic_names(struct arena *arena, struct topic_partitions partitions)

@@ -305,10 +305,8 @@ static bool find_range(struct replay *replay, struct reset_plan *from,
         return false;
     }
     struct topic_partitions keys = admin_partitions_of(arena, named);
-    if (!admin_list_offsets(client, arena, keys, ADMIN_LATEST, ends) ||
-        !admin_check_offsets(client, *ends) ||
-        !admin_list_offsets(client, arena, keys, ADMIN_EARLIEST, &starts) ||
-        !admin_check_offsets(client, starts) ||
+    if (!admin_require_offsets(client, arena, keys, ADMIN_LATEST, ends) ||
+        !admin_require_offsets(client, arena, keys, ADMIN_EARLIEST, &starts) ||
         !client_fetch_topics(client, NULL, arena, &replay->topics)) {
         return false;
     }

@@ -54,8 +54,7 @@ static bool survey(struct seeding *seeding)
         struct view key = topic->records.items[i].key;
         seeding->homes[i] = key.data != NULL ? partition_of_key(key, all.count) : 0;
     }
-    return admin_list_offsets(client, arena, all, ADMIN_LATEST, &seeding->ends) &&
-           admin_check_offsets(client, seeding->ends);
+    return admin_require_offsets(client, arena, all, ADMIN_LATEST, &seeding->ends);
 }
 
 static bool starts_with_seeds(const struct seeding *seeding, int32_t index, bool *has_seeds)

@@ -1,7 +1,6 @@
 /* A sorted array of partitions. */
 #include "client/records/assignment.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "base/sorted.h"
@@ -42,15 +41,7 @@ static int compare(const void *a, const void *b)
 
 void assignment_sort(struct assignment *assignment)
 {
-    ARRAY_SORT(*assignment, compare);
-    int32_t kept = 0;
-    EACH(assigned, *assignment) {
-        if (kept == 0 || compare(&assignment->items[kept - 1], assigned) != 0) {
-            assignment->items[kept++] = *assigned;
-        }
-    }
-    assert(kept <= assignment->count);
-    assignment->count = kept;
+    ARRAY_SORT_UNIQUE(*assignment, compare);
 }
 
 struct assigned *assignment_find(const struct assignment *assignment, struct view topic,

@@ -44,6 +44,20 @@ void array_sort(void *items, int32_t count, size_t size, int (*compare)(const vo
     }
 }
 
+int32_t array_sort_unique(void *items, int32_t count, size_t size,
+                          int (*compare)(const void *, const void *))
+{
+    char *bytes = items;
+    int32_t kept = 0;
+    array_sort(items, count, size, compare);
+    for (int32_t i = 0; i < count; i++) {
+        if (kept == 0 || compare(bytes + (kept - 1) * size, bytes + i * size) != 0) {
+            memmove(bytes + kept++ * size, bytes + i * size, size);
+        }
+    }
+    return kept;
+}
+
 int array_compare_names(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
@@ -74,14 +88,7 @@ bool strings_contain(struct strings strings, const char *text)
 
 void strings_sort_unique(struct strings *strings)
 {
-    ARRAY_SORT(*strings, array_compare_names);
-    int32_t kept = 0;
-    EACH(item, *strings) {
-        if (kept == 0 || strcmp(strings->items[kept - 1], *item) != 0) {
-            strings->items[kept++] = *item;
-        }
-    }
-    strings->count = kept;
+    ARRAY_SORT_UNIQUE(*strings, array_compare_names);
 }
 
 const char *strings_join(struct arena *arena, struct strings strings, const char *separator)
@@ -116,14 +123,7 @@ bool ints_contain(struct ints ints, int32_t value)
 
 void ints_sort_unique(struct ints *ints)
 {
-    ARRAY_SORT(*ints, compare_i32);
-    int32_t kept = 0;
-    EACH(item, *ints) {
-        if (kept == 0 || ints->items[kept - 1] != *item) {
-            ints->items[kept++] = *item;
-        }
-    }
-    ints->count = kept;
+    ARRAY_SORT_UNIQUE(*ints, compare_i32);
 }
 
 const char *ints_join(struct arena *arena, struct ints ints, const char *separator)

@@ -43,6 +43,13 @@ void array_sort(void *items, int32_t count, size_t size,
 #define ARRAY_SORT(array, compare) \
     array_sort((array).items, (array).count, sizeof *(array).items, (compare))
 
+/* Sorts, keeps one of each run of equal elements, and returns their number. */
+int32_t array_sort_unique(void *items, int32_t count, size_t size,
+                          int (*compare)(const void *, const void *));
+#define ARRAY_SORT_UNIQUE(array, compare) \
+    ((array).count =                      \
+         array_sort_unique((array).items, (array).count, sizeof *(array).items, (compare)))
+
 /* Loops over pointers to the elements; a count of -1 (a null array on the wire) is empty. */
 // NOLINTBEGIN(bugprone-macro-parentheses): `item` is declared here.
 #define EACH_OF(item, items, count) \

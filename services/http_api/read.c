@@ -86,8 +86,7 @@ static bool list_offsets(struct reading *reading, int64_t timestamp, struct aren
                          struct partition_offsets *offsets)
 {
     struct client *client = reading->exchange->client;
-    return admin_list_offsets(client, arena, reading->partitions, timestamp, offsets) &&
-           admin_check_offsets(client, *offsets);
+    return admin_require_offsets(client, arena, reading->partitions, timestamp, offsets);
 }
 
 static bool read_ends(struct reading *reading)

@@ -114,8 +114,7 @@ bool mirror_compare_ends(struct mirror_round *round, uint64_t *ends_hash)
         return mirror_problem(session, NULL, no_delayed, client_failure(source).message);
     }
     if (!admin_list_log_ends(source, round->arena, keys, &log_ends) ||
-        !admin_list_offsets(source, round->arena, keys, ADMIN_LATEST, &ends) ||
-        !admin_check_offsets(source, ends)) {
+        !admin_require_offsets(source, round->arena, keys, ADMIN_LATEST, &ends)) {
         return mirror_problem(session, NULL, "Cannot read the source's end offsets",
                               client_failure(source).message);
     }

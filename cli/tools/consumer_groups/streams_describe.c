@@ -26,8 +26,7 @@ static bool print_offsets(struct command *command, const struct group_descriptio
         }
     }
     admin_sort_unique(&uncommitted);
-    if (!admin_list_offsets(command->client, arena, uncommitted, ADMIN_EARLIEST, &starts) ||
-        !admin_check_offsets(command->client, starts)) {
+    if (!admin_require_offsets(command->client, arena, uncommitted, ADMIN_EARLIEST, &starts)) {
         return false;
     }
     bool is_verbose = options_has(command->options, "verbose");

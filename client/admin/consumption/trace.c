@@ -26,9 +26,8 @@ static bool list_offset(const struct scan *scan, struct topic_partition key, int
                         int64_t *offset)
 {
     struct partition_offsets offsets;
-    if (!admin_list_offsets(scan->client, scan->arena, (struct topic_partitions){&key, 1},
-                            timestamp, &offsets) ||
-        !admin_check_offsets(scan->client, offsets)) {
+    if (!admin_require_offsets(scan->client, scan->arena, (struct topic_partitions){&key, 1},
+                               timestamp, &offsets)) {
         return false;
     }
     assert(offsets.count == 1);

@@ -86,9 +86,8 @@ static int64_t list_offset(struct rest_exchange *exchange, struct topic_partitio
 {
     struct partition_offsets offsets;
     rest_check(exchange,
-               admin_list_offsets(exchange->client, exchange->arena,
-                                  (struct topic_partitions){&key, 1}, timestamp, &offsets) &&
-                   admin_check_offsets(exchange->client, offsets));
+               admin_require_offsets(exchange->client, exchange->arena,
+                                     (struct topic_partitions){&key, 1}, timestamp, &offsets));
     return offsets.items->offset;
 }
 
