@@ -181,15 +181,6 @@ static int conclude(struct command *command, const struct watched *watched, cons
     return report_done(command, result, sentence);
 }
 
-/* Checks the words and connects. Returns 0, or the exit code. */
-static int begin(struct command *command, int min_words, int max_words, const char *noun)
-{
-    if (!people_expect_words(command, min_words, max_words, noun)) {
-        return 2;
-    }
-    return people_connect(command) ? 0 : 1;
-}
-
 static int operate(struct command *command, const char *operation, const char *verb)
 {
     struct strings words = command->options->words;
@@ -212,19 +203,19 @@ static int operate(struct command *command, const char *operation, const char *v
 
 static int create(struct command *command)
 {
-    int code = begin(command, 0, 0, "backup");
+    int code = people_begin(command, 0, 0, "backup");
     return code != 0 ? code : operate(command, "create", "Created");
 }
 
 static int verify(struct command *command)
 {
-    int code = begin(command, 0, 1, "backup");
+    int code = people_begin(command, 0, 1, "backup");
     return code != 0 ? code : operate(command, "verify", "Verified");
 }
 
 static int delete_backup(struct command *command)
 {
-    int code = begin(command, 1, 1, "backup");
+    int code = people_begin(command, 1, 1, "backup");
     code = code == 0 && !people_confirm(command, "Delete the backup?") ? 1 : code;
     return code != 0 ? code : operate(command, "delete", "Deleted");
 }
@@ -233,7 +224,7 @@ static int delete_backup(struct command *command)
 static int adopt(struct command *command)
 {
     struct watched watched = {{.operation = VIEW_LITERAL("adopt")}};
-    int code = begin(command, 0, 0, "backup");
+    int code = people_begin(command, 0, 0, "backup");
     if (code != 0) {
         return code;
     }
@@ -248,7 +239,7 @@ static int adopt(struct command *command)
 static int list(struct command *command)
 {
     struct list_backups_response response;
-    int code = begin(command, 0, 0, "backup");
+    int code = people_begin(command, 0, 0, "backup");
     if (code != 0) {
         return code;
     }
@@ -274,7 +265,7 @@ static int list(struct command *command)
 static int status(struct command *command)
 {
     struct describe_backup_operations_response response;
-    int code = begin(command, 0, 0, "backup");
+    int code = people_begin(command, 0, 0, "backup");
     if (code != 0) {
         return code;
     }
@@ -384,7 +375,7 @@ static int conclude_restore(struct command *command, const struct watched *watch
 static int restore(struct command *command)
 {
     const struct options *options = command->options;
-    int code = begin(command, 1, 1, "topic");
+    int code = people_begin(command, 1, 1, "topic");
     if (code != 0) {
         return code;
     }

@@ -268,11 +268,9 @@ int people_promote(struct command *command)
 
 int people_rebalance(struct command *command)
 {
-    if (!people_expect_words(command, 0, 0, "")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "");
+    if (code != 0) {
+        return code;
     }
     if (options_has(command->options, "dry-run")) {
         return show_plan(command, true, (struct ints){0});

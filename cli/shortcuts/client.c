@@ -174,11 +174,9 @@ static int list(struct command *command)
 static int errors(struct command *command)
 {
     struct client_list clients;
-    if (!people_expect_words(command, 0, 0, "client")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "client");
+    if (code != 0) {
+        return code;
     }
     if (!admin_list_clients(command->client, command->arena, describe_clients_request_default,
                             CLIENTS_BY_NAME, &clients)) {
@@ -225,11 +223,9 @@ static int rates(struct command *command)
     struct client_list clients;
     struct application_sums sums;
     struct report_rows rows = {0};
-    if (!people_expect_words(command, 0, 0, "client")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "client");
+    if (code != 0) {
+        return code;
     }
     if (!admin_list_applications(command->client, command->arena,
                                  options_value(command->options, "search"), &clients, &sums)) {
@@ -271,11 +267,9 @@ static int slow(struct command *command)
                                          RECENT_DEFAULT_LIMIT};
     struct recent_list list;
     struct report_rows rows = {0};
-    if (!people_expect_words(command, 0, 0, "client")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "client");
+    if (code != 0) {
+        return code;
     }
     if (!admin_list_slow_requests(command->client, command->arena, filter, &list)) {
         return people_error(command, "list the slow requests");

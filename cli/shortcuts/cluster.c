@@ -29,15 +29,6 @@ static const struct option_spec options[] = {
     {0},
 };
 
-/* Checks the words and connects. Returns 0, or the exit code. */
-static int begin(struct command *command)
-{
-    if (!people_expect_words(command, 0, 0, "")) {
-        return 2;
-    }
-    return people_connect(command) ? 0 : 1;
-}
-
 /* The bytes of the broker's logs, or only of one partition; -1 if they are not known. */
 static int64_t size_in(struct log_dir_infos dirs, const struct topic_partition *key)
 {
@@ -102,7 +93,7 @@ static int status(struct command *command)
 {
     struct cluster_info cluster;
     struct topic_infos topics;
-    int code = begin(command);
+    int code = people_begin(command, 0, 0, "");
     if (code != 0) {
         return code;
     }
@@ -160,7 +151,7 @@ static void add_replicas(json_t *rows, const struct quorum_description *quorum,
 static int quorum(struct command *command)
 {
     struct quorum_description described;
-    int code = begin(command);
+    int code = people_begin(command, 0, 0, "");
     if (code != 0) {
         return code;
     }
@@ -180,7 +171,7 @@ static int quorum(struct command *command)
 static int elect(struct command *command)
 {
     struct partition_results results;
-    int code = begin(command);
+    int code = people_begin(command, 0, 0, "");
     if (code != 0) {
         return code;
     }
@@ -255,7 +246,7 @@ static json_t *read_reassignments(struct client *client, struct copy_progress *p
 
 static int reassignments(struct command *command)
 {
-    int code = begin(command);
+    int code = people_begin(command, 0, 0, "");
     while (code == 0) {
         struct copy_progress progress = {0};
         json_t *rows = read_reassignments(command->client, &progress);

@@ -30,11 +30,9 @@ int people_changes(struct command *command)
     if (limit < 1 || limit > CHANGES_MAX_LISTED) {
         return command_usage_error(command, "--limit takes 1 to %d.", CHANGES_MAX_LISTED);
     }
-    if (!people_expect_words(command, 0, 0, "")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "");
+    if (code != 0) {
+        return code;
     }
     if (!admin_list_changes(command->client, command->arena, filter, &list)) {
         return people_error(command, "list the changes");

@@ -106,11 +106,9 @@ int people_recover(struct command *command)
     struct ints survivors = {0};
     struct group_moves moves = {0};
     uint64_t start_ms = clock_monotonic_ms();
-    if (!people_expect_words(command, 0, 0, "")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "");
+    if (code != 0) {
+        return code;
     }
     if (!admin_describe_survivors(command->client, command->arena, &survey)) {
         return people_error(command, "find the surviving replicas");

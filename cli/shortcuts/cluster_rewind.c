@@ -63,11 +63,9 @@ int people_rewind(struct command *command)
     struct cluster_info cluster;
     struct describe_survivors_response offline;
     struct ints brokers = {0};
-    if (!people_expect_words(command, 0, 0, "")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "");
+    if (code != 0) {
+        return code;
     }
     if (!admin_describe_cluster(command->client, command->arena, false, &cluster) ||
         !admin_describe_survivors(command->client, command->arena, &offline)) {

@@ -71,15 +71,6 @@ static int list(struct command *command)
     return groups.is_complete ? code : 1;
 }
 
-/* Checks the words and connects. Returns 0, or the exit code. */
-static int begin(struct command *command, int max_groups)
-{
-    if (!people_expect_words(command, 1, max_groups, "group")) {
-        return 2;
-    }
-    return people_connect(command) ? 0 : 1;
-}
-
 static json_t *members_of(const struct group_description *group)
 {
     json_t *rows = json_array();
@@ -116,7 +107,7 @@ static void add_holders(struct command *command, json_t *rows, const int64_t *pr
 static int describe(struct command *command)
 {
     struct group_status status;
-    int code = begin(command, 1);
+    int code = people_begin(command, 1, 1, "group");
     if (code != 0) {
         return code;
     }
@@ -202,7 +193,8 @@ static int seek(struct command *command)
     }
     const char *error =
         position_parse(command->arena, options_value(command->options, "to"), clock_wall_ms(), &to);
-    int code = error != NULL ? command_usage_error(command, "%s", error) : begin(command, 1);
+    int code = error != NULL ? command_usage_error(command, "%s", error)
+                             : people_begin(command, 1, 1, "group");
     if (code != 0) {
         return code;
     }
@@ -236,7 +228,7 @@ static int seek(struct command *command)
 static int delete_groups(struct command *command)
 {
     struct strings ids = command->options->words;
-    int code = begin(command, -1);
+    int code = people_begin(command, 1, -1, "group");
     if (code != 0 ||
         !people_confirm(command, text_format(command->arena, "Delete %s with all offsets?",
                                              strings_join(command->arena, ids, ", ")))) {

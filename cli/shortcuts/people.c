@@ -50,6 +50,14 @@ bool people_connect(struct command *command)
     return people_load_config(command) && command_start_client(command, "ottla");
 }
 
+int people_begin(struct command *command, int min, int max, const char *noun)
+{
+    if (!people_expect_words(command, min, max, noun)) {
+        return 2;
+    }
+    return people_connect(command) ? 0 : 1;
+}
+
 bool people_expect_words(const struct command *command, int min, int max, const char *noun)
 {
     struct strings words = command->options->words;

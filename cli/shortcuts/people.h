@@ -70,6 +70,9 @@ MUST_USE bool people_load_config_file(struct command *command, const char *path)
 /* people_load_config, then creates the client. Prints any error. */
 MUST_USE bool people_connect(struct command *command);
 
+/* people_expect_words, then people_connect. Returns 0, or the exit code of their failure. */
+MUST_USE int people_begin(struct command *command, int min, int max, const char *noun);
+
 /* Prints a usage error unless there are so many words; `max` -1 is any number. */
 MUST_USE bool people_expect_words(const struct command *command, int min, int max,
                                   const char *noun);

@@ -13,11 +13,9 @@ enum { POLL_MS = 100 };
 /* Lists the brokers. Returns 0, or the exit code. */
 static int begin(struct command *command, struct cluster_info *cluster)
 {
-    if (!people_expect_words(command, 0, 0, "")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "");
+    if (code != 0) {
+        return code;
     }
     return admin_describe_cluster(command->client, command->arena, true, cluster)
                ? 0

@@ -83,15 +83,6 @@ static int list(struct command *command)
                                            : "No topics. Create one with: ottla topic create NAME");
 }
 
-/* Checks the words and connects. Returns 0, or the exit code. */
-static int begin(struct command *command, int max_topics)
-{
-    if (!people_expect_words(command, 1, max_topics, "topic")) {
-        return 2;
-    }
-    return people_connect(command) ? 0 : 1;
-}
-
 /* The one topic of the command line, and those of its partitions that have a leader. */
 static const struct topic_info *find_topic(struct command *command, struct topic_partitions *led)
 {
@@ -200,7 +191,7 @@ static int describe(struct command *command)
     struct partition_offsets starts;
     struct partition_offsets ends;
     struct resource_configs configs;
-    int code = begin(command, 1);
+    int code = people_begin(command, 1, 1, "topic");
     const struct topic_info *topic = code == 0 ? find_topic(command, &led) : NULL;
     if (topic == NULL) {
         return code != 0 ? code : 1;
@@ -272,7 +263,7 @@ static int create(struct command *command)
     struct new_topic topic = {
         .partitions = (int32_t)options_number(command->options, "partitions", -1),
         .replication_factor = (int16_t)options_number(command->options, "replication-factor", -1)};
-    int code = read_changes(command, &topic.configs) ? begin(command, -1) : 2;
+    int code = read_changes(command, &topic.configs) ? people_begin(command, 1, -1, "topic") : 2;
     if (code != 0) {
         return code;
     }
@@ -303,7 +294,7 @@ static int alter(struct command *command)
         return command_usage_error(command,
                                    "Give --partitions, --replication-factor, --config or --unset.");
     }
-    int code = read_changes(command, &settings) ? begin(command, 1) : 2;
+    int code = read_changes(command, &settings) ? people_begin(command, 1, 1, "topic") : 2;
     if (code != 0) {
         return code;
     }
@@ -365,7 +356,7 @@ static bool confirm_deletion(struct command *command, struct strings names)
 static int delete_topics(struct command *command)
 {
     struct strings names = command->options->words;
-    int code = begin(command, -1);
+    int code = people_begin(command, 1, -1, "topic");
     if (code != 0 || !confirm_deletion(command, names)) {
         return code != 0 ? code : 1;
     }
@@ -411,7 +402,8 @@ static int truncate_topic(struct command *command)
     struct partition_offsets offsets;
     const char *error =
         position_parse(command->arena, text != NULL ? text : "last", clock_wall_ms(), &before);
-    int code = error != NULL ? command_usage_error(command, "%s", error) : begin(command, 1);
+    int code = error != NULL ? command_usage_error(command, "%s", error)
+                             : people_begin(command, 1, 1, "topic");
     const struct topic_info *topic = code == 0 ? find_topic(command, &led) : NULL;
     if (topic == NULL) {
         return code != 0 ? code : 1;

@@ -80,11 +80,9 @@ static int list(struct command *command)
 static int abort_transaction(struct command *command)
 {
     struct transaction_info transaction;
-    if (!people_expect_words(command, 1, 1, "transactional id")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 1, 1, "transactional id");
+    if (code != 0) {
+        return code;
     }
     const char *id = command->options->words.items[0];
     const char *shown = text_printable(command->arena, view_text(id));

@@ -29,11 +29,9 @@ enum action { CREATE, SET_PASSWORD, DELETE };
 static int list(struct command *command)
 {
     struct scram_users users;
-    if (!people_expect_words(command, 0, 0, "user")) {
-        return 2;
-    }
-    if (!people_connect(command)) {
-        return 1;
+    int code = people_begin(command, 0, 0, "user");
+    if (code != 0) {
+        return code;
     }
     if (!admin_describe_scram(command->client, command->arena, NULL, &users)) {
         return people_error(command, "list the users");
