@@ -65,6 +65,13 @@ MUST_USE enum status message_decode(const struct message_type *type, int16_t ver
 MUST_USE enum status message_decode_whole(const struct message_type *type, int16_t version,
     struct view input, struct arena *arena, void *message);
 
+/* message_decode and message_decode_whole for a type without arrays or nullable structs, which
+ * needs no arena. */
+MUST_USE enum status message_decode_flat(const struct message_type *type, int16_t version,
+                                         struct view input, void *message);
+MUST_USE enum status message_decode_flat_whole(const struct message_type *type, int16_t version,
+                                               struct view input, void *message);
+
 /* Appends the message. `version` must be one of the message's.
  * STATUS_UNSUPPORTED: a field that the version lacks and that is not ignorable has a value other
  * than its default, or something is null that may not be null in this version.
@@ -75,6 +82,10 @@ MUST_USE enum status message_encode(const struct message_type *type, int16_t ver
 /* message_encode for messages without gaps: `records` must not be external. */
 MUST_USE enum status message_encode_to(const struct message_type *type, int16_t version,
     const void *message, struct buffer *buffer);
+
+/* The same for a message that is known to fit its version. Asserts that it does. */
+void message_encode_valid(const struct message_type *type, int16_t version, const void *message,
+                          struct buffer *buffer);
 
 /* Whether the fields of this version are equal, deeply. External records are equal by length. */
 bool message_equal(const struct message_type *type, int16_t version, const void *a,

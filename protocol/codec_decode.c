@@ -346,3 +346,17 @@ enum status message_decode_whole(const struct message_type *type, int16_t versio
     enum status status = message_decode(type, version, &input, arena, message);
     return status == STATUS_OK && input.length > 0 ? STATUS_INVALID : status;
 }
+
+enum status message_decode_flat(const struct message_type *type, int16_t version, struct view input,
+                                void *message)
+{
+    struct arena none = {0};
+    return message_decode(type, version, &input, &none, message);
+}
+
+enum status message_decode_flat_whole(const struct message_type *type, int16_t version,
+                                      struct view input, void *message)
+{
+    struct arena none = {0};
+    return message_decode_whole(type, version, input, &none, message);
+}

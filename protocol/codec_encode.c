@@ -354,3 +354,10 @@ enum status message_encode_to(const struct message_type *type, int16_t version,
     assert(output.gap_count == 0 && output.gaps == NULL);
     return status;
 }
+
+void message_encode_valid(const struct message_type *type, int16_t version, const void *message,
+                          struct buffer *buffer)
+{
+    enum status status = message_encode_to(type, version, message, buffer);
+    assert(status == STATUS_OK);
+}

@@ -75,8 +75,7 @@ static struct view identity_of(struct arena *arena, struct entity *entity)
     if (entity->refusal.error != KAFKA_NONE) {
         return VIEW_NULL;
     }
-    enum status status = message_encode_to(&client_quota_record_type, 0, &record, &bytes);
-    assert(status == STATUS_OK);
+    message_encode_valid(&client_quota_record_type, 0, &record, &bytes);
     struct view identity = arena_copy(arena, buffer_view(&bytes));
     buffer_free(&bytes);
     return identity;

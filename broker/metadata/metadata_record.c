@@ -29,8 +29,7 @@ void record_list_add(struct record_list *list, const struct message_type *type, 
     append_unsigned(&list->bytes, FRAME_VERSION);
     append_unsigned(&list->bytes, (uint32_t)type->id);
     append_unsigned(&list->bytes, (uint32_t)version);
-    enum status status = message_encode_to(type, version, message, &list->bytes);
-    assert(status == STATUS_OK);
+    message_encode_valid(type, version, message, &list->bytes);
     if (list->count == list->capacity) {
         list->capacity = list->capacity == 0 ? FIRST_CAPACITY : list->capacity * 2;
         list->ends = memory_resize(list->ends, list->capacity, sizeof *list->ends);

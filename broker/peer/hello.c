@@ -2,7 +2,6 @@
  * a second process of the same node, would take part where it must not. */
 #include "broker/peer/hello.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -38,9 +37,7 @@ void hello_write(const struct shard *shard, int32_t wanted_id, struct buffer *bo
     const struct history_recovery recovery = histories_recovery(broker->histories);
     HELLO_SET_RECOVERY(&hello, recovery);
     int16_t version = recovery.time_ms > 0 ? HELLO_BODY_RECOVERY : HELLO_BODY_ROUTES;
-    enum status status = message_encode_to(&peer_hello_request_type, version, &hello, body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_hello_request_type, version, &hello, body);
 }
 
 enum status hello_read_response(struct view body, struct arena *arena,

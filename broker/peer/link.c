@@ -212,8 +212,7 @@ static int32_t write_request(struct peer_link *link, int16_t api_key, int16_t ap
 void link_send(struct peer_link *link, int16_t api_key, int16_t api_version, const void *message)
 {
     struct buffer body = {0};
-    enum status status = message_encode_to(api_find(api_key)->request, api_version, message, &body);
-    assert(status == STATUS_OK);
+    message_encode_valid(api_find(api_key)->request, api_version, message, &body);
     write_request(link, api_key, api_version, buffer_view(&body));
     buffer_free(&body);
 }

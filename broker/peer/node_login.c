@@ -16,8 +16,7 @@ static void set_request(struct node_login *login, const struct message_type *typ
 {
     login->api_key = api_key;
     login->request.length = 0;
-    enum status status = message_encode_to(type, NODE_LOGIN_VERSION, message, &login->request);
-    assert(status == STATUS_OK);
+    message_encode_valid(type, NODE_LOGIN_VERSION, message, &login->request);
 }
 
 void node_login_begin(struct node_login *login, const struct dial_security *dial, const char *host)

@@ -422,9 +422,7 @@ void peers_write_leaders(struct peer_link *link)
     if (link->leader_count == 0 && !link->leaders_are_all) {
         return;
     }
-    enum status status = message_encode_to(&peer_leaders_request_type, 0, &request, &body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_leaders_request_type, 0, &request, &body);
     link_request(link, API_PEER_LEADERS, 0, buffer_view(&body));
     buffer_free(&body);
     link->leader_count = 0;

@@ -117,14 +117,10 @@ static void peer_done(struct peer_call *peer, enum status status, struct slice b
 {
     struct controller_call *call = container_of(peer, struct controller_call, peer);
     struct peer_forward_response response = peer_forward_response_default;
-    struct arena arena;
     list_remove(&call->link);
-    arena_init(&arena, SIZE_MAX / 2);
     if (status == STATUS_OK) {
-        struct view input = slice_view(body);
-        status = message_decode(&peer_forward_response_type, 0, &input, &arena, &response);
+        status = message_decode_flat(&peer_forward_response_type, 0, slice_view(body), &response);
     }
-    arena_free(&arena); /* it holds no part of this message */
     if (status == STATUS_OK && response.error_code == KAFKA_NONE) {
         call->answer = block_ref(body.block);
         answered(call, response.body, response.metadata_offset);
@@ -151,9 +147,7 @@ static void ask_peer(struct controller_call *call, int32_t node)
                                            .body = call->body};
     struct buffer bytes = {0};
     int16_t version = request_sender_forward(call->sender, call->shard, &request);
-    enum status status = message_encode_to(&peer_forward_request_type, version, &request, &bytes);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_forward_request_type, version, &request, &bytes);
     call->peer = (struct peer_call){.node = node,
                                     .api_key = API_PEER_FORWARD,
                                     .api_version = version,
@@ -296,9 +290,7 @@ void controller_call_message(struct shard *shard, struct controller_call *call,
 {
     assert(call->done != NULL && call->body.data == NULL);
     body->length = 0;
-    enum status status = message_encode_to(type, call->api_version, message, body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(type, call->api_version, message, body);
     call->body = buffer_view(body);
     controller_call(shard, call);
 }

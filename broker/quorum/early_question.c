@@ -87,10 +87,7 @@ static bool send_question(const struct channel *channel, const struct early_ques
         buffer_append(&frame, question->frame.data, question->frame.length);
     } else {
         peer_frame_begin(&frame, question->api_key, question->version, 0);
-        enum status status =
-            message_encode_to(question->type, question->version, question->request, &frame);
-        assert(status == STATUS_OK);
-        (void)status;
+        message_encode_valid(question->type, question->version, question->request, &frame);
     }
     store_be32(frame.data, (uint32_t)(frame.length - 4));
     bool is_sent = send_all(channel, buffer_view(&frame));

@@ -86,11 +86,8 @@ static void await(struct registration *registration, struct controller_call *cal
 static int16_t read_heartbeat(struct view body)
 {
     struct broker_heartbeat_response response = broker_heartbeat_response_default;
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
-    enum status status = message_decode(&broker_heartbeat_response_type, HEARTBEAT_VERSION, &body,
-                                        &arena, &response);
-    arena_free(&arena);
+    enum status status =
+        message_decode_flat(&broker_heartbeat_response_type, HEARTBEAT_VERSION, body, &response);
     return status == STATUS_OK ? response.error_code : KAFKA_UNKNOWN_SERVER_ERROR;
 }
 
@@ -126,21 +123,16 @@ static void tell_cordon(struct registration *registration)
     request.cordoned_log_dirs = &directory;
     request.cordoned_log_dirs_count = broker->self.is_cordoned_itself ? 1 : 0;
     registration->body.length = 0;
-    enum status status = message_encode_to(&broker_heartbeat_request_type, HEARTBEAT_VERSION,
-                                           &request, &registration->body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&broker_heartbeat_request_type, HEARTBEAT_VERSION, &request,
+                         &registration->body);
     send_body(registration, API_BROKER_HEARTBEAT, HEARTBEAT_VERSION, told_cordon);
 }
 
 static int16_t read_answer(struct view body, int64_t *epoch)
 {
     struct broker_registration_response response = broker_registration_response_default;
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
-    enum status status = message_decode(&broker_registration_response_type, REGISTRATION_VERSION,
-                                        &body, &arena, &response);
-    arena_free(&arena);
+    enum status status = message_decode_flat(&broker_registration_response_type,
+                                             REGISTRATION_VERSION, body, &response);
     *epoch = response.broker_epoch;
     return status == STATUS_OK ? response.error_code : KAFKA_UNKNOWN_SERVER_ERROR;
 }
@@ -228,10 +220,8 @@ static void encode(struct registration *registration)
     for (int i = 0; i < broker->dir_count && broker->dirs[i].is_listed; i++) {
         directories[request.log_dirs_count++] = broker->dirs[i].id;
     }
-    enum status status = message_encode_to(&broker_registration_request_type,
-                                           REGISTRATION_VERSION, &request, &registration->body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&broker_registration_request_type, REGISTRATION_VERSION, &request,
+                         &registration->body);
     free(listeners);
 }
 

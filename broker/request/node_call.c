@@ -43,15 +43,11 @@ static void finish(struct node_call *call, struct view body)
 static void peer_answered(struct peer_call *peer, enum status status, struct slice frame)
 {
     struct peer_forward_response outer;
-    struct view bytes = slice_view(frame);
-    struct arena arena;
-    arena_init(&arena, RESPONSE_LIMIT_BYTES);
-    bool is_read =
-        status == STATUS_OK &&
-        message_decode(&peer_forward_response_type, 0, &bytes, &arena, &outer) == STATUS_OK &&
-        outer.error_code == KAFKA_NONE;
+    bool is_read = status == STATUS_OK &&
+                   message_decode_flat(&peer_forward_response_type, 0, slice_view(frame), &outer) ==
+                       STATUS_OK &&
+                   outer.error_code == KAFKA_NONE;
     finish(container_of(peer, struct node_call, peer), is_read ? outer.body : VIEW_NULL);
-    arena_free(&arena);
 }
 
 static void send_to_peer(struct node_call *call)
@@ -61,9 +57,7 @@ static void send_to_peer(struct node_call *call)
                                          .body = buffer_view(&call->body)};
     struct buffer bytes = {0};
     int16_t version = request_sender_forward(call->sender, call->shard, &outer);
-    enum status status = message_encode_to(&peer_forward_request_type, version, &outer, &bytes);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_forward_request_type, version, &outer, &bytes);
     call->peer = (struct peer_call){.node = call->node,
                                     .api_key = API_PEER_FORWARD,
                                     .api_version = version,
@@ -122,10 +116,7 @@ void node_call(struct shard *shard, struct node_call *call, const void *message)
     assert(call->done != NULL && call->timeout_ms > 0);
     call->shard = shard;
     call->body = (struct buffer){0};
-    enum status status = message_encode_to(api_find(call->api_key)->request, call->api_version,
-                                           message, &call->body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(api_find(call->api_key)->request, call->api_version, message, &call->body);
     call->task = (struct shard_task){.run = start};
     shard_defer(shard, &call->task);
 }

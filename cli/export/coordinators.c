@@ -191,8 +191,7 @@ bool coordinators_extend_transactions(struct arena *arena, struct source_log *lo
         if (extend(arena, &value, offsets_partition_count)) {
             struct buffer encoded = {0};
             buffer_append_be16(&encoded, (uint16_t)version);
-            enum status status = message_encode_to(type, version, &value, &encoded);
-            assert(status == STATUS_OK);
+            message_encode_valid(type, version, &value, &encoded);
             record->value = buffer_view(&encoded);
             append(log, record, leader_epoch);
             buffer_free(&encoded);

@@ -3,8 +3,6 @@
  */
 #include "cli/export/kafka_snapshot.h"
 
-#include <assert.h>
-
 #include "base/bytes.h"
 #include "broker/config/carried.h"
 #include "broker/config/describe.h"
@@ -190,8 +188,7 @@ static void write_control(struct snapshot *snapshot, int kind, const struct mess
     struct buffer value = {0};
     uint8_t key[CONTROL_KEY_BYTES];
     store_be32(key, (uint32_t)kind);
-    enum status status = message_encode_to(type, 0, message, &value);
-    assert(status == STATUS_OK);
+    message_encode_valid(type, 0, message, &value);
     batch_builder_start(&builder);
     builder.header.attributes |= BATCH_CONTROL;
     batch_builder_add(&builder, snapshot->plan->latest->metadata_timestamp,

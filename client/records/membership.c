@@ -81,8 +81,7 @@ static struct view encode(struct arena *arena, const struct message_type *type, 
     struct buffer bytes = {0};
     buffer_append_be16(&bytes, 0);
     /* Topic names have passed through a Metadata request, so they are short enough. */
-    enum status status = message_encode_to(type, 0, message, &bytes);
-    assert(status == STATUS_OK);
+    message_encode_valid(type, 0, message, &bytes);
     struct view copy = arena_copy(arena, buffer_view(&bytes));
     buffer_free(&bytes);
     return copy;

@@ -247,8 +247,7 @@ bool mqtt_subscription_wants(const struct mqtt_subscriptions_item *subscription,
 struct view mqtt_data_encode(const struct message_type *type, const void *data, struct buffer *out)
 {
     out->length = 0;
-    enum status status = message_encode_to(type, 0, data, out);
-    assert(status == STATUS_OK);
+    message_encode_valid(type, 0, data, out);
     return buffer_view(out);
 }
 

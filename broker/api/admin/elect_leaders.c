@@ -222,9 +222,7 @@ static void send_order(struct order *order)
             .group = (int64_t)order->elections[i]->group_id,
             .node_id = order->elections[i]->preferred};
     }
-    enum status status = message_encode_to(&peer_transfer_request_type, 0, &message, &body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_transfer_request_type, 0, &message, &body);
     order->away = true;
     if (order->node == home->broker->node_id) {
         const struct inside_request inside = {.api_key = API_PEER_TRANSFER,

@@ -139,8 +139,7 @@ static void call_remote(void *owner, const struct modern_remote_call *call)
     const struct message_type *type = api_find(call->api)->request;
     struct remote *remote = memory_new_zero(1, sizeof *remote);
     struct buffer bytes = {0};
-    enum status status = message_encode_to(type, type->last_version, call->request, &bytes);
-    assert(status == STATUS_OK);
+    message_encode_valid(type, type->last_version, call->request, &bytes);
     arena_init(&remote->arena, SIZE_MAX / 2);
     remote->shard = shard;
     remote->group = arena_copy(&remote->arena, call->group);

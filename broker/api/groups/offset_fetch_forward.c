@@ -59,9 +59,8 @@ static void forward(struct request *request, int32_t node)
                                          .body = request->body};
     struct buffer body = {0};
     int16_t version = request_sender_forward(&request->sender, request->home, &outer);
-    enum status status = message_encode_to(&peer_forward_request_type, version, &outer, &body);
-    assert(status == STATUS_OK); /* its parts came in a frame */
-    (void)status;
+    /* its parts came in a frame */
+    message_encode_valid(&peer_forward_request_type, version, &outer, &body);
     fetch->request = request;
     fetch->call = (struct peer_call){.node = node,
                                      .api_key = API_PEER_FORWARD,

@@ -16,10 +16,8 @@ struct view legacy_upgraded_body(struct request *request)
     const struct api *api = request->api;
     struct buffer bytes = {0};
     assert(request_is_legacy(request));
-    enum status status =
-        message_encode_to(api->request, api->first_version, request->message, &bytes);
-    assert(status == STATUS_OK); /* the later version has every field of a forwarded API */
-    (void)status;
+    /* the later version has every field of a forwarded API */
+    message_encode_valid(api->request, api->first_version, request->message, &bytes);
     struct view body = arena_copy(&request->arena, buffer_view(&bytes));
     buffer_free(&bytes);
     return body;

@@ -49,11 +49,8 @@ static void ask(struct shard *shard, struct producer_ids *ids);
 static bool read_block(struct producer_ids *ids, struct view body)
 {
     struct allocate_producer_ids_response response;
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
     enum status status =
-        message_decode(&allocate_producer_ids_response_type, 0, &body, &arena, &response);
-    arena_free(&arena);
+        message_decode_flat(&allocate_producer_ids_response_type, 0, body, &response);
     if (status != STATUS_OK || response.error_code != KAFKA_NONE ||
         response.producer_id_len <= 0) {
         return false;

@@ -206,8 +206,7 @@ enum status catalog_remove(struct object_store *store, const struct backup_summa
 void catalog_encode_metadata(const struct backup_metadata *metadata, struct buffer *out)
 {
     envelope_begin(out);
-    enum status status = message_encode_to(&backup_metadata_type, 0, metadata, out);
-    assert(status == STATUS_OK);
+    message_encode_valid(&backup_metadata_type, 0, metadata, out);
     envelope_end(out);
 }
 

@@ -60,11 +60,8 @@ static bool is_own_directory(const struct metadata_log *log, struct uuid directo
 static int16_t read_answer(struct view body)
 {
     struct update_raft_voter_response response = update_raft_voter_response_default;
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
     enum status status =
-        message_decode(&update_raft_voter_response_type, UPDATE_VERSION, &body, &arena, &response);
-    arena_free(&arena);
+        message_decode_flat(&update_raft_voter_response_type, UPDATE_VERSION, body, &response);
     return status == STATUS_OK ? response.error_code : KAFKA_UNKNOWN_SERVER_ERROR;
 }
 

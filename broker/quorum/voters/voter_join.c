@@ -39,10 +39,8 @@ static bool is_wanted(const struct metadata_log *log)
 static void read_answer(struct voter_join *join, struct view body)
 {
     struct add_raft_voter_response response = add_raft_voter_response_default;
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
     enum status status =
-        message_decode(&add_raft_voter_response_type, ADD_VERSION, &body, &arena, &response);
+        message_decode_flat(&add_raft_voter_response_type, ADD_VERSION, body, &response);
     int16_t error = status == STATUS_OK ? response.error_code : KAFKA_UNKNOWN_SERVER_ERROR;
     if (error != KAFKA_NONE) {
         log_at(join->is_refused ? LOG_DEBUG : LOG_INFO, "cluster", "This controller is not a voter "
@@ -50,7 +48,6 @@ static void read_answer(struct voter_join *join, struct view body)
                VIEW_PRINT(response.error_message));
     }
     join->is_refused = error != KAFKA_NONE;
-    arena_free(&arena);
 }
 
 static void answered(struct controller_call *call, int16_t error, struct view body)

@@ -27,7 +27,6 @@
 #include "storage/verify/log_repair.h"
 
 enum {
-    ANSWER_BYTES = 4096,         /* of structs, when the answer is decoded */
     SENDING_MS = 10 * 60 * 1000, /* the replica itself notices when it gets nothing more */
     PRODUCER_BYTES_MAX = 64 * 1024 * 1024, /* of the snapshots in one request */
 };
@@ -58,14 +57,11 @@ static void drop(struct install_sending *sending)
 static int16_t error_of(enum status status, struct slice body)
 {
     struct peer_install_response response;
-    struct arena arena;
-    arena_init(&arena, ANSWER_BYTES);
     if (status == STATUS_OK &&
-        message_decode_whole(&peer_install_response_type, 0, slice_view(body), &arena,
-                             &response) != STATUS_OK) {
+        message_decode_flat_whole(&peer_install_response_type, 0, slice_view(body), &response) !=
+            STATUS_OK) {
         status = STATUS_INVALID;
     }
-    arena_free(&arena);
     return status == STATUS_OK ? response.error_code : KAFKA_NETWORK_EXCEPTION;
 }
 
@@ -165,9 +161,7 @@ static int16_t encode(const struct group *group, struct buffer *body)
     if (request.move_epoch > 0) {
         version = 2;
     }
-    enum status status = message_encode_to(&peer_install_request_type, version, &request, body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_install_request_type, version, &request, body);
     arena_free(&arena);
     append_past_producers(group, body);
     buffer_append_be32(body, (uint32_t)group->lost_tail.event.length);

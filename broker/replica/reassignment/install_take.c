@@ -38,7 +38,6 @@
 
 enum {
     READ_BYTES = 1024 * 1024,
-    ANSWER_BYTES = 4096,         /* of structs, when the answer is decoded */
     READ_MS = 10 * 1000,
     BACKLOG_PAUSE_MS = 20,
     UNWRITTEN_BYTES_MAX = 16 * 1024 * 1024, /* read ahead of the log writer */
@@ -379,16 +378,13 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
     const struct install_partition *wanted = &install->order->partitions[install->at];
     struct partition *partition = group_log(group, wanted->number, false);
     struct peer_read_response response;
-    struct arena arena;
     memory_usage_add(&group->dir->backlog, -READ_BYTES);
-    arena_init(&arena, ANSWER_BYTES);
     int16_t error = KAFKA_NETWORK_EXCEPTION;
     if (status == STATUS_OK &&
-        message_decode_whole(&peer_read_response_type, call->api_version, slice_view(body), &arena,
-                             &response) == STATUS_OK) {
+        message_decode_flat_whole(&peer_read_response_type, call->api_version, slice_view(body),
+                                  &response) == STATUS_OK) {
         error = response.error_code;
     }
-    arena_free(&arena);
     if (error == KAFKA_NONE && (!group_is_online(group) || partition == NULL)) {
         error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }
@@ -434,9 +430,7 @@ static void read_more(struct install *install, const struct partition *partition
     };
     int16_t level = install->group->shard->metadata->cluster->format_level;
     int16_t version = level >= FORMAT_LEVEL_TRANSACTIONS ? 1 : 0;
-    enum status status = message_encode_to(&peer_read_request_type, version, &request, &body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_read_request_type, version, &request, &body);
     install->call = (struct peer_call){.node = install->order->leader,
                                        .api_key = API_PEER_READ,
                                        .api_version = version,

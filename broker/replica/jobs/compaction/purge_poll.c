@@ -18,7 +18,7 @@
 #include "protocol/codec.h"
 #include "storage/compaction/log_cleaner.h"
 
-enum { POLL_TIMEOUT_MS = 5000, RESPONSE_ARENA_BYTES = 256 };
+enum { POLL_TIMEOUT_MS = 5000 };
 
 struct poll;
 
@@ -56,12 +56,9 @@ static int64_t clean_offset_of(struct partition *partition)
 static int64_t offset_in(enum status status, struct slice body, int64_t *allowed_offset)
 {
     struct peer_clean_response response;
-    struct arena arena;
-    arena_init(&arena, RESPONSE_ARENA_BYTES);
-    status = status == STATUS_OK ? message_decode_whole(&peer_clean_response_type, 0,
-                                                        slice_view(body), &arena, &response)
+    status = status == STATUS_OK ? message_decode_flat_whole(&peer_clean_response_type, 0,
+                                                             slice_view(body), &response)
                                  : status;
-    arena_free(&arena);
     bool is_good = status == STATUS_OK && response.error_code == KAFKA_NONE;
     *allowed_offset = is_good ? response.allowed_offset : 0;
     return is_good ? response.clean_offset : 0;
@@ -111,9 +108,7 @@ static void send_poll(struct partition *partition, const struct raft_member *nod
     poll->members_index = raft_members_index(group->raft);
     poll->clean_offset = clean_offset;
     list_push_back(&poll->replicas->cleaner->polls, &poll->link);
-    enum status status = message_encode_to(&peer_clean_request_type, 0, &poll->request, &body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_clean_request_type, 0, &poll->request, &body);
     for (size_t i = 0; i < count; i++) {
         if (nodes[i].id != raft_id(group->raft)) {
             struct poll_call *call = &poll->calls[poll->call_count++];

@@ -11,7 +11,7 @@
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
 
-enum { TIMEOUT_MS = 10 * 1000, RESPONSE_ARENA_BYTES = 256 };
+enum { TIMEOUT_MS = 10 * 1000 };
 
 static void pause_over(struct shard_timer *timer)
 {
@@ -22,13 +22,10 @@ static void responded(struct peer_call *call, enum status status, struct slice b
 {
     struct peer_read *read = container_of(call, struct peer_read, call);
     struct peer_read_response response;
-    struct arena arena;
-    arena_init(&arena, RESPONSE_ARENA_BYTES);
     if (status == STATUS_OK) {
-        status = message_decode_whole(&peer_read_response_type, call->api_version, slice_view(body),
-                                      &arena, &response);
+        status = message_decode_flat_whole(&peer_read_response_type, call->api_version,
+                                           slice_view(body), &response);
     }
-    arena_free(&arena);
     if (status != STATUS_OK) {
         read->done(read, KAFKA_NETWORK_EXCEPTION, VIEW_EMPTY);
     } else if (response.error_code == KAFKA_NONE && response.wait_ms > 0) {
@@ -52,9 +49,7 @@ void peer_read_start(struct peer_read *read)
     int16_t version =
         read->shard->metadata->cluster->format_level >= FORMAT_LEVEL_TRANSACTIONS ? 1 : 0;
     struct buffer body = {0};
-    enum status status = message_encode_to(&peer_read_request_type, version, &request, &body);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(&peer_read_request_type, version, &request, &body);
     read->call = (struct peer_call){.node = read->node,
                                     .api_key = API_PEER_READ,
                                     .api_version = version,
