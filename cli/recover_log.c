@@ -32,12 +32,6 @@ struct walk {
     enum status status;
 };
 
-static const char *join(char path[FILE_PATH_MAX], const char *directory, const char *name)
-{
-    int length = snprintf(path, FILE_PATH_MAX, "%s/%s", directory, name);
-    return length < FILE_PATH_MAX ? path : "";
-}
-
 static void note_time(struct walk *walk, const struct batch_header *header)
 {
     if (header->max_timestamp > walk->last_ms) {
@@ -55,7 +49,7 @@ static bool verify_segment(void *context, const char *name, bool is_directory)
     }
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
-    walk->status = file_read_whole(join(path, walk->from, name), MAX_FILE_BYTES, &bytes);
+    walk->status = file_read_whole(file_path_join(path, walk->from, name), MAX_FILE_BYTES, &bytes);
     struct view rest = buffer_view(&bytes);
     struct view batch;
     struct batch_header header;
@@ -124,7 +118,8 @@ enum status recover_log_restore(const struct log_dir *dir, struct boot *boot)
 {
     char folder[FILE_PATH_MAX];
     struct buffer later = {0};
-    struct walk walk = {.from = join(folder, log_dir_path(dir), LOG_FOLDER), .later = &later};
+    struct walk walk = {.from = file_path_join(folder, log_dir_path(dir), LOG_FOLDER),
+                        .later = &later};
     struct journal_record entry = {.kind = JOURNAL_ENTRY, .entry_kind = RAFT_ENTRY_DATA};
     int64_t *next_offset = &walk.covered.next_offset;
     enum status status = find_end(dir, boot_find(boot, METADATA_GROUP_ID), &entry, next_offset);
@@ -154,7 +149,8 @@ enum status recover_log_verify(const struct log_dir *dir, const struct journal_b
                                int64_t *last_ms)
 {
     char folder[FILE_PATH_MAX];
-    struct walk walk = {.from = join(folder, log_dir_path(dir), LOG_FOLDER), .last_ms = -1};
+    struct walk walk = {.from = file_path_join(folder, log_dir_path(dir), LOG_FOLDER),
+                        .last_ms = -1};
     struct checkpoint checkpoint;
     if (checkpoint_read(log_dir_groups_path(dir), METADATA_GROUP_ID, &checkpoint) == STATUS_OK) {
         if (checkpoint.partition_count > 0) {
@@ -184,7 +180,7 @@ static bool copy_file(void *context, const char *name, bool is_directory)
     struct buffer bytes = {0};
     enum status status = STATUS_NOT_FOUND;
     if (!is_directory) {
-        status = file_read_whole(join(path, walk->from, name), MAX_FILE_BYTES, &bytes);
+        status = file_read_whole(file_path_join(path, walk->from, name), MAX_FILE_BYTES, &bytes);
     }
     if (status == STATUS_OK) {
         walk->status = file_make_path(walk->to);
@@ -192,7 +188,8 @@ static bool copy_file(void *context, const char *name, bool is_directory)
         walk->status = status;
     }
     if (status == STATUS_OK && walk->status == STATUS_OK) {
-        walk->status = file_replace(join(path, walk->to, name), buffer_view(&bytes), true);
+        walk->status =
+            file_replace(file_path_join(path, walk->to, name), buffer_view(&bytes), true);
     }
     buffer_free(&bytes);
     return walk->status == STATUS_OK;
@@ -202,7 +199,8 @@ static enum status copy_folder(const char *from, const char *to, const char *nam
 {
     char source[FILE_PATH_MAX];
     char target[FILE_PATH_MAX];
-    struct walk walk = {.from = join(source, from, name), .to = join(target, to, name)};
+    struct walk walk = {.from = file_path_join(source, from, name),
+                        .to = file_path_join(target, to, name)};
     enum status status = file_remove_tree(walk.to);
     status = status == STATUS_OK ? file_list_if_present(walk.from, copy_file, &walk) : status;
     return status == STATUS_OK ? walk.status : status;
@@ -213,7 +211,7 @@ enum status recover_log_copy(const struct log_dir *from, const struct log_dir *t
     struct walk walk = {.from = log_dir_path(from), .to = log_dir_path(to)};
     char folder[FILE_PATH_MAX];
     /* A log in a directory without a journal would count as Kafka's. */
-    enum status status = file_remove_tree(join(folder, walk.to, LOG_FOLDER));
+    enum status status = file_remove_tree(file_path_join(folder, walk.to, LOG_FOLDER));
     status = status == STATUS_OK ? file_remove_tree(log_dir_journal_home(to)) : status;
     status = status == STATUS_OK ? file_make_path(log_dir_journal_home(to)) : status;
     if (status == STATUS_OK) {

@@ -4,16 +4,25 @@
 #include "io/file_whole.h"
 
 #include <assert.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "io/file.h"
 
-/* The path with something behind it; asserts that it fits. */
-static void join(char out[FILE_PATH_MAX], const char *path, const char *between, const char *name)
+void file_path_format(char path[FILE_PATH_MAX], const char *format, ...)
 {
-    int length = snprintf(out, FILE_PATH_MAX, "%s%s%s", path, between, name);
+    va_list arguments;
+    va_start(arguments, format);
+    int length = vsnprintf(path, FILE_PATH_MAX, format, arguments);
+    va_end(arguments);
     assert(length > 0 && length < FILE_PATH_MAX);
+}
+
+const char *file_path_join(char path[FILE_PATH_MAX], const char *directory, const char *name)
+{
+    int length = snprintf(path, FILE_PATH_MAX, "%s/%s", directory, name);
+    return length < FILE_PATH_MAX ? path : "";
 }
 
 enum status file_exists_in(const char *directory, const char *name, bool *exists)
@@ -74,7 +83,7 @@ enum status file_replace(const char *path, struct view content, bool durable)
 {
     assert(content.data != NULL);
     char beside[FILE_PATH_MAX];
-    join(beside, path, "", ".tmp");
+    file_path_format(beside, "%s.tmp", path);
     enum status status = write_new(beside, content, durable);
     if (status == STATUS_OK) {
         status = file_rename(beside, path);
@@ -98,7 +107,7 @@ static bool remove_entry(void *context, const char *name, bool is_directory)
         removal->status = STATUS_LIMIT;
         return true;
     }
-    join(path, removal->path, "/", name);
+    file_path_format(path, "%s/%s", removal->path, name);
     enum status status = is_directory ? file_remove_tree(path) : file_remove(path);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND && removal->status == STATUS_OK) {
         removal->status = status;

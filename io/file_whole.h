@@ -12,6 +12,13 @@
 
 enum { FILE_PATH_MAX = 4096 };
 
+/* printf into a path. Asserts that it fits. */
+void file_path_format(char path[FILE_PATH_MAX], const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Writes DIRECTORY/NAME and returns it. If that is too long it returns "", which names no file. */
+const char *file_path_join(char path[FILE_PATH_MAX], const char *directory, const char *name);
+
 /* file_exists for DIRECTORY/NAME. Nothing exists under a path that is empty or too long. */
 MUST_USE enum status file_exists_in(const char *directory, const char *name, bool *exists);
 

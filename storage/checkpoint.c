@@ -9,7 +9,6 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/arena.h"
@@ -25,8 +24,7 @@ enum { CHECKPOINT_BYTES_MAX = 64 * 1024 * 1024 };
 void checkpoint_path(const char *groups_directory, uint64_t group, const char *name,
     char path[FILE_PATH_MAX])
 {
-    int length = snprintf(path, FILE_PATH_MAX, "%s/%" PRIu64 "%s", groups_directory, group, name);
-    assert(length > 0 && length < FILE_PATH_MAX);
+    file_path_format(path, "%s/%" PRIu64 "%s", groups_directory, group, name);
 }
 
 static void add_bytes(json_t *json, const char *key, const struct buffer *bytes)

@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/file_whole.h"
 #include "io/random.h"
 #include "io/work_watch.h"
 #include "storage/compaction/cleaner_state.h"
@@ -34,19 +35,13 @@ static const enum log_file_kind removed_kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX,
     LOG_FILE_TIME_INDEX, LOG_FILE_TXN_INDEX};
 enum { REMOVED_KINDS = sizeof removed_kinds / sizeof removed_kinds[0] };
 
-static void deleted_path(const char *path, char deleted[FILE_PATH_MAX])
-{
-    int length = snprintf(deleted, FILE_PATH_MAX, "%s.deleted", path);
-    assert(length > 0 && length < FILE_PATH_MAX);
-}
-
 static enum status rename_segment(const char *directory, int64_t base_offset)
 {
     for (size_t i = 0; i < REMOVED_KINDS; i++) {
         char path[FILE_PATH_MAX];
         char deleted[FILE_PATH_MAX];
         log_file_path(directory, base_offset, removed_kinds[i], path);
-        deleted_path(path, deleted);
+        file_path_format(deleted, "%s.deleted", path);
         enum status status = file_rename(path, deleted);
         status = status == STATUS_NO_SPACE ? file_remove(path) : status;
         if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
@@ -71,7 +66,7 @@ static enum status run_remove(struct log_job *job)
         char path[FILE_PATH_MAX];
         char deleted[FILE_PATH_MAX];
         log_file_path(removal->directory, removal->base_offset, removed_kinds[i], path);
-        deleted_path(path, deleted);
+        file_path_format(deleted, "%s.deleted", path);
         enum status status =
             paced_removal_remove(log_writer_pacer(removal->writer), removal->directory, deleted);
         result = status == STATUS_OK || status == STATUS_NOT_FOUND ? result : status;
@@ -591,9 +586,8 @@ static char *doomed_path(const struct log_identity *identity)
     }
     int partition_length = snprintf(partition, sizeof partition, "-%d", (int)identity->partition);
     int topic_length = NAME_MAX_BYTES - REST_BYTES - partition_length;
-    int length = snprintf(path, sizeof path, "%s/%.*s%s.%s-delete", identity->data_path,
-        topic_length, identity->topic, partition, digits);
-    assert(length > 0 && (size_t)length < sizeof path);
+    file_path_format(path, "%s/%.*s%s.%s-delete", identity->data_path, topic_length,
+                     identity->topic, partition, digits);
     return memory_copy_text(path);
 }
 

@@ -35,16 +35,10 @@ struct log_dir {
     atomic_bool is_incomplete;
 };
 
-static void inside(const char *path, const char *name, char result[FILE_PATH_MAX])
-{
-    int length = snprintf(result, FILE_PATH_MAX, "%s/%s", path, name);
-    assert(length > 0 && length < FILE_PATH_MAX);
-}
-
 static char *inside_copy(const char *path, const char *name)
 {
     char result[FILE_PATH_MAX];
-    inside(path, name, result);
+    file_path_format(result, "%s/%s", path, name);
     return memory_copy_text(result);
 }
 
@@ -132,7 +126,7 @@ static enum status write_identity(const struct log_dir *dir, const char *first_l
         first_line != NULL ? first_line : "", dir->identity.cluster_id, directory_id,
         (int)dir->identity.node_id, last_line != NULL ? last_line : "");
     assert(length > 0 && (size_t)length < sizeof text);
-    inside(dir->path, "meta.properties", path);
+    file_path_format(path, "%s/meta.properties", dir->path);
     return sealed_text_write(path, view_text(text));
 }
 
@@ -179,7 +173,7 @@ static enum status make_identity(struct log_dir *dir, const struct log_dir_setti
         uuid_text(random_uuid(), dir->identity.cluster_id);
     }
     char mark[FILE_PATH_MAX];
-    inside(dir->path, INCOMPLETE_NAME, mark);
+    file_path_format(mark, "%s/%s", dir->path, INCOMPLETE_NAME);
     enum status status =
         settings->has_peers ? file_replace(mark, VIEW_LITERAL(""), true) : STATUS_OK;
     return status == STATUS_OK ? write_identity(dir, settings->first_line, settings->last_line)
@@ -209,7 +203,7 @@ static enum status read_identity(const char *directory, struct log_dir_identity 
 {
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
-    inside(directory, "meta.properties", path);
+    file_path_format(path, "%s/meta.properties", directory);
     enum status status = sealed_text_read(path, PROPERTIES_MAX, &bytes);
     if (status == STATUS_OK) {
         char *text = view_copy_text(buffer_view(&bytes));
@@ -259,7 +253,7 @@ static enum status load_identity(struct log_dir *dir, const struct log_dir_setti
 static enum status lock(struct log_dir *dir)
 {
     char path[FILE_PATH_MAX];
-    inside(dir->path, ".lock", path);
+    file_path_format(path, "%s/.lock", dir->path);
     enum status status = file_lock(path, &dir->lock);
     if (status == STATUS_BUSY) {
         log_error("storage", "%s is in use by another broker. Stop that broker, or use another "
@@ -379,7 +373,7 @@ enum status log_dir_read_owner(const char *path, struct uuid *owner)
     if (!is_usable_path(path)) {
         return STATUS_NOT_FOUND;
     }
-    inside(path, OWNER_NAME, file);
+    file_path_format(file, "%s/%s", path, OWNER_NAME);
     enum status status = sealed_text_read(file, PROPERTIES_MAX, &text);
     if (status == STATUS_OK && (text.length < UUID_TEXT_LENGTH ||
         uuid_parse((struct view){text.data, UUID_TEXT_LENGTH}, owner) != STATUS_OK)) {
@@ -394,7 +388,7 @@ enum status log_dir_set_owner(struct log_dir *dir, struct uuid owner)
     char file[FILE_PATH_MAX];
     char line[UUID_TEXT_LENGTH + 2] = "";
     assert(!uuid_equal(owner, dir->identity.directory_id));
-    inside(dir->path, OWNER_NAME, file);
+    file_path_format(file, "%s/%s", dir->path, OWNER_NAME);
     uuid_text(owner, line);
     line[UUID_TEXT_LENGTH] = '\n';
     bool exists;
@@ -445,7 +439,7 @@ bool log_dir_is_incomplete(const struct log_dir *dir)
 static enum status remove_mark(const struct log_dir *dir, const char *name)
 {
     char mark[FILE_PATH_MAX];
-    inside(dir->path, name, mark);
+    file_path_format(mark, "%s/%s", dir->path, name);
     enum status status = file_remove(mark);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -453,7 +447,7 @@ static enum status remove_mark(const struct log_dir *dir, const char *name)
 enum status log_dir_mark_incomplete(struct log_dir *dir)
 {
     char mark[FILE_PATH_MAX];
-    inside(dir->path, INCOMPLETE_NAME, mark);
+    file_path_format(mark, "%s/%s", dir->path, INCOMPLETE_NAME);
     dir->is_incomplete = true;
     return file_replace(mark, VIEW_LITERAL(""), true);
 }
@@ -541,7 +535,7 @@ enum status log_dir_topic_id(const char *directory, struct uuid *topic_id)
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
     *topic_id = (struct uuid){0};
-    inside(directory, "partition.metadata", path);
+    file_path_format(path, "%s/partition.metadata", directory);
     enum status status = file_read_whole(path, PROPERTIES_MAX, &bytes);
     if (status == STATUS_OK) {
         char *text = view_copy_text(buffer_view(&bytes));
@@ -572,7 +566,7 @@ static bool visit_partition(void *context, const char *name, bool is_directory)
     if (!is_directory || !split_name(name, topic, &partition.partition)) {
         return true;
     }
-    inside(visit->dir->path, name, path);
+    file_path_format(path, "%s/%s", visit->dir->path, name);
     bool holds;
     enum status status = holds_partition(path, &holds, &partition.is_empty);
     if (status == STATUS_OK && holds) {
@@ -629,7 +623,7 @@ static bool visit_leftover(void *context, const char *name, bool is_directory)
     struct leftovers *leftovers = context;
     if (is_directory && is_deleted_partition(name)) {
         char path[FILE_PATH_MAX];
-        inside(leftovers->dir->path, name, path);
+        file_path_format(path, "%s/%s", leftovers->dir->path, name);
         buffer_append(leftovers->paths, path, strlen(path) + 1);
     }
     return true;
@@ -646,11 +640,8 @@ enum status log_dir_rename_discarded(struct log_dir *dir, const char *topic, int
     char doomed[FILE_PATH_MAX];
     char unique[UUID_TEXT_LENGTH + 1];
     uuid_text(random_uuid(), unique);
-    int length = snprintf(path, sizeof path, "%s/%s-%d", dir->path, topic, (int)partition);
-    assert(length > 0 && (size_t)length < sizeof path);
-    length = snprintf(doomed, sizeof doomed, "%s/%.200s-%d.%s-delete", dir->path, topic,
-        (int)partition, unique);
-    assert(length > 0 && (size_t)length < sizeof doomed);
+    file_path_format(path, "%s/%s-%d", dir->path, topic, (int)partition);
+    file_path_format(doomed, "%s/%.200s-%d.%s-delete", dir->path, topic, (int)partition, unique);
     return file_rename(path, doomed);
 }
 
@@ -679,7 +670,7 @@ enum status log_dir_probe_path(const char *directory, uint64_t free_bytes)
     uint64_t available;
     uint64_t total;
     memset(bytes, 'p', sizeof bytes);
-    inside(directory, ".probe", path);
+    file_path_format(path, "%s/.probe", directory);
     enum status status = file_space(directory, &available, &total);
     if (status == STATUS_OK && available < free_bytes) {
         return STATUS_NO_SPACE;

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/sorted.h"
 #include "io/clock.h"
+#include "io/file_whole.h"
 #include "storage/bypass/log_place.h"
 #include "storage/bypass/log_places.h"
 #include "storage/compaction/cleaned_segment.h"
@@ -88,8 +89,7 @@ static bool ends_with(const char *name, const char *suffix)
 static void remove_in(const char *directory, const char *name)
 {
     char path[FILE_PATH_MAX];
-    int length = snprintf(path, sizeof path, "%s/%s", directory, name);
-    assert(length > 0 && (size_t)length < sizeof path);
+    file_path_format(path, "%s/%s", directory, name);
     enum status status = file_remove(path);
     (void)status; /* logged; what stays is looked at again at the next open */
 }

@@ -8,13 +8,13 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/sorted.h"
+#include "io/file_whole.h"
 #include "io/random.h"
 #include "protocol/control.h"
 #include "storage/compaction/cleaner_state.h"
@@ -40,9 +40,9 @@ struct log_settings log_settings_default(void)
 void log_directory_path(const struct log_identity *identity, char path[FILE_PATH_MAX])
 {
     bool is_nested = identity->subdirectory != NULL;
-    int length = snprintf(path, FILE_PATH_MAX, "%s/%s-%d%s%s", identity->data_path, identity->topic,
-        (int)identity->partition, is_nested ? "/" : "", is_nested ? identity->subdirectory : "");
-    assert(length > 0 && length < FILE_PATH_MAX);
+    file_path_format(path, "%s/%s-%d%s%s", identity->data_path, identity->topic,
+                     (int)identity->partition, is_nested ? "/" : "",
+                     is_nested ? identity->subdirectory : "");
 }
 
 static const char *const suffixes[] = {
@@ -58,9 +58,7 @@ void log_file_path(const char *directory, int64_t offset, enum log_file_kind kin
     char path[FILE_PATH_MAX])
 {
     assert(offset >= 0);
-    int length = snprintf(path, FILE_PATH_MAX, "%s/%020" PRId64 ".%s", directory, offset,
-        suffixes[kind]);
-    assert(length > 0 && length < FILE_PATH_MAX);
+    file_path_format(path, "%s/%020" PRId64 ".%s", directory, offset, suffixes[kind]);
 }
 
 void log_content_path(const struct partition_log *log, int64_t offset, enum log_file_kind kind,

@@ -25,12 +25,6 @@
 
 enum { PROPERTIES_MAX_BYTES = 1024 * 1024, RETRY_MS = 10000 };
 
-static void path_of(const char *directory, char path[FILE_PATH_MAX])
-{
-    int length = snprintf(path, FILE_PATH_MAX, "%s/meta.properties", directory);
-    assert(length > 0 && length < FILE_PATH_MAX);
-}
-
 /* Returns whether the text is valid. `level` is unchanged if the key is absent. */
 static bool parse_level(struct view text, int64_t *level)
 {
@@ -55,7 +49,7 @@ enum status node_level_read(const char *directory, int16_t *level)
     char path[FILE_PATH_MAX];
     struct buffer text = {0};
     int64_t found = FORMAT_LEVEL_FIRST;
-    path_of(directory, path);
+    file_path_format(path, "%s/meta.properties", directory);
     enum status status = sealed_text_read(path, PROPERTIES_MAX_BYTES, &text);
     if (status != STATUS_OK) {
         log_error("storage", "Cannot read %s: %s. Check the disk.", path, status_text(status));
@@ -98,7 +92,7 @@ enum status node_level_write(const char *directory, int16_t level)
     struct buffer before = {0};
     struct buffer after = {0};
     assert(level > FORMAT_LEVEL_FIRST && level <= FORMAT_LEVEL_LATEST);
-    path_of(directory, path);
+    file_path_format(path, "%s/meta.properties", directory);
     enum status status = sealed_text_read(path, PROPERTIES_MAX_BYTES, &before);
     if (status == STATUS_OK) {
         buffer_append(&after, GUARD_LINE "\n", sizeof GUARD_LINE);

@@ -16,9 +16,7 @@
 static void path_of(const struct broker *broker, char path[FILE_PATH_MAX])
 {
     const char *directory = log_dir_path(broker->log_dir);
-    int length = snprintf(path, FILE_PATH_MAX, "%s/" ONLY_VOTER_FILE, directory);
-    assert(length > 0 && length < FILE_PATH_MAX);
-    (void)length;
+    file_path_format(path, "%s/" ONLY_VOTER_FILE, directory);
 }
 
 static enum status read_known(const struct broker *broker)

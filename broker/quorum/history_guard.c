@@ -60,9 +60,7 @@ void history_guard_free(struct history_guard *guard)
 
 static void path_of(const struct history_guard *guard, char path[FILE_PATH_MAX])
 {
-    int length =
-        snprintf(path, FILE_PATH_MAX, "%s/" HISTORY_FILE, log_dir_path(guard->broker->log_dir));
-    assert(length > 0 && length < FILE_PATH_MAX);
+    file_path_format(path, "%s/" HISTORY_FILE, log_dir_path(guard->broker->log_dir));
 }
 
 static void read_file(struct history_guard *guard, struct group *group)

@@ -16,12 +16,6 @@
 
 enum { FILE_MOST_BYTES = 64 * 1024, VOTER_BYTES = 350 };
 
-static void path_of(const char *directory, char path[FILE_PATH_MAX])
-{
-    int length = snprintf(path, FILE_PATH_MAX, "%s/" QUORUM_FILE, directory);
-    assert(length > 0 && length < FILE_PATH_MAX);
-}
-
 enum status quorum_file_exists(const char *directory, bool *exists)
 {
     return file_exists_in(directory, QUORUM_FILE, exists);
@@ -73,7 +67,7 @@ enum status quorum_file_read(const char *directory, struct arena *arena,
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
     assert(first != NULL && now != NULL);
-    path_of(directory, path);
+    file_path_format(path, "%s/" QUORUM_FILE, directory);
     enum status status = sealed_text_read(path, FILE_MOST_BYTES, &bytes);
     if (status == STATUS_OK) {
         struct view text = arena_copy(arena, buffer_view(&bytes));
@@ -116,7 +110,7 @@ enum status quorum_file_write(const char *directory, struct quorum_list first,
 {
     char path[FILE_PATH_MAX];
     struct buffer bytes = {0};
-    path_of(directory, path);
+    file_path_format(path, "%s/" QUORUM_FILE, directory);
     add_lists(&bytes, first, now);
     enum status status = sealed_text_write(path, buffer_view(&bytes));
     buffer_free(&bytes);
@@ -152,7 +146,7 @@ void quorum_file_submit(struct log_writer *writer, struct log_shard *shard, cons
 {
     struct quorum_write *write = memory_new_zero(1, sizeof *write);
     assert(writer != NULL && shard != NULL);
-    path_of(directory, write->path);
+    file_path_format(write->path, "%s/" QUORUM_FILE, directory);
     add_lists(&write->bytes, first, now);
     write->job = (struct log_job){.run = write_it, .done = written};
     log_writer_submit(writer, shard, &write->job);

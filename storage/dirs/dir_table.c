@@ -130,8 +130,7 @@ enum status dir_table_read(const char *directory, struct dir_table **table)
     pthread_mutex_init(&made->save_lock, NULL);
     pthread_mutex_init(&made->lock, NULL);
     dir_hints_init(&made->hints);
-    int length = snprintf(made->path, sizeof made->path, "%s/" DIR_TABLE_NAME, directory);
-    assert(length > 0 && length < FILE_PATH_MAX);
+    file_path_format(made->path, "%s/" DIR_TABLE_NAME, directory);
     enum status status = sealed_text_read_checked(made->path, MAX_FILE_BYTES, &bytes);
     if (status == STATUS_OK) {
         buffer_append(&bytes, "", 1);

@@ -21,12 +21,6 @@
 
 enum { TEXT_BYTES = 2 * FILE_PATH_MAX + 256, MAX_FOLDER_BYTES = FILE_PATH_MAX - 64 };
 
-static const char *join(char path[FILE_PATH_MAX], const char *folder, const char *name)
-{
-    int length = snprintf(path, FILE_PATH_MAX, "%s/%s", folder, name);
-    return length < FILE_PATH_MAX ? path : "";
-}
-
 char *journal_link_folder(struct view root, struct uuid directory_id)
 {
     char path[FILE_PATH_MAX];
@@ -73,7 +67,8 @@ static enum status read_file(const char *folder, const char *name, struct buffer
                              struct journal_stamp *stamp, struct view paths[2])
 {
     char path[FILE_PATH_MAX];
-    enum status status = sealed_text_read_checked(join(path, folder, name), TEXT_BYTES, text);
+    enum status status =
+        sealed_text_read_checked(file_path_join(path, folder, name), TEXT_BYTES, text);
     if (status == STATUS_LIMIT ||
         (status == STATUS_OK && !parse(buffer_view(text), stamp, paths))) {
         return STATUS_CORRUPT;
@@ -93,7 +88,7 @@ static enum status write_file(const struct journal_link *link, const char *folde
     snprintf(text, sizeof text, "version 1\n%s %s %" PRId64 " %" PRId64 " %" PRIu64 "\n%s\n%s\n",
              directory_id, journal_id, stamp->time_ms, stamp->previous_ms, stamp->sequence,
              link->path, link->data_path);
-    return sealed_text_write(join(path, folder, name), view_text(text));
+    return sealed_text_write(file_path_join(path, folder, name), view_text(text));
 }
 
 enum status journal_link_read_identity(const char *folder, struct journal_stamp *stamp)
@@ -124,13 +119,14 @@ static enum status read_location(const char *data_path, const char *name,
     struct buffer text = {0};
     struct journal_stamp stamp;
     struct view paths[2];
-    enum status status =
-        read_file(join(home, data_path, name), JOURNAL_LOCATION_NAME, &text, &stamp, paths);
+    enum status status = read_file(file_path_join(home, data_path, name), JOURNAL_LOCATION_NAME,
+                                   &text, &stamp, paths);
     if (status == STATUS_OK) {
         char *path = view_copy_text(paths[0]);
         char *old_data_path = view_copy_text(paths[1]); /* it may have a new one */
         char old_home[FILE_PATH_MAX];
-        bool is_home = stamp.time_ms == 0 && view_is(paths[0], join(old_home, old_data_path, name));
+        bool is_home =
+            stamp.time_ms == 0 && view_is(paths[0], file_path_join(old_home, old_data_path, name));
         *link = journal_link_new(data_path, home, is_home ? home : path, stamp.directory_id);
         (*link)->stamp = stamp;
         (*link)->is_orphan = strcmp(old_data_path, data_path) != 0;
@@ -207,7 +203,7 @@ enum status journal_link_lock(struct journal_link *link)
 {
     char path[FILE_PATH_MAX];
     assert(link->lock == NULL);
-    enum status status = file_lock(join(path, link->path, ".lock"), &link->lock);
+    enum status status = file_lock(file_path_join(path, link->path, ".lock"), &link->lock);
     if (status == STATUS_BUSY) {
         log_error("journal", "%s is in use by another broker. Stop that broker.", link->path);
     }

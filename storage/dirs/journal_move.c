@@ -21,12 +21,6 @@ struct walk {
     enum status status;
 };
 
-static const char *join(char path[FILE_PATH_MAX], const char *folder, const char *name)
-{
-    int length = snprintf(path, FILE_PATH_MAX, "%s/%s", folder, name);
-    return length < FILE_PATH_MAX ? path : "";
-}
-
 static bool is_at_home(const struct journal_link *link)
 {
     return link == NULL || strcmp(link->path, link->home) == 0;
@@ -45,7 +39,7 @@ static bool remove_file(void *context, const char *name, bool is_directory)
     struct walk *walk = context;
     char path[FILE_PATH_MAX];
     if (is_content(name, is_directory)) {
-        walk->status = file_remove(join(path, walk->from, name));
+        walk->status = file_remove(file_path_join(path, walk->from, name));
     }
     return walk->status == STATUS_OK;
 }
@@ -60,10 +54,11 @@ static bool copy_file(void *context, const char *name, bool is_directory)
     if (!is_content(name, is_directory)) {
         return true;
     }
-    enum status status = file_open(join(path, walk->from, name), FILE_READ, &from);
+    enum status status = file_open(file_path_join(path, walk->from, name), FILE_READ, &from);
     status = status == STATUS_OK ? file_size(from, &size_bytes) : status;
     if (status == STATUS_OK) {
-        status = file_open(join(path, walk->to, name), FILE_WRITE | FILE_CREATE | FILE_EMPTY, &to);
+        status = file_open(file_path_join(path, walk->to, name),
+                           FILE_WRITE | FILE_CREATE | FILE_EMPTY, &to);
     }
     status = status == STATUS_OK ? file_copy_range(from, to, 0, size_bytes) : status;
     walk->status = status == STATUS_OK ? file_sync(to) : status;
@@ -218,7 +213,7 @@ enum status journal_move_finish(struct journal_link **link)
         return has_source ? each_file((*link)->home, NULL, remove_file) : status;
     }
     if (status == STATUS_OK) {
-        status = file_remove(join(path, (*link)->home, JOURNAL_LOCATION_NAME));
+        status = file_remove(file_path_join(path, (*link)->home, JOURNAL_LOCATION_NAME));
     }
     status = status == STATUS_OK ? file_sync_directory((*link)->home) : status;
     journal_link_free(*link);

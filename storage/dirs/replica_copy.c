@@ -70,9 +70,7 @@ struct replica_copy *replica_copy_new(const char *source, const char *target, ui
     copy->source = source;
     copy->target = target;
     copy->group = group;
-    int length =
-        snprintf(copy->staging, FILE_PATH_MAX, "%s/" STAGING_NAME "/%" PRIu64, target, group);
-    assert(length > 0 && length < FILE_PATH_MAX);
+    file_path_format(copy->staging, "%s/" STAGING_NAME "/%" PRIu64, target, group);
     return copy;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/planted.h"
+#include "io/file_whole.h"
 #include "io/work_watch.h"
 #include "storage/log_direct.h"
 #include "storage/bypass/log_places.h"
@@ -28,8 +29,7 @@ static enum status make_with_metadata(const char *directory, struct uuid topic_i
     }
     assert(strlen(directory) + 32 < sizeof path);
     uuid_text(topic_id, id);
-    int length = snprintf(path, sizeof path, "%s/partition.metadata", directory);
-    assert(length > 0 && (size_t)length < sizeof path);
+    file_path_format(path, "%s/partition.metadata", directory);
     snprintf(text, sizeof text, "version: 0\ntopic_id: %s", id);
     return file_replace(path, view_text(text), durable);
 }
@@ -53,8 +53,7 @@ static enum status create_empty(const char *directory, const char *name)
 {
     char path[FILE_PATH_MAX];
     struct file *file;
-    int length = snprintf(path, sizeof path, "%s/%s", directory, name);
-    assert(length > 0 && (size_t)length < sizeof path);
+    file_path_format(path, "%s/%s", directory, name);
     enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
     if (status == STATUS_OK) {
         file_unref(file);
@@ -162,8 +161,7 @@ static enum status write_small_files(struct log_write *write)
     char path[FILE_PATH_MAX];
     enum status status = STATUS_OK;
     if (write->epochs.length > 0) {
-        int length = snprintf(path, sizeof path, "%s/leader-epoch-checkpoint", write->directory);
-        assert(length > 0 && (size_t)length < sizeof path);
+        file_path_format(path, "%s/leader-epoch-checkpoint", write->directory);
         status = file_replace(path, buffer_view(&write->epochs), sync_each(write));
     }
     if (status == STATUS_OK && write->snapshot.length > 0) {

@@ -1,6 +1,5 @@
 /* The object store of a file: URL. An object is a file, which gets its name after it is synced. */
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,9 +16,7 @@ struct directory_store {
 
 static void path_of(struct object_store *store, const char *name, char path[FILE_PATH_MAX])
 {
-    int length = snprintf(path, FILE_PATH_MAX, "%s/%s",
-                          container_of(store, struct directory_store, base)->path, name);
-    assert(length > 0 && length < FILE_PATH_MAX);
+    file_path_format(path, "%s/%s", container_of(store, struct directory_store, base)->path, name);
 }
 
 static enum status result(enum status status, struct store_error *error)

@@ -1,8 +1,6 @@
 /* The file is read at each call, because its owner may remove it while the node runs. */
 #include "storage/space/pinned_bytes.h"
 
-#include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "io/file_whole.h"
@@ -13,8 +11,7 @@ int64_t pinned_bytes_read(const char *directory)
 {
     char path[FILE_PATH_MAX];
     struct buffer text = {0};
-    int length = snprintf(path, sizeof path, "%s/" PINNED_BYTES_NAME, directory);
-    assert(length > 0 && length < FILE_PATH_MAX);
+    file_path_format(path, "%s/" PINNED_BYTES_NAME, directory);
     int64_t bytes = 0;
     if (file_read_whole(path, MAX_FILE_BYTES, &text) == STATUS_OK) {
         buffer_append(&text, "", 1);
