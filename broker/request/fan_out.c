@@ -74,6 +74,20 @@ void fan_out_add_group(struct fan_out *fan, struct part *part, uint64_t group_id
     leg->parts_open++;
 }
 
+struct fan_out *fan_out_to_shards(struct request *request, size_t part_bytes,
+                                  void (*run)(struct shard *shard, struct part *part),
+                                  void (*done)(struct request *request))
+{
+    struct fan_out *fan = fan_out_begin(request, run, done);
+    char *parts = request_take(request, (size_t)fan->shard_count, part_bytes);
+    request->state = parts;
+    for (int i = 0; i < fan->shard_count; i++) {
+        /* Shard i owns the partition group of id i. */
+        fan_out_add_group(fan, (void *)(parts + (size_t)i * part_bytes), (uint64_t)i);
+    }
+    return fan;
+}
+
 static struct shard *shard_of(const struct fan_leg *leg)
 {
     return &leg->fan->request->home->broker->shards[leg - leg->fan->legs];

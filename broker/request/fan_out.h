@@ -49,11 +49,11 @@ void fan_out_add(struct fan_out *fan, struct part *part, const struct topic_imag
 /* Likewise, for a group of whatever topic. */
 void fan_out_add_group(struct fan_out *fan, struct part *part, uint64_t group_id);
 
-/* Likewise, for the shard with this number. */
-static inline void fan_out_add_shard(struct fan_out *fan, struct part *part, int number)
-{
-    fan_out_add_group(fan, part, (uint64_t)number); /* that shard owns the group of this id */
-}
+/* Begins with one zeroed part of `part_bytes` for each shard. Their array becomes the request's
+ * state. */
+struct fan_out *fan_out_to_shards(struct request *request, size_t part_bytes,
+                                  void (*run)(struct shard *shard, struct part *part),
+                                  void (*done)(struct request *request));
 
 /* Takes all parts out, for another round with the same fan. */
 void fan_out_reset(struct fan_out *fan, void (*run)(struct shard *shard, struct part *part),

@@ -138,13 +138,11 @@ void backup_step_handle(struct request *request)
                 .problem = view_text(broker->remote == NULL ? "it has no ottla.remote.url" : "")});
         return;
     }
-    struct step_part *parts = request_take(request, (size_t)broker->shard_count, sizeof *parts);
-    struct fan_out *fan = fan_out_begin(request, step, respond);
-    request->state = parts;
-    for (int i = 0; i < broker->shard_count; i++) {
+    struct fan_out *fan = fan_out_to_shards(request, sizeof(struct step_part), step, respond);
+    struct step_part *parts = request->state;
+    for (int i = 0; i < fan->shard_count; i++) {
         parts[i].name = name;
         arena_init(&parts[i].arena, SIZE_MAX / 2);
-        fan_out_add_shard(fan, &parts[i].part, i);
     }
     fan_out_go(fan);
 }

@@ -249,14 +249,11 @@ void describe_clients_handle(struct request *request)
         }
         topic = metadata_topic(request->home->metadata, filter->topic);
     }
-    int count = request->home->broker->shard_count;
-    struct clients_part *parts = request_take(request, (size_t)count, sizeof *parts);
-    struct fan_out *fan = fan_out_begin(request, sample, respond);
-    request->state = parts;
-    for (int i = 0; i < count; i++) {
+    struct fan_out *fan = fan_out_to_shards(request, sizeof(struct clients_part), sample, respond);
+    struct clients_part *parts = request->state;
+    for (int i = 0; i < fan->shard_count; i++) {
         parts[i].filter = filter;
         parts[i].topic_id = topic != NULL ? topic->id : (struct uuid){0};
-        fan_out_add_shard(fan, &parts[i].part, i);
     }
     fan_out_go(fan);
 }

@@ -48,14 +48,11 @@ static void respond(struct request *request)
 
 void rewind_groups_handle(struct request *request)
 {
-    int count = request->home->broker->shard_count;
-    struct rewind_part *parts = request_take(request, (size_t)count, sizeof *parts);
-    struct fan_out *fan = fan_out_begin(request, visit, respond);
-    request->state = parts;
-    for (int i = 0; i < count; i++) {
+    struct fan_out *fan = fan_out_to_shards(request, sizeof(struct rewind_part), visit, respond);
+    struct rewind_part *parts = request->state;
+    for (int i = 0; i < fan->shard_count; i++) {
         parts[i].message = request->message;
         arena_init(&parts[i].arena, SIZE_MAX / 2);
-        fan_out_add_shard(fan, &parts[i].part, i);
     }
     fan_out_go(fan);
 }

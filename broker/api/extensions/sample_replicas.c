@@ -55,12 +55,5 @@ static void respond(struct request *request)
 
 void sample_replicas_handle(struct request *request)
 {
-    int count = request->home->broker->shard_count;
-    struct sample_part *parts = request_take(request, (size_t)count, sizeof *parts);
-    struct fan_out *fan = fan_out_begin(request, sample, respond);
-    request->state = parts;
-    for (int i = 0; i < count; i++) {
-        fan_out_add_shard(fan, &parts[i].part, i);
-    }
-    fan_out_go(fan);
+    fan_out_go(fan_out_to_shards(request, sizeof(struct sample_part), sample, respond));
 }
