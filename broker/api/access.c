@@ -10,7 +10,7 @@
 #include "messages/errors.h"
 #include "protocol/api_table.h"
 
-const void *access_error_response(struct request *request, int16_t error)
+void *access_error_response(struct request *request, int16_t error)
 {
     const struct message_type *type = request->api->response;
     void *response = request_take(request, 1, type->body->size_bytes);
@@ -24,6 +24,16 @@ const void *access_error_response(struct request *request, int16_t error)
 void access_respond_with_error(struct request *request, int16_t error)
 {
     request_answer(request, request->home, access_error_response(request, error));
+}
+
+void access_respond_without_message(struct request *request, int16_t error)
+{
+    char *response = access_error_response(request, error);
+    const char *field = walk_find((struct walked){request->api->response->body, response},
+                                  "errorMessage", FIELD_STRING);
+    assert(field != NULL);
+    memcpy(response + (field - response), &VIEW_NULL, sizeof(struct view));
+    request_answer(request, request->home, response);
 }
 
 static struct view resource_name(const struct request *request, enum acl_resource resource)

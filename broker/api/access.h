@@ -29,7 +29,10 @@ bool access_check(const struct service *service, struct request *request);
 /* Responds with this top-level error and defaults in all other fields. */
 void access_respond_with_error(struct request *request, int16_t error);
 
+/* The same with a null top-level error message, whatever its default is. */
+void access_respond_without_message(struct request *request, int16_t error);
+
 /* That response, in the request's arena. */
-const void *access_error_response(struct request *request, int16_t error);
+void *access_error_response(struct request *request, int16_t error);
 
 #endif

@@ -95,7 +95,7 @@ void controller_request_start(struct request *request, const struct controller_r
     assert(kind->make != NULL && kind->fail != NULL);
     asked->request = request;
     asked->kind = kind;
-    asked->response = request_take(request, 1, kind->response_size);
+    asked->response = request_take(request, 1, request->api->response->body->size_bytes);
     asked->command.run = run;
     asked->command.done = ended;
     metadata_submit(request->home, &asked->command);

@@ -114,11 +114,7 @@ static enum status make_plain(const struct controller *controller, struct reques
 static void fail_plain(void *response, int16_t error)
 {
     struct alter_configs_response *out = response;
-    for (int32_t i = 0; i < out->responses_count; i++) {
-        if (out->responses[i].error_code == KAFKA_NONE) {
-            out->responses[i].error_code = error;
-        }
-    }
+    FAIL_RESULTS(out->responses, error);
 }
 
 /* `whys`: what is wrong with each resource; null: nothing is, but the error holds for all. */
@@ -162,8 +158,7 @@ bool alter_configs_check(struct request *request)
 
 void alter_configs_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct alter_configs_response), make_plain, fail_plain};
+    static const struct controller_request_kind kind = {make_plain, fail_plain};
     controller_request_start(request, &kind);
 }
 
@@ -177,11 +172,7 @@ static enum status make_incremental(const struct controller *controller, struct 
 static void fail_incremental(void *response, int16_t error)
 {
     struct incremental_alter_configs_response *out = response;
-    for (int32_t i = 0; i < out->responses_count; i++) {
-        if (out->responses[i].error_code == KAFKA_NONE) {
-            out->responses[i].error_code = error;
-        }
-    }
+    FAIL_RESULTS(out->responses, error);
 }
 
 /* `whys`: what is wrong with each resource; null: nothing is, but the error holds for all. */
@@ -228,7 +219,6 @@ bool incremental_alter_configs_check(struct request *request)
 
 void incremental_alter_configs_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct incremental_alter_configs_response), make_incremental, fail_incremental};
+    static const struct controller_request_kind kind = {make_incremental, fail_incremental};
     controller_request_start(request, &kind);
 }

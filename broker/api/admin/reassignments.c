@@ -30,19 +30,9 @@ static void fail_moves(void *response, int16_t error)
     out->error_code = error;
 }
 
-void alter_partition_reassignments_refuse(struct request *request, int16_t error)
-{
-    struct alter_partition_reassignments_response response =
-        alter_partition_reassignments_response_default;
-    response.error_code = error;
-    response.error_message = VIEW_NULL;
-    request_answer(request, request->home, &response);
-}
-
 void alter_partition_reassignments_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct alter_partition_reassignments_response), make_moves, fail_moves};
+    static const struct controller_request_kind kind = {make_moves, fail_moves};
     controller_request_start(request, &kind);
 }
 
@@ -187,16 +177,8 @@ static void fail_list(void *response, int16_t error)
     out->error_message = VIEW_NULL;
 }
 
-void list_partition_reassignments_refuse(struct request *request, int16_t error)
-{
-    struct list_partition_reassignments_response response;
-    fail_list(&response, error);
-    request_answer(request, request->home, &response);
-}
-
 void list_partition_reassignments_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct list_partition_reassignments_response), list_moves, fail_list};
+    static const struct controller_request_kind kind = {list_moves, fail_list};
     controller_request_start(request, &kind);
 }

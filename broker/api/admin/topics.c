@@ -2,7 +2,6 @@
  * broker/api/controller_request.h. */
 #include "broker/api/controller_request.h"
 #include "broker/api/handlers.h"
-#include "messages/errors.h"
 
 static enum status make_created(const struct controller *controller, struct request *request,
                                 struct record_list *records, void *response)
@@ -14,11 +13,7 @@ static enum status make_created(const struct controller *controller, struct requ
 static void fail_created(void *response, int16_t error)
 {
     struct create_topics_response *out = response;
-    for (int32_t i = 0; i < out->topics_count; i++) {
-        if (out->topics[i].error_code == KAFKA_NONE) {
-            out->topics[i].error_code = error;
-        }
-    }
+    FAIL_RESULTS(out->topics, error);
 }
 
 void create_topics_refuse(struct request *request, int16_t error)
@@ -40,8 +35,7 @@ void create_topics_refuse(struct request *request, int16_t error)
 
 void create_topics_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct create_topics_response), make_created, fail_created};
+    static const struct controller_request_kind kind = {make_created, fail_created};
     controller_request_start(request, &kind);
 }
 
@@ -55,11 +49,7 @@ static enum status make_deleted(const struct controller *controller, struct requ
 static void fail_deleted(void *response, int16_t error)
 {
     struct delete_topics_response *out = response;
-    for (int32_t i = 0; i < out->responses_count; i++) {
-        if (out->responses[i].error_code == KAFKA_NONE) {
-            out->responses[i].error_code = error;
-        }
-    }
+    FAIL_RESULTS(out->responses, error);
 }
 
 /* From version 6 on topics are told apart in a list of structs, before that by name. */
@@ -87,8 +77,7 @@ void delete_topics_refuse(struct request *request, int16_t error)
 
 void delete_topics_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct delete_topics_response), make_deleted, fail_deleted};
+    static const struct controller_request_kind kind = {make_deleted, fail_deleted};
     controller_request_start(request, &kind);
 }
 
@@ -102,11 +91,7 @@ static enum status make_grown(const struct controller *controller, struct reques
 static void fail_grown(void *response, int16_t error)
 {
     struct create_partitions_response *out = response;
-    for (int32_t i = 0; i < out->results_count; i++) {
-        if (out->results[i].error_code == KAFKA_NONE) {
-            out->results[i].error_code = error;
-        }
-    }
+    FAIL_RESULTS(out->results, error);
 }
 
 void create_partitions_refuse(struct request *request, int16_t error)
@@ -128,7 +113,6 @@ void create_partitions_refuse(struct request *request, int16_t error)
 
 void create_partitions_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct create_partitions_response), make_grown, fail_grown};
+    static const struct controller_request_kind kind = {make_grown, fail_grown};
     controller_request_start(request, &kind);
 }

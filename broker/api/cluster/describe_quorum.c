@@ -3,6 +3,7 @@
  * want is the distance between members. There is no other partition that this can be asked of. */
 #include <assert.h>
 
+#include "broker/api/access.h"
 #include "broker/api/forward.h"
 #include "broker/api/handlers.h"
 #include "broker/node.h"
@@ -144,7 +145,7 @@ static void home_again(struct shard *shard, struct mail *mail)
     (void)shard;
     struct request *request = request_of_mail(mail);
     if (!forward_after_all(request)) {
-        describe_quorum_refuse(request, KAFKA_NOT_CONTROLLER);
+        access_respond_without_message(request, KAFKA_NOT_CONTROLLER);
     }
 }
 
@@ -172,14 +173,6 @@ static void run(struct shard *shard, struct mail *mail)
         add_nodes(request, shard, &response);
     }
     request_answer(request, shard, &response);
-}
-
-void describe_quorum_refuse(struct request *request, int16_t error)
-{
-    struct describe_quorum_response response = describe_quorum_response_default;
-    response.error_code = error;
-    response.error_message = VIEW_NULL;
-    request_answer(request, request->home, &response);
 }
 
 void describe_quorum_handle(struct request *request)

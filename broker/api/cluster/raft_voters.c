@@ -188,18 +188,8 @@ static void settle_added(struct request *request, void *response)
 
 void add_raft_voter_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct add_raft_voter_response), make_added, fail_added, settle_added};
+    static const struct controller_request_kind kind = {make_added, fail_added, settle_added};
     controller_request_start(request, &kind);
-}
-
-void add_raft_voter_refuse(struct request *request, int16_t error)
-{
-    struct add_raft_voter_response response = add_raft_voter_response_default;
-    assert(error != KAFKA_NONE);
-    response.error_code = error;
-    response.error_message = VIEW_NULL;
-    request_answer(request, request->home, &response);
 }
 
 /* ---- RemoveRaftVoter ------------------------------------------------------------------------ */
@@ -276,16 +266,6 @@ static void settle_removed(struct request *request, void *response)
 
 void remove_raft_voter_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct remove_raft_voter_response), make_removed, fail_removed, settle_removed};
+    static const struct controller_request_kind kind = {make_removed, fail_removed, settle_removed};
     controller_request_start(request, &kind);
-}
-
-void remove_raft_voter_refuse(struct request *request, int16_t error)
-{
-    struct remove_raft_voter_response response = remove_raft_voter_response_default;
-    assert(error != KAFKA_NONE);
-    response.error_code = error;
-    response.error_message = VIEW_NULL;
-    request_answer(request, request->home, &response);
 }

@@ -175,7 +175,6 @@ void update_features_refuse(struct request *request, int16_t error)
 
 void update_features_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {sizeof(struct update_features_response),
-                                                        raise_level, fail};
+    static const struct controller_request_kind kind = {raise_level, fail};
     controller_request_start(request, &kind);
 }

@@ -83,7 +83,7 @@ static void fail(void *response, int16_t error)
 
 void update_raft_voter_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {sizeof(struct RESPONSE), make, fail, NULL};
+    static const struct controller_request_kind kind = {make, fail, NULL};
     if (request->connection == NULL || !forward_is_needed(request)) {
         controller_request_start(request, &kind);
         return;

@@ -54,10 +54,8 @@ static void fail_describe(void *response, int16_t error)
 
 static void start_command(struct shard *shard, struct mail *mail)
 {
-    static const struct controller_request_kind alter = {sizeof(struct alter_balance_response),
-                                                         make_alter, fail_alter};
-    static const struct controller_request_kind describe = {
-        sizeof(struct describe_balance_response), make_describe, fail_describe};
+    static const struct controller_request_kind alter = {make_alter, fail_alter};
+    static const struct controller_request_kind describe = {make_describe, fail_describe};
     struct request *request = request_of_mail(mail);
     assert(shard == request->home);
     controller_request_start(request, request->api_key == API_ALTER_BALANCE ? &alter : &describe);

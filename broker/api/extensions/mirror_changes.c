@@ -38,8 +38,7 @@ bool alter_mirror_check(struct request *request)
 
 void alter_mirror_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {sizeof(struct alter_mirror_response), alter,
-                                                        fail_alter};
+    static const struct controller_request_kind kind = {alter, fail_alter};
     controller_request_start(request, &kind);
 }
 
@@ -68,7 +67,6 @@ bool update_mirror_check(struct request *request)
 
 void update_mirror_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {sizeof(struct update_mirror_response),
-                                                        update, fail_update};
+    static const struct controller_request_kind kind = {update, fail_update};
     controller_request_start(request, &kind);
 }

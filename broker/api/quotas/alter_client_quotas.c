@@ -17,11 +17,7 @@ static enum status make(const struct controller *controller, struct request *req
 static void fail(void *response, int16_t error)
 {
     struct alter_client_quotas_response *out = response;
-    for (int32_t i = 0; i < out->entries_count; i++) {
-        if (out->entries[i].error_code == KAFKA_NONE) {
-            out->entries[i].error_code = error;
-        }
-    }
+    FAIL_RESULTS(out->entries, error);
 }
 
 void alter_client_quotas_refuse(struct request *request, int16_t error)
@@ -41,7 +37,6 @@ void alter_client_quotas_refuse(struct request *request, int16_t error)
 
 void alter_client_quotas_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        .response_size = sizeof(struct alter_client_quotas_response), .make = make, .fail = fail};
+    static const struct controller_request_kind kind = {.make = make, .fail = fail};
     controller_request_start(request, &kind);
 }

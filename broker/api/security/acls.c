@@ -160,10 +160,7 @@ bool create_acls_check(struct request *request)
 
 void create_acls_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {.response_size =
-                                                            sizeof(struct create_acls_response),
-                                                        .make = make_created,
-                                                        .fail = fail_created};
+    static const struct controller_request_kind kind = {.make = make_created, .fail = fail_created};
     controller_request_start(request, &kind);
 }
 
@@ -208,9 +205,6 @@ bool delete_acls_check(struct request *request)
 
 void delete_acls_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {.response_size =
-                                                            sizeof(struct delete_acls_response),
-                                                        .make = make_deleted,
-                                                        .fail = fail_deleted};
+    static const struct controller_request_kind kind = {.make = make_deleted, .fail = fail_deleted};
     controller_request_start(request, &kind);
 }

@@ -251,11 +251,7 @@ static void fail(void *made, int16_t error)
 {
     struct alter_user_scram_credentials_response *response = made;
     assert(error != KAFKA_NONE);
-    for (int32_t i = 0; i < response->results_count; i++) {
-        if (response->results[i].error_code == KAFKA_NONE) {
-            response->results[i].error_code = error;
-        }
-    }
+    FAIL_RESULTS(response->results, error);
 }
 
 void alter_user_scram_credentials_refuse(struct request *request, int16_t error)
@@ -269,7 +265,6 @@ void alter_user_scram_credentials_refuse(struct request *request, int16_t error)
 
 void alter_user_scram_credentials_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct alter_user_scram_credentials_response), make, fail};
+    static const struct controller_request_kind kind = {make, fail};
     controller_request_start(request, &kind);
 }

@@ -196,8 +196,7 @@ static enum status create(const struct controller *controller, struct request *r
 
 void create_delegation_token_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct create_delegation_token_response), create, fail_creation};
+    static const struct controller_request_kind kind = {create, fail_creation};
     int16_t error = check_creation(request);
     if (error != KAFKA_NONE) {
         delegation_token_refuse(request, error);
@@ -277,8 +276,7 @@ static void fail_renewal(void *response, int16_t error)
 
 void renew_delegation_token_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct renew_delegation_token_response), renew, fail_renewal};
+    static const struct controller_request_kind kind = {renew, fail_renewal};
     controller_request_start(request, &kind);
 }
 
@@ -301,8 +299,7 @@ static void fail_expiry(void *response, int16_t error)
 
 void expire_delegation_token_handle(struct request *request)
 {
-    static const struct controller_request_kind kind = {
-        sizeof(struct expire_delegation_token_response), expire, fail_expiry};
+    static const struct controller_request_kind kind = {expire, fail_expiry};
     controller_request_start(request, &kind);
 }
 
