@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "broker/config/config.h"
+#include "broker/config/listeners.h"
 #include "broker/security/credentials.h"
 #include "broker/server/data_directory.h"
 #include "cli/takeover/takeover.h"
@@ -47,12 +48,8 @@ static int refuse(const char *path)
 /* The node's own entry among the voters; null: it is none, or they are not told. */
 static const struct quorum_voter *own_entry(const struct format *format)
 {
-    for (int i = 0; i < format->voters.count; i++) {
-        if (format->voters.voters[i].node_id == config_int(format->config, CONFIG_NODE_ID)) {
-            return &format->voters.voters[i];
-        }
-    }
-    return NULL;
+    return quorum_voter_find(format->voters.voters, format->voters.count,
+                             config_int(format->config, CONFIG_NODE_ID));
 }
 
 /* Whether the directory is there, and is to be that of a cluster's first node from now on. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "broker/config/listeners.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/image.h"
 #include "broker/peer/node_level.h"
@@ -131,10 +132,8 @@ static bool find_voter(struct recovery *node, struct arena *arena, struct quorum
                 recovery_refuse("the properties have neither controller.quorum.voters nor "
                                 "controller.quorum.bootstrap.servers"));
     }
-    bool is_voter = false;
-    for (int i = 0; i < listed->count; i++) {
-        is_voter |= listed->voters[i].node_id == node->self.voters[0].node_id;
-    }
+    bool is_voter =
+        quorum_voter_find(listed->voters, listed->count, node->self.voters[0].node_id) != NULL;
     return is_voter || recovery_refuse("controller.quorum.voters does not name this node");
 }
 

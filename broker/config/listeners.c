@@ -542,6 +542,17 @@ bool quorum_voter_parse_first(struct view text, struct quorum_voter *voter)
     return !uuid_is_zero(directory_id);
 }
 
+const struct quorum_voter *quorum_voter_find(const struct quorum_voter *voters, int count,
+                                             int32_t node_id)
+{
+    for (int i = 0; i < count; i++) {
+        if (voters[i].node_id == node_id) {
+            return &voters[i];
+        }
+    }
+    return NULL;
+}
+
 enum status quorum_voters_parse(const struct config *config, struct arena *arena,
                                 struct quorum_voter **voters, int *count, struct view *why)
 {

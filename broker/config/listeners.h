@@ -91,6 +91,10 @@ MUST_USE bool quorum_voter_parse(struct view text, struct quorum_voter *voter);
 /* Reads "1@host:9093:directoryId", as Kafka writes the first voters of a cluster. */
 MUST_USE bool quorum_voter_parse_first(struct view text, struct quorum_voter *voter);
 
+/* The voter with this node id, or null. */
+const struct quorum_voter *quorum_voter_find(const struct quorum_voter *voters, int count,
+                                             int32_t node_id);
+
 /* Reads controller.quorum.voters ("1@host:9093,2@..."); none when it is not set, which means that
  * this node stands alone. STATUS_INVALID with a line in *why; STATUS_LIMIT past
  * QUORUM_VOTER_LIMIT or when the arena is full. */

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/ids.h"
 #include "broker/config/guards.h"
 #include "broker/config/leader_keys.h"
 #include "broker/metadata/format_level.h"
@@ -102,31 +103,21 @@ enum status command_start(struct command *command, const struct controller *cont
     return find_brokers(command);
 }
 
-static bool holds(const int32_t *ids, int count, int32_t id)
-{
-    assert(count >= 0 && ids != NULL);
-    for (int i = 0; i < count; i++) {
-        if (ids[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool command_has_broker(const struct command *command, int32_t id)
 {
-    return holds(command->brokers, command->broker_count, id) ||
-           holds(command->absent, command->absent_count, id) || command_is_cordoned(command, id);
+    return ids_contain(command->brokers, command->broker_count, id) ||
+           ids_contain(command->absent, command->absent_count, id) ||
+           command_is_cordoned(command, id);
 }
 
 bool command_can_take(const struct command *command, int32_t id)
 {
-    return holds(command->brokers, command->broker_count, id);
+    return ids_contain(command->brokers, command->broker_count, id);
 }
 
 bool command_is_cordoned(const struct command *command, int32_t id)
 {
-    return holds(command->cordoned, command->cordoned_count, id);
+    return ids_contain(command->cordoned, command->cordoned_count, id);
 }
 
 /* By bytes, then by place. */

@@ -9,6 +9,7 @@
  * Tools submit a plan in steps, and name each partition once. A group with several partitions
  * therefore records which of them were named for its target. A request that names one of those
  * again starts a new plan; any other request must keep the target. */
+#include "base/ids.h"
 #include "base/log.h"
 #include "broker/controller/command.h"
 
@@ -56,16 +57,6 @@ static bool is_registered(const struct command *command, int32_t id)
     return image_find_broker(image, id) != NULL || command_has_broker(command, id);
 }
 
-static bool holds(const int32_t *list, int32_t count, int32_t id)
-{
-    for (int32_t i = 0; i < count; i++) {
-        if (list[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_same(const int32_t *a, int32_t a_count, const int32_t *b, int32_t b_count)
 {
     assert(a_count > 0 && b_count > 0);
@@ -89,7 +80,7 @@ static struct refusal check_target(const struct mover *mover, const struct parti
             return (struct refusal){error, arena_format(arena,
                                                         "Broker %d is not registered", id)};
         }
-        if (holds(wish->replicas, i, id)) {
+        if (ids_contain(wish->replicas, i, id)) {
             return (struct refusal){error, arena_format(arena,
                                                         "Broker %d is named more than once", id)};
         }
@@ -176,7 +167,7 @@ static enum status record_move(const struct mover *mover, const struct partition
     after.replica_count = target_count;
     if (!is_reordering(group, target, target_count)) {
         for (int32_t i = 0; i < group->replica_count; i++) {
-            if (!holds(target, target_count, group->replicas[i])) {
+            if (!ids_contain(target, target_count, group->replicas[i])) {
                 numbers[after.replica_count++] = group->replicas[i];
             }
         }

@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "broker/config/listeners.h"
 #include "messages/ottla_records.h"
 
 enum { HOST_MOST_BYTES = 255 };
@@ -37,12 +38,7 @@ static const struct quorum_voter *find_voter(const struct controller *controller
 {
     int count;
     const struct quorum_voter *voters = image_voters(controller->image, &count);
-    for (int i = 0; i < count; i++) {
-        if (voters[i].node_id == id) {
-            return &voters[i];
-        }
-    }
-    return NULL;
+    return quorum_voter_find(voters, count, id);
 }
 
 static bool is_fixed(const struct controller *controller)

@@ -4,22 +4,13 @@
 #include <assert.h>
 #include <stddef.h>
 
-static bool contains(const int32_t *replicas, int32_t count, int32_t id)
-{
-    assert(replicas != NULL);
-    for (int32_t i = 0; i < count; i++) {
-        if (replicas[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}
+#include "base/ids.h"
 
 bool replica_list_is_valid(const int32_t *replicas, int32_t count)
 {
     bool is_valid = count >= 1 && count <= REPLICA_LIST_MAX;
     for (int32_t i = 0; i < count && is_valid; i++) {
-        is_valid = replicas[i] >= 0 && !contains(replicas, i, replicas[i]);
+        is_valid = replicas[i] >= 0 && !ids_contain(replicas, i, replicas[i]);
     }
     return is_valid;
 }
@@ -31,7 +22,7 @@ int32_t replica_list_remove_repeats(int32_t *replicas, int32_t count)
     }
     int32_t kept = 0;
     for (int32_t i = 0; i < count; i++) {
-        if (!contains(replicas, kept, replicas[i])) {
+        if (!ids_contain(replicas, kept, replicas[i])) {
             replicas[kept++] = replicas[i];
         }
     }

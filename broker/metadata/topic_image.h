@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/ids.h"
 #include "base/uuid.h"
 #include "base/view.h"
 #include "broker/config/config.h"
@@ -181,12 +182,7 @@ static inline bool partition_group_was_on(const struct partition_group *group, i
 /* Whether the broker holds it, or shall. */
 static inline bool partition_group_has(const struct partition_group *group, int32_t broker)
 {
-    for (int32_t i = 0; i < group->replica_count; i++) {
-        if (group->replicas[i] == broker) {
-            return true;
-        }
-    }
-    return false;
+    return ids_contain(group->replicas, group->replica_count, broker);
 }
 
 /* The settings for the data path; alive as long as the image. */

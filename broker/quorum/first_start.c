@@ -6,6 +6,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "broker/config/listeners.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/startup.h"
@@ -37,12 +38,7 @@ static struct answers count_answers(const struct broker *broker)
 
 static bool is_voter(const struct broker *broker)
 {
-    for (int i = 0; i < broker->voter_count; i++) {
-        if (broker->voters[i].node_id == broker->node_id) {
-            return true;
-        }
-    }
-    return false;
+    return quorum_voter_find(broker->voters, broker->voter_count, broker->node_id) != NULL;
 }
 
 /* Where voters change, those that this node was told of first may have left since. */

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "broker/config/listeners.h"
 #include "broker/metadata/image.h"
 #include "broker/node.h"
 #include "broker/quorum/quorum_file.h"
@@ -80,11 +81,8 @@ static enum status has_voted(const struct broker *broker, bool *found)
 
 enum status history_fits(const struct broker *broker, struct quorum_list found)
 {
-    bool votes = false;
     assert(found.count > 0 && broker->changes_voters);
-    for (int i = 0; i < found.count; i++) {
-        votes |= found.voters[i].node_id == broker->node_id;
-    }
+    bool votes = quorum_voter_find(found.voters, found.count, broker->node_id) != NULL;
     bool was_voter = false;
     enum status status = votes ? STATUS_OK : has_voted(broker, &was_voter);
     if (!was_voter) {

@@ -26,12 +26,7 @@ struct voters {
 
 static bool is_voter(struct voters voters, int32_t node)
 {
-    for (int i = 0; i < voters.count; i++) {
-        if (voters.items[i].node_id == node) {
-            return true;
-        }
-    }
-    return false;
+    return quorum_voter_find(voters.items, voters.count, node) != NULL;
 }
 
 static struct raft_member *members_of(struct voters voters, size_t *count)

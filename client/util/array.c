@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "base/ids.h"
 #include "base/sorted.h"
 #include "client/util/text.h"
 
@@ -113,12 +114,7 @@ void ints_add(struct arena *arena, struct ints *ints, int32_t value)
 
 bool ints_contain(struct ints ints, int32_t value)
 {
-    EACH(item, ints) {
-        if (*item == value) {
-            return true;
-        }
-    }
-    return false;
+    return ids_contain(ints.items, ints.count, value);
 }
 
 void ints_sort_unique(struct ints *ints)

@@ -84,12 +84,8 @@ static bool is_the_same(const struct controller *controller,
 {
     int count;
     const struct quorum_voter *voters = image_voters(controller->image, &count);
-    for (int i = 0; i < count; i++) {
-        if (voters[i].node_id == message->voter_id) {
-            return uuid_equal(voters[i].directory_id, message->voter_directory_id);
-        }
-    }
-    return false;
+    const struct quorum_voter *voter = quorum_voter_find(voters, count, message->voter_id);
+    return voter != NULL && uuid_equal(voter->directory_id, message->voter_directory_id);
 }
 
 /* A node that this leader never heard of may not be there at all, and would be in the way of every

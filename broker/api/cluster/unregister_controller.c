@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "broker/api/handlers.h"
+#include "broker/config/listeners.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/cluster_image.h"
 #include "broker/node.h"
@@ -27,12 +28,7 @@ static bool is_voter(const struct shard *shard, int32_t id)
     int count = 0;
     const struct quorum_voter *voters = cluster_voters(shard, &count);
     assert(count == 0 || voters != NULL);
-    for (int i = 0; i < count; i++) {
-        if (voters[i].node_id == id) {
-            return true;
-        }
-    }
-    return false;
+    return quorum_voter_find(voters, count, id) != NULL;
 }
 
 /* Whether the controller was known. RemoveRaftVoter already forgets a voter that is down, and tools

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/ids.h"
 #include "base/log.h"
 #include "broker/features/balance/commands.h"
 #include "broker/metadata/partition_label.h"
@@ -77,7 +78,7 @@ static struct queued_move *copy_move(struct move_queue *queue, const struct mode
     for (int32_t i = 0; i < move->from_count; i++) {
         move->from[i] = own->place->replicas[i];
         if (move->reason >= MOVE_RACKS &&
-            !plan_list_has(planned->target, planned->target_count, planned->current[i])) {
+            !ids_contain(planned->target, planned->target_count, planned->current[i])) {
             move->avoided |= plan_broker_bit(move->from[i]);
         }
     }

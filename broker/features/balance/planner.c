@@ -7,6 +7,8 @@
 #include <float.h>
 #include <string.h>
 
+#include "base/ids.h"
+
 enum {
     MAX_PASSES = 32,       /* bounds the time; the next plan continues */
     NEGLIGIBLE_SHARE = 32, /* below this part of the mean weight, a move is not worth its cost */
@@ -34,16 +36,6 @@ struct planner {
     double cheap_bytes; /* even replica counts are not worth the copy of a larger group */
     int slacks_to_move;
 };
-
-bool plan_list_has(const int32_t *list, int32_t count, int32_t value)
-{
-    for (int32_t i = 0; i < count; i++) {
-        if (list[i] == value) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static bool is_open(const struct plan_broker *broker)
 {
@@ -216,7 +208,7 @@ static int32_t choose_broker(const struct planner *planner, const struct plan_gr
     planner->plan->work += plan->broker_count;
     for (int32_t b = 0; b < plan->broker_count; b++) {
         const struct plan_broker *broker = &plan->brokers[b];
-        if (!is_open(broker) || plan_list_has(group->target, group->target_count, b) ||
+        if (!is_open(broker) || ids_contain(group->target, group->target_count, b) ||
             !fits(broker, group, max_percent)) {
             continue;
         }
@@ -431,7 +423,7 @@ static bool improve(const struct planner *planner, struct plan_group *group, int
             if (from - to->load[kind] > best_gap && is_open(to) &&
                 is_worthwhile(planner, kind, pass, from, to->load[kind], group->weight[kind]) &&
                 (is_leader ? !outranks(plan, group, group->target[i], b)
-                           : (!plan_list_has(group->target, group->target_count, b) &&
+                           : (!ids_contain(group->target, group->target_count, b) &&
                               serves_the_goals(planner, group, i, to, kind)))) {
                 position = i;
                 best = b;
@@ -597,7 +589,7 @@ static enum move_reason final_reason(const struct plan *plan, const struct plan_
 {
     bool has_same_members = group->target_count == group->current_count;
     for (int32_t i = 0; i < group->target_count && has_same_members; i++) {
-        has_same_members = plan_list_has(group->current, group->current_count, group->target[i]);
+        has_same_members = ids_contain(group->current, group->current_count, group->target[i]);
     }
     if (!has_same_members) {
         assert(group->reason != MOVE_NONE);

@@ -89,9 +89,6 @@ void plan_make(struct plan *plan, enum plan_scope scope);
 /* Whether the target has several replicas, and one rack has a majority of them. */
 bool plan_has_rack_majority(const struct plan *plan, const struct plan_group *group);
 
-/* Whether the list contains the value. */
-bool plan_list_has(const int32_t *list, int32_t count, int32_t value);
-
 /* Brokers may share a bit, which only makes a plan more cautious. */
 static inline uint64_t plan_broker_bit(int32_t id)
 {

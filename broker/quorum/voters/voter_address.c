@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
+#include "broker/config/listeners.h"
 #include "broker/quorum/metadata_state.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -42,12 +43,7 @@ static const struct quorum_voter *known_self(const struct metadata_log *log)
     if (log->ready) {
         voters = image_voters(log->image, &count);
     }
-    for (int i = 0; i < count; i++) {
-        if (voters[i].node_id == broker->node_id) {
-            return &voters[i];
-        }
-    }
-    return NULL;
+    return quorum_voter_find(voters, count, broker->node_id);
 }
 
 /* One that lost its disk has another directory; before there is an image none is known. */

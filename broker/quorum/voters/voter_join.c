@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
+#include "broker/config/listeners.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/quorum/voters/voter_address.h"
 #include "messages/add_raft_voter.h"
@@ -28,10 +29,8 @@ static bool is_wanted(const struct metadata_log *log)
     }
     int count;
     const struct quorum_voter *voters = image_voters(log->image, &count);
-    for (int i = 0; i < count; i++) {
-        if (voters[i].node_id == broker->node_id) {
-            return false;
-        }
+    if (quorum_voter_find(voters, count, broker->node_id) != NULL) {
+        return false;
     }
     return count > 0;
 }

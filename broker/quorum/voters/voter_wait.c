@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "base/list_each.h"
+#include "broker/config/listeners.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/machine.h"
 #include "messages/errors.h"
@@ -38,16 +39,6 @@ void voter_wait_start(struct shard *from, struct voter_wait *wait)
     shard_post(&from->broker->shards[0], &wait->wait.mail);
 }
 
-static bool is_recorded(const struct quorum_voter *voters, int count, int32_t node)
-{
-    for (int i = 0; i < count; i++) {
-        if (voters[i].node_id == node) {
-            return true;
-        }
-    }
-    return false;
-}
-
 int32_t voter_pending(const struct broker *broker)
 {
     const struct metadata_log *log = broker->metadata;
@@ -66,7 +57,7 @@ int32_t voter_pending(const struct broker *broker)
     assert(member_count > 0);
     for (size_t i = 0; i < member_count; i++) {
         bool votes = (members[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
-        if (votes && !is_recorded(voters, count, members[i].id)) {
+        if (votes && quorum_voter_find(voters, count, members[i].id) == NULL) {
             return members[i].id;
         }
     }

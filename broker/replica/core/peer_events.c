@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/config/config.h"
+#include "broker/config/listeners.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/replica/caching/write_cache.h"
@@ -33,12 +34,8 @@ bool replicas_knows_node(const struct replicas *replicas, int32_t node)
     const struct broker *broker = replicas->shard->broker;
     const struct quorum_voter *voters = cluster->voter_count > 0 ? cluster->voters : broker->voters;
     int count = cluster->voter_count > 0 ? cluster->voter_count : broker->voter_count;
-    for (int i = 0; i < count; i++) {
-        if (voters[i].node_id == node) {
-            return true;
-        }
-    }
-    return cluster_image_find(cluster, node) != NULL;
+    return quorum_voter_find(voters, count, node) != NULL ||
+           cluster_image_find(cluster, node) != NULL;
 }
 
 static bool is_replica(const struct group *group, int32_t node)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ids.h"
 #include "broker/features/balance/planner.h"
 #include "tests/unit/runner.h"
 
@@ -45,7 +46,7 @@ static struct plan_group *add_group(int32_t factor, int32_t limit, double bytes)
     groups[g] = (struct plan_group){currents[g], 0, factor, 1, bytes, .target = targets[g]};
     while (groups[g].current_count < factor) {
         int32_t id = below(limit);
-        if (!plan_list_has(currents[g], groups[g].current_count, id)) {
+        if (!ids_contain(currents[g], groups[g].current_count, id)) {
             currents[g][groups[g].current_count++] = id;
         }
     }
@@ -113,8 +114,8 @@ static void check_rules(const struct plan_group *group)
     }
     for (int32_t i = 0; i < group->target_count; i++) {
         int32_t b = group->target[i];
-        REQUIRE(!plan_list_has(group->target, i, b));
-        REQUIRE(is_open(b) || plan_list_has(group->current, group->current_count, b));
+        REQUIRE(!ids_contain(group->target, i, b));
+        REQUIRE(is_open(b) || ids_contain(group->current, group->current_count, b));
         placed += brokers[b].eviction == MOVE_NONE;
     }
     REQUIRE(placed + group->missing == group->factor);
@@ -138,12 +139,12 @@ static int32_t step(enum plan_scope scope, int32_t limit, double *copied)
         struct plan_group *group = &groups[g];
         if (!has_copies || group->reason != MOVE_LOAD + LOAD_LEADERS) {
             for (int32_t i = 0; i < group->target_count; i++) {
-                *copied += plan_list_has(currents[g], group->current_count, targets[g][i])
+                *copied += ids_contain(currents[g], group->current_count, targets[g][i])
                                ? 0
                                : group->bytes;
             }
             for (int32_t i = 0; i < group->current_count && group->reason >= MOVE_RACKS; i++) {
-                bool stays = plan_list_has(targets[g], group->target_count, currents[g][i]);
+                bool stays = ids_contain(targets[g], group->target_count, currents[g][i]);
                 group->avoided |= stays ? 0 : plan_broker_bit(currents[g][i]);
             }
             memcpy(currents[g], targets[g], sizeof currents[g]);
@@ -169,7 +170,7 @@ static double bytes_on(int32_t b)
 {
     double bytes = 0;
     for (int32_t g = 0; g < plan.group_count; g++) {
-        bytes += plan_list_has(currents[g], groups[g].current_count, b) ? groups[g].bytes : 0;
+        bytes += ids_contain(currents[g], groups[g].current_count, b) ? groups[g].bytes : 0;
     }
     return bytes;
 }
@@ -214,7 +215,7 @@ START_TEST(a_majority_is_in_one_rack_only_if_no_broker_can_help)
             }
             REQUIRE(group->missing > 0 || has_majority == plan_has_rack_majority(&plan, group));
             for (int32_t b = 0; b < plan.broker_count && has_majority && is_free; b++) {
-                REQUIRE(!is_open(b) || plan_list_has(group->target, count, b) ||
+                REQUIRE(!is_open(b) || ids_contain(group->target, count, b) ||
                         in_rack_of(group->target, count, b) + 1 >= max);
             }
         }
@@ -232,13 +233,13 @@ START_TEST(required_moves_keep_the_other_replicas_and_use_the_emptiest_racks)
             check_rules(group);
             for (int32_t i = 0; i < group->current_count && count >= group->current_count; i++) {
                 REQUIRE(brokers[group->current[i]].eviction != MOVE_NONE ||
-                        plan_list_has(group->target, count, group->current[i]));
+                        ids_contain(group->target, count, group->current[i]));
             }
             for (int32_t b = 0; b < plan.broker_count; b++) {
-                bool is_spare = is_open(b) && !plan_list_has(group->target, count, b);
+                bool is_spare = is_open(b) && !ids_contain(group->target, count, b);
                 REQUIRE(!is_spare || group->missing == 0);
                 for (int32_t i = 0; i < count && is_spare; i++) {
-                    REQUIRE(plan_list_has(group->current, group->current_count, group->target[i]) ||
+                    REQUIRE(ids_contain(group->current, group->current_count, group->target[i]) ||
                             in_rack_of(group->target, count, group->target[i]) <=
                                 in_rack_of(group->target, count, b) + 1);
                 }
