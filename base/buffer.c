@@ -34,6 +34,11 @@ void buffer_append(struct buffer *buffer, const void *bytes, size_t length)
     }
 }
 
+void buffer_append_text(struct buffer *buffer, const char *text)
+{
+    buffer_append(buffer, text, strlen(text));
+}
+
 void buffer_append_be16(struct buffer *buffer, uint16_t value)
 {
     store_be16(buffer_extend(buffer, sizeof value), value);

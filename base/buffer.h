@@ -20,6 +20,9 @@ uint8_t *buffer_extend(struct buffer *buffer, size_t bytes);
 /* Appends a copy of the bytes. */
 void buffer_append(struct buffer *buffer, const void *bytes, size_t length);
 
+/* Appends a C string without its final zero. */
+void buffer_append_text(struct buffer *buffer, const char *text);
+
 /* Big-endian integers at the end. */
 void buffer_append_be16(struct buffer *buffer, uint16_t value);
 void buffer_append_be32(struct buffer *buffer, uint32_t value);

@@ -2,6 +2,7 @@
 #include "base/view.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <string.h>
 
 #include "base/memory.h"
@@ -38,6 +39,23 @@ bool view_starts_with(struct view view, struct view prefix)
 {
     return prefix.length == 0 ||
            (view.length >= prefix.length && memcmp(view.data, prefix.data, prefix.length) == 0);
+}
+
+bool view_ends_with(struct view view, struct view suffix)
+{
+    return view.length >= suffix.length &&
+           view_equal(view_slice(view, view.length - suffix.length, suffix.length), suffix);
+}
+
+struct view view_trim_blanks(struct view view)
+{
+    while (view.length > 0 && isblank(view.data[0])) {
+        view = view_slice(view, 1, view.length - 1);
+    }
+    while (view.length > 0 && isblank(view.data[view.length - 1])) {
+        view.length--;
+    }
+    return view;
 }
 
 int view_compare(struct view a, struct view b)

@@ -36,6 +36,12 @@ bool view_is_any_case(struct view view, const char *text);
 /* Every view starts with an empty prefix. */
 bool view_starts_with(struct view view, struct view prefix);
 
+/* Whether the last bytes are those of the suffix. */
+bool view_ends_with(struct view view, struct view suffix);
+
+/* The view without its leading and trailing spaces and tabs. */
+struct view view_trim_blanks(struct view view);
+
 /* Order by bytes, shorter first on a common prefix: below, equal or above zero. */
 int view_compare(struct view a, struct view b);
 

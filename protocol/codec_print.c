@@ -17,11 +17,6 @@ enum { FIRST_PRIVATE_TAG = 100 }; /* fields that only nodes add to Kafka's messa
 static void print_struct(const struct message_struct *structure, int16_t version,
     const uint8_t *from, struct buffer *out);
 
-static void print_text(struct buffer *out, const char *text)
-{
-    buffer_append(out, text, strlen(text));
-}
-
 static void print_int(struct buffer *out, int64_t value)
 {
     char text[NUMBER_TEXT_BYTES];
@@ -37,12 +32,12 @@ static void print_double(struct buffer *out, double value)
     int length = snprintf(text, sizeof text, "%.17g", value);
     assert(length > 0 && length < NUMBER_TEXT_BYTES);
     if (strpbrk(text, "in") != NULL) {
-        print_text(out, "null");
+        buffer_append_text(out, "null");
         return;
     }
-    print_text(out, text);
+    buffer_append_text(out, text);
     if (strpbrk(text, ".e") == NULL) {
-        print_text(out, ".0");
+        buffer_append_text(out, ".0");
     }
 }
 
@@ -55,7 +50,7 @@ static void print_character(struct buffer *out, uint8_t character)
         buffer_append(out, text, 2);
     } else if (character < 0x20) {
         snprintf(text, sizeof text, "\\u%04x", character);
-        print_text(out, text);
+        buffer_append_text(out, text);
     } else {
         buffer_append(out, &character, 1);
     }
@@ -64,30 +59,30 @@ static void print_character(struct buffer *out, uint8_t character)
 static void print_string(struct buffer *out, struct view view)
 {
     if (view.data == NULL) {
-        print_text(out, "null");
+        buffer_append_text(out, "null");
         return;
     }
-    print_text(out, "\"");
+    buffer_append_text(out, "\"");
     for (size_t i = 0; i < view.length; i++) {
         print_character(out, view.data[i]);
     }
-    print_text(out, "\"");
+    buffer_append_text(out, "\"");
 }
 
 static void print_hex(struct buffer *out, struct view view)
 {
     static const char digits[] = "0123456789abcdef";
     if (view.data == NULL) {
-        print_text(out, "null");
+        buffer_append_text(out, "null");
         return;
     }
-    print_text(out, "\"");
+    buffer_append_text(out, "\"");
     uint8_t *at = buffer_extend(out, 2 * view.length);
     for (size_t i = 0; i < view.length; i++) {
         at[2 * i] = (uint8_t)digits[view.data[i] >> 4];
         at[2 * i + 1] = (uint8_t)digits[view.data[i] & 15];
     }
-    print_text(out, "\"");
+    buffer_append_text(out, "\"");
 }
 
 static void print_records(struct buffer *out, const struct message_records *records)
@@ -96,9 +91,9 @@ static void print_records(struct buffer *out, const struct message_records *reco
         print_hex(out, records->bytes);
         return;
     }
-    print_text(out, "{\"externalLength\":");
+    buffer_append_text(out, "{\"externalLength\":");
     print_int(out, records->external_length);
-    print_text(out, "}");
+    buffer_append_text(out, "}");
 }
 
 static int64_t load_int(enum field_kind kind, const uint8_t *from)
@@ -133,7 +128,7 @@ static void print_value(const struct message_field *field, int16_t version, cons
 {
     switch ((enum field_kind)field->kind) {
     case FIELD_BOOL:
-        print_text(out, *from != 0 ? "true" : "false");
+        buffer_append_text(out, *from != 0 ? "true" : "false");
         break;
     case FIELD_FLOAT64:
         print_double(out, *(const double *)(const void *)from);
@@ -163,16 +158,16 @@ static void print_array(const struct message_field *field, int16_t version, cons
 {
     struct field_array array = field_array(from);
     if (array.count < 0) {
-        print_text(out, "null");
+        buffer_append_text(out, "null");
         return;
     }
     size_t size = field_value_size(field);
-    print_text(out, "[");
+    buffer_append_text(out, "[");
     for (int32_t i = 0; i < array.count; i++) {
-        print_text(out, i > 0 ? "," : "");
+        buffer_append_text(out, i > 0 ? "," : "");
         print_value(field, version, array.elements + (size_t)i * size, out);
     }
-    print_text(out, "]");
+    buffer_append_text(out, "]");
 }
 
 static void print_field(const struct message_field *field, int16_t version, const uint8_t *from,
@@ -183,7 +178,7 @@ static void print_field(const struct message_field *field, int16_t version, cons
     } else if (field->flags & FIELD_POINTER) {
         const uint8_t *inner = field_pointer(from);
         if (inner == NULL) {
-            print_text(out, "null");
+            buffer_append_text(out, "null");
         } else {
             print_struct(field->structure, version, inner, out);
         }
@@ -196,20 +191,20 @@ static void print_struct(const struct message_struct *structure, int16_t version
     const uint8_t *from, struct buffer *out)
 {
     const char *between = "";
-    print_text(out, "{");
+    buffer_append_text(out, "{");
     for (unsigned i = 0; i < structure->field_count; i++) {
         const struct message_field *field = &structure->fields[i];
         if (!field_exists(field, version) || field->tag >= FIRST_PRIVATE_TAG) {
             continue;
         }
-        print_text(out, between);
-        print_text(out, "\"");
-        print_text(out, field->name);
-        print_text(out, "\":");
+        buffer_append_text(out, between);
+        buffer_append_text(out, "\"");
+        buffer_append_text(out, field->name);
+        buffer_append_text(out, "\":");
         print_field(field, version, from + field->offset, out);
         between = ",";
     }
-    print_text(out, "}");
+    buffer_append_text(out, "}");
 }
 
 void message_print_json(const struct message_type *type, int16_t version, const void *message,

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/min_max.h"
 #include "protocol/compress_formats.h"
 
 enum {
@@ -20,11 +21,6 @@ static const struct compress_format *const formats[COMPRESSION_COUNT] = {
     [COMPRESSION_LZ4] = &compress_lz4,
     [COMPRESSION_ZSTD] = &compress_zstd,
 };
-
-static size_t smaller(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 enum status decompressor_start(struct decompressor *stream, enum compression compression,
     struct view input)
@@ -51,7 +47,7 @@ enum status decompressor_read(struct decompressor *stream, uint8_t *output, size
         return STATUS_NOT_FOUND;
     }
     if (stream->compression == COMPRESSION_NONE) {
-        *made = smaller(left, capacity);
+        *made = min_u64(left, capacity);
         memcpy(output, stream->input.data, *made);
         decompressor_consume(stream, *made);
         return STATUS_OK;
@@ -135,11 +131,11 @@ enum status compress_unpack(enum compression compression, struct view input, siz
     assert(limit_bytes < SIZE_MAX / 2);
     struct decompressor stream = {.block_limit_bytes = limit_bytes};
     size_t start = output->length;
-    size_t step = smaller(ROOM_MIN_BYTES + 4 * input.length, ROOM_MAX_BYTES);
+    size_t step = min_u64(ROOM_MIN_BYTES + 4 * input.length, ROOM_MAX_BYTES);
     enum status status = decompressor_start(&stream, compression, input);
     while (status == STATUS_OK) {
         /* One byte above the limit tells a stream that fills it from one that exceeds it. */
-        size_t room = smaller(step, limit_bytes + 1 - (output->length - start));
+        size_t room = min_u64(step, limit_bytes + 1 - (output->length - start));
         size_t made = 0;
         status = decompressor_read(&stream, buffer_extend(output, room), room, &made);
         output->length -= room - made;

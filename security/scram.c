@@ -3,7 +3,6 @@
 
 #include <assert.h>
 #include <limits.h>
-#include <string.h>
 
 #include "base/base64.h"
 #include "base/view_split.h"
@@ -98,11 +97,6 @@ bool scram_take_attribute(struct view *rest, char name, struct view *value)
     }
     *value = view_slice(*value, 2, value->length - 2);
     return true;
-}
-
-void scram_append(struct buffer *buffer, const char *text)
-{
-    buffer_append(buffer, text, strlen(text));
 }
 
 void scram_append_nonce(struct buffer *buffer)

@@ -50,7 +50,6 @@ bool scram_take_field(struct view *rest, struct view *field);
 MUST_USE bool scram_take_attribute(struct view *rest, char name, struct view *value);
 
 /* Appends text, or fresh random characters for a nonce. */
-void scram_append(struct buffer *buffer, const char *text);
 void scram_append_nonce(struct buffer *buffer);
 
 #endif

@@ -90,7 +90,7 @@ static bool write_proof(struct login *login, const struct challenge *challenge,
     struct scram_keys keys;
     uint8_t signature[SCRAM_KEY_MAX_BYTES];
     assert(output->length == 0);
-    scram_append(output, "c=biws,r=");
+    buffer_append_text(output, "c=biws,r=");
     buffer_append(output, challenge->nonce.data, challenge->nonce.length);
     buffer_append(&login->transcript, output->data, output->length);
     struct view transcript = buffer_view(&login->transcript);
@@ -100,7 +100,7 @@ static bool write_proof(struct login *login, const struct challenge *challenge,
         !scram_hmac(mechanism, (struct view){keys.server, length}, transcript, signature)) {
         return security_fail(&login->exchange.failure, "%s", openssl_reason());
     }
-    scram_append(output, ",p=");
+    buffer_append_text(output, ",p=");
     base64_encode((struct view){keys.client, length}, output);
     base64_encode((struct view){signature, length}, &login->expected);
     return true;
@@ -116,7 +116,7 @@ static enum sasl_outcome prove(struct sasl_exchange *exchange, struct view input
     bool is_parsed = parse_challenge(input, &arena, &challenge);
     if (is_parsed) {
         buffer_append(&login->transcript, input.data, input.length);
-        scram_append(&login->transcript, ",");
+        buffer_append_text(&login->transcript, ",");
     } else {
         security_fail(&exchange->failure, "the server's challenge is malformed");
     }
@@ -134,18 +134,18 @@ static enum sasl_outcome introduce(struct sasl_exchange *exchange, struct view i
     struct login *login = container_of(exchange, struct login, exchange);
     struct buffer *bare = &login->transcript;
     assert(input.data == NULL && bare->length == 0);
-    scram_append(bare, "n=");
+    buffer_append_text(bare, "n=");
     for (const char *at = login->client->name; *at != '\0'; at++) {
         const char letter[] = {*at, '\0'};
-        scram_append(bare, *at == ',' ? "=2C" : *at == '=' ? "=3D" : letter);
+        buffer_append_text(bare, *at == ',' ? "=2C" : *at == '=' ? "=3D" : letter);
     }
     scram_append_nonce(&login->nonce);
-    scram_append(bare, ",r=");
+    buffer_append_text(bare, ",r=");
     buffer_append(bare, login->nonce.data, login->nonce.length);
-    scram_append(bare, login->client->is_token ? ",tokenauth=true" : "");
-    scram_append(output, "n,,");
+    buffer_append_text(bare, login->client->is_token ? ",tokenauth=true" : "");
+    buffer_append_text(output, "n,,");
     buffer_append(output, bare->data, bare->length);
-    scram_append(bare, ",");
+    buffer_append_text(bare, ",");
     exchange->step = prove;
     exchange->may_block = true;
     return SASL_CONTINUE;

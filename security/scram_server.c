@@ -61,16 +61,9 @@ static bool is_proven(struct login *login, struct view proof, struct buffer *out
         openssl.CRYPTO_memcmp(found, keys.stored, length) != 0 || !secret->is_known) {
         return false;
     }
-    scram_append(output, "v=");
+    buffer_append_text(output, "v=");
     base64_encode((struct view){signature, length}, output);
     return true;
-}
-
-/* Before version 2.6.1, librdkafka sends its own part of the nonce twice. */
-static bool ends_with(struct view text, struct view end)
-{
-    return text.length >= end.length &&
-           view_equal(view_slice(text, text.length - end.length, end.length), end);
 }
 
 static bool parse_final(struct login *login, struct view input, struct view *proof)
@@ -79,7 +72,7 @@ static bool parse_final(struct login *login, struct view input, struct view *pro
     struct view value;
     if (input.length > (size_t)3 * FIRST_MESSAGE_MAX_BYTES ||
         !scram_take_attribute(&rest, 'c', &value) || !scram_take_attribute(&rest, 'r', &value) ||
-        !ends_with(value, login->nonce)) {
+        !view_ends_with(value, login->nonce)) {
         return false;
     }
     size_t signed_length = input.length - rest.length - 1;
@@ -223,18 +216,18 @@ static enum sasl_outcome challenge(struct sasl_exchange *exchange, struct view i
     }
     secret->salt = secret->is_known && !exchange->is_delegated ? secret->salt : invented;
     secret->iterations = secret->iterations > 0 ? secret->iterations : SCRAM_MIN_ITERATIONS;
-    scram_append(output, "r=");
+    buffer_append_text(output, "r=");
     buffer_append(output, nonce.data, nonce.length);
     scram_append_nonce(output);
     login->nonce =
         arena_copy(&login->arena, view_slice(buffer_view(output), 2, output->length - 2));
-    scram_append(output, ",s=");
+    buffer_append_text(output, ",s=");
     base64_encode(secret->salt, output);
-    scram_append(output,
-                 (const char *)arena_format(&login->arena, ",i=%d", secret->iterations).data);
-    scram_append(&login->transcript, ",");
+    buffer_append_text(output,
+                       (const char *)arena_format(&login->arena, ",i=%d", secret->iterations).data);
+    buffer_append_text(&login->transcript, ",");
     buffer_append(&login->transcript, output->data, output->length);
-    scram_append(&login->transcript, ",");
+    buffer_append_text(&login->transcript, ",");
     exchange->step = verify;
     exchange->may_block = exchange->is_delegated;
     return SASL_CONTINUE;

@@ -95,20 +95,15 @@ int32_t log_epochs_at(const struct log_epochs *epochs, int64_t offset)
     return epoch;
 }
 
-static void append_text(struct buffer *out, const char *text)
-{
-    buffer_append(out, text, strlen(text));
-}
-
 void log_epochs_save(const struct log_epochs *epochs, struct buffer *out)
 {
     char line[64];
     snprintf(line, sizeof line, "0\n%zu\n", epochs->count);
-    append_text(out, line);
+    buffer_append_text(out, line);
     for (size_t i = 0; i < epochs->count; i++) {
         snprintf(line, sizeof line, "%d %lld\n", (int)epochs->entries[i].epoch,
             (long long)epochs->entries[i].start_offset);
-        append_text(out, line);
+        buffer_append_text(out, line);
     }
 }
 

@@ -84,11 +84,6 @@ static const char *after(const char *name, const char *prefix, const char *alter
     return strncmp(name, alternative, strlen(alternative)) == 0 ? name + strlen(alternative) : NULL;
 }
 
-static void append(struct buffer *output, const char *text)
-{
-    buffer_append(output, text, strlen(text));
-}
-
 static const char *members_of(const struct set *set, bool is_unicode, bool ignores_case)
 {
     assert(set->members != NULL);
@@ -124,12 +119,13 @@ bool regex_set_append(struct view name, bool is_unicode, bool ignores_case, stru
         const char *block_name = after(sets[i].name, "in", "in");
         if (block != NULL ? block_name != NULL && strcmp(block_name, block) == 0
                           : strcmp(sets[i].name, key) == 0) {
-            append(output, members_of(&sets[i], is_unicode || property != NULL, ignores_case));
+            buffer_append_text(output,
+                               members_of(&sets[i], is_unicode || property != NULL, ignores_case));
             return true;
         }
     }
-    append(output, script != NULL ? "\\p{sc:" : "\\p{");
-    append(output, script != NULL ? script : key);
-    append(output, "}");
+    buffer_append_text(output, script != NULL ? "\\p{sc:" : "\\p{");
+    buffer_append_text(output, script != NULL ? script : key);
+    buffer_append_text(output, "}");
     return block == NULL;
 }

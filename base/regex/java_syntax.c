@@ -41,11 +41,6 @@ struct members {
     struct buffer others; /* alternatives, each after a '|' */
 };
 
-static void put(struct buffer *output, const char *text)
-{
-    buffer_append(output, text, strlen(text));
-}
-
 static void put_view(struct buffer *output, struct view text)
 {
     buffer_append(output, text.data, text.length);
@@ -55,8 +50,8 @@ static void put_number(struct buffer *output, const char *before, unsigned numbe
 {
     char digits[16];
     (void)snprintf(digits, sizeof digits, is_hex ? "%x}" : "%u}", number);
-    put(output, before);
-    put(output, digits);
+    buffer_append_text(output, before);
+    buffer_append_text(output, digits);
 }
 
 static int fail(struct parser *parser, const char *error)
@@ -231,14 +226,14 @@ static bool add_named_set(struct parser *parser, struct members *members)
         take_character(parser);
         name = view_slice(parser->text, start, parser->at - start);
     }
-    put(output, isupper(letter) ? "|[^" : "");
+    buffer_append_text(output, isupper(letter) ? "|[^" : "");
     if (tolower(letter) == 'h' || tolower(letter) == 'v') {
-        put(output, tolower(letter) == 'h' ? "\\h" : "\\v");
+        buffer_append_text(output, tolower(letter) == 'h' ? "\\h" : "\\v");
     } else if (!regex_set_append(name, (parser->flags & UNICODE_SETS) != 0,
                                  (parser->flags & IGNORES_CASE) != 0, output)) {
         fail(parser, "it has an unsupported character property");
     }
-    put(output, isupper(letter) ? "]" : "");
+    buffer_append_text(output, isupper(letter) ? "]" : "");
     return true;
 }
 
@@ -255,18 +250,18 @@ static void put_members(const struct parser *parser, struct members *members, bo
     bool folds = (parser->flags & IGNORES_CASE) != 0 && (parser->flags & UNICODE_CASE) != 0;
     bool is_simple = members->others.length == 0;
     if (!is_simple) {
-        put(output, is_negated ? "(?:(?!" : "(?>");
+        buffer_append_text(output, is_negated ? "(?:(?!" : "(?>");
     }
     if (members->simple.length > 0) {
-        put(output, folds ? "(?i:[" : "[");
-        put(output, is_negated && is_simple ? "^" : "");
+        buffer_append_text(output, folds ? "(?i:[" : "[");
+        buffer_append_text(output, is_negated && is_simple ? "^" : "");
         put_view(output, buffer_view(&members->simple));
-        put(output, folds ? "])" : "]");
+        buffer_append_text(output, folds ? "])" : "]");
     }
     if (!is_simple) {
         size_t bar = members->simple.length > 0 ? 0 : 1;
         buffer_append(output, members->others.data + bar, members->others.length - bar);
-        put(output, is_negated ? ")(?s:.))" : ")");
+        buffer_append_text(output, is_negated ? ")(?s:.))" : ")");
     }
     buffer_free(&members->simple);
     buffer_free(&members->others);
@@ -312,11 +307,11 @@ static void put_class(struct parser *parser, struct buffer *output)
             break;
         }
         if (is_closed || skip(parser, "&&")) {
-            put(&operands, "(?=");
+            buffer_append_text(&operands, "(?=");
             put_members(parser, &members, false, &operands);
-            put(&operands, ")");
+            buffer_append_text(&operands, ")");
         } else if (skip(parser, "[")) {
-            put(&members.others, "|");
+            buffer_append_text(&members.others, "|");
             put_class(parser, &members.others);
         } else {
             add_member(parser, &members);
@@ -326,9 +321,9 @@ static void put_class(struct parser *parser, struct buffer *output)
         fail(parser, "a character class is not closed");
     }
     if (operands.length > 0) {
-        put(&members.others, "|");
+        buffer_append_text(&members.others, "|");
         put_view(&members.others, buffer_view(&operands));
-        put(&members.others, "(?s:.)");
+        buffer_append_text(&members.others, "(?s:.)");
     }
     put_members(parser, &members, is_negated, output);
     buffer_free(&operands);
@@ -371,7 +366,7 @@ static void put_name(struct parser *parser, struct buffer *output)
         }
     }
     put_view(output, name);
-    put(output, ">");
+    buffer_append_text(output, ">");
 }
 
 /* After the backslash. A number takes further digits while a group of that number has begun. */
@@ -382,9 +377,9 @@ static bool put_back_reference(struct parser *parser, struct buffer *output)
     if (!is_named && (digit < '1' || digit > '9')) {
         return false;
     }
-    put(output, (parser->flags & IGNORES_CASE) != 0 ? "(?i:" : "(?:");
+    buffer_append_text(output, (parser->flags & IGNORES_CASE) != 0 ? "(?i:" : "(?:");
     if (is_named) {
-        put(output, "\\k<");
+        buffer_append_text(output, "\\k<");
         put_name(parser, output);
     } else {
         unsigned group = 0;
@@ -396,7 +391,7 @@ static bool put_back_reference(struct parser *parser, struct buffer *output)
                  group * 10 + (unsigned)(digit - '0') <= parser->group_count);
         put_number(output, "\\g{", group, false);
     }
-    put(output, ")");
+    buffer_append_text(output, ")");
     return true;
 }
 
@@ -416,7 +411,7 @@ static bool put_special(struct parser *parser, struct buffer *output)
     };
     for (size_t i = 0; i < sizeof meanings / sizeof *meanings; i++) {
         if (skip(parser, meanings[i][0])) {
-            put(output, meanings[i][1]);
+            buffer_append_text(output, meanings[i][1]);
             return true;
         }
     }
@@ -487,14 +482,14 @@ static bool open_group(struct parser *parser, struct buffer *output)
     bool is_plain = peek(parser) != '?';
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         if (skip(parser, kinds[i])) {
-            put(output, "(");
-            put(output, kinds[i]);
+            buffer_append_text(output, "(");
+            buffer_append_text(output, kinds[i]);
             return true;
         }
     }
     if (is_plain || skip(parser, "?<") || skip(parser, "?P<")) {
         parser->group_count++;
-        put(output, is_plain ? "(" : "(?<");
+        buffer_append_text(output, is_plain ? "(" : "(?<");
         if (!is_plain) {
             put_name(parser, output);
         }
@@ -503,7 +498,7 @@ static bool open_group(struct parser *parser, struct buffer *output)
     parser->at++;
     take_flags(parser);
     if (skip(parser, ":")) {
-        put(output, "(?:");
+        buffer_append_text(output, "(?:");
         return true;
     }
     if (!skip(parser, ")")) {
@@ -527,15 +522,15 @@ static void put_pattern(struct parser *parser, struct buffer *output)
             }
         } else if (skip(parser, ")")) {
             parser->flags = depth > 0 ? outer_flags[--depth] : flags;
-            put(output, ")");
+            buffer_append_text(output, ")");
         } else if (skip(parser, "[")) {
             put_class(parser, output);
         } else if (skip(parser, ".")) {
-            put(output, any_character(flags));
+            buffer_append_text(output, any_character(flags));
         } else if (skip(parser, "^")) {
-            put(output, start_of_line(flags));
+            buffer_append_text(output, start_of_line(flags));
         } else if (skip(parser, "$")) {
-            put(output, end_of_line(flags));
+            buffer_append_text(output, end_of_line(flags));
         } else if (!put_quantifier(parser, output)) {
             put_atom(parser, output);
         }

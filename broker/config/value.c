@@ -10,7 +10,6 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/nearest.h"
 #include "broker/config/syntax/address_limit.h"
@@ -62,16 +61,11 @@ bool config_real_parse(struct view text, double *real)
     return end == copy + text.length && isfinite(*real);
 }
 
-static bool equal_any_case(struct view a, const char *b)
-{
-    return a.length == strlen(b) && strncasecmp((const char *)a.data, b, a.length) == 0;
-}
-
 static bool parse_truth(struct view text, struct config_value *value)
 {
-    value->truth = equal_any_case(text, "true");
+    value->truth = view_is_any_case(text, "true");
     value->text = view_text(value->truth ? "true" : "false");
-    return value->truth || equal_any_case(text, "false");
+    return value->truth || view_is_any_case(text, "false");
 }
 
 static size_t count_items(struct view text)
@@ -246,7 +240,7 @@ static bool in_range(const struct config_key_info *info, const struct config_val
 static bool is_choice(const struct config_key_info *info, struct view text)
 {
     for (const char *const *choice = info->choices; *choice != NULL; choice++) {
-        bool same = info->check == CONFIG_CHECK_CHOICES_ANY_CASE ? equal_any_case(text, *choice)
+        bool same = info->check == CONFIG_CHECK_CHOICES_ANY_CASE ? view_is_any_case(text, *choice)
                                                                  : view_is(text, *choice);
         if (same) {
             return true;

@@ -29,17 +29,6 @@ static int64_t take_number(struct view *text, int base)
     return count > 0 ? number : -1;
 }
 
-static struct view trimmed(struct view text)
-{
-    while (text.length > 0 && isblank(text.data[0])) {
-        text = (struct view){text.data + 1, text.length - 1};
-    }
-    while (text.length > 0 && isblank(text.data[text.length - 1])) {
-        text.length--;
-    }
-    return text;
-}
-
 /* The next line without its end, or the null view if it is incomplete. */
 static struct view take_line(struct view *text)
 {
@@ -59,7 +48,7 @@ static struct view value_of(struct view line, const char *name)
     if (line.length < length || strncasecmp((const char *)line.data, name, length) != 0) {
         return VIEW_NULL;
     }
-    return trimmed((struct view){line.data + length, line.length - length});
+    return view_trim_blanks((struct view){line.data + length, line.length - length});
 }
 
 /* Whether the line is to be hidden. Two lengths that differ make the body invalid. */
@@ -115,7 +104,7 @@ static bool read_framing(struct body_reader *reader, struct view line)
         return reader->trailer_bytes <= LINE_MAX_BYTES;
     }
     int64_t size = take_number(&line, 16);
-    line = trimmed(line);
+    line = view_trim_blanks(line);
     if (size < 0 || (line.length > 0 && line.data[0] != ';')) {
         return false;
     }

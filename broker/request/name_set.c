@@ -17,10 +17,7 @@ void name_set_init(struct name_set *set, size_t count, struct arena *arena)
 
 static uint64_t hash_bytes(struct view bytes)
 {
-    uint64_t hash = 1469598103934665603u; /* FNV-1a */
-    for (size_t i = 0; i < bytes.length; i++) {
-        hash = (hash ^ bytes.data[i]) * 1099511628211u;
-    }
+    uint64_t hash = view_hash(0, bytes);
     return hash ^ hash >> 32;
 }
 

@@ -12,11 +12,6 @@
 
 enum { TEXT_BYTES = 512 };
 
-static void append_text(struct buffer *line, const char *text)
-{
-    buffer_append(line, text, strlen(text));
-}
-
 /* The code of a character that a terminal or a log reader may take for a line break or a command:
  * C0, DEL, C1, U+2028 and U+2029. Otherwise -1. */
 static int control_code(const uint8_t *bytes, size_t length)
@@ -38,11 +33,11 @@ static void append_character(struct buffer *line, const uint8_t *bytes, size_t l
     if (code >= 0) {
         char escape[16];
         (void)snprintf(escape, sizeof escape, "\\u%04x", (unsigned)code);
-        append_text(line, escape);
+        buffer_append_text(line, escape);
         return;
     }
     if (bytes[0] == '"' || bytes[0] == '\\') {
-        append_text(line, "\\");
+        buffer_append_text(line, "\\");
     }
     buffer_append(line, bytes, length);
 }
@@ -50,31 +45,31 @@ static void append_character(struct buffer *line, const uint8_t *bytes, size_t l
 void audit_quote(struct buffer *line, struct view text)
 {
     if (text.data == NULL) {
-        append_text(line, "null");
+        buffer_append_text(line, "null");
         return;
     }
     size_t end = line->length + TEXT_BYTES;
     size_t at = 0;
-    append_text(line, "\"");
+    buffer_append_text(line, "\"");
     while (at < text.length && line->length < end) {
         size_t length = utf8_character_length(text.data + at, text.length - at);
         if (length > 0) {
             append_character(line, text.data + at, length);
         } else {
-            append_text(line, UTF8_REPLACEMENT);
+            buffer_append_text(line, UTF8_REPLACEMENT);
         }
         at += length > 0 ? length : 1;
     }
     assert(at <= text.length);
-    append_text(line, at < text.length ? "...\"" : "\"");
+    buffer_append_text(line, at < text.length ? "...\"" : "\"");
 }
 
 static void add_field(struct buffer *fields, const char *key, struct view value)
 {
     assert(strpbrk(key, "\"\\") == NULL);
-    append_text(fields, ",\"");
-    append_text(fields, key);
-    append_text(fields, "\":");
+    buffer_append_text(fields, ",\"");
+    buffer_append_text(fields, key);
+    buffer_append_text(fields, "\":");
     audit_quote(fields, value);
 }
 
@@ -83,7 +78,7 @@ static void add_request(struct buffer *fields, const struct principal *principal
     assert(principal->user.data != NULL && api != NULL);
     add_field(fields, "user", principal->user);
     if (principal->is_delegated) {
-        append_text(fields, ",\"token\":true");
+        buffer_append_text(fields, ",\"token\":true");
     }
     add_field(fields, "address", principal->address);
     add_field(fields, "api", view_text(api));
@@ -133,7 +128,7 @@ void audit_change_fields(const struct audit_change *change, struct buffer *field
     assert(change->details.length > 0 && change->details.length <= AUDIT_DETAILS_BYTES);
     add_request(fields, change->principal, change->api);
     add_field(fields, "result", view_text(change->result));
-    append_text(fields, ",\"request\":");
+    buffer_append_text(fields, ",\"request\":");
     buffer_append(fields, change->details.data, change->details.length);
     if (client_id.data != NULL) {
         client_id.length = min_u64(client_id.length, CLIENT_ID_BYTES);

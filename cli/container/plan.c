@@ -3,24 +3,7 @@
 #include "cli/container/plan.h"
 
 #include <assert.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
-
-const char *plan_text(struct plan *plan, const char *format, ...)
-{
-    va_list list;
-    va_start(list, format);
-    int length = vsnprintf(NULL, 0, format, list);
-    va_end(list);
-    assert(length >= 0);
-    char *text = arena_take(&plan->arena, (size_t)length + 1, 1);
-    assert(text != NULL);
-    va_start(list, format);
-    vsnprintf(text, (size_t)length + 1, format, list);
-    va_end(list);
-    return text;
-}
 
 void plan_set(struct plan *plan, enum config_key key, const char *value)
 {

@@ -7,6 +7,7 @@
 #include "base/arena.h"
 #include "broker/config/config.h"
 #include "broker/http/redpanda.h"
+#include "client/util/text.h"
 #include "storage/log_dir.h"
 
 #define PLAN_LOG "container"
@@ -31,8 +32,7 @@ struct plan {
 };
 
 /* printf into the plan's arena; never null. */
-const char *plan_text(struct plan *plan, const char *format, ...)
-    __attribute__((format(printf, 2, 3), returns_nonnull));
+#define plan_text(plan, ...) text_format(&(plan)->arena, __VA_ARGS__)
 
 /* Adds a derived setting, which wins over every source. */
 void plan_set(struct plan *plan, enum config_key key, const char *value);

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/min_max.h"
 #include "broker/config/describe.h"
 #include "broker/config/topic_name.h"
 #include "storage/log_epochs.h"
@@ -14,11 +15,6 @@ static const struct export_state_replica empty_replica = {.epochs = VIEW_LITERAL
 static bool is_later(int64_t term, int64_t index, int64_t than_term, int64_t than_index)
 {
     return term != than_term ? term > than_term : index > than_index;
-}
-
-static int64_t max_of(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
 }
 
 /* Among equal logs the preferred replica leads, which keeps the leaders balanced. */
@@ -36,7 +32,7 @@ struct partition_plan plan_partition(const struct plan *plan, const struct topic
             node_state_replica(state, topic->id, partition);
         const struct export_state_replica *best = result.replica;
         replica = replica != NULL ? replica : &empty_replica;
-        term = max_of(term, max_of(replica->term, replica->last_term));
+        term = max_i64(term, max_i64(replica->term, replica->last_term));
         if (state == NULL || replica->is_unreadable) {
             absent++;
             continue;

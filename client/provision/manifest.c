@@ -10,6 +10,7 @@
 #include "client/provision/manifest_schemas.h"
 #include "client/provision/yaml_tree.h"
 #include "client/records/record_json.h"
+#include "client/util/text.h"
 #include "client/util/units.h"
 #include "protocol/crc32c.h"
 
@@ -45,17 +46,6 @@ static const char *place_of(const struct reader *reader, const struct tree *node
 
 /* Members ------------------------------------------------------------------------------------- */
 
-static bool is_listed(const char *list, const char *key)
-{
-    for (size_t length; *list != '\0'; list += length + strspn(list + length, ", ")) {
-        length = strcspn(list, ",");
-        if (strlen(key) == length && strncmp(list, key, length) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool has_room(struct reader *reader, const struct tree *node, int32_t added)
 {
     bool fits = manifest_size(reader->manifest) + added <= MANIFEST_MAX_ITEMS;
@@ -76,7 +66,7 @@ static bool expect(struct reader *reader, const struct tree *node, const char *n
         return false;
     }
     EACH(member, *node) {
-        if (!is_listed(members, member->key) && !text_starts_with(member->key, "x-")) {
+        if (!text_is_listed(members, member->key) && !text_starts_with(member->key, "x-")) {
             FAIL(reader, member, "unknown member \"%.100s\"; %s has: %s", member->key, noun,
                  members);
         }

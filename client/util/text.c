@@ -154,6 +154,17 @@ bool text_starts_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
+bool text_is_listed(const char *list, const char *name)
+{
+    for (size_t length; *list != 0; list += length + strspn(list + length, ", ")) {
+        length = strcspn(list, ",");
+        if (strncmp(list, name, length) == 0 && name[length] == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool text_to_int64(const char *text, int64_t min, int64_t max, int64_t *number)
 {
     assert(min <= max);

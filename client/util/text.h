@@ -50,6 +50,9 @@ MUST_USE bool text_cut(struct arena *arena, const char *text, char separator, co
 bool text_starts_with(const char *text, const char *prefix);
 bool text_ends_with(const char *text, const char *suffix);
 
+/* Whether a list such as "a, b" has the name. */
+bool text_is_listed(const char *list, const char *name);
+
 /* Parses a decimal number with an optional sign and nothing else. False when it is out of range. */
 MUST_USE bool text_to_int64(const char *text, int64_t min, int64_t max, int64_t *number);
 MUST_USE bool text_to_int32(const char *text, int32_t *number);

@@ -158,6 +158,12 @@ const struct doc *doc_get(struct task *task, const struct doc *object, const cha
     return member != NULL ? member->value : NULL;
 }
 
+const struct doc *doc_get_present(struct task *task, const struct doc *object, const char *name)
+{
+    const struct doc *value = doc_get(task, object, name);
+    return doc_is(value, DOC_NULL) ? NULL : value;
+}
+
 const char *doc_get_text(struct task *task, const struct doc *object, const char *name)
 {
     const struct doc *value = doc_get(task, object, name);

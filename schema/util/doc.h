@@ -65,6 +65,9 @@ void doc_push(struct task *task, struct doc *array, const struct doc *value);
 /* The member, or null. `object` may be null or of another kind. */
 const struct doc *doc_get(struct task *task, const struct doc *object, const char *name);
 
+/* The same, but also null if the member is JSON's null. */
+const struct doc *doc_get_present(struct task *task, const struct doc *object, const char *name);
+
 /* The member if it is a string, or null. */
 const char *doc_get_text(struct task *task, const struct doc *object, const char *name);
 

@@ -44,11 +44,6 @@ struct login {
     struct oauth_client *client;
 };
 
-static void append(struct buffer *buffer, const char *text)
-{
-    buffer_append(buffer, text, strlen(text));
-}
-
 static bool store_token(struct oauth_client *client, struct view text,
                         struct security_failure *failure)
 {
@@ -167,7 +162,7 @@ static enum sasl_outcome take_verdict(struct sasl_exchange *exchange, struct vie
     }
     container_of(exchange, struct login, exchange)->client->reuse_until_ms = 0;
     security_fail(&exchange->failure, "the server rejected the token");
-    append(output, "\1");
+    buffer_append_text(output, "\1");
     return SASL_CONTINUE;
 }
 
@@ -181,11 +176,11 @@ static enum sasl_outcome send_token(struct sasl_exchange *exchange, struct view 
     bool has_token = renew_token(client, &failure);
     if (has_token) {
         assert(client->token.length > 0);
-        append(output, "n,,\1auth=Bearer ");
+        buffer_append_text(output, "n,,\1auth=Bearer ");
         buffer_append(output, client->token.data, client->token.length);
-        append(output, "\1");
+        buffer_append_text(output, "\1");
         buffer_append(output, buffer_view(&client->extensions).data, client->extensions.length);
-        append(output, "\1");
+        buffer_append_text(output, "\1");
     } else {
         exchange->failure = failure;
     }
@@ -244,10 +239,10 @@ static bool read_extensions(struct oauth_client *client, const struct sasl_setti
             return security_fail(failure, "%s: the option %s is not a valid SASL extension",
                                  settings->jaas_source, option->name);
         }
-        append(&client->extensions, name);
-        append(&client->extensions, "=");
-        append(&client->extensions, option->value);
-        append(&client->extensions, "\1");
+        buffer_append_text(&client->extensions, name);
+        buffer_append_text(&client->extensions, "=");
+        buffer_append_text(&client->extensions, option->value);
+        buffer_append_text(&client->extensions, "\1");
     }
     return true;
 }
@@ -329,10 +324,10 @@ static bool read_credentials(struct oauth_client *client, const struct sasl_sett
     }
     assert(client->login.length == 0 && client->body.length == 0);
     bool is_encoded = setting_is_true(setting_of(settings, "sasl.oauthbearer.header.urlencode"));
-    (is_encoded ? oauth_append_encoded : append)(&client->login, id);
-    append(&client->login, ":");
-    (is_encoded ? oauth_append_encoded : append)(&client->login, secret);
-    append(&client->body, "grant_type=client_credentials");
+    (is_encoded ? oauth_append_encoded : buffer_append_text)(&client->login, id);
+    buffer_append_text(&client->login, ":");
+    (is_encoded ? oauth_append_encoded : buffer_append_text)(&client->login, secret);
+    buffer_append_text(&client->body, "grant_type=client_credentials");
     if (scope != NULL) {
         oauth_append_field(&client->body, "scope", scope);
     }

@@ -43,19 +43,13 @@ static bool decode(struct view body, struct buffer *der)
     return length > 0;
 }
 
-static bool ends_with(struct view text, const char *end)
-{
-    size_t length = strlen(end);
-    return text.length >= length && view_is(view_slice(text, text.length - length, length), end);
-}
-
 /* Removes the dashes at both ends; Kafka takes any number of them. */
 static struct view without_dashes(struct view text)
 {
     while (text.length > 0 && text.data[0] == '-') {
         text = view_slice(text, 1, text.length - 1);
     }
-    while (ends_with(text, "-")) {
+    while (view_ends_with(text, VIEW_LITERAL("-"))) {
         text.length--;
     }
     return text;
@@ -109,7 +103,8 @@ static bool read_block(struct key_store *store, struct view label, struct view b
 {
     assert(label.data != NULL && body.data != NULL);
     bool is_key = memmem(label.data, label.length, "PRIVATE KEY", strlen("PRIVATE KEY")) != NULL;
-    if (is_key ? passwords->skips_keys || store->key_count > 0 : !ends_with(label, "CERTIFICATE")) {
+    if (is_key ? passwords->skips_keys || store->key_count > 0
+               : !view_ends_with(label, VIEW_LITERAL("CERTIFICATE"))) {
         return true;
     }
     struct buffer der = {0};
@@ -140,7 +135,7 @@ bool pem_read(struct key_store *store, struct view text,
     while (is_read && take_until(&text, "-BEGIN").data != NULL) {
         struct view label = take_until(&text, "-");
         struct view body = take_until(&text, "-END");
-        while (ends_with(label, " ")) {
+        while (view_ends_with(label, VIEW_LITERAL(" "))) {
             label.length--;
         }
         is_read = label.data != NULL && body.data != NULL

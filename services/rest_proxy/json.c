@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "client/util/json_text.h"
+#include "client/util/text.h"
 #include "schema/util/calendar.h"
 
 struct parsing {
@@ -33,40 +34,23 @@ const struct doc *rest_body(struct rest_exchange *exchange, const char *members)
     return body;
 }
 
-static bool is_listed(const char *list, const char *name)
-{
-    for (size_t length; *list != 0; list += length + strspn(list + length, ", ")) {
-        length = strcspn(list, ",");
-        if (strncmp(list, name, length) == 0 && name[length] == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void rest_object(struct task *task, const struct doc *value, const char *members)
 {
     if (!doc_is(value, DOC_OBJECT)) {
         task_fail(task, REST_UNPROCESSABLE, "Expected an object with the members %s.", members);
     }
     EACH_IN(const struct doc_member, member, value->items) {
-        if (member->value->kind != DOC_NULL && !is_listed(members, member->name)) {
+        if (member->value->kind != DOC_NULL && !text_is_listed(members, member->name)) {
             task_fail(task, REST_UNPROCESSABLE, "The member \"%.200s\" is unknown; expected %s.",
                       member->name, members);
         }
     }
 }
 
-const struct doc *rest_member(struct task *task, const struct doc *object, const char *name)
-{
-    const struct doc *value = doc_get(task, object, name);
-    return doc_is(value, DOC_NULL) ? NULL : value;
-}
-
 const char *rest_text(struct task *task, const struct doc *object, const char *name,
                       bool is_required)
 {
-    const struct doc *value = rest_member(task, object, name);
+    const struct doc *value = doc_get_present(task, object, name);
     if (value != NULL ? value->text == NULL : is_required) {
         task_fail(task, REST_UNPROCESSABLE, "\"%s\" %s.", name,
                   value != NULL ? "must not be an object or an array" : "is missing");
@@ -113,18 +97,13 @@ int64_t rest_timestamp(struct task *task, const struct doc *object, bool is_requ
 struct vector rest_items(struct task *task, const struct doc *object, const char *name,
                          bool is_required)
 {
-    const struct doc *value = rest_member(task, object, name);
+    const struct doc *value = doc_get_present(task, object, name);
     if (value != NULL ? value->kind != DOC_ARRAY || value->items.count > REST_MAX_ITEMS
                       : is_required) {
         task_fail(task, REST_UNPROCESSABLE, "\"%s\" must be an array of at most %d items.", name,
                   REST_MAX_ITEMS);
     }
     return doc_items(value, DOC_ARRAY);
-}
-
-static void put_text(struct buffer *out, const char *text)
-{
-    buffer_append(out, text, strlen(text));
 }
 
 static void put_string(struct buffer *out, const char *text)
@@ -134,14 +113,14 @@ static void put_string(struct buffer *out, const char *text)
         at++;
     }
     if (at != NULL && *at == 0) {
-        put_text(out, "\"");
-        put_text(out, text);
-        put_text(out, "\"");
+        buffer_append_text(out, "\"");
+        buffer_append_text(out, text);
+        buffer_append_text(out, "\"");
         return;
     }
     struct arena arena;
     array_arena_init(&arena);
-    put_text(out, text != NULL ? json_text_quote(&arena, text) : "null");
+    buffer_append_text(out, text != NULL ? json_text_quote(&arena, text) : "null");
     arena_free(&arena);
 }
 
@@ -149,7 +128,7 @@ static void put_number(struct buffer *out, int64_t number, bool is_optional)
 {
     char digits[sizeof "-9223372036854775808"];
     snprintf(digits, sizeof digits, "%" PRId64, number);
-    put_text(out, is_optional && number < 0 ? "null" : digits);
+    buffer_append_text(out, is_optional && number < 0 ? "null" : digits);
 }
 
 void rest_put(struct rest_exchange *exchange, const char *format, ...)
@@ -170,7 +149,7 @@ void rest_put(struct rest_exchange *exchange, const char *format, ...)
         if (*format == 's') {
             put_string(out, va_arg(arguments, const char *));
         } else if (*format == 'c') {
-            put_text(out, va_arg(arguments, int) != 0 ? "true" : "false");
+            buffer_append_text(out, va_arg(arguments, int) != 0 ? "true" : "false");
         } else if (*format == 'd') {
             put_number(out, va_arg(arguments, int), false);
         } else {

@@ -15,9 +15,6 @@ const struct doc *rest_body(struct rest_exchange *exchange, const char *members)
 /* Fails unless the value is an object with no other than these members, given as "a, b". */
 void rest_object(struct task *task, const struct doc *value, const char *members);
 
-/* The member, or null. */
-const struct doc *rest_member(struct task *task, const struct doc *object, const char *name);
-
 /* The text of a string, a number or a boolean. */
 const char *rest_text(struct task *task, const struct doc *object, const char *name,
                       bool is_required);

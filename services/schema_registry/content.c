@@ -19,16 +19,10 @@ int32_t member_number(struct task *task, const struct doc *object, const char *n
     return (int32_t)number;
 }
 
-const struct doc *member_value(struct task *task, const struct doc *object, const char *name)
-{
-    const struct doc *value = doc_get(task, object, name);
-    return doc_is(value, DOC_NULL) ? NULL : value;
-}
-
 static const struct doc *member_of_kind(struct task *task, const struct doc *object,
                                         const char *name, enum doc_kind kind)
 {
-    const struct doc *value = member_value(task, object, name);
+    const struct doc *value = doc_get_present(task, object, name);
     assert(kind >= DOC_STRING);
     if (value != NULL && value->kind != kind) {
         task_reject(task, "\"%s\" must be %s", name,

@@ -38,7 +38,4 @@ struct uuid content_guid(struct task *task, const struct content *content);
 int32_t member_number(struct task *task, const struct doc *object, const char *name,
                       int32_t fallback);
 
-/* The member, or null if it is absent or JSON's null. */
-const struct doc *member_value(struct task *task, const struct doc *object, const char *name);
-
 #endif

@@ -89,7 +89,7 @@ void contracts_inherit(struct task *task, struct content *content, const struct 
 const char *contracts_property(struct task *task, const struct content *content, const char *name)
 {
     const struct doc *value =
-        member_value(task, doc_get(task, content->metadata, "properties"), name);
+        doc_get_present(task, doc_get(task, content->metadata, "properties"), name);
     return value != NULL ? value->text : NULL;
 }
 

@@ -224,14 +224,14 @@ const struct doc *settings_put_config(struct query *query)
     struct doc *echo = doc_object(task);
     assert(query->body != NULL);
     settings_check_name(query, true);
-    if (*query->subject != 0 && member_value(task, query->body, LEGACY_CLIENTS) != NULL) {
+    if (*query->subject != 0 && doc_get_present(task, query->body, LEGACY_CLIENTS) != NULL) {
         task_fail(task, HTTP_BADREQUEST, "Only /config takes \"" LEGACY_CLIENTS "\"");
     }
     for (const struct config_member *member = members; member->name != NULL; member++) {
         const char *name = member->choices == registry_levels ? "compatibility" : member->name;
         const struct doc *value = doc_get(task, query->body, name);
         if (value == NULL) {
-            doc_set(task, config, member->name, member_value(task, old, member->name));
+            doc_set(task, config, member->name, doc_get_present(task, old, member->name));
         } else if (value->kind != DOC_NULL) {
             doc_set(task, config, member->name, checked_value(task, member, value));
             doc_set(task, echo, name,
@@ -299,7 +299,7 @@ const struct doc *settings_put_mode(struct query *query)
 {
     struct task *task = query->task;
     settings_check_name(query, true);
-    if (member_value(task, query->body, "mode") == NULL) {
+    if (doc_get_present(task, query->body, "mode") == NULL) {
         require_mutable_mode(query);
         records_set(&query->changes, query->subject, SETTING_MODE, NULL);
         return doc_object(task);

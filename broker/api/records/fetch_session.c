@@ -17,15 +17,6 @@ void fetch_sessions_init(struct fetch_sessions *sessions, unsigned limit)
     list_init(&sessions->by_use);
 }
 
-static uint64_t hash_name(struct view name)
-{
-    uint64_t hash = 1469598103934665603u; /* FNV-1a */
-    for (size_t i = 0; i < name.length; i++) {
-        hash = (hash ^ name.data[i]) * 1099511628211u;
-    }
-    return hash;
-}
-
 static struct session_key key_of(struct view name, struct uuid id, bool uses_ids,
                                  int32_t partition)
 {
@@ -33,7 +24,7 @@ static struct session_key key_of(struct view name, struct uuid id, bool uses_ids
     if (uses_ids) {
         key.topic_id = id;
     } else {
-        key.name_hash = hash_name(name);
+        key.name_hash = view_hash(0, name);
     }
     return key;
 }

@@ -82,23 +82,18 @@ struct walked walk_element(struct walked at, const struct message_field *field, 
     return (struct walked){field->structure, array.elements + (size_t)index * size, at.version};
 }
 
-static void append(struct buffer *json, const char *text)
-{
-    buffer_append(json, text, strlen(text));
-}
-
 static void separate(struct buffer *json)
 {
     assert(json->length > 0);
     uint8_t last = json->data[json->length - 1];
-    append(json, last == '{' || last == '[' ? "" : ",");
+    buffer_append_text(json, last == '{' || last == '[' ? "" : ",");
 }
 
 static void print_key(struct buffer *json, const char *name)
 {
     separate(json);
     audit_quote(json, view_text(name));
-    append(json, ":");
+    buffer_append_text(json, ":");
 }
 
 static int64_t integer_at(enum field_kind kind, const void *value)
@@ -125,40 +120,40 @@ static void print_value(struct walked value, enum field_kind kind, struct buffer
 {
     char text[32] = "null";
     if (kind == FIELD_STRUCT) {
-        append(json, "{");
+        buffer_append_text(json, "{");
         walk_print(value, true, json);
-        append(json, "}");
+        buffer_append_text(json, "}");
     } else if (kind == FIELD_STRING) {
         audit_quote(json, *(const struct view *)value.data);
     } else if (kind == FIELD_UUID) {
         uuid_text(*(const struct uuid *)value.data, text);
         audit_quote(json, view_text(text));
     } else if (kind == FIELD_BOOL) {
-        append(json, *(const bool *)value.data ? "true" : "false");
+        buffer_append_text(json, *(const bool *)value.data ? "true" : "false");
     } else if (kind == FIELD_FLOAT64) {
         if (isfinite(*(const double *)value.data)) {
             (void)snprintf(text, sizeof text, "%.17g", *(const double *)value.data);
         }
-        append(json, text);
+        buffer_append_text(json, text);
     } else {
         (void)snprintf(text, sizeof text, "%" PRId64, integer_at(kind, value.data));
-        append(json, text);
+        buffer_append_text(json, text);
     }
 }
 
 static void print_array(struct walked at, const struct message_field *field, struct buffer *json)
 {
     int32_t count = array_of(at, field).count;
-    append(json, count < 0 ? "null" : "[");
+    buffer_append_text(json, count < 0 ? "null" : "[");
     for (int32_t i = 0; i < count; i++) {
         separate(json);
         if (json->length > PRINT_UNTIL_BYTES) {
-            append(json, "\"...\"");
+            buffer_append_text(json, "\"...\"");
             break;
         }
         print_value(walk_element(at, field, i), field->kind, json);
     }
-    append(json, count < 0 ? "" : "]");
+    buffer_append_text(json, count < 0 ? "" : "]");
 }
 
 /* Only the values of known keys that are no passwords are public. */
@@ -216,7 +211,7 @@ static void mark_truncated(struct buffer *json)
     size_t length = strlen(mark);
     if (json->length < length || memcmp(json->data + json->length - length, mark, length) != 0) {
         separate(json);
-        append(json, mark);
+        buffer_append_text(json, mark);
     }
 }
 
@@ -238,7 +233,7 @@ void walk_print(struct walked at, bool with_arrays, struct buffer *json)
         } else if (acl_term(at, field) != NULL) {
             audit_quote(json, view_text(acl_term(at, field)));
         } else if (is_secret(at, field)) {
-            append(json, "\"[hidden]\"");
+            buffer_append_text(json, "\"[hidden]\"");
         } else {
             print_value((struct walked){field->structure, address_of(at, field), at.version},
                         field->kind, json);

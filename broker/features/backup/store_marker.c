@@ -88,45 +88,33 @@ enum status store_marker_read(struct remote_job *job, const char *cluster_id, bo
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-static struct view read_value(const struct image *image, const char *key)
-{
-    return image_config(image, CONFIG_RESOURCE_REMOTE, VIEW_EMPTY, view_text(key));
-}
-
-static void record_value(struct record_list *records, const char *key, const char *value)
-{
-    record_list_add(records, &config_record_type, 0,
-                    &(struct config_record){CONFIG_RESOURCE_REMOTE, VIEW_EMPTY, view_text(key),
-                                            view_text(value)});
-}
-
 struct store_history store_history_of(const struct image *image)
 {
-    return (struct store_history){history_token_parse(read_value(image, TOKEN_KEY)),
-                                  history_token_parse(read_value(image, PREVIOUS_TOKEN_KEY))};
+    return (struct store_history){history_token_parse(backups_read(image, TOKEN_KEY)),
+                                  history_token_parse(backups_read(image, PREVIOUS_TOKEN_KEY))};
 }
 
 void store_history_record(struct record_list *records, const struct store_history *history)
 {
-    record_value(records, TOKEN_KEY, history_token_name(history->current).text);
-    record_value(records, PREVIOUS_TOKEN_KEY, history_token_name(history->previous).text);
+    backups_record(records, TOKEN_KEY, history_token_name(history->current).text);
+    backups_record(records, PREVIOUS_TOKEN_KEY, history_token_name(history->previous).text);
 }
 
 int64_t store_adopted_ms(const struct image *image)
 {
-    struct view text = read_value(image, ADOPTED_KEY);
+    struct view text = backups_read(image, ADOPTED_KEY);
     int64_t time_ms;
     return text.data != NULL && config_number_parse(text, &time_ms) ? time_ms : 0;
 }
 
 bool store_is_adopting(const struct image *image)
 {
-    return view_is(read_value(image, ADOPTING_KEY), "true");
+    return view_is(backups_read(image, ADOPTING_KEY), "true");
 }
 
 void store_record_adopting(struct record_list *records, bool is_adopting)
 {
-    record_value(records, ADOPTING_KEY, is_adopting ? "true" : "false");
+    backups_record(records, ADOPTING_KEY, is_adopting ? "true" : "false");
 }
 
 /* The adoption gets a time above that of every backup in the folder, whatever their clocks were. */
@@ -164,7 +152,8 @@ static void record_adoption(struct metadata_command *command, struct image *imag
                                     random_uuid()};
     store_history_record(records, &(struct store_history){*token, *token});
     store_record_adopting(records, true);
-    record_value(records, ADOPTED_KEY, object_name("%" PRId64, operation->summary.adopted_ms).text);
+    backups_record(records, ADOPTED_KEY,
+                   object_name("%" PRId64, operation->summary.adopted_ms).text);
 }
 
 static enum status write_adoption(struct remote_job *job)

@@ -2,7 +2,6 @@
 #include "broker/features/consumption/events.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "broker/features/consumption/writer.h"
 #include "broker/metadata/topic_image.h"
@@ -30,14 +29,9 @@ bool consumption_is_archived(const struct topic_image *topic)
     return setting != NULL && view_is(setting->value, "true");
 }
 
-static void add_text(struct buffer *out, const char *text)
-{
-    buffer_append(out, text, strlen(text));
-}
-
 static void add_string(struct buffer *out, const char *before, struct view text)
 {
-    add_text(out, before);
+    buffer_append_text(out, before);
     audit_quote(out, text.length > 0 ? text : VIEW_NULL);
 }
 
@@ -45,8 +39,8 @@ static void add_number(struct buffer *out, const char *before, int64_t number)
 {
     char digits[sizeof "-9223372036854775808"];
     snprintf(digits, sizeof digits, "%" PRId64, number);
-    add_text(out, before);
-    add_text(out, number >= 0 ? digits : "null");
+    buffer_append_text(out, before);
+    buffer_append_text(out, number >= 0 ? digits : "null");
 }
 
 static struct view member_of(const struct request *request)
@@ -80,7 +74,7 @@ static void finish(const struct consumption_source *source, struct buffer *event
     if (event->length > 0) {
         const struct consumption_place place =
             consumption_place_of(source->topic->id, source->partition);
-        add_text(event, "]}");
+        buffer_append_text(event, "]}");
         consumption_write(source->shard, &place, buffer_view(event));
     }
     buffer_free(event);
@@ -105,7 +99,7 @@ static void add_range(const struct consumption_source *source, struct buffer *ev
     add_string(event, is_first ? ",\"ranges\":[[" : ",[", view_text(range.action));
     add_number(event, ",", range.first);
     add_number(event, ",", range.last);
-    add_text(event, "]");
+    buffer_append_text(event, "]");
     if (event->length >= EVENT_MAX_BYTES) {
         finish(source, event);
     }

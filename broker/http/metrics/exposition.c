@@ -9,11 +9,6 @@
 
 enum { NUMBER_BYTES = 32 };
 
-static void append(struct buffer *text, const char *string)
-{
-    buffer_append(text, string, strlen(string));
-}
-
 /* These two write backwards from `end`, and return the start. */
 static char *prepend(char *end, struct view text)
 {
@@ -46,10 +41,10 @@ static size_t append_escaped(struct buffer *text, const uint8_t *bytes, size_t l
     static const char hex[] = "0123456789ABCDEF";
     size_t taken = utf8_character_length(bytes, length);
     if (bytes[0] == '\n' || bytes[0] == '"' || bytes[0] == '\\') {
-        append(text, bytes[0] == '\n' ? "\\n" : bytes[0] == '"' ? "\\\"" : "\\\\");
+        buffer_append_text(text, bytes[0] == '\n' ? "\\n" : bytes[0] == '"' ? "\\\"" : "\\\\");
     } else if (taken == 0 || bytes[0] < ' ' ||
                (taken == 3 && memcmp(bytes, UTF8_REPLACEMENT, 3) == 0)) {
-        append(text, UTF8_REPLACEMENT);
+        buffer_append_text(text, UTF8_REPLACEMENT);
         buffer_append(text, (char[]){hex[bytes[0] >> 4], hex[bytes[0] & 0xf]}, 2);
         taken = 1;
     } else {
@@ -62,14 +57,14 @@ static size_t append_escaped(struct buffer *text, const uint8_t *bytes, size_t l
 void metric_label(struct buffer *labels, const char *name, struct view value)
 {
     if (labels->length > 0) {
-        append(labels, ",");
+        buffer_append_text(labels, ",");
     }
-    append(labels, name);
-    append(labels, "=\"");
+    buffer_append_text(labels, name);
+    buffer_append_text(labels, "=\"");
     for (size_t at = 0; at < value.length;) {
         at += append_escaped(labels, value.data + at, value.length - at);
     }
-    append(labels, "\"");
+    buffer_append_text(labels, "\"");
 }
 
 void metric_family(struct exposition *out, const char *name, enum metric_type type,
@@ -79,7 +74,7 @@ void metric_family(struct exposition *out, const char *name, enum metric_type ty
     assert(type <= METRIC_UNTYPED && strpbrk(help, "\\\n") == NULL);
     const char *parts[] = {"# HELP ", name, " ", help, "\n# TYPE ", name, " ", types[type], "\n"};
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        append(&out->text, parts[i]);
+        buffer_append_text(&out->text, parts[i]);
     }
     out->name = view_text(name);
 }
@@ -88,9 +83,9 @@ static void begin_sample(struct exposition *out, const char *suffix, struct view
 {
     assert(out->name.length > 0);
     buffer_append(&out->text, out->name.data, out->name.length);
-    append(&out->text, suffix);
+    buffer_append_text(&out->text, suffix);
     if (labels.length > 0) {
-        append(&out->text, "{");
+        buffer_append_text(&out->text, "{");
         buffer_append(&out->text, labels.data, labels.length);
     }
 }
@@ -98,9 +93,9 @@ static void begin_sample(struct exposition *out, const char *suffix, struct view
 void metric_sample(struct exposition *out, struct view labels, int64_t value)
 {
     begin_sample(out, "", labels);
-    append(&out->text, labels.length > 0 ? "} " : " ");
+    buffer_append_text(&out->text, labels.length > 0 ? "} " : " ");
     append_number(&out->text, value);
-    append(&out->text, "\n");
+    buffer_append_text(&out->text, "\n");
 }
 
 void metric_partition_sample(struct exposition *out, struct view labels, int32_t partition,
@@ -137,7 +132,7 @@ void metric_real_sample(struct exposition *out, const char *suffix, struct view 
     char number[NUMBER_BYTES];
     snprintf(number, sizeof number, "%s %.15g\n", labels.length > 0 ? "}" : "", value);
     begin_sample(out, suffix, labels);
-    append(&out->text, number);
+    buffer_append_text(&out->text, number);
 }
 
 void metric_histogram_samples(struct exposition *out, struct view labels,

@@ -13,24 +13,14 @@ static bool is_blank(uint8_t letter)
     return letter == ' ' || letter == '\t';
 }
 
-static struct view trim(struct view text)
-{
-    while (text.length > 0 && is_blank(text.data[0])) {
-        text = view_slice(text, 1, text.length - 1);
-    }
-    while (text.length > 0 && is_blank(text.data[text.length - 1])) {
-        text.length--;
-    }
-    return text;
-}
-
 /* The text after the scheme; the null view if the header has another one. */
 static struct view after_scheme(struct view header, const char *scheme)
 {
     size_t length = strlen(scheme);
     bool matches = header.length > length && is_blank(header.data[length]) &&
                    strncasecmp((const char *)header.data, scheme, length) == 0;
-    return matches ? trim(view_slice(header, length, header.length - length)) : VIEW_NULL;
+    return matches ? view_trim_blanks(view_slice(header, length, header.length - length))
+                   : VIEW_NULL;
 }
 
 static const char *copy_printable(struct arena *arena, struct view text)
@@ -46,12 +36,13 @@ static const char *copy_printable(struct arena *arena, struct view text)
 bool http_credentials_parse(struct view header, struct arena *arena,
                             struct http_credentials *credentials)
 {
-    struct view basic = after_scheme(trim(header), "Basic");
+    struct view basic = after_scheme(view_trim_blanks(header), "Basic");
     struct view pair = VIEW_NULL;
     assert(header.data != NULL);
     *credentials = (struct http_credentials){0};
     if (basic.data == NULL) {
-        credentials->secret = copy_printable(arena, after_scheme(trim(header), "Bearer"));
+        credentials->secret =
+            copy_printable(arena, after_scheme(view_trim_blanks(header), "Bearer"));
         return credentials->secret != NULL;
     }
     struct view user;

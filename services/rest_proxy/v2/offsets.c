@@ -47,7 +47,7 @@ void v2_commit(struct rest_exchange *exchange)
         read_commits(exchange, rest_items(exchange->task, body, "offsets", false));
     struct rest_instance *instance = rest_instance_take(exchange, true);
     struct membership *membership = consumer_membership(instance->consumer);
-    if (rest_member(exchange->task, body, "offsets") == NULL) {
+    if (doc_get_present(exchange->task, body, "offsets") == NULL) {
         EACH(assigned, consumer_fetcher(instance->consumer)->assignment) {
             add(exchange, &offsets, (struct topic_partition){assigned->topic, assigned->partition},
                 assigned->position);

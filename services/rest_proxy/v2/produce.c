@@ -90,7 +90,7 @@ static const struct doc *read_envelope(struct v2_write *write)
     }
     const struct doc *envelope =
         rest_body(exchange, "records, key_schema, key_schema_id, value_schema, value_schema_id");
-    const struct doc *records = rest_member(task, envelope, "records");
+    const struct doc *records = doc_get_present(task, envelope, "records");
     if (!doc_is(records, DOC_ARRAY)) {
         task_fail(task, REST_UNPROCESSABLE, "\"records\" must be an array.");
     }
@@ -112,7 +112,7 @@ static void encode_record(struct task *task, struct v2_write *write, const struc
         (int32_t)rest_number(task, object, "partition", INT32_MAX, false)};
     for (enum rest_side side = 0; side < SIDE_COUNT; side++) {
         const char *name = rest_side_names[side];
-        const struct doc *value = rest_member(task, object, name);
+        const struct doc *value = doc_get_present(task, object, name);
         write->member = side == SIDE_KEY ? ".key" : ".value";
         if (value != NULL && write->format >= FORMAT_AVRO && write->schemas[side] == NULL) {
             task_fail(task, side == SIDE_KEY ? REST_NO_KEY_SCHEMA : REST_NO_VALUE_SCHEMA,

@@ -48,7 +48,7 @@ static void encode_side(struct task *task, struct v3_line *line, enum rest_side 
     rest_object(task, object,
                 "type, data, schema, schema_id, schema_version, subject, subject_name_strategy");
     const char *type = rest_text(task, object, "type", false);
-    const struct doc *data = rest_member(task, object, "data");
+    const struct doc *data = doc_get_present(task, object, "data");
     const struct schema_choice choice = {
         type != NULL ? rest_format_named(task, type, REST_BAD_REQUEST) : FORMAT_ANY,
         side,
@@ -87,10 +87,10 @@ static void encode_v3(struct task *task, void *context)
         rest_object(task, header, "name, value");
         headers[record->header_count++] = (struct record_header){
             doc_text_bytes(task, rest_text(task, header, "name", true)),
-            rest_encode(task, FORMAT_BINARY, NULL, rest_member(task, header, "value"))};
+            rest_encode(task, FORMAT_BINARY, NULL, doc_get_present(task, header, "value"))};
     }
     for (enum rest_side side = 0; side < SIDE_COUNT; side++) {
-        const struct doc *object = rest_member(task, line->object, rest_side_names[side]);
+        const struct doc *object = doc_get_present(task, line->object, rest_side_names[side]);
         if (object != NULL) {
             encode_side(task, line, side, object);
         }

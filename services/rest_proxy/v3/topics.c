@@ -48,7 +48,7 @@ void v3_topics(struct rest_exchange *exchange)
 static struct replica_lists read_assignment(struct rest_exchange *exchange, const struct doc *body)
 {
     struct task *task = exchange->task;
-    const struct doc *given = rest_member(task, body, "replicas_assignments");
+    const struct doc *given = doc_get_present(task, body, "replicas_assignments");
     struct replica_lists lists = {0};
     if (!doc_is(given, DOC_OBJECT)) {
         struct doc *by_partition = doc_object(task);

@@ -19,11 +19,6 @@ struct labels {
     size_t count;
 };
 
-static void append(struct buffer *out, const char *text)
-{
-    buffer_append(out, text, strlen(text));
-}
-
 static char *terminate(struct buffer *text)
 {
     buffer_append(text, "", 1);
@@ -36,7 +31,7 @@ static void append_attribute(struct buffer *out, const char *name, bool is_snake
     for (const char *at = name; *at != 0; at++) {
         bool starts_word =
             at > name && isupper((uint8_t)*at) && !isupper((uint8_t)at[-1]) && at[-1] != '_';
-        append(out, is_snake_case && starts_word ? "_" : "");
+        buffer_append_text(out, is_snake_case && starts_word ? "_" : "");
         *buffer_extend(out, 1) = (uint8_t)(is_snake_case ? tolower((uint8_t)*at) : *at);
     }
 }
@@ -45,9 +40,9 @@ void jmx_append_path(struct buffer *out, const char *object_name, const char *na
                      bool is_snake_case)
 {
     for (const char *at = object_name; *at != 0; at++) {
-        append(out, *at == ':' ? "<" : *at == ',' ? ", " : (const char[]){*at, 0});
+        buffer_append_text(out, *at == ':' ? "<" : *at == ',' ? ", " : (const char[]){*at, 0});
     }
-    append(out, "><>");
+    buffer_append_text(out, "><>");
     append_attribute(out, name, is_snake_case);
 }
 
@@ -55,12 +50,12 @@ void jmx_append_path(struct buffer *out, const char *object_name, const char *na
 static struct buffer safe_name(const char *text, bool lowers, bool keeps_colons)
 {
     struct buffer out = {0};
-    append(&out, isdigit((uint8_t)*text) ? "_" : "");
+    buffer_append_text(&out, isdigit((uint8_t)*text) ? "_" : "");
     for (const uint8_t *at = (const uint8_t *)text; *at != 0; at++) {
         if (isalnum(*at) || (*at == ':' && keeps_colons)) {
             *buffer_extend(&out, 1) = (uint8_t)(lowers ? tolower(*at) : *at);
         } else if (out.length == 0 || out.data[out.length - 1] != '_') {
-            append(&out, "_");
+            buffer_append_text(&out, "_");
         }
     }
     terminate(&out);
@@ -107,7 +102,7 @@ static void append_labels(struct buffer *out, const struct jmx_rules *rules, cha
         }
         free(labels.items[i].name);
     }
-    append(out, terminate(&text));
+    buffer_append_text(out, terminate(&text));
     buffer_free(&text);
 }
 
@@ -117,7 +112,7 @@ static char *series_text(const struct jmx_rules *rules, const struct jmx_rule *r
     struct buffer out = safe_name(name, rules->lowers_names, true);
     while (rules->is_release_1 && drop_reserved_suffix(&out)) {
     }
-    append(&out, rules->is_release_1 && rule->type == METRIC_COUNTER ? "_total " : " ");
+    buffer_append_text(&out, rules->is_release_1 && rule->type == METRIC_COUNTER ? "_total " : " ");
     append_labels(&out, rules, pairs, rule->has_name ? JMX_FIELD : ",=");
     char *text = memory_copy_text(terminate(&out));
     buffer_free(&out);
@@ -133,8 +128,8 @@ static char *default_text(const struct jmx_rules *rules, const struct jmx_rule *
     struct buffer name = {0};
     assert(rest != NULL);
     buffer_append(&name, copy, strcspn(copy, ":"));
-    append(&name, strsep(&rest, ",")); /* the '=' becomes an underscore */
-    append(&name, "_");
+    buffer_append_text(&name, strsep(&rest, ",")); /* the '=' becomes an underscore */
+    buffer_append_text(&name, "_");
     append_attribute(&name, attribute.name, rule->is_snake_case);
     char *text = series_text(rules, rule, terminate(&name), rest);
     buffer_free(&name);
@@ -148,8 +143,8 @@ static enum java_match expand(const struct jmx_rule *rule, struct jmx_attribute 
 {
     struct buffer input = {0};
     jmx_append_path(&input, attribute.object_name, attribute.name, rule->is_snake_case);
-    append(&input, ": ");
-    append(&input, attribute.value);
+    buffer_append_text(&input, ": ");
+    buffer_append_text(&input, attribute.value);
     for (size_t i = 0; i < input.length; i++) {
         input.data[i] = input.data[i] >= ' ' ? input.data[i] : '?';
     }
