@@ -66,6 +66,13 @@ void *arena_take(struct arena *arena, size_t count, size_t size)
     return memset(taken, 0, bytes);
 }
 
+void *arena_require(struct arena *arena, size_t count, size_t size)
+{
+    void *taken = arena_take(arena, count, size);
+    assert(taken != NULL);
+    return taken;
+}
+
 struct view arena_copy(struct arena *arena, struct view view)
 {
     if (view.data == NULL) {

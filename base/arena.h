@@ -25,6 +25,10 @@ void arena_reserve(struct arena *arena, size_t bytes);
  * arena_free. Null when the arena's limit would be passed (the only failure). */
 void *arena_take(struct arena *arena, size_t count, size_t size);
 
+/* The same where the arena's limit cannot be reached. Asserts that it is not. */
+void *arena_require(struct arena *arena, size_t count, size_t size)
+    __attribute__((returns_nonnull));
+
 /* A copy of the bytes in the arena; the null view stays null. Null view too when over the limit. */
 struct view arena_copy(struct arena *arena, struct view view);
 

@@ -194,8 +194,7 @@ static bool parse_options(struct parser *parser, struct jaas_entry *entry)
         buffer_append(&options, &option, sizeof option);
     }
     if (options.length > 0) {
-        void *copy = arena_take(parser->arena, 1, options.length);
-        assert(copy != NULL);
+        void *copy = arena_require(parser->arena, 1, options.length);
         entry->options = memcpy(copy, options.data, options.length);
         entry->option_count = options.length / sizeof *entry->options;
     }

@@ -70,6 +70,7 @@ static bool parse_final(struct login *login, struct view input, struct view *pro
 {
     struct view rest = input;
     struct view value;
+    /* Before version 2.6.1, librdkafka sends its own part of the nonce twice. */
     if (input.length > (size_t)3 * FIRST_MESSAGE_MAX_BYTES ||
         !scram_take_attribute(&rest, 'c', &value) || !scram_take_attribute(&rest, 'r', &value) ||
         !view_ends_with(value, login->nonce)) {
@@ -135,8 +136,7 @@ static bool invent_salt(struct login *login, struct view name, struct view *salt
                           : (struct view){login->server->random_key, SCRAM_KEY_MAX_BYTES};
     size_t length = model->salt.length > 0 ? model->salt.length : DEFAULT_SALT_BYTES;
     length = length < SCRAM_KEY_MAX_BYTES ? length : SCRAM_KEY_MAX_BYTES;
-    uint8_t *bytes = arena_take(&login->arena, 1, SCRAM_KEY_MAX_BYTES);
-    assert(bytes != NULL);
+    uint8_t *bytes = arena_require(&login->arena, 1, SCRAM_KEY_MAX_BYTES);
     /* The prefix keeps the result apart from every signature that the key makes. */
     struct view input = arena_format(&login->arena, "salt,%.*s", (int)name.length, name.data);
     if (!scram_hmac(SASL_SCRAM_SHA_512, key, input, bytes)) {

@@ -122,8 +122,7 @@ enum status authorizer_open(const struct config *config, struct arena *arena,
     if (!uses_only_acls(config)) {
         return STATUS_UNSUPPORTED;
     }
-    struct authorizer *made = arena_take(arena, 1, sizeof *made);
-    assert(made != NULL);
+    struct authorizer *made = arena_require(arena, 1, sizeof *made);
     made->policy = config_bool(config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND) ? ACL_POLICY_ALLOW
                                                                               : ACL_POLICY_DENY;
     *authorizer = made;

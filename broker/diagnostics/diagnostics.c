@@ -249,8 +249,7 @@ struct open_listener *diagnostics_listeners(struct diagnostics *diagnostics, str
 {
     pthread_mutex_lock(&diagnostics->lock);
     *count = diagnostics->listener_count;
-    struct open_listener *copies = arena_take(arena, (size_t)*count + 1, sizeof *copies);
-    assert(copies != NULL);
+    struct open_listener *copies = arena_require(arena, (size_t)*count + 1, sizeof *copies);
     for (int32_t i = 0; i < *count; i++) {
         copies[i] = diagnostics->listeners[i];
     }
@@ -263,8 +262,7 @@ struct load_reading *diagnostics_history(struct diagnostics *diagnostics, struct
 {
     pthread_mutex_lock(&diagnostics->lock);
     *count = diagnostics->ring.count;
-    struct load_reading *copies = arena_take(arena, (size_t)*count + 1, sizeof *copies);
-    assert(copies != NULL);
+    struct load_reading *copies = arena_require(arena, (size_t)*count + 1, sizeof *copies);
     for (int32_t i = 0; i < *count; i++) {
         copies[i] = *load_ring_at(&diagnostics->ring, i);
     }

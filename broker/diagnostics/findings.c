@@ -196,8 +196,7 @@ struct node_finding *finding_list_copy(struct finding_list *list, struct arena *
             room++;
         }
     }
-    struct node_finding *copies = arena_take(arena, room, sizeof *copies);
-    assert(copies != NULL);
+    struct node_finding *copies = arena_require(arena, room, sizeof *copies);
     *count = copy_severity(list, true, arena, copies);
     *count += copy_severity(list, false, arena, copies + *count);
     pthread_mutex_unlock(&list->lock);

@@ -40,9 +40,7 @@ void cluster_image_unref(struct cluster_image *image)
 
 static void *take(struct cluster_image *image, size_t count, size_t size)
 {
-    void *taken = arena_take(&image->arena, count + 1, size);
-    assert(taken != NULL);
-    return taken;
+    return arena_require(&image->arena, count + 1, size);
 }
 
 /* Everything that the broker points to, copied. */

@@ -52,8 +52,7 @@ static void start(struct topic_draft *draft, struct view name, struct uuid id)
 static void add_group(struct topic_draft *draft, const struct partition_group *group)
 {
     size_t count = partition_group_numbers(group);
-    int32_t *replicas = arena_take(&draft->arena, count, sizeof *replicas);
-    assert(replicas != NULL);
+    int32_t *replicas = arena_require(&draft->arena, count, sizeof *replicas);
     memcpy(replicas, group->replicas, count * sizeof *replicas);
     draft->groups = reserve(draft->groups, draft->group_count, 1, &draft->group_capacity,
                             sizeof *draft->groups);

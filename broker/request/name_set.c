@@ -10,8 +10,7 @@ void name_set_init(struct name_set *set, size_t count, struct arena *arena)
     while (size < count * 2 + 2) {
         size *= 2;
     }
-    set->slots = arena_take(arena, size, sizeof *set->slots);
-    assert(set->slots != NULL);
+    set->slots = arena_require(arena, size, sizeof *set->slots);
     set->mask = size - 1;
 }
 

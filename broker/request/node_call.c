@@ -32,8 +32,7 @@ static void finish(struct node_call *call, struct view body)
     const struct message_type *type = api_find(call->api_key)->response;
     struct arena arena;
     arena_init(&arena, RESPONSE_LIMIT_BYTES);
-    void *response = arena_take(&arena, 1, type->body->size_bytes);
-    assert(response != NULL);
+    void *response = arena_require(&arena, 1, type->body->size_bytes);
     bool is_read = body.data != NULL &&
                    message_decode(type, call->api_version, &body, &arena, response) == STATUS_OK;
     call->done(call, is_read ? response : NULL);

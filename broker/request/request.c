@@ -55,9 +55,7 @@ struct request *request_new(struct connection *connection, struct block *frame, 
 
 void *request_take(struct request *request, size_t count, size_t size)
 {
-    void *taken = arena_take(&request->arena, count, size);
-    assert(taken != NULL);
-    return taken;
+    return arena_require(&request->arena, count, size);
 }
 
 void *request_elements(struct request *request, size_t count, const void *defaults, size_t size)

@@ -254,8 +254,7 @@ struct view *credentials_own_names(struct credentials *credentials, struct arena
 {
     pthread_mutex_lock(&credentials->lock);
     const char *name = (const char *)credentials->own_names.data;
-    struct view *names = arena_take(arena, (size_t)credentials->own_count + 1, sizeof *names);
-    assert(names != NULL);
+    struct view *names = arena_require(arena, (size_t)credentials->own_count + 1, sizeof *names);
     for (*count = 0; *count < credentials->own_count; name += strlen(name) + 1) {
         names[(*count)++] = arena_copy(arena, view_text(name));
     }

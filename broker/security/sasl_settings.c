@@ -20,8 +20,7 @@ static const char *text_of(struct arena *arena, struct view text)
 
 static struct view lower_case(struct arena *arena, struct view text)
 {
-    uint8_t *copy = arena_take(arena, text.length + 1, 1);
-    assert(copy != NULL);
+    uint8_t *copy = arena_require(arena, text.length + 1, 1);
     for (size_t i = 0; i < text.length; i++) {
         copy[i] = (uint8_t)tolower(text.data[i]);
     }

@@ -14,8 +14,7 @@ enum { SHA256_BYTES = 32 };
 
 static const char *hex(struct arena *arena, const uint8_t digest[SHA256_BYTES])
 {
-    char *text = arena_take(arena, 2 * SHA256_BYTES + 1, 1);
-    assert(text != NULL);
+    char *text = arena_require(arena, 2 * SHA256_BYTES + 1, 1);
     for (size_t i = 0; i < SHA256_BYTES; i++) {
         snprintf(text + 2 * i, 3, "%02x", digest[i]);
     }

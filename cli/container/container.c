@@ -126,8 +126,7 @@ static enum status reload(struct container *container, struct config **config)
     int given = sources.override_count;
     sources.override_count += plan->setting_count;
     const char **overrides =
-        arena_take(&plan->arena, (size_t)sources.override_count + 1, sizeof *overrides);
-    assert(overrides != NULL);
+        arena_require(&plan->arena, (size_t)sources.override_count + 1, sizeof *overrides);
     for (int i = 0; i < sources.override_count; i++) {
         overrides[i] = i < given ? sources.overrides[i] : plan->settings[i - given];
     }

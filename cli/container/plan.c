@@ -33,8 +33,7 @@ void plan_add_user(struct plan *plan, const char *credential)
         }
     }
     if ((count & (count - 1)) == 0) { /* the capacity is a power of two */
-        const char **users = arena_take(&plan->arena, count > 0 ? 2 * count : 1, sizeof *users);
-        assert(users != NULL);
+        const char **users = arena_require(&plan->arena, count > 0 ? 2 * count : 1, sizeof *users);
         for (size_t i = 0; i < count; i++) {
             users[i] = plan->users[i];
         }

@@ -109,8 +109,7 @@ const char **variable_names(struct plan *plan)
     while (environ[count] != NULL) {
         count++;
     }
-    const char **names = arena_take(&plan->arena, count + 1, sizeof *names);
-    assert(names != NULL);
+    const char **names = arena_require(&plan->arena, count + 1, sizeof *names);
     for (size_t i = 0; i < count; i++) {
         names[i] = plan_text(plan, "%.*s", (int)strcspn(environ[i], "="), environ[i]);
     }

@@ -43,8 +43,7 @@ json_t *internal_record_body(const struct message_type *type, int16_t version, s
     }
     struct arena arena;
     arena_init(&arena, DECODED_MAX_BYTES);
-    void *message = arena_take(&arena, 1, type->body->size_bytes);
-    assert(message != NULL);
+    void *message = arena_require(&arena, 1, type->body->size_bytes);
     json_t *json = message_decode(type, version, &body, &arena, message) == STATUS_OK
                        ? json_of_message(type, version, message)
                        : NULL;

@@ -32,8 +32,7 @@ static const void *decode(struct reader *reader, const struct message_type *type
                           struct view body)
 {
     arena_free(&reader->scratch);
-    void *message = arena_take(&reader->scratch, 1, type->body->size_bytes);
-    assert(message != NULL);
+    void *message = arena_require(&reader->scratch, 1, type->body->size_bytes);
     bool is_valid =
         message_has_version(type, version) &&
         message_decode_whole(type, version, body, &reader->scratch, message) == STATUS_OK;

@@ -18,9 +18,7 @@ void array_arena_init(struct arena *arena)
 void *array_new(struct arena *arena, int32_t count, size_t size)
 {
     assert(count >= 0);
-    void *items = arena_take(arena, (size_t)count, size);
-    assert(items != NULL);
-    return items;
+    return arena_require(arena, (size_t)count, size);
 }
 
 void *array_grow(struct arena *arena, void *items, int32_t count, size_t size)

@@ -104,8 +104,7 @@ const char *text_upper(struct arena *arena, const char *text)
 
 const char *text_escape(struct arena *arena, const char *text, const char *special)
 {
-    char *copy = arena_take(arena, 2 * strlen(text) + 1, 1);
-    assert(copy != NULL);
+    char *copy = arena_require(arena, 2 * strlen(text) + 1, 1);
     for (char *end = copy; *text != '\0'; text++) {
         if (*text == '\\' || *text == '\n' || strchr(special, *text) != NULL) {
             *end++ = '\\';

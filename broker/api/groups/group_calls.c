@@ -52,8 +52,7 @@ static void part_answered(struct coordinator_call *call, enum api_key api, const
     struct calls_part *part = container_of(call, struct calls_part, call);
     size_t size = api_find((int32_t)api)->response->body->size_bytes;
     assert(part->response == NULL);
-    part->response = arena_take(&part->arena, 1, size);
-    assert(part->response != NULL);
+    part->response = arena_require(&part->arena, 1, size);
     memcpy(part->response, response, size);
     part_done(part->shard, &part->part);
 }

@@ -98,8 +98,7 @@ static void share_state_done(struct share_state_call *call, const void *response
 
 static void *decode(struct remote *remote, const struct message_type *type, struct view bytes)
 {
-    void *message = arena_take(&remote->arena, 1, type->body->size_bytes);
-    assert(message != NULL);
+    void *message = arena_require(&remote->arena, 1, type->body->size_bytes);
     return message_decode(type, type->last_version, &bytes, &remote->arena, message) == STATUS_OK
                ? message
                : NULL;

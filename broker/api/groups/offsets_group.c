@@ -218,8 +218,7 @@ static void request(void *machine, struct coordinator_call *call)
 
 static void reject(struct coordinator_call *call, enum kafka_error error)
 {
-    void *response = arena_take(call->arena, 1, api_find(call->api)->response->body->size_bytes);
-    assert(response != NULL);
+    void *response = arena_require(call->arena, 1, api_find(call->api)->response->body->size_bytes);
     coordinator_refuse(call->api, call->context.version, call->request, error, call->arena,
                        response);
     call->answered(call, call->api, response);

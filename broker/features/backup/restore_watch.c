@@ -186,8 +186,7 @@ void restore_watch_describe(const struct backups *backups, struct arena *arena,
     const struct topic_image *topic;
     size_t next = 0; /* the round has the image's order, unless topics have changed since */
     response->restores =
-        arena_take(arena, image_topic_count(image) + 1, sizeof *response->restores);
-    assert(response->restores != NULL);
+        arena_require(arena, image_topic_count(image) + 1, sizeof *response->restores);
     for (uint32_t cursor = 0; (topic = image_next_topic(image, &cursor)) != NULL;) {
         struct restore_source source;
         bool is_polled =

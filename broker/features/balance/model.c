@@ -12,9 +12,7 @@
 void *model_take(const struct model *model, int32_t count, size_t size)
 {
     assert(count >= 0);
-    void *items = arena_take(model->arena, (size_t)count + 1, size);
-    assert(items != NULL);
-    return items;
+    return arena_require(model->arena, (size_t)count + 1, size);
 }
 
 static int by_name(const void *left, const void *right)

@@ -41,9 +41,7 @@ struct queued_move {
 
 static void *take(struct move_queue *queue, int32_t count, size_t size)
 {
-    void *items = arena_take(&queue->arena, (size_t)count + 1, size);
-    assert(items != NULL);
-    return items;
+    return arena_require(&queue->arena, (size_t)count + 1, size);
 }
 
 static uint64_t hash_brokers(const struct image *image)

@@ -49,9 +49,7 @@ struct attempt {
 
 static void *take(struct job *job, size_t count, size_t size)
 {
-    void *memory = arena_take(job->call->arena, count, size);
-    assert(memory != NULL);
-    return memory;
+    return arena_require(job->call->arena, count, size);
 }
 
 static struct share_operation **list_operations(struct job *job)

@@ -633,8 +633,7 @@ static void fill_call(struct job *job, struct evhttp_request *request,
     const char *query = evhttp_uri_get_query(evhttp_request_get_evhttp_uri(request));
     struct evbuffer *input = evhttp_request_get_input_buffer(request);
     size_t length = evbuffer_get_length(input);
-    uint8_t *body = arena_take(&job->arena, length + 1, 1);
-    assert(body != NULL);
+    uint8_t *body = arena_require(&job->arena, length + 1, 1);
     evbuffer_remove(input, body, length);
     call->method = method_of(request);
     call->path = (const char *)arena_format(&job->arena, "%s", http_service_path(request)).data;

@@ -182,9 +182,8 @@ static void sample_offsets(struct shard_sample *sample, struct consumer_sample *
     if (topic == NULL) {
         return;
     }
-    struct consumed_topic *consumed = arena_take(
+    struct consumed_topic *consumed = arena_require(
         &sample->arena, 1, sizeof *consumed + stored->count * sizeof consumed->offsets[0]);
-    assert(consumed != NULL);
     for (size_t i = 0; i < stored->count; i++) {
         const struct stored_offset *offset = &stored->offsets[i];
         if (topic_image_has(topic->image, offset->partition) && offset->offset >= 0) {
@@ -224,8 +223,7 @@ static size_t sample_consumer(struct shard_sample *sample, const struct stored_g
         bytes += 3 * (topic->count + 1) * (label.length + topic->name.length + SAMPLE_TEXT_BYTES);
     }
     if (reserve_text(sample->job.snapshot, (int64_t)bytes, is_running)) {
-        struct consumer_sample *consumer = arena_take(&sample->arena, 1, sizeof *consumer);
-        assert(consumer != NULL);
+        struct consumer_sample *consumer = arena_require(&sample->arena, 1, sizeof *consumer);
         consumer->label = arena_copy(&sample->arena, buffer_view(&label));
         consumer->id = arena_copy(&sample->arena, group->id);
         consumer->members = (int64_t)members;
@@ -259,8 +257,7 @@ struct picked_group {
 static void add_picked(void *context, struct view id, bool is_running)
 {
     struct shard_sample *sample = context;
-    struct picked_group *picked = arena_take(&sample->arena, 1, sizeof *picked);
-    assert(picked != NULL);
+    struct picked_group *picked = arena_require(&sample->arena, 1, sizeof *picked);
     *picked = (struct picked_group){sample->picked, arena_copy(&sample->arena, id), is_running};
     sample->picked = picked;
 }

@@ -53,9 +53,7 @@ void snapshot_free(struct snapshot *snapshot)
 
 void *snapshot_take(struct snapshot *snapshot, size_t count, size_t size)
 {
-    void *taken = arena_take(&snapshot->arena, count, size);
-    assert(taken != NULL);
-    return taken;
+    return arena_require(&snapshot->arena, count, size);
 }
 
 static int compare_topics(const void *left, const void *right)

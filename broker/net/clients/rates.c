@@ -168,8 +168,7 @@ struct application *client_rates_copy(struct client_rates *rates, struct arena *
     uint64_t now_ms = clock_monotonic_ms();
     drop_idle(rates, now_ms / BUCKET_MS, BUCKETS);
     *count = rates->count;
-    struct application *copies = arena_take(arena, (size_t)*count + 1, sizeof *copies);
-    assert(copies != NULL);
+    struct application *copies = arena_require(arena, (size_t)*count + 1, sizeof *copies);
     for (int32_t i = 0; i < *count; i++) {
         const struct row *row = rates->rows[i];
         copies[i] =

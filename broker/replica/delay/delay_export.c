@@ -1,8 +1,5 @@
 /* A cursor is a schedule state whose runs have advanced. Pages never change, so it stays valid
  * through deliveries and merges until the start of the schedule log passes it. */
-
-#include <assert.h>
-
 #include "broker/replica/admin.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
@@ -24,8 +21,7 @@ static int16_t read_page(struct partition_log *log, struct schedule_state *state
             run_reader_add(&reader, &state->runs[i]);
         }
     }
-    response->records = arena_take(arena, PAGE_RECORDS, sizeof *response->records);
-    assert(response->records != NULL);
+    response->records = arena_require(arena, PAGE_RECORDS, sizeof *response->records);
     for (size_t bytes = 0; response->records_count < PAGE_RECORDS;) {
         status = run_reader_peek(&reader, INT64_MAX, &record);
         if (status != STATUS_OK || (bytes > 0 && bytes + record->body.length > PAGE_BYTES)) {
