@@ -67,3 +67,10 @@ void buffer_free(struct buffer *buffer)
     memory_free(buffer->data);
     *buffer = (struct buffer){0};
 }
+
+struct view buffer_move_to_arena(struct buffer *buffer, struct arena *arena)
+{
+    struct view copy = arena_copy(arena, buffer_view(buffer));
+    buffer_free(buffer);
+    return copy;
+}

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/arena.h"
 #include "base/view.h"
 
 struct buffer {
@@ -33,5 +34,8 @@ struct view buffer_view(const struct buffer *buffer);
 
 /* Releases the bytes; the buffer is empty and may be used again. */
 void buffer_free(struct buffer *buffer);
+
+/* arena_copy of the bytes, then buffer_free. */
+struct view buffer_move_to_arena(struct buffer *buffer, struct arena *arena);
 
 #endif

@@ -16,6 +16,15 @@ void *memory_new_zero(size_t count, size_t size) __attribute__((malloc, returns_
 /* Like realloc() for `count` elements of `size` bytes; aborts instead of returning null. */
 void *memory_resize(void *old, size_t count, size_t size) __attribute__((returns_nonnull));
 
+/* Makes room for one more element: a full array doubles, an empty one gets `first_capacity`. */
+#define MEMORY_MAKE_ROOM(items, count, capacity, first_capacity)             \
+    do {                                                                     \
+        if ((count) == (capacity)) {                                         \
+            (capacity) = (capacity) > 0 ? 2 * (capacity) : (first_capacity); \
+            (items) = memory_resize(items, capacity, sizeof *(items));       \
+        }                                                                    \
+    } while (0)
+
 /* A copy of a C string, to be released with free(). */
 char *memory_copy_text(const char *text) __attribute__((malloc, returns_nonnull));
 

@@ -149,8 +149,7 @@ static bool exchange_messages(struct channel *channel, struct sasl_exchange *exc
         struct buffer output = {0};
         uint64_t start_ms = clock_monotonic_ms();
         enum sasl_outcome outcome = exchange->step(exchange, response.auth_bytes, &output);
-        struct view message = arena_copy(arena, buffer_view(&output));
-        buffer_free(&output);
+        struct view message = buffer_move_to_arena(&output, arena);
         if (outcome == SASL_FAILED) {
             break;
         }

@@ -105,10 +105,7 @@ static inline enum status encode_view(struct encoder *encoder, const struct mess
 static void add_gap(struct encoder *encoder, uint32_t length)
 {
     struct message_output *output = encoder->output;
-    if (output->gap_count == output->gap_capacity) {
-        output->gap_capacity = output->gap_capacity > 0 ? 2 * output->gap_capacity : 8;
-        output->gaps = memory_resize(output->gaps, output->gap_capacity, sizeof *output->gaps);
-    }
+    MEMORY_MAKE_ROOM(output->gaps, output->gap_count, output->gap_capacity, 8);
     output->gaps[output->gap_count++] = (struct message_gap){position(encoder), length};
 }
 

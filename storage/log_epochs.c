@@ -28,11 +28,7 @@ bool log_epochs_note(struct log_epochs *epochs, int32_t epoch, int64_t start_off
         last->epoch = epoch; /* the one before had no batch */
         return true;
     }
-    if (epochs->count == epochs->capacity) {
-        epochs->capacity = epochs->capacity == 0 ? 1 : epochs->capacity * 2;
-        epochs->entries = memory_resize(epochs->entries, epochs->capacity,
-            sizeof *epochs->entries);
-    }
+    MEMORY_MAKE_ROOM(epochs->entries, epochs->count, epochs->capacity, 1);
     assert(epochs->count < epochs->capacity);
     epochs->entries[epochs->count++] = (struct log_epoch){epoch, start_offset};
     return true;

@@ -54,10 +54,7 @@ struct listing {
 
 static void add_offset(struct offsets *offsets, int64_t value)
 {
-    if (offsets->count == offsets->capacity) {
-        offsets->capacity = offsets->capacity == 0 ? 4 : offsets->capacity * 2;
-        offsets->values = memory_resize(offsets->values, offsets->capacity, sizeof(int64_t));
-    }
+    MEMORY_MAKE_ROOM(offsets->values, offsets->count, offsets->capacity, 4);
     offsets->values[offsets->count++] = value;
 }
 

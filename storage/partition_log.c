@@ -149,12 +149,7 @@ struct log_segment *log_content_add(struct log_content *content, int64_t base_of
     int64_t now_ms)
 {
     assert(content->segment_count == 0 || log_active(content)->base_offset < base_offset);
-    if (content->segment_count == content->segment_capacity) {
-        content->segment_capacity = content->segment_capacity == 0 ? 1
-                                                                   : content->segment_capacity * 2;
-        content->segments = memory_resize(content->segments, content->segment_capacity,
-            sizeof *content->segments);
-    }
+    MEMORY_MAKE_ROOM(content->segments, content->segment_count, content->segment_capacity, 1);
     struct log_segment *segment = log_segment_new(base_offset, now_ms);
     content->segments[content->segment_count++] = segment;
     return segment;

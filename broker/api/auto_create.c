@@ -76,8 +76,7 @@ static struct view encode_names(const struct auto_create *create)
 {
     struct buffer bytes = {0};
     auto_create_encode(create->request->home->broker, create->names, create->count, &bytes);
-    struct view copy = arena_copy(&create->request->arena, buffer_view(&bytes));
-    buffer_free(&bytes);
+    struct view copy = buffer_move_to_arena(&bytes, &create->request->arena);
     assert(copy.data != NULL);
     return copy;
 }

@@ -71,9 +71,7 @@ static struct view key_of(const struct access_control_entry_record *acl, struct 
     struct buffer bytes = {0};
     assert(uuid_is_zero(acl->id));
     message_encode_valid(&access_control_entry_record_type, 0, acl, &bytes);
-    struct view key = arena_copy(arena, buffer_view(&bytes));
-    buffer_free(&bytes);
-    return key;
+    return buffer_move_to_arena(&bytes, arena);
 }
 
 /* Rejects the invalid creations, and marks those that repeat another. */

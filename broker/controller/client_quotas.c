@@ -76,9 +76,7 @@ static struct view identity_of(struct arena *arena, struct entity *entity)
         return VIEW_NULL;
     }
     message_encode_valid(&client_quota_record_type, 0, &record, &bytes);
-    struct view identity = arena_copy(arena, buffer_view(&bytes));
-    buffer_free(&bytes);
-    return identity;
+    return buffer_move_to_arena(&bytes, arena);
 }
 
 static struct refusal check_value(struct arena *arena, const struct OPERATION *operation,

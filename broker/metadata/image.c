@@ -79,10 +79,7 @@ void image_changes_free(struct image_changes *changes)
 void image_changes_add(struct image_changes *changes, struct topic_image *before,
                        struct topic_image *after)
 {
-    if (changes->count == changes->capacity) {
-        changes->capacity = changes->capacity == 0 ? 8 : changes->capacity * 2;
-        changes->items = memory_resize(changes->items, changes->capacity, sizeof *changes->items);
-    }
+    MEMORY_MAKE_ROOM(changes->items, changes->count, changes->capacity, 8);
     changes->items[changes->count++] = (struct image_change){
         before == NULL ? NULL : topic_image_ref(before),
         after == NULL ? NULL : topic_image_ref(after)};

@@ -269,8 +269,7 @@ static void copy_broker(const struct register_broker_record *record,
     int16_t version = register_broker_record_type.last_version;
     arena_init(&entry->arena, SCRATCH_BYTES);
     enum status status = message_encode_to(&register_broker_record_type, version, record, &bytes);
-    struct view copy = arena_copy(&entry->arena, buffer_view(&bytes));
-    buffer_free(&bytes);
+    struct view copy = buffer_move_to_arena(&bytes, &entry->arena);
     if (status == STATUS_OK) {
         status = message_decode_whole(&register_broker_record_type, version, copy, &entry->arena,
                                       &entry->record);

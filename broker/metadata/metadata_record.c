@@ -30,10 +30,7 @@ void record_list_add(struct record_list *list, const struct message_type *type, 
     append_unsigned(&list->bytes, (uint32_t)type->id);
     append_unsigned(&list->bytes, (uint32_t)version);
     message_encode_valid(type, version, message, &list->bytes);
-    if (list->count == list->capacity) {
-        list->capacity = list->capacity == 0 ? FIRST_CAPACITY : list->capacity * 2;
-        list->ends = memory_resize(list->ends, list->capacity, sizeof *list->ends);
-    }
+    MEMORY_MAKE_ROOM(list->ends, list->count, list->capacity, FIRST_CAPACITY);
     list->ends[list->count++] = list->bytes.length;
 }
 

@@ -52,11 +52,7 @@ static void add_piece(struct evbuffer *out, struct block *block, const uint8_t *
 
 static void reserve(struct raft_outbox *outbox, size_t entries)
 {
-    if (outbox->message_count == outbox->message_capacity) {
-        outbox->message_capacity = outbox->message_capacity > 0 ? outbox->message_capacity * 2 : 16;
-        outbox->messages = memory_resize(outbox->messages, outbox->message_capacity,
-                                         sizeof *outbox->messages);
-    }
+    MEMORY_MAKE_ROOM(outbox->messages, outbox->message_count, outbox->message_capacity, 16);
     if (outbox->entry_count + entries > outbox->entry_capacity) {
         outbox->entry_capacity = (outbox->entry_count + entries) * 2;
         outbox->entries =

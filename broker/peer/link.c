@@ -766,11 +766,7 @@ void link_send_leader(struct peer_link *link, const struct peer_leaders_request_
     if (link->state != LINK_UP) {
         return;
     }
-    if (link->leader_count == link->leader_capacity) {
-        link->leader_capacity = link->leader_capacity > 0 ? link->leader_capacity * 2 : 16;
-        link->leaders =
-            memory_resize(link->leaders, link->leader_capacity, sizeof *link->leaders);
-    }
+    MEMORY_MAKE_ROOM(link->leaders, link->leader_count, link->leader_capacity, 16);
     link->leaders[link->leader_count++] = *leader;
     peers_due(link);
 }

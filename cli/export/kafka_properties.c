@@ -401,9 +401,7 @@ static const char *escape(struct arena *arena, const char *text, const char *spe
         }
         buffer_append(&out, piece, strlen(piece));
     }
-    const char *escaped = text_of(arena, buffer_view(&out));
-    buffer_free(&out);
-    return escaped;
+    return (const char *)buffer_move_to_arena(&out, arena).data;
 }
 
 const char *kafka_properties_text(struct arena *arena, struct props props)

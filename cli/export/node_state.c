@@ -170,8 +170,7 @@ static bool load(struct arena *arena, const char *path, struct export_state *sta
 {
     struct buffer file = {0};
     bool is_read = files_check(file_read_whole(path, MAX_FILE_BYTES, &file), "read", path);
-    const struct view bytes = arena_copy(arena, buffer_view(&file));
-    buffer_free(&file);
+    const struct view bytes = buffer_move_to_arena(&file, arena);
     bool is_valid = is_read && bytes.length >= HEAD_BYTES && load_be16(bytes.data) == VERSION;
     if (is_valid) {
         const struct view body = view_slice(bytes, HEAD_BYTES, bytes.length - HEAD_BYTES);

@@ -82,9 +82,7 @@ static struct view encode(struct arena *arena, const struct message_type *type, 
     buffer_append_be16(&bytes, 0);
     /* Topic names have passed through a Metadata request, so they are short enough. */
     message_encode_valid(type, 0, message, &bytes);
-    struct view copy = arena_copy(arena, buffer_view(&bytes));
-    buffer_free(&bytes);
-    return copy;
+    return buffer_move_to_arena(&bytes, arena);
 }
 
 static bool decode(struct arena *arena, const struct message_type *type, int16_t version,

@@ -100,9 +100,7 @@ const char *strings_join(struct arena *arena, struct strings strings, const char
         }
         buffer_append(&joined, *item, strlen(*item));
     }
-    const char *text = text_of(arena, buffer_view(&joined));
-    buffer_free(&joined);
-    return text;
+    return (const char *)buffer_move_to_arena(&joined, arena).data;
 }
 
 void ints_add(struct arena *arena, struct ints *ints, int32_t value)

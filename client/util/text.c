@@ -240,7 +240,5 @@ const char *text_printable(struct arena *arena, struct view text)
             at += length;
         }
     }
-    const char *printable = text_of(arena, buffer_view(&out));
-    buffer_free(&out);
-    return printable;
+    return (const char *)buffer_move_to_arena(&out, arena).data;
 }

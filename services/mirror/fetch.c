@@ -221,8 +221,7 @@ static enum batches_fault take_records(struct copier *copier, struct copy *copy,
     if (copy->tip.is_converted) {
         struct buffer batches = {0};
         enum batches_fault fault = batches_convert(records, &batches);
-        records = arena_copy(&copier->scratch, buffer_view(&batches));
-        buffer_free(&batches);
+        records = buffer_move_to_arena(&batches, &copier->scratch);
         if (fault != BATCHES_VALID) {
             return fault;
         }

@@ -120,8 +120,7 @@ static void ask_own(struct task *task, void *context)
     inner.body = view_text(lookup->body_text);
     registry_api.handle(&inner);
     int status = inner.status;
-    struct view text = arena_copy(exchange->arena, buffer_view(&inner.response));
-    buffer_free(&inner.response);
+    struct view text = buffer_move_to_arena(&inner.response, exchange->arena);
     lookup->response = doc_parse(task, text, 0);
     if (status != REST_OK) {
         task_fail(task, status, "%s", remote_member(task, lookup->response, "message"));

@@ -143,8 +143,7 @@ static void call_remote(void *owner, const struct modern_remote_call *call)
     remote->shard = shard;
     remote->group = arena_copy(&remote->arena, call->group);
     remote->ticket = call->ticket;
-    struct view body = arena_copy(&remote->arena, buffer_view(&bytes));
-    buffer_free(&bytes);
+    struct view body = buffer_move_to_arena(&bytes, &remote->arena);
     if (call->api == API_CREATE_TOPICS) {
         call_controller(remote, call, body);
         return;

@@ -43,8 +43,7 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
         call->client != NULL && consumption_is_archived(topic)) {
         struct buffer client = {0};
         consumption_describe_client(call->client, &client);
-        found->origin = arena_copy(call->arena, buffer_view(&client));
-        buffer_free(&client);
+        found->origin = buffer_move_to_arena(&client, call->arena);
     }
     return KAFKA_NONE;
 }

@@ -18,9 +18,7 @@ struct view legacy_upgraded_body(struct request *request)
     assert(request_is_legacy(request));
     /* the later version has every field of a forwarded API */
     message_encode_valid(api->request, api->first_version, request->message, &bytes);
-    struct view body = arena_copy(&request->arena, buffer_view(&bytes));
-    buffer_free(&bytes);
-    return body;
+    return buffer_move_to_arena(&bytes, &request->arena);
 }
 
 void *legacy_decode_response(struct request *request, struct view body)

@@ -200,9 +200,7 @@ static const char *base64_of(struct plan *plan, struct view bytes)
 {
     struct buffer text = {0};
     base64_encode(bytes, &text);
-    const char *copy = text_of(&plan->arena, buffer_view(&text));
-    buffer_free(&text);
-    return copy;
+    return (const char *)buffer_move_to_arena(&text, &plan->arena).data;
 }
 
 /* The users of kafka-configs --zookeeper exist before the first client connects. Their requests

@@ -23,9 +23,7 @@ struct view mirror_settings_encode(struct arena *arena, struct props props)
         buffer_append(&bytes, prop->key, strlen(prop->key) + 1);
         buffer_append(&bytes, prop->value, strlen(prop->value) + 1);
     }
-    struct view settings = arena_copy(arena, buffer_view(&bytes));
-    buffer_free(&bytes);
-    return settings;
+    return buffer_move_to_arena(&bytes, arena);
 }
 
 struct props mirror_settings_decode(struct arena *arena, struct view settings)
