@@ -14,6 +14,7 @@
 #include "broker/peer/directory.h"
 #include "broker/quorum/cluster.h"
 #include "broker/request/authorize.h"
+#include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -145,19 +146,13 @@ static void ask_peer(struct controller_call *call, int32_t node)
                                            .api_version = call->api_version,
                                            .client_id = call->client_id,
                                            .body = call->body};
-    struct buffer bytes = {0};
-    int16_t version = request_sender_forward(call->sender, call->shard, &request);
-    message_encode_valid(&peer_forward_request_type, version, &request, &bytes);
     call->peer = (struct peer_call){.node = node,
-                                    .api_key = API_PEER_FORWARD,
-                                    .api_version = version,
                                     .timeout_ms = CONTROLLER_CALL_ANSWER_MS,
                                     .is_metadata = true,
                                     .done = peer_done};
     list_push_back(&calls->asked, &call->link);
     set_timer(call->shard, TRY_AGAIN_MS);
-    peers_call(call->shard, &call->peer, buffer_view(&bytes));
-    buffer_free(&bytes);
+    node_forward(call->shard, &call->peer, call->sender, &request);
 }
 
 /* ---- Whom to ask --------------------------------------------------------------------------- */

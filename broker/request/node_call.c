@@ -49,21 +49,25 @@ static void peer_answered(struct peer_call *peer, enum status status, struct sli
     finish(container_of(peer, struct node_call, peer), is_read ? outer.body : VIEW_NULL);
 }
 
+void node_forward(struct shard *shard, struct peer_call *call, const struct request_sender *sender,
+                  struct peer_forward_request *request)
+{
+    struct buffer bytes = {0};
+    call->api_key = API_PEER_FORWARD;
+    call->api_version = request_sender_forward(sender, shard, request);
+    message_encode_valid(&peer_forward_request_type, call->api_version, request, &bytes);
+    peers_call(shard, call, buffer_view(&bytes));
+    buffer_free(&bytes);
+}
+
 static void send_to_peer(struct node_call *call)
 {
     struct peer_forward_request outer = {.api_key = call->api_key,
                                          .api_version = call->api_version,
                                          .body = buffer_view(&call->body)};
-    struct buffer bytes = {0};
-    int16_t version = request_sender_forward(call->sender, call->shard, &outer);
-    message_encode_valid(&peer_forward_request_type, version, &outer, &bytes);
-    call->peer = (struct peer_call){.node = call->node,
-                                    .api_key = API_PEER_FORWARD,
-                                    .api_version = version,
-                                    .timeout_ms = call->timeout_ms,
-                                    .done = peer_answered};
-    peers_call(call->shard, &call->peer, buffer_view(&bytes));
-    buffer_free(&bytes);
+    call->peer = (struct peer_call){
+        .node = call->node, .timeout_ms = call->timeout_ms, .done = peer_answered};
+    node_forward(call->shard, &call->peer, call->sender, &outer);
 }
 
 static void finish_local(struct shard_task *task)

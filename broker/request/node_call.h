@@ -51,4 +51,10 @@ void node_call_produce(struct shard *shard, struct node_call *call, const struct
 /* The result of that call, from the argument of `done`. */
 struct produced_batch node_call_produced(const struct produce_response *response);
 
+struct peer_forward_request;
+
+/* peers_call for a PeerForward request. Sets its sender, which may be null, and the call's API. */
+void node_forward(struct shard *shard, struct peer_call *call, const struct request_sender *sender,
+                  struct peer_forward_request *request);
+
 #endif

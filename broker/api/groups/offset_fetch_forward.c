@@ -8,6 +8,7 @@
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
 #include "broker/request/authorize.h"
+#include "broker/request/node_call.h"
 #include "messages/peer_controller.h"
 
 enum { FORWARD_TIMEOUT_MS = 2000 };
@@ -57,18 +58,10 @@ static void forward(struct request *request, int32_t node)
                                          .api_version = request->api_version,
                                          .client_id = request->client_id,
                                          .body = request->body};
-    struct buffer body = {0};
-    int16_t version = request_sender_forward(&request->sender, request->home, &outer);
-    /* its parts came in a frame */
-    message_encode_valid(&peer_forward_request_type, version, &outer, &body);
     fetch->request = request;
-    fetch->call = (struct peer_call){.node = node,
-                                     .api_key = API_PEER_FORWARD,
-                                     .api_version = version,
-                                     .timeout_ms = FORWARD_TIMEOUT_MS,
-                                     .done = forwarded};
-    peers_call(request->home, &fetch->call, buffer_view(&body));
-    buffer_free(&body);
+    fetch->call =
+        (struct peer_call){.node = node, .timeout_ms = FORWARD_TIMEOUT_MS, .done = forwarded};
+    node_forward(request->home, &fetch->call, &request->sender, &outer);
 }
 
 void offset_fetch_respond(struct request *request, const struct offset_fetch_response *local,
