@@ -13,7 +13,6 @@
 #include "base/memory.h"
 #include "base/nearest.h"
 #include "broker/config/config.h"
-#include "broker/server/broker.h"
 #include "broker/version.h"
 #include "cli/build_commit.h"
 #include "cli/init/declarations.h"

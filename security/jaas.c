@@ -8,7 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/memory.h"
 #include "io/config_file.h"
 
 enum { TOKEN_END = 0, TOKEN_TEXT = 256, TOKEN_BAD };

@@ -393,7 +393,6 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
     settings->compression = compression_of(text_of(&from, TOPIC_CONFIG_COMPRESSION_TYPE));
     struct view type = text_of(&from, TOPIC_CONFIG_MESSAGE_TIMESTAMP_TYPE);
     settings->uses_append_time = view_is(type, "LogAppendTime");
-    settings->preallocates = view_is(text_of(&from, TOPIC_CONFIG_PREALLOCATE), "true");
     settings->caches_writes = view_is(text_of(&from, TOPIC_CONFIG_WRITE_CACHING), "true");
     settings->delays_delivery =
         view_is(text_of(&from, TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE), "true");

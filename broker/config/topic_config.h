@@ -73,7 +73,6 @@ struct topic_settings {
     bool uses_append_time;            /* message.timestamp.type=LogAppendTime */
     bool compacts;                    /* cleanup.policy has compact */
     bool deletes;                     /* cleanup.policy has delete */
-    bool preallocates;
     bool is_protected;                /* ottla.deletion.protection.enable */
     bool is_read_only;                /* ottla.read.only */
     bool waits_for_groups;            /* ottla.retention.groups is not empty */

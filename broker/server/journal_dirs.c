@@ -2,7 +2,6 @@
  * is never replaced unless the operator names its id, which no later journal has. */
 #include "broker/server/journal_dirs.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
  * first directory, and the directory ids of the others follow from its id. */
 #include "cli/export/target.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,7 +7,6 @@
 #include "cli/redpanda/rpk_admin.h"
 #include "client/redpanda/overview.h"
 #include "client/redpanda/properties.h"
-#include "client/socket.h"
 #include "io/clock.h"
 
 enum { ATTEMPT_MS = 3000, WATCH_MS = 500, UNHEALTHY = 10 };

@@ -7,9 +7,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/buffer.h"
-#include "base/utf8.h"
-
 #define BYTES_SUFFIX "_bytes"
 
 const char *report_bytes(struct arena *arena, int64_t bytes)

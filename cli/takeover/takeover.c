@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "broker/config/topic_name.h"
 #include "broker/data_dir.h"
 #include "cli/takeover/kraft_log.h"
 #include "cli/takeover/manifest.h"

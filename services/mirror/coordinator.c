@@ -9,7 +9,6 @@
 
 #include "base/log.h"
 #include "io/clock.h"
-#include "services/mirror/memo.h"
 #include "protocol/mirror_acceptance.h"
 
 enum { STANDBY_MS = 500, DRAINING_MS = 250, SEALING_MS = 50, QUIET_MS = 1000 };

@@ -8,7 +8,6 @@
 
 #include "base/log.h"
 #include "broker/security/node_security.h"
-#include "io/clock.h"
 #include "services/mirror/memo.h"
 
 enum { BACKOFF_MS = 50, BACKOFF_MAX_MS = 500 };

@@ -9,8 +9,6 @@
 #include "messages/errors.h"
 #include "messages/list_partition_reassignments.h"
 
-#define TOPIC_RESULT alter_partition_reassignments_response_reassignable_topic_response
-#define RESULT alter_partition_reassignments_response_reassignable_partition_response
 #define ONGOING_TOPIC list_partition_reassignments_response_ongoing_topic_reassignment
 #define ONGOING list_partition_reassignments_response_ongoing_partition_reassignment
 #define ASKED list_partition_reassignments_request_list_partition_reassignments_topics

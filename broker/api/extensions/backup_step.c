@@ -13,7 +13,6 @@
 #include "broker/replica/status.h"
 #include "broker/request/fan_out.h"
 #include "broker/store/remote_node.h"
-#include "io/clock.h"
 #include "messages/backups.h"
 #include "storage/remote/layout.h"
 #include "storage/remote/object_store.h"

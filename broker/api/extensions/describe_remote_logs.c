@@ -1,7 +1,5 @@
 /* DescribeRemoteLogs: the remote sizes of the partitions that this broker leads. Like
  * DescribeLogDirs, it names all topics to a client that may describe the cluster. */
-#include <assert.h>
-
 #include "broker/api/extensions/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/status.h"

@@ -11,7 +11,6 @@
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/replica/peer_service.h"
-#include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/peer_placement.h"

@@ -7,7 +7,6 @@
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/peers.h"
-#include "broker/request/authorize.h"
 #include "broker/request/node_call.h"
 #include "messages/peer_controller.h"
 

@@ -15,7 +15,6 @@
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "protocol/mqtt/record.h"
-#include "protocol/mqtt/topic.h"
 
 enum { MAX_COUNTED = 10000, TIMEOUT_MS = 3000 };
 

@@ -7,7 +7,6 @@
 #include "base/min_max.h"
 #include "broker/api/mqtt/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/metadata/topic_image.h"
 #include "broker/features/mqtt/indexer.h"
 #include "broker/replica/read.h"
 #include "broker/request/confirmed_part.h"

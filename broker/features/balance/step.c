@@ -1,7 +1,5 @@
 /* One step of the balancer: it plans again from the current state, and removes fulfilled
  * requests. */
-#include <assert.h>
-
 #include "base/log.h"
 #include "broker/config/value.h"
 #include "broker/features/balance/commands.h"

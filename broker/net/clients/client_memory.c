@@ -2,7 +2,6 @@
  * largest clients of each kind are kept in a Space-Saving table (Metwally et al., 2005). */
 #include "broker/net/clients/client_memory.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>

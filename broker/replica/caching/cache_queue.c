@@ -12,7 +12,6 @@
 #include "io/clock.h"
 #include "io/file.h"
 #include "storage/cache/cache_file.h"
-#include "storage/log_dir.h"
 
 enum {
     FILE_BYTES = 256 * 1024,

@@ -2,7 +2,6 @@
 #include "broker/replica/grants/superseded.h"
 
 #include "base/log.h"
-#include "broker/node.h"
 #include "broker/replica/divergence/aside.h"
 #include "broker/replica/core/partition.h"
 

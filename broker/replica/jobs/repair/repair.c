@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
-#include "broker/node.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/group_reopen.h"

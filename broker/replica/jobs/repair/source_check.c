@@ -9,7 +9,6 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/peer/directory.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/jobs/repair/peer_read.h"

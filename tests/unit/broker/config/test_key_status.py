@@ -29,7 +29,6 @@ OTHER_FIELDS = {
     "TOPIC_CONFIG_MIN_CLEANABLE_DIRTY_RATIO": "min_cleanable_ratio",
     "TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE": "delays_delivery",
     "TOPIC_CONFIG_WRITE_CACHING": "caches_writes",
-    "TOPIC_CONFIG_PREALLOCATE": "preallocates",
     "TOPIC_CONFIG_REMOTE_COPY_LAG_BYTES": "copy_lag_bytes",
     "TOPIC_CONFIG_REMOTE_COPY_LAG_MS": "copy_lag_ms",
     "TOPIC_CONFIG_REMOTE_LOG_COPY_DISABLE": "is_copy_disabled",

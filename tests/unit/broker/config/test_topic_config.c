@@ -87,7 +87,7 @@ START_TEST(defaults)
     ck_assert_int_eq(settings.lz4_level, 9);
     ck_assert_int_eq(settings.zstd_level, 3);
     ck_assert_int_eq(settings.compression, TOPIC_COMPRESSION_PRODUCER);
-    ck_assert(!settings.uses_append_time && !settings.compacts && !settings.preallocates);
+    ck_assert(!settings.uses_append_time && !settings.compacts);
     ck_assert(settings.deletes);
 }
 END_TEST
@@ -106,7 +106,7 @@ START_TEST(overrides_win)
     ck_assert_int_eq(settings.retention_ms, 7);
     ck_assert(settings.compacts && !settings.deletes);
     ck_assert_int_eq(settings.compression, TOPIC_COMPRESSION_ZSTD);
-    ck_assert(settings.uses_append_time && settings.preallocates);
+    ck_assert(settings.uses_append_time);
     ck_assert_int_eq(settings.max_message_bytes, 100);
     ck_assert_double_eq(settings.min_cleanable_ratio, 0.25);
     effective(TOPIC_CONFIG_RETENTION_MS, "7", CONFIG_SOURCE_TOPIC);
