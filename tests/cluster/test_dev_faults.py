@@ -13,6 +13,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 import cases
 import toolchains
 from client import LOST, Client, batch, by_partition, produce_body, read_produce, wait_for
+from commands import run_ottla
 from dev_cluster import OPENER, Dev, values
 from kcat import kcat
 from ottla import Broker, free_port
@@ -162,6 +163,24 @@ def test_errors_selectors_and_counts_follow_a_model():
             }
         assert {part: client.list_offset(*part)[2] for part in everything} == state["Produce"]
         assert dev.hits() == [fault["hits"] for fault in faults]
+
+
+def test_a_fault_hits_an_offset_reset_which_is_still_logged():
+    with Dev("--topic", "a:2") as dev, dev.connect() as client:
+        client.wait_commit("g", {("a", 0): 0})
+        dev.inject("OffsetCommit", topic="a", partition=0, error="OFFSET_METADATA_TOO_LARGE")
+        partitions = [{"partitionIndex": p, "committedOffset": 7700 + p} for p in (0, 1)]
+        with dev.connect() as other:  # only a connection's first commit counts as a reset
+            topics = [{"name": "a", "partitions": partitions}]
+            (topic,) = other.call("OffsetCommit", 8, groupId="g", topics=topics)["topics"]
+        errors = {one["partitionIndex"]: one["errorCode"] for one in topic["partitions"]}
+        assert errors == {0: 12, 1: 0}
+
+        def changes():
+            return run_ottla("cluster", "changes", "-b", dev.bootstrap).stdout
+
+        wait_for("the reset", lambda: ":7701" in changes())
+        assert ":7700" not in changes()
 
 
 def test_a_fetch_fault_hits_the_partitions_of_a_session():

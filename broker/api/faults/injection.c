@@ -5,7 +5,6 @@
  * nothing of faults, so their requests and responses are edited here. */
 #include "broker/api/faults/injection.h"
 
-#include <assert.h>
 #include <string.h>
 
 #include "base/log.h"
@@ -24,6 +23,7 @@ struct injection {
     struct request *request;
     const struct service *service;
     void (*serve)(const struct service *service, struct request *request);
+    void (*audit)(struct request *request); /* the request's own; may be null */
     struct fault_subject subject;
     bool has_errors;
     int16_t whole_error; /* for the response's top-level field */
@@ -241,6 +241,9 @@ static void widen_commit(struct request *request)
 static void edit_response(struct request *request)
 {
     const struct injection *injection = request->injection;
+    if (injection->audit != NULL) {
+        injection->audit(request);
+    }
     if (injection->disconnect == FAULT_AFTER) {
         request->silent = true;
         request->close_after = true;
@@ -265,7 +268,7 @@ static void proceed(struct injection *injection)
     if (request->api_key == API_OFFSET_COMMIT && injection->has_errors) {
         narrow_commit(request);
     }
-    assert(request->audit == NULL); /* none of these APIs is audited, so the callback is free */
+    injection->audit = request->audit;
     request->audit = edit_response;
     injection->serve(injection->service, request);
 }
