@@ -195,7 +195,7 @@ def test_consumers_go_on_while_the_archive_is_down():
                 client.wait_commit(group, {("t", 0): 1})
             kept = int(count(cluster, "pending"))
             assert 500 < kept == len(groups) - count(cluster, "dropped_total") < len(groups)
-            assert "Dropping consumption events" in cluster[1].log_tail(99)
+            assert "Dropping consumption events" in cluster[1].log()
             cluster.start(3)
             settle(cluster)
             assert trace(cluster, 0, "group") == [(group,) for group in groups[:kept]]

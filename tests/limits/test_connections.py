@@ -150,7 +150,8 @@ def test_the_connection_rate_delays_connections_and_drops_none():
         assert key + " is reached" in broker.log_tail()
     with Broker() as broker, Client(broker.port) as admin:
         assert set_dynamic(admin, key, "0") == NONE
-        wait_for("the dynamic rate", lambda: seconds_for(2) and key in broker.log_tail())
+        wait_for("the dynamic rate",
+                 lambda: seconds_for(2) and key + " is reached" in broker.log_tail())
         assert seconds_for(2) >= 0.9
 
 

@@ -85,7 +85,7 @@ def test_a_crowd_with_large_partial_requests():
     crowd_costs_little(False, struct.pack(">i", 500000) + bytes(40000))
 
 
-@cases.tag("slow")
+@cases.tag("realtime")
 def test_a_crowd_in_the_middle_of_tls_handshakes():
     crowd_costs_little(True, client_hello())
 

@@ -165,7 +165,12 @@ class PastProducers:
         cluster.create_topic("t")
         producers = past_producers.new_producers(cluster, 2 * self.PAIRS)
         self.unused, self.expired = producers[::2], producers[1::2]
+        is_current = cluster[1].binary is None  # its expiry ignores the records' timestamps
+        if is_current:
+            cluster.alter_configs(BROKER, "", {"producer.id.expiration.ms": "1000"})
         past_producers.write_and_expire(cluster, self.expired)
+        if is_current:
+            cluster.alter_configs(BROKER, "", {"producer.id.expiration.ms": None})
         with past_producers.at_leader(cluster) as client:
             expect(client.delete_records("t", 0, -1), (self.PAIRS, NONE))
         restart_all(cluster, Cluster.stop, cluster[1].binary)
