@@ -12,7 +12,7 @@
 struct lost_tail_record;
 struct record_table;
 
-enum { LOST_TAILS_PER_PARTITION = 4 };
+enum { LOST_TAILS_PER_PARTITION = 16 };
 
 /* The lost tails of a partition, as they concern a position in its log. */
 struct lost_tail {

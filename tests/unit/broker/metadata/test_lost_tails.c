@@ -5,7 +5,7 @@
 #include "messages/ottla_records.h"
 #include "tests/unit/runner.h"
 
-enum { TOPICS = 2, PARTITIONS = 3, EPOCHS = 40, SEEDS = 50 };
+enum { TOPICS = 2, PARTITIONS = 3, EPOCHS = 160, SEEDS = 50 };
 
 static struct uuid topic_id(int topic)
 {
