@@ -31,6 +31,7 @@ SCRIPTS = [
     (1, "put", "commit put commit", "restart put abort", [True, False]),
     (1, "put", "", "put commit", [True, True]),
     (1, "put commit put", "", "abort", [True, False]),
+    (1, "put commit put", "", "restart", [True, False]),
     (2, "put", "commit put commit put abort", "put abort", [True, False]),
     (2, "put", "abort put commit", "put commit", [False, True]),
     (2, "put", "commit put", "abort", [True]),
