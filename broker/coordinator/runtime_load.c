@@ -124,9 +124,7 @@ void hosted_start(struct hosted *hosted)
 
 static void cancel(struct shard_task *task)
 {
-    if (list_contains(&task->link)) {
-        list_remove(&task->link);
-    }
+    list_unlink(&task->link);
 }
 
 void hosted_stop(struct hosted *hosted)

@@ -138,9 +138,7 @@ static void remove_group(struct journal_groups *groups, struct group *group)
 {
     drop_front_spans(groups, group, group->span_count);
     drop_vote(groups, group);
-    if (list_contains(&group->unwritten_mark)) {
-        list_remove(&group->unwritten_mark);
-    }
+    list_unlink(&group->unwritten_mark);
     HASH_DEL(groups->by_id, group);
     free(group->spans);
     free(group);

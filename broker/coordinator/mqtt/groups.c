@@ -64,9 +64,7 @@ static void forget(struct mqtt_machine *machine, struct shared_group *group)
         list_remove(&member->in_session);
         free(member);
     }
-    if (list_contains(&group->dirty)) {
-        list_remove(&group->dirty);
-    }
+    list_unlink(&group->dirty);
     HASH_DEL(machine->groups, group);
     mqtt_store(&group->name, VIEW_NULL, &machine->usage.session_bytes);
     machine->usage.session_bytes -= sizeof *group;

@@ -90,9 +90,7 @@ static void set_will(struct mqtt_machine *machine, int64_t id, struct view messa
                         decoded.client_id.length, will);
         list_push_back(&machine->uncommitted_wills, &will->link);
     } else if (will != NULL && message.data == NULL) {
-        if (list_contains(&will->link)) {
-            list_remove(&will->link);
-        }
+        list_unlink(&will->link);
         HASH_DEL(machine->wills, will);
         assert(machine->wills_by_client != NULL);
         HASH_DELETE(by_client, machine->wills_by_client, will);

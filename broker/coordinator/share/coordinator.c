@@ -129,9 +129,7 @@ void share_coordinator_replay(struct share_coordinator *coordinator, struct view
 static void mark_dirty(struct share_coordinator *coordinator, struct entry *entry)
 {
     count_batches(entry);
-    if (!list_contains(&entry->dirty)) {
-        list_push_back(&coordinator->dirty, &entry->dirty);
-    }
+    list_push_back_once(&coordinator->dirty, &entry->dirty);
 }
 
 static void stamp(struct share_coordinator *coordinator, struct entry *entry, int64_t now_ms)

@@ -55,9 +55,7 @@ static void leave_idle(struct transaction_coordinator *coordinator, struct trans
 void transaction_free(struct transaction_coordinator *coordinator, struct transaction *transaction)
 {
     assert(list_is_empty(&transaction->parked) && !list_contains(&transaction->wait.link));
-    if (list_contains(&transaction->changed)) {
-        list_remove(&transaction->changed);
-    }
+    list_unlink(&transaction->changed);
     leave_idle(coordinator, transaction);
     coordinator_timer_stop(&coordinator->timers, &transaction->state_timer);
     coordinator_timer_stop(&coordinator->timers, &transaction->parked_timer);
@@ -157,9 +155,7 @@ void transaction_enter(struct transaction_coordinator *coordinator, struct trans
         transaction_sort_in(coordinator, transaction);
         transaction_start_timer(coordinator, transaction);
     }
-    if (!list_contains(&transaction->changed)) {
-        list_push_back(&coordinator->changed, &transaction->changed);
-    }
+    list_push_back_once(&coordinator->changed, &transaction->changed);
 }
 
 bool transaction_prepare(struct transaction_coordinator *coordinator,

@@ -146,9 +146,7 @@ void modern_group_free(struct modern_group *group)
     }
     assert(group->claims == NULL && group->names == NULL && group->patterns == NULL);
     coordinator_timer_stop(&group->all->timers, &group->retry);
-    if (list_contains(&group->dirty)) {
-        list_remove(&group->dirty);
-    }
+    list_unlink(&group->dirty);
     record_map_free(&group->pending);
     record_map_free(&group->in_flight);
     struct coordinator *coordinator = group->all->coordinator;

@@ -13,9 +13,7 @@ enum { APPEND_RETRY_MS = 200, ERROR_MESSAGE_BYTES = 1400 };
 
 void modern_mark_dirty(struct modern_group *group)
 {
-    if (!list_contains(&group->dirty)) {
-        list_push_back(&group->all->dirty, &group->dirty);
-    }
+    list_push_back_once(&group->all->dirty, &group->dirty);
 }
 
 static void append_string(struct buffer *key, struct view text)
