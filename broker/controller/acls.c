@@ -135,11 +135,18 @@ struct deletion {
     const struct record_table *acls;
     struct arena *arena;
     struct record_list *records;
-    bool *is_deleted; /* by index in `acls` */
+    bool *is_deleted;     /* by index in `acls` */
+    struct buffer copies; /* of all ACLs after one pass, because an array is faster to scan */
     size_t deleted;
     size_t comparisons;
     size_t matches;
 };
+
+static const struct access_control_entry_record *acl_at(const struct deletion *deletion, size_t at)
+{
+    const struct access_control_entry_record *copies = (const void *)deletion->copies.data;
+    return copies != NULL ? &copies[at] : record_table_at(deletion->acls, at);
+}
 
 /* Counts the filter's matches, if deleting them stays within the limits. */
 static struct refusal count_matches(struct deletion *deletion,
@@ -155,9 +162,15 @@ static struct refusal count_matches(struct deletion *deletion,
     *range = acl_filter_range(filter, deletion->acls);
     deletion->comparisons += range->end - range->first;
     size_t deleted = deletion->deleted;
-    assert(range->end <= record_table_count(deletion->acls) && *matches == 0);
+    size_t count = record_table_count(deletion->acls);
+    assert(range->end <= count && *matches == 0);
+    if (deletion->comparisons > count && deletion->copies.length == 0) {
+        for (size_t at = 0; at < count; at++) {
+            buffer_append(&deletion->copies, record_table_at(deletion->acls, at), sizeof *filter);
+        }
+    }
     for (size_t at = range->first; at < range->end; at++) {
-        if (acl_filter_matches(filter, record_table_at(deletion->acls, at))) {
+        if (acl_filter_matches(filter, acl_at(deletion, at))) {
             *matches += 1;
             deleted += !deletion->is_deleted[at];
         }
@@ -204,7 +217,7 @@ static enum status apply_filter(struct deletion *deletion,
         return STATUS_LIMIT;
     }
     for (size_t at = range.first; at < range.end; at++) {
-        if (acl_filter_matches(filter, record_table_at(deletion->acls, at))) {
+        if (acl_filter_matches(filter, acl_at(deletion, at))) {
             result->matching_acls[result->matching_acls_count++] = delete_at(deletion, at);
         }
     }
@@ -230,5 +243,6 @@ enum status controller_delete_acls(const struct controller *controller,
         status = apply_filter(&deletion, &ACL_FILTER_OF(&request->filters[i]),
                               &response->filter_results[i]);
     }
+    buffer_free(&deletion.copies);
     return status;
 }
