@@ -23,8 +23,7 @@ static void write_message(struct buffer *buffer, int16_t prefix, const struct me
 {
     buffer_append_be16(buffer, (uint16_t)prefix);
     assert(message_has_version(type, version));
-    enum status status = message_encode_to(type, version, message, buffer);
-    assert(status == STATUS_OK);
+    message_encode_valid(type, version, message, buffer);
 }
 
 void coordinator_write_group_key(struct buffer *buffer, struct view group)

@@ -14,9 +14,7 @@ enum { PREFIX = 0, PREFIX_BYTES = 2, DECODE_LIMIT_BYTES = 16 * 1024 * 1024 };
 static void write_message(struct buffer *out, const struct message_type *type, const void *message)
 {
     buffer_append_be16(out, PREFIX);
-    enum status status = message_encode_to(type, PREFIX, message, out);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(type, PREFIX, message, out);
 }
 
 static bool read_message(struct view bytes, const struct message_type *type, struct arena *arena,

@@ -14,9 +14,7 @@ static void write_message(struct buffer *out, int16_t prefix, const struct messa
                           const void *message)
 {
     buffer_append_be16(out, (uint16_t)prefix);
-    enum status status = message_encode_to(type, prefix, message, out);
-    assert(status == STATUS_OK);
-    (void)status;
+    message_encode_valid(type, prefix, message, out);
 }
 
 void transaction_key_write(struct buffer *out, struct view id)

@@ -16,7 +16,7 @@
 #include "protocol/records.h"
 #include "storage/verify/log_repair.h"
 
-enum { READ_BYTES = 512 * 1024, TIMEOUT_MS = 5000, RESPONSE_ARENA_BYTES = 256 };
+enum { READ_BYTES = 512 * 1024, TIMEOUT_MS = 5000 };
 
 /* CRCs are comparable between batches of the same form. The values are on the wire. */
 enum { FORM_UNKNOWN = 0, FORM_PLAIN = 1, FORM_TRANSACTIONAL = 2 };
@@ -189,13 +189,10 @@ static void responded(struct peer_call *call, enum status status, struct slice b
 {
     struct comparison *comparison = container_of(call, struct comparison, call);
     struct peer_compare_response response;
-    struct arena arena;
-    arena_init(&arena, RESPONSE_ARENA_BYTES);
     if (status == STATUS_OK) {
-        status = message_decode_whole(&peer_compare_response_type, 0, slice_view(body), &arena,
-                                      &response);
+        status =
+            message_decode_flat_whole(&peer_compare_response_type, 0, slice_view(body), &response);
     }
-    arena_free(&arena);
     if (status != STATUS_OK || response.error_code != KAFKA_NONE) {
         comparison->done(comparison, COMPARE_FAILED);
         return;
@@ -207,8 +204,7 @@ static void responded(struct peer_call *call, enum status status, struct slice b
 static void send_request(struct comparison *comparison, const struct peer_compare_request *request)
 {
     struct buffer body = {0};
-    enum status status = message_encode_to(&peer_compare_request_type, 0, request, &body);
-    assert(status == STATUS_OK);
+    message_encode_valid(&peer_compare_request_type, 0, request, &body);
     comparison->call = (struct peer_call){.node = comparison->node,
                                           .api_key = API_PEER_COMPARE,
                                           .timeout_ms = TIMEOUT_MS,
