@@ -10,6 +10,8 @@
 #include "base/uuid.h"
 #include "protocol/descriptor.h"
 
+enum { FIRST_PRIVATE_TAG = 100 }; /* Ottla's own fields in Kafka's messages, which are not shown */
+
 /* Longest string that Kafka reads, in bytes: its length is an int16 in plain versions. */
 enum { FIELD_STRING_LIMIT_BYTES = INT16_MAX };
 

@@ -12,7 +12,6 @@
 #include "protocol/codec_fields.h"
 
 enum { NUMBER_TEXT_BYTES = 40 };
-enum { FIRST_PRIVATE_TAG = 100 }; /* fields that only nodes add to Kafka's messages are left out */
 
 static void print_struct(const struct message_struct *structure, int16_t version,
     const uint8_t *from, struct buffer *out);

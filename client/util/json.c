@@ -121,7 +121,7 @@ static json_t *of_struct(const struct message_struct *shape, int16_t version, co
     for (const struct message_field *field = next_declared(shape, NULL); field != NULL;
          field = next_declared(shape, field)) {
         const uint8_t *initial = (const uint8_t *)shape->defaults + field->offset;
-        if (field_exists(field, version) &&
+        if (field_exists(field, version) && field->tag < FIRST_PRIVATE_TAG &&
             (field->tag < 0 || !field_equal(field, version, from + field->offset, initial))) {
             json_object_set_new(object, field->name,
                                 of_field(field, version, from + field->offset));
