@@ -35,7 +35,8 @@ static const char *const broker_files[] = {
     ".incomplete", ".probe", ".reserve", "bootstrap.credentials", "dynamic-ssl.configs", "groups",
     "journal", "metadata.directory", "metadata.history", "moving", "quorum.voters",
     "replica-journal", "replica.dirs", "voter.directory", "zookeeper.roster", PINNED_BYTES_NAME,
-    "scrub.checkpoint", "diverged", WORKSPACE_ORIGIN};
+    "scrub.checkpoint", "diverged", WORKSPACE_ORIGIN, "quorum.recovery", "changes.jsonl",
+    "changes.jsonl.1", "changes-of-clients.jsonl", "changes-of-clients.jsonl.1"};
 
 struct contents {
     bool has_log_file;

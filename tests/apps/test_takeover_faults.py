@@ -234,6 +234,19 @@ def test_an_undo_needs_every_directory():
     volume().check_original()
 
 
+@cases.tag("ci")
+def test_an_undo_removes_each_documented_file():
+    kafka = volume().reset()
+    kafka.takeover()
+    layout = Path(TOP, "docs", "internals", "storage.md").read_text().split("```\n.lock")[1]
+    names = re.findall(r"^([a-z.-]+)  ", layout.split("```")[0], re.M)
+    assert "quorum.recovery" in names
+    for name in names + [name + ".1" for name in names if name.endswith(".jsonl")]:
+        (kafka.dirs[1] / name).touch()
+    kafka.takeover("--undo")
+    volume().check_original()
+
+
 def test_kafkas_unfinished_work():
     """A swap and a cleaning, a move, a metadata transaction, and a seeded loss of derived files."""
     chance = random.Random(OPTIONS.seed)
