@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "broker/config/config.h"
+#include "broker/controller/placement.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/quorum_search.h"
@@ -127,7 +128,7 @@ void settings_make(struct sim_node *node)
     snprintf(own[13], LINE, "transaction.state.log.replication.factor=%d", replication_factor);
     snprintf(own[14], LINE, "ottla.write.caching=%s", caching_is_enabled ? "true" : "false");
     snprintf(own[15], LINE, "ottla.topic.partition.groups=%d",
-             cluster.shares_groups ? MODEL_PARTITIONS : 64);
+             cluster.shares_groups ? MODEL_PARTITIONS : PLACEMENT_SEPARATE_MAX);
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }
