@@ -54,6 +54,7 @@ def test_a_build_follows_the_sources():
         source, build = Path(home, "console"), Path(home, "build")
         shutil.copytree(Path(TOP, "console"), source, ignore=shutil.ignore_patterns("node_modules"))
         shutil.copy(Path(TOP, "meson_options.txt"), home)
+        Path(home, "docs").symlink_to(Path(TOP, "docs"))
         Path(home, "meson.build").write_text(PROJECT)
         succeed("meson", "setup", build, home)
 
