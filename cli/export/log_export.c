@@ -51,7 +51,7 @@ static bool export_tail(struct conversion *conversion, struct view *tail, int64_
     int64_t end = *base;
     while (batch_next(&rest, &batch, &header) == STATUS_OK) {
         bool fits = batch_last_offset(&header) - *base <= INT32_MAX &&
-                    batches.length + batch.length <= INT32_MAX;
+                    batches.length + batch.length <= (size_t)conversion->log->segment_bytes;
         if (batches.length == 0) {
             *base = fits ? *base : header.base_offset;
             log_replay_roll(import->replay, *base);

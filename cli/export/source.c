@@ -105,6 +105,8 @@ bool source_log_open(struct arena *arena, const struct source_replica *replica,
                    list_files(arena, path, id, &log->files);
     log->has_gaps = stopped.has_gaps || strings_contain(log->files.names, LOG_GAPS_NAME) ||
                     (topic->image != NULL && topic_image_settings(topic->image)->compacts);
+    log->segment_bytes =
+        topic->image != NULL ? topic_image_settings(topic->image)->segment_bytes : INT32_MAX;
     is_open = is_open && cut_files(log, replica->stopped.has_journal) &&
               add_tail(log, buffer_view(&stopped.batches));
     buffer_free(&stopped.batches);

@@ -45,6 +45,7 @@ struct source_log {
     int64_t synced_offset; /* by the checkpoint */
     int64_t files_end;
     int64_t end_offset;
+    int32_t segment_bytes; /* Kafka's followers reject a larger fetch response */
     bool has_gaps;
 };
 

@@ -24,6 +24,7 @@ from exported_kafka import Exported, running
 from exporting import (
     GROUP,
     SETTINGS,
+    TOPICS,
     Brokers,
     Workload,
     add_login,
@@ -225,6 +226,14 @@ def in_sync(brokers, count):
     return all(len(one["isrNodes"]) == min(count, len(one["replicaNodes"])) for one in parts)
 
 
+def with_majority(view):
+    """The export raises min.insync.replicas in topics of three replicas."""
+    for topic in TOPICS:
+        if all(len(replicas) == 3 for replicas in view[topic][1].values()):
+            view[f"configs of {topic}"]["min.insync.replicas"] = "2"
+    return view
+
+
 def leave_cluster(cluster, stop, prepare=lambda brokers: None):
     """One broker is behind at the stop. Kafka must then survive the loss of another."""
     nodes = [cluster[node] for node in cluster]
@@ -243,7 +252,7 @@ def leave_cluster(cluster, stop, prepare=lambda brokers: None):
         before = segments(*paths)
         with running([Exported(one) for one in nodes]) as theirs:
             wait_for("the ISR", lambda: in_sync(theirs, len(serving)), 180, 0.5)
-            assert_same(load.view(theirs), view)
+            assert_same(load.view(theirs), with_majority(view))
             clients.check()
             theirs.brokers[0].stop()
             load.carry_on(theirs)

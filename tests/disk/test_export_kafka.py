@@ -137,6 +137,7 @@ def test_cached_writes_on_a_journal_device_are_exported_and_a_copy_shares_no_fil
         export_node(broker, "--copy")
         del broker.overrides["ottla.journal.dirs"]
         assert {one.stat().st_nlink for one in targets(broker)[0].glob("*/*")} == {1}
+        assert max(one.stat().st_size for one in targets(broker)[0].glob("t-0/*.log")) <= 1000
         with successor(broker) as node:
             assert Brokers([node]).read("t") == records
 
