@@ -10,6 +10,7 @@ from harness import BINARY, fails, file_with, java, main, ours, same, sorted_lin
 # isort: split
 from client import wait_for
 from identity_providers import CLIENT_SECRET
+from ottla import REFERENCE
 from secured import MECHANISMS, PASSWORD, RENEWAL_S, jaas, secured
 
 PRODUCER, CONSUMER = "kafka-console-producer", "kafka-console-consumer"
@@ -55,6 +56,8 @@ def test_a_new_deny_reaches_a_kerberos_login_and_its_delegation_token():
     name, hmac = re.search(r"(?m)^(\S{22}) +(\S{40,}) +User:alice", made).groups()
     text = jaas("SCRAM-SHA-256", username=name, password=hmac, tokenauth="true")
     delegated = login("SCRAM-SHA-256", **{"sasl.jaas.config": text})
+    if REFERENCE:  # Kafka responds before its broker has applied a change
+        wait_for("the token", lambda: ours("topic", "list", *delegated).code == 0)
     succeeds("produce", topic, "first", *delegated)
     with subprocess.Popen(
         [BINARY, "produce", topic, *words],
@@ -66,6 +69,8 @@ def test_a_new_deny_reaches_a_kerberos_login_and_its_delegation_token():
         running.stdin.write(b"second\n")
         wait_for("the record", lambda: "second" in secured().admin("consume", topic, "-e"))
         secured().admin("acl", "deny", "alice", "--operation", "write", "--topic", topic)
+        if REFERENCE:
+            wait_for("the rule", lambda: topic in secured().admin("acl", "list"))
         assert b"uthoriz" in running.communicate(b"third\n", 120)[1]
     fails("uthoriz", "produce", topic, "fourth", *delegated)
     assert secured().admin("consume", topic, "-e") == "first\nsecond\n"
