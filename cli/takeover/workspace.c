@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "broker/quorum/recovery/recovery_file.h"
 #include "cli/takeover/kafka_dir.h"
 #include "cli/takeover/segments.h"
 #include "storage/space/pinned_bytes.h"
@@ -35,7 +36,7 @@ static const char *const broker_files[] = {
     ".incomplete", ".probe", ".reserve", "bootstrap.credentials", "dynamic-ssl.configs", "groups",
     "journal", "metadata.directory", "metadata.history", "moving", "quorum.voters",
     "replica-journal", "replica.dirs", "voter.directory", "zookeeper.roster", PINNED_BYTES_NAME,
-    "scrub.checkpoint", "diverged", WORKSPACE_ORIGIN, "quorum.recovery", "changes.jsonl",
+    "scrub.checkpoint", "diverged", WORKSPACE_ORIGIN, RECOVERY_FILE, "changes.jsonl",
     "changes.jsonl.1", "changes-of-clients.jsonl", "changes-of-clients.jsonl.1"};
 
 struct contents {
