@@ -8,6 +8,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.server.util.MockTime;
 import org.apache.kafka.test.TestUtils;
+import ottla.DistinctRecords;
 import ottla.Program;
 
 /** Replaces the class of this name in the test jar of Kafka Streams with Ottla nodes. */
@@ -58,6 +59,8 @@ public class EmbeddedKafkaCluster {
     }
 
     public void start() throws Exception {
+        DistinctRecords.installIfNeeded(
+            StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE).getCallerClass());
         directory = TestUtils.tempDirectory();
         List<String> voters = new ArrayList<>();
         for (int id = 0; id < size; id++) voters.add(id + "@127.0.0.1:" + Program.freePort());
