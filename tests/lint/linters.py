@@ -2,7 +2,9 @@
 
 clang-format, clang-tidy and shellcheck are pinned here, and ruff and mypy in
 requirements.txt. Their settings are in the top directory, where editors find them too. ESLint and
-tsc check console/ as a whole, and are pinned and configured there.
+tsc check console/ as a whole, and are pinned and configured there. For other JavaScript, ESLint is
+pinned and configured in scripts/ beside this file. The tests of examples/ and testkit/ lint their
+own Go and TypeScript.
 """
 import fcntl
 import functools
@@ -22,7 +24,8 @@ import toolchains
 import workspace
 from ottla import TOP
 
-SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell"}
+SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".go": "go",
+            ".js": "javascript", ".ts": "javascript"}
 TIMEOUT_S = 600
 # The static analyzer takes most of the layer's time. Its own limit for a function is 225,000.
 SHORT_ANALYSIS = [f"--extra-arg={word}" for word in
@@ -33,7 +36,7 @@ NPM_SCRIPTS = {"eslint": "lint", "tsc": "typecheck"}
 
 
 def language(path):
-    """"c", "python", "shell" or None, by the suffix or else by the #! line."""
+    """A value of SUFFIXES or None, by the suffix or else by the #! line."""
     suffix = os.path.splitext(path)[1]
     if suffix:
         return SUFFIXES.get(suffix)
@@ -48,6 +51,8 @@ def linters_for(name, root=TOP):
     """The linters of a file, given by its path from the top."""
     python = ["ruff"] if name.startswith("tests/") else ["ruff", "mypy"]
     by_language = {"c": ["clang-format", "clang-tidy"], "python": python, "shell": ["shellcheck"]}
+    if not name.startswith(("console/", "examples/", "testkit/")):
+        by_language |= {"go": ["go-vet"], "javascript": ["eslint-script"]}
     return by_language.get(language(os.path.join(root, name)), [])
 
 
@@ -94,22 +99,29 @@ def command(linter, path, build):
     if linter == "mypy":
         return [python_tool("mypy"), f"--config-file={TOP}/mypy.ini", "--no-error-summary",
                 f"--cache-dir={build}/mypy-cache", path]
+    if linter == "go-vet":
+        return ["go", "vet", "-C", os.path.dirname(path), "."]
+    if linter == "eslint-script":
+        home = toolchains.node_program("", "eslint", os.path.join(HERE, "scripts"))
+        return [f"{home}node_modules/.bin/eslint", f"--config={home}eslint.config.js",
+                "--max-warnings=0", path]
     return [conda_tool(linter), "--format=gcc", path]
 
 
-def check(linter, path, build):
+def check(linter, path, build, root=TOP):
     """The linter's report; empty if the file passes. Raises Missing without the linter."""
     program, *words = command(linter, path, build)
     # A short analysis sees some functions without their callers, so the full one judges a finding.
     if linter == "clang-tidy" and analysis_limit():
-        if not report_of(linter, [program, *analysis_limit(), *words]):
+        if not report_of(linter, [program, *analysis_limit(), *words], root):
             return ""
-    return report_of(linter, [program, *words])
+    return report_of(linter, [program, *words], root)
 
 
-def report_of(linter, words):
+def report_of(linter, words, root):
+    env = toolchains.tool_environment() if linter in ("go-vet", "eslint-script") else None
     try:
-        done = subprocess.run(words, cwd=TOP, stdin=subprocess.DEVNULL,
+        done = subprocess.run(words, cwd=root, env=env, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               errors="replace", timeout=TIMEOUT_S)
     except FileNotFoundError as error:

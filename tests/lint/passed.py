@@ -21,6 +21,7 @@ SETTINGS = {
     "ruff": ["ruff.toml", "tests/lint/requirements.txt"],
     "mypy": ["mypy.ini", "tests/lint/requirements.txt"],
     "shellcheck": [".shellcheckrc"],
+    "eslint-script": [],  # its command names a directory with the hash of both,
 }
 
 
@@ -59,6 +60,8 @@ def shared_inputs(linter):
 
 def stamp(linter, path, build):
     """The file that exists if this content has passed; None if an input is not known."""
+    if linter == "go-vet":
+        return None  # Go has its own cache
     words, paths = [linter], []
     if linter not in linters.NPM_SCRIPTS:
         _, *arguments = linters.command(linter, str(path), str(build))

@@ -21,9 +21,10 @@ FUNCTION = "int f(const int *p)\n{{\n    {}\n}}\n"
 
 def report(linter, name, text):
     with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "go.mod").write_text("module sample\ngo 1.20\n")
         with open(os.path.join(folder, name), "w") as file:
             file.write(text)
-        return linters.check(linter, file.name, BUILD)
+        return linters.check(linter, file.name, BUILD, folder)
 
 
 def expect(linter, name, correct, faulty):
@@ -59,6 +60,20 @@ def test_shellcheck():
     expect("shellcheck", "a.sh", '#!/bin/sh\nls "$1"\n', {"SC2086": "#!/bin/sh\nls $1\n"})
 
 
+@cases.tag("go")
+def test_go_vet():
+    program = 'package main\nimport "fmt"\nfunc main() { fmt.Printf("%d", VALUE) }\n'
+    expect("go-vet", "a.go", program.replace("VALUE", "1"),
+           {"wrong type string": program.replace("VALUE", '""')})
+
+
+@cases.tag("node")
+def test_eslint_of_scripts():
+    expect("eslint-script", "a.js", "process.exit(1);\n", {"no-undef": "exit(1);\n"})
+    expect("eslint-script", "a.ts", "export let a: number;\n",
+           {"no-explicit-any": "export let a: any;\n"})
+
+
 @cases.tag("slow")
 def test_eslint():
     found = linters.check_console("eslint", BUILD, {"src/faulty.ts": "export let a: any;\n"})
@@ -77,6 +92,8 @@ def test_files_get_the_linters_of_their_language():
     assert linters.linters_for("tests/lint/run.py") == ["ruff"]
     assert linters.linters_for("bench/compare") == ["ruff", "mypy"]
     assert linters.linters_for("scripts/test") == ["shellcheck"]
+    assert linters.linters_for("tests/clients/go/steady/main.go") == ["go-vet"]
+    assert linters.linters_for("scripts/parts/site/tables.js") == ["eslint-script"]
     assert linters.linters_for("LICENSE") == []
 
 
