@@ -150,6 +150,36 @@ START_TEST(commit_stays_within_what_is_equal)
 }
 END_TEST
 
+/* Whether the node may still lack a tail after a heartbeat with this nonce and log end. */
+static bool lacks_tail_after(struct node *node, uint32_t nonce, uint64_t last)
+{
+    struct raft_message heartbeat = {
+        .kind = RAFT_HEARTBEAT, .from = 2, .term = 5, .index = last, .hint_index = nonce};
+    node_message(node, heartbeat);
+    return raft_may_lack_tail(node->raft);
+}
+
+START_TEST(a_lost_tail_ends_with_what_the_leader_had_after_the_restart)
+{
+    struct raft_config config = node_config(three, 3);
+    config.tail_nonce = 9;
+    struct node node;
+    node_open(&node, &config);
+    node_start(&node);
+    append(&node, 2, 5, 0, 0, TERMS(5), 0);
+    node_saved(&node, 5, RAFT_NO_NODE);
+    node_persisted(&node, 5, 1);
+    ck_assert(lacks_tail_after(&node, 8, 1)); /* sent before the restart */
+    ck_assert(lacks_tail_after(&node, 9, 3));
+    append(&node, 2, 5, 1, 5, TERMS(5, 5), 0);
+    node_persisted(&node, 5, 2);
+    ck_assert(lacks_tail_after(&node, 9, 3));
+    node_persisted(&node, 5, 3);
+    ck_assert(!lacks_tail_after(&node, 9, 100)); /* later writes do not move the goal */
+    node_close(&node);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("follower");
@@ -161,6 +191,7 @@ int main(void)
     tcase_add_test(tests, committed_entries_are_never_replaced);
     tcase_add_test(tests, entries_below_the_window_are_skipped);
     tcase_add_test(tests, commit_stays_within_what_is_equal);
+    tcase_add_test(tests, a_lost_tail_ends_with_what_the_leader_had_after_the_restart);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
