@@ -20,6 +20,18 @@ void __wrap_install_take(struct group *group, struct install_order *order)
                   node_current()->id);
 }
 
+void __real_held_batches_apply(struct group *group, const struct raft_entry *entry);
+void __wrap_held_batches_apply(struct group *group, const struct raft_entry *entry);
+
+/* Every entry passes here just before it is applied. */
+void __wrap_held_batches_apply(struct group *group, const struct raft_entry *entry)
+{
+    world_require(group->placing.truncations == 0 || entry->index < group->placing.truncated_from,
+                  "group %" PRIu64 ": node %d applies an entry before the truncation is durable",
+                  group->id, node_current()->id);
+    __real_held_batches_apply(group, entry);
+}
+
 void __real_group_loss_begin(struct group *group, const struct group_start *start,
                              const struct checkpoint *checkpoint, const struct journal_boot *boot,
                              bool checkpoint_is_lost);
