@@ -490,6 +490,10 @@ def test_helm_rolls_back_to_release_0_4_0():
             release.roll_back()
             for number in range(3):
                 assert "ottla 0.4.0" in release.execute("ottla", "--version", pod=number)
+            load.flows()
+            # The uninstall must be this chart's: the hook of 0.4.0 can hold two pods for 555 s.
+            release.apply()
+            assert levels() == (7, [FORMAT_LEVEL] * 3)
 
 
 def test_a_new_cluster_is_restored_from_a_backup():
