@@ -28,6 +28,7 @@ if (mode === "redpanda") {
   const kafka = new KafkaContainer(image).withExposedPorts(...exposed);
   // Without a strategy, this release returns before any image has started its broker.
   kafka.withWaitStrategy(Wait.forHealthCheck());
+  kafka.withLogConsumer((log) => log.pipe(process.stderr, { end: false }));
   const port = mode.includes("sasl") ? 9096 : 9093;
   if (mode.includes("kraft")) kafka.withKraft();
   if (mode.includes("sasl")) {
