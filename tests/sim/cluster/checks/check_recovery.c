@@ -2,6 +2,7 @@
  * linker wraps the functions. */
 #include <inttypes.h>
 
+#include "broker/node.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/node.h"
@@ -32,6 +33,21 @@ void __wrap_held_batches_apply(struct group *group, const struct raft_entry *ent
     __real_held_batches_apply(group, entry);
 }
 
+/* With the quorum's first voters, a node that began as the only one would lead alone. */
+static void check_latest_voters(const struct group *group)
+{
+    const struct broker *broker = group->shard->broker;
+    for (int i = 0; broker->changes_voters && i < broker->voter_count; i++) {
+        int32_t id = broker->voters[i].node_id;
+        bool is_member = group->members.count == 0 && id == broker->node_id;
+        for (uint32_t k = 0; k < group->members.count; k++) {
+            is_member = is_member || group->members.items[k].id == id;
+        }
+        world_require(is_member, "node %d recovers the metadata without voter %d", broker->node_id,
+                      id);
+    }
+}
+
 void __real_group_loss_begin(struct group *group, const struct group_start *start,
                              const struct checkpoint *checkpoint, const struct journal_boot *boot,
                              bool checkpoint_is_lost);
@@ -54,6 +70,9 @@ void __wrap_group_loss_begin(struct group *group, const struct group_start *star
                   "group %" PRIu64 ": node %d starts with it as a new one", group->id, node->id);
     if (group->id > node->opened.max_id) {
         node->opened.max_id = group->id;
+    }
+    if (group->id == METADATA_GROUP_ID && checkpoint_is_lost && !start->is_discarded) {
+        check_latest_voters(group);
     }
     journals_check_open(group);
     __real_group_loss_begin(group, start, checkpoint, boot, checkpoint_is_lost);
