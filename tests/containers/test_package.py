@@ -92,10 +92,12 @@ def test_both_install_the_same_files():
     assert packaged - {"/share/doc/ottla/copyright"} == installed
     tools = run(PREFIX + "/bin/ottla", "--list-tools").stdout.split()
     assert tools and {f"/bin/{tool}{end}" for tool in tools for end in ("", ".sh")} <= installed
-    names = {os.path.basename(path).removesuffix(".bash") for path in installed}
+    renamed = {"ottla.bash": "bash-completion/completions/ottla",
+               "ottla.zsh": "zsh/site-functions/_ottla"}
     for folder in ("man", "completion", "monitoring"):
         shipped = run("git", "-C", TOP, "ls-files", "packaging/" + folder).stdout.split()
-        assert {os.path.basename(path).removesuffix(".bash") for path in shipped} <= names
+        for name in map(os.path.basename, shipped):
+            assert any(path.endswith("/" + renamed.get(name, name)) for path in installed), name
 
 
 def test_the_unit_is_enabled_valid_and_hardened():
