@@ -4,6 +4,7 @@
 
 #include "broker/node.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "raft/members.h"
 #include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -39,10 +40,8 @@ static void check_latest_voters(const struct group *group)
     const struct broker *broker = group->shard->broker;
     for (int i = 0; broker->changes_voters && i < broker->voter_count; i++) {
         int32_t id = broker->voters[i].node_id;
-        bool is_member = group->members.count == 0 && id == broker->node_id;
-        for (uint32_t k = 0; k < group->members.count; k++) {
-            is_member = is_member || group->members.items[k].id == id;
-        }
+        bool is_member = raft_members_flags(group->members.items, group->members.count, id) != 0 ||
+                         (group->members.count == 0 && id == broker->node_id);
         world_require(is_member, "node %d recovers the metadata without voter %d", broker->node_id,
                       id);
     }
