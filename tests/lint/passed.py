@@ -21,7 +21,7 @@ SETTINGS = {
     "ruff": ["ruff.toml", "tests/lint/requirements.txt"],
     "mypy": ["mypy.ini", "tests/lint/requirements.txt"],
     "shellcheck": [".shellcheckrc"],
-    "eslint-script": [],  # its command names a directory with the hash of both,
+    "eslint-script": [],  # its command names a directory with the hash of these files
 }
 
 
