@@ -110,8 +110,8 @@ def git(*words):
 
 def commit():
     """The commit measured; a plus sign where the tree had changes outside the history file."""
-    dirty = git("status", "--porcelain", "--untracked-files=no", ":/", ":!" + HISTORY,
-                ":!" + os.path.join(HERE, SERIES), ":!" + os.path.join(HERE, CURVES))
+    results = (":(exclude)" + name for name in (HISTORY, SERIES, CURVES))
+    dirty = git("status", "--porcelain", "--untracked-files=no", ":/", *results)
     return git("rev-parse", "--short=10", "HEAD") + ("+" if dirty else "")
 
 
