@@ -59,7 +59,10 @@ def wait_places(broker, topic, targets):
 
 
 def move(broker, topic, targets):
-    assert alter(broker, topic, targets) == [NONE] * len(targets)
+    """A follower creates its replica later than the topic has a leader."""
+    wait_for(f"the replicas of {topic}", lambda: targets.keys() <= places(broker, topic).keys())
+    errors = alter(broker, topic, targets)
+    assert errors == [NONE] * len(targets), errors
     wait_places(broker, topic, targets)
 
 
