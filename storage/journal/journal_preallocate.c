@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/min_max.h"
 #include "storage/journal/journal_state.h"
 
 enum {
@@ -12,11 +13,6 @@ enum {
     AHEAD_BYTES = 1024 * 1024,      /* and as much again as the file has frames */
     LARGE_WRITE_BYTES = 128 * 1024, /* such writes cost less unfilled than the zeros would */
 };
-
-static uint64_t min_of(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static enum status run(struct log_job *job)
 {
@@ -61,8 +57,8 @@ static bool plan_zeros(struct journal_preallocation *step, const struct journal_
 {
     step->file = *file;
     step->from = file->filled_bytes > min_position ? file->filled_bytes : min_position;
-    step->to = min_of(step->from + STEP_BYTES, file->size_bytes);
-    return step->from < min_of(due_position, file->size_bytes);
+    step->to = min_u64(step->from + STEP_BYTES, file->size_bytes);
+    return step->from < min_u64(due_position, file->size_bytes);
 }
 
 /* The next file is begun in the middle of the current one, and is ready at its end. */

@@ -1,6 +1,8 @@
 /* The estimates are moving averages, so that a disk may change while the broker runs. */
 #include "storage/journal/journal_timing.h"
 
+#include "base/min_max.h"
+
 enum {
     SLOW_SYNC_NS = 700 * 1000, /* below it, the switches between threads cost what overlap gains */
     MAX_WAIT_NS = 10 * 1000 * 1000,
@@ -14,11 +16,6 @@ enum {
     ASSUMED_BYTES = 500 * 1000, /* in ASSUMED_NS, until large writes have been measured */
     ASSUMED_NS = 1000 * 1000,
 };
-
-static uint64_t min_of(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static bool is_slow(const struct journal_timing *timing)
 {
@@ -34,7 +31,7 @@ bool journal_timing_overlaps(const struct journal_timing *timing, uint64_t now_n
 static void end_wait(struct journal_timing *timing, bool is_complete)
 {
     if (timing->has_waited) {
-        timing->misses = is_complete ? 0 : (unsigned)min_of(timing->misses + 1, MAX_MISSES);
+        timing->misses = is_complete ? 0 : (unsigned)min_u64(timing->misses + 1, MAX_MISSES);
         timing->skipped_waits = (1U << timing->misses) / 4;
     }
     timing->has_waited = false;
@@ -67,7 +64,7 @@ uint64_t journal_timing_due_ns(struct journal_timing *timing, uint64_t now_ns, u
 /* One stall must not move a mean far. */
 static uint64_t smooth(uint64_t mean, uint64_t value)
 {
-    return mean == 0 ? value : mean - mean / SMOOTHING + min_of(value, 3 * mean) / SMOOTHING;
+    return mean == 0 ? value : mean - mean / SMOOTHING + min_u64(value, 3 * mean) / SMOOTHING;
 }
 
 static void add_alone(struct journal_timing *timing, uint64_t took_ns, size_t bytes)
@@ -79,8 +76,8 @@ static void add_alone(struct journal_timing *timing, uint64_t took_ns, size_t by
     }
     /* The write may also have waited for the sync of another file, so the transfer's time is known
      * only within one sync. The assumed rate decides within that range. */
-    uint64_t min_ns = took_ns - min_of(took_ns, 2 * timing->sync_ns);
-    uint64_t assumed_ns = min_of(took_ns - timing->sync_ns, bytes * ASSUMED_NS / ASSUMED_BYTES);
+    uint64_t min_ns = took_ns - min_u64(took_ns, 2 * timing->sync_ns);
+    uint64_t assumed_ns = min_u64(took_ns - timing->sync_ns, bytes * ASSUMED_NS / ASSUMED_BYTES);
     timing->transfer_bytes += bytes;
     timing->transfer_ns += assumed_ns > min_ns ? assumed_ns : min_ns;
     if (timing->transfer_bytes > TRANSFER_WINDOW_BYTES) {
@@ -104,7 +101,7 @@ static void add_overlapped(struct journal_timing *timing, uint64_t took_ns, uint
 void journal_timing_add(struct journal_timing *timing, const struct journal_sample *sample)
 {
     uint64_t took_ns = sample->ended_ns - sample->started_ns;
-    timing->sync_ns = min_of(timing->sync_ns, took_ns);
+    timing->sync_ns = min_u64(timing->sync_ns, took_ns);
     if (sample->is_overlapped) {
         add_overlapped(timing, took_ns, sample->ended_ns);
     } else {
@@ -114,7 +111,7 @@ void journal_timing_add(struct journal_timing *timing, const struct journal_samp
     if (timing->skipped_waits > 0) {
         timing->skipped_waits--;
     } else if (is_slow(timing) && !journal_timing_overlaps(timing, sample->ended_ns)) {
-        timing->wait_until_ns = sample->ended_ns + min_of(timing->sync_ns / 4 * 3, MAX_WAIT_NS);
+        timing->wait_until_ns = sample->ended_ns + min_u64(timing->sync_ns / 4 * 3, MAX_WAIT_NS);
     }
 }
 

@@ -3,15 +3,6 @@
 
 #include "storage/verify/batch_check.h"
 
-static int32_t epoch_at(const struct log_epochs *epochs, int64_t offset)
-{
-    int32_t epoch = -1;
-    for (size_t i = 0; i < epochs->count && epochs->entries[i].start_offset <= offset; i++) {
-        epoch = epochs->entries[i].epoch;
-    }
-    return epoch;
-}
-
 /* `next` is null at the end of the segment's batches. */
 static bool has_valid_gap(const struct log_recover *recover, const struct log_segment *segment,
                           const struct batch_header *header, const struct batch_header *next)
@@ -98,7 +89,7 @@ enum status header_check(const struct log_recover *recover, const struct log_seg
     bool is_above = header->base_offset >= recover->recovery_point;
     if (!is_above && recover->has_true_epochs) {
         if (!batch_has_epoch(&recover->listed_epochs, header)) {
-            header->leader_epoch = epoch_at(&recover->listed_epochs, header->base_offset);
+            header->leader_epoch = log_epochs_at(&recover->listed_epochs, header->base_offset);
         }
         return STATUS_OK;
     }
