@@ -89,6 +89,7 @@ struct connection {
     struct probation *probation; /* broker/net/probation.h; null: within the limits */
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
     uint64_t peer_since_ms;      /* that node's since_ms at the PeerHello */
+    uint64_t link_number;        /* its link_count then; 0: not from its shard 0 */
     struct peer_link *opener;    /* of a reversed one, while both exist */
     struct shard *works_for;     /* the shard that all its last requests went to, if another one */
     unsigned worked_for;         /* how many those are */

@@ -64,6 +64,8 @@ struct liveness_node {
     struct uuid listening;       /* of the process that last responded at its address; likewise */
     struct uuid controller;      /* likewise: its data directory, if it is a controller; or zero */
     _Atomic uint64_t since_ms;   /* when that process was first met */
+    _Atomic uint64_t link_count; /* PeerHellos from its shard 0 */
+    _Atomic uint64_t announcing_link; /* the link_number of its last accepted PeerLeaders */
     uint64_t added_ms;           /* of the last liveness_add while it was not alive; locked */
 };
 

@@ -124,6 +124,24 @@ def test_a_controllers_late_report_does_not_replace_a_leaders_own():
             wait_leader(3)
 
 
+def test_an_announcement_on_a_replaced_link_is_dropped():
+    """A relay that was paused delivers it after those of the leader's new link."""
+    with Cluster(2, PATIENT | {"ottla.shards": 1}, voters=1) as cluster:
+        cluster.create_on("t", [2])
+        process = process_of_broker(cluster)
+        led = {"group": 1, "epoch": cluster.partition(1, "t", 0)["leaderEpoch"], "leads": True}
+        with Client(controller_port(cluster)) as old, Client(controller_port(cluster)) as new:
+            assert [greet(link, cluster, process) for link in (old, new)] == [NONE, NONE]
+            new.send("PeerLeaders", 0, shardCount=1, leaders=[led])
+            new.api_versions()
+            old.send("PeerLeaders", 0, shardCount=1, leaders=[])
+            with contextlib.suppress(*LOST):
+                old.api_versions()
+            assert cluster.partition(1, "t", 0)["leaderId"] == 2
+        # Node 2's real link counts as replaced too. It is closed, so the node announces again.
+        cluster.create_on("later", [2])
+
+
 def test_a_relay_ignores_the_address_in_a_hello():
     cluster = Cluster(2, PATIENT | {"ottla.shards": 1}, voters=1)
     with cluster, socket.create_server(("127.0.0.1", 0)) as other:

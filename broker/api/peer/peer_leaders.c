@@ -151,13 +151,25 @@ static bool is_from_controller(const struct connection *connection)
     return connection->is_reversed || (link != NULL && link->is_to_controller);
 }
 
+/* A relay or the network can deliver an old link's bytes after those of its successor. Releases up
+ * to 0.4.0 also announce from their other shards, whose links have no number. */
+static bool is_replaced(const struct connection *connection)
+{
+    const struct liveness_node *node = connection->peer;
+    return connection->peer_since_ms != atomic_load(&node->since_ms) ||
+           (connection->link_number != 0 && connection->link_number < node->announcing_link);
+}
+
 void peer_leaders_handle(struct request *request)
 {
     struct broker *broker = request->home->broker;
     assert(request->connection->peer != NULL);
-    if (request->connection->peer_since_ms != atomic_load(&request->connection->peer->since_ms)) {
-        request_finish_silently(request, request->home, true); /* late, from a replaced process */
+    if (is_replaced(request->connection)) {
+        request_finish_silently(request, request->home, true);
         return;
+    }
+    if (request->connection->link_number != 0) {
+        request->connection->peer->announcing_link = request->connection->link_number;
     }
     const struct peer_leaders_request *wire = request->message;
     if (request->api_version == 0) {
