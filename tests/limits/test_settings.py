@@ -39,7 +39,9 @@ def test_the_log_has_no_line_below_its_level():
         with Broker({"ottla.log.level": level}) as broker:
             produce(broker, 1)
             with open(broker.log_path) as log:
-                seen[level] = {line.split()[1] for line in log}
+                # The doctor warns if this machine's disk is nearly full.
+                seen[level] = {line.split()[1] for line in log
+                               if level == "off" or "finding (disk)" not in line}
     assert seen["debug"] >= {"DEBUG", "INFO"} and seen["INFO"] == {"INFO"}, seen
     assert seen["warn"] == seen["off"] == set(), seen
 
