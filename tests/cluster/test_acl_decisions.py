@@ -21,7 +21,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import kafka_peer
 from acls import ALL, ALLOW, ANY, DENY, LITERAL, PREFIXED, TOPIC, USER
-from ottla import BINARY
+from ottla import BUILD
 
 USERS = ("alice", "al", "bob", "CN=a,O=b", "ANONYMOUS", "*a", "\u00e5sa")
 PRINCIPALS = (*("User:" + user for user in USERS), "User:*", "User:*", "Group:alice", "Us:")
@@ -84,7 +84,7 @@ def output_of(command, text):
 
 def decided(lines):
     text = "".join("\t".join(map(str, line)) + "\n" for line in lines)
-    return output_of([Path(BINARY).parent / "tests/unit/broker/acl_decide"], text)
+    return output_of([Path(BUILD, "tests/unit/broker/acl_decide")], text)
 
 
 def test_an_acl_for_a_users_group_counts_as_one_for_the_user():

@@ -21,7 +21,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import kafka_peer
-from ottla import BINARY
+from ottla import BUILD
 
 SUBJECTS = (
     "CN=alice,OU=ServiceUsers,O=Unknown,L=Unknown,ST=Unknown,C=Unknown",
@@ -226,8 +226,7 @@ def decisions():
     rng = random.Random(OPTIONS.inputs)  # noqa: F821
     questions = [(family, question) for family in FAMILIES for question in family(rng)]
     text = "".join(" ".join(field.encode().hex() for field in one) + "\n" for _, one in questions)
-    build = Path(BINARY).parent
-    ours = results_of([build / "tests/unit/broker/java_decide"], text)
+    ours = results_of([Path(BUILD, "tests/unit/broker/java_decide")], text)
     source = str(Path(__file__).with_name("JavaDecisions.java"))
     kafkas = results_of(kafka_peer.java_command(source), text)
     rows = {family: [] for family in FAMILIES}

@@ -29,6 +29,8 @@ from leash import on_leash
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BINARY = os.path.abspath(os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla"))
+# Has the compiled test programs, also when BINARY is a released one.
+BUILD = os.environ.get("OTTLA_BUILT") or os.path.dirname(BINARY)
 # Of CPU time. A worker's includes the kernel's, which may write back the whole file system.
 MAX_TURN_MS, MAX_JOB_MS = 1000, 5000
 LONG_JOB = re.compile(r"A (\S+) thread spent (\d+) ms of CPU time")

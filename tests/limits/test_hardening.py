@@ -19,10 +19,11 @@ from cluster import Cluster
 from ottla import BINARY, TOP, Broker, free_port
 
 # Used only by tools or before the filter is installed, or libc makes another call or none.
+# The released program contains libevent, which tries epoll_create only if epoll_create1 fails.
 NOT_UNDER_THE_FILTER = set(
     """chown eventfd fchown fork kill setgid setgroups setrlimit setsid setuid
     sigaction signal signalfd sigpending sigprocmask recv send syscall readdir lchown link symlink
-    chdir waitpid getpagesize""".split()
+    chdir waitpid getpagesize epoll_create""".split()
 )
 OTHER_USER = 54321
 FILE_CAPABILITIES, NET_BIND_SERVICE = 0b1110, 1 << 10
