@@ -19,11 +19,10 @@ from cluster import Cluster
 from ottla import BINARY, TOP, Broker, free_port
 
 # Used only by tools or before the filter is installed, or libc makes another call or none.
-# The released program contains libevent, which tries epoll_create only if epoll_create1 fails.
 NOT_UNDER_THE_FILTER = set(
     """chown eventfd fchown fork kill setgid setgroups setrlimit setsid setuid
     sigaction signal signalfd sigpending sigprocmask recv send syscall readdir lchown link symlink
-    chdir waitpid getpagesize epoll_create""".split()
+    chdir waitpid getpagesize""".split()
 )
 OTHER_USER = 54321
 FILE_CAPABILITIES, NET_BIND_SERVICE = 0b1110, 1 << 10
@@ -89,6 +88,8 @@ def test_the_allow_list_has_the_calls_that_the_binary_imports():
     names = {name.removesuffix("64") for name in re.findall(r" U (\w+)", symbols)}
     calls = {name for name in names if resolve(name.encode()) != -1 and name + "64" not in allowed}
     assert "fdatasync" in calls
+    if "event_base_free" not in names:
+        calls.discard("epoll_create")  # a static libevent tries it only if epoll_create1 fails
     assert not calls - allowed - NOT_UNDER_THE_FILTER, calls - allowed - NOT_UNDER_THE_FILTER
 
 

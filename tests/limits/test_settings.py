@@ -39,9 +39,11 @@ def test_the_log_has_no_line_below_its_level():
         with Broker({"ottla.log.level": level}) as broker:
             produce(broker, 1)
             with open(broker.log_path) as log:
-                # The doctor warns if this machine's disk is nearly full.
+                # The doctor warns if this machine's disk is 85 % full.
+                disk = os.statvfs(broker.data_dir)
+                may_warn = level != "off" and disk.f_bavail < 0.16 * disk.f_blocks
                 seen[level] = {line.split()[1] for line in log
-                               if level == "off" or "finding (disk)" not in line}
+                               if not (may_warn and " WARN " in line and "finding (disk)" in line)}
     assert seen["debug"] >= {"DEBUG", "INFO"} and seen["INFO"] == {"INFO"}, seen
     assert seen["warn"] == seen["off"] == set(), seen
 
