@@ -86,6 +86,7 @@ static void regroup(const struct plan *plan, const struct topic_image *topic, in
     int32_t count = topic->partition_count;
     int32_t sources[] = {number, coordinators_counterpart(number, count)};
     int32_t epoch = plan_partition(plan, topic, number).leader_epoch;
+    log->segment_bytes = topic_image_settings(topic)->segment_bytes;
     EACH_OF(from, sources, sources[0] == sources[1] ? 1 : 2) {
         const struct export_state_replica *replica = plan_partition(plan, topic, *from).replica;
         const struct compacted_records records = {replica->group_records,

@@ -142,6 +142,19 @@ def test_cached_writes_on_a_journal_device_are_exported_and_a_copy_shares_no_fil
             assert Brokers([node]).read("t") == records
 
 
+def test_the_rebuilt_log_of_offsets_has_one_closed_segment():
+    """Kafka keeps the files of all segments open."""
+    with Broker({"offsets.topic.num.partitions": 1}) as broker:
+        with Client(broker.port) as client:
+            client.create_topic("t")
+            for group in "abc":
+                client.wait_commit(group, {("t", 0): 1})
+        broker.stop()
+        export_node(broker)
+        files = sorted(targets(broker)[0].glob("__consumer_offsets-0/*.log"))
+        assert [one.stat().st_size > 0 for one in files] == [True, False], files
+
+
 def losses_in(output):
     return [line[4:] for line in output.splitlines() if line.startswith("  - ")]
 

@@ -3,7 +3,6 @@
  * that cannot be read makes the group's topics unknown. */
 #include "broker/coordinator/group/subscriptions.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #include "base/bytes.h"
