@@ -14,12 +14,13 @@ import harness  # isort: skip
 import acls
 import cases
 import sasl
-from client import NONE, Client, batch, wait_for
+from client import NONE, Client, batch, wait_equal, wait_for, wait_log
 from cluster import new_cluster_id
 from exported_kafka import Exported, running
 from exporting import BROKER, GROUP, TOPIC, Brokers, export_node
 from mirroring import Mirror
 from ottla import TOP, Broker, free_port
+from relay import Relay
 
 OPTIONS = None
 USERS = ("ann", "bob")
@@ -28,6 +29,7 @@ HOSTS = ("*", "127.0.0.1", "127.0.0.0/8", "10.0.0.1", "localhost", "::1", "0::0:
 # The test needs its connections and its batches.
 LARGE = ("max.connection", "message.max.bytes", "max.decompressed")
 ADJUSTED = {"log.dir", "log.dirs", "log.cleaner.threads", "log.cleaner.dedupe.buffer.size"}
+INTERRUPTED = re.compile(r"ERROR .* Stopped loading records from (\S+) .* no longer the leader")
 TEXTS = {
     "metric.reporters": ["no.such.Reporter"],
     "config.providers": ["file"],
@@ -129,13 +131,25 @@ def named_keys(output, subject):
 
 
 def errors_of(kafka):
-    """Kafka may report its replicas' directories before it has registered, and then retries."""
+    """Kafka may act as the leader before it has registered. It then retries the report of its
+    directories, and each load of offsets that the registration has interrupted."""
     early = re.compile(
         r"AssignReplicasToDirsRequestData\(brokerId=\d+, brokerEpoch=-1,"
         r"|assignments failed; .* STALE_BROKER_EPOCH\. Retrying"
     )
-    lines = kafka.log().splitlines()
-    return [one for one in lines if re.search(r"\b(ERROR|FATAL)\b", one) and not early.search(one)]
+    errors, interrupted = [], {}
+    for line in kafka.log().splitlines():
+        if found := INTERRUPTED.search(line):
+            interrupted[found[1]] = line
+        elif found := re.search(r"Finished loading of metadata from (\S+)", line):
+            interrupted.pop(found[1], None)
+        elif re.search(r"\b(ERROR|FATAL)\b", line) and not early.search(line):
+            errors.append(line)
+    return [*errors, *interrupted.values()]
+
+
+def expect_no_errors(kafka):
+    wait_equal("Kafka's errors", lambda: errors_of(kafka)[:5], [])
 
 
 def judge_configs(is_edge):
@@ -151,7 +165,7 @@ def judge_configs(is_edge):
         kafka = Exported(ottla, is_tuned=False)
         with running([kafka]), Client(kafka.port) as client:
             theirs = effective(client, resources)
-            assert not errors_of(kafka), errors_of(kafka)[:5]
+            expect_no_errors(kafka)
     different = {}
     for (kind, name, key), value in ours.items():
         other = theirs.get((kind, name, key), value)
@@ -230,7 +244,7 @@ def test_kafka_decides_every_shape_of_acl_alike():
         with running([kafka]):
             wait_for("the leaders", lambda: 5 not in decisions(addresses).values(), 60, 0.2)
             theirs = decisions(addresses)
-            assert not errors_of(kafka), errors_of(kafka)[:5]
+            expect_no_errors(kafka)
     assert {key: (ours[key], theirs[key]) for key in ours if ours[key] != theirs[key]} == {}
     assert len(set(ours.values())) > 4, ours
 
@@ -253,6 +267,41 @@ def test_kafka_ends_the_epochs_of_a_mirrors_source_where_the_copy_ends():
             wanted = {"replicaId": -1, "topics": [{"topic": "t", "partitions": parts}]}
             (found,) = kafka.call("OffsetForLeaderEpoch", 4, **wanted)["topics"]
         assert [one["endOffset"] for one in found["partitions"]] == [5, 5], found
+
+
+class LateRegistration(Relay):
+    """Holds Kafka's requests to its controller until the broker applies the exported snapshot."""
+
+    def __init__(self, kafka):
+        super().__init__()
+        voter, port = kafka.overrides["controller.quorum.voters"].rsplit(":", 1)
+        kafka.overrides["controller.quorum.voters"] = f"{voter}:{self.port}"
+        self.kafka, self.target_port = kafka, int(port)
+
+    def copy(self, source, sink):
+        wait_log(self.kafka, "initializing BrokerMetadataPublisher")
+        super().copy(source, sink)
+
+
+def test_kafka_has_all_offsets_after_a_late_registration():
+    partitions = [("t", index) for index in range(50)]
+    offsets = {f"g{number}": number + 1 for number in range(500)}
+    with Broker() as ottla:
+        with Client(ottla.port) as client:
+            client.create_topic("t", len(partitions))
+            for group, offset in offsets.items():
+                client.wait_commit(group, dict.fromkeys(partitions, offset))
+        ottla.stop()
+        export_node(ottla)
+        kafka = Exported(ottla)
+        with LateRegistration(kafka), running([kafka]), Client(kafka.port) as client:
+            for group, offset in offsets.items():
+                read = functools.partial(client.committed, group, partitions)
+                wait_equal(group, read, dict.fromkeys(partitions, (offset, NONE)))
+            expect_no_errors(kafka)
+            log = kafka.log()
+    assert "Current leader is -1. Previous leader Some(1)" in log
+    return f"Kafka logged {len(INTERRUPTED.findall(log))} interrupted loads"
 
 
 if __name__ == "__main__":
