@@ -3,10 +3,12 @@
 
 import contextlib
 import os
+import re
 import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -61,7 +63,7 @@ def kraft_version(cluster):
 
 
 def settle(cluster):
-    """Until all live nodes have the same metadata log, and its first batch on record."""
+    """Until all live nodes have the same metadata log on disk, and its first batch on record."""
     live = [node for node in cluster if cluster[node].alive()]
 
     def is_settled():
@@ -72,7 +74,10 @@ def settle(cluster):
         ends = {one["replicaId"]: one["logEndOffset"] for one in replicas}
         marks = [os.path.join(cluster[node].data_dir, "metadata.history") for node in live]
         is_level = all(ends.get(node) == quorum["highWatermark"] for node in live)
-        return is_level and all(map(os.path.exists, marks))
+        if not is_level or not all(map(os.path.exists, marks)):
+            return False
+        # The leader reports its end before its own journal has it, and the followers can commit.
+        return saved_index(cluster, quorum["leaderId"]) + 1 == quorum["highWatermark"]
 
     wait_for("equal metadata logs", is_settled)
 
@@ -94,7 +99,7 @@ def lose(cluster, nodes):
 
 def recover(cluster, node, *options, env=None):
     binary, _, *overrides = cluster[node].command()
-    words = [binary, "recover", "--cluster-id", cluster.cluster_id, *options, *overrides]
+    words = [binary, "recover", "--cluster-id", cluster.cluster_id, *overrides, *options]
     done = subprocess.run(words, capture_output=True, text=True, timeout=30, env=env, check=False)
     return done.returncode, done.stdout + done.stderr
 
@@ -257,6 +262,16 @@ def log_end(cluster, node):
     """The term and the index that a dry run reports."""
     words = recover(cluster, node)[1].split("ends in term ")[1].split()
     return int(words[0]), int(words[3].rstrip("."))
+
+
+def saved_index(cluster, node):
+    """The last index that the running node would have after a kill; -1 if its copy is torn."""
+    with tempfile.TemporaryDirectory() as home:
+        copy = os.path.join(home, "data")
+        shutil.copytree(cluster[node].data_dir, copy, ignore=shutil.ignore_patterns(".reserve"))
+        said = recover(cluster, node, "--override", f"log.dirs={copy}")[1]
+    found = re.search(r"ends in term \d+ at index (\d+)", said)
+    return int(found[1]) if found else -1
 
 
 def miss_topics(cluster, *topics):
