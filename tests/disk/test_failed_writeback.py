@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 from account import Account, log_says
 from client import Client, batch, wait_for
-from faulty import Faulty
+from faulty import Faulty, HeldClock
 from mounts import Mounted, enter_namespace
 from ottla import Broker
 
@@ -33,14 +33,16 @@ def checkpoints(broker):
 
 
 def fail_writeback(kind, sizes_before=(100,), kills=False):
+    clock = HeldClock()
     with (
         Mounted("tmpfs", 330) as pool,
         Mounted(kind, 320, parent=pool.path) as disk,
-        Broker(SETTINGS, data_dir=disk.data) as broker,
+        Broker(SETTINGS, data_dir=disk.data, env=clock.env) as broker,
     ):
         account = Account(broker.port, partitions=1)
         account.put_many(1)
         wait_for("a checkpoint", lambda: any('"next_offset": 1' in c for c in checkpoints(broker)))
+        clock.hold()  # the next checkpoint fails, so it must come after the records
         for size in sizes_before:
             account.put_many(1, size)
         subprocess.run(["sync", "-f", disk.path], check=True)
@@ -51,6 +53,7 @@ def fail_writeback(kind, sizes_before=(100,), kills=False):
             while len(account.kept) < before + 40 and account.put(client, 5000) == 0:
                 pass
         assert len(account.kept) > before + 1, "the journal's blocks take writes"
+        clock.release()
         log_says(broker, "ERROR", "Cannot write to the data directory")
         if kills:
             broker.kill9()
