@@ -3,7 +3,9 @@
 import contextlib
 import functools
 import itertools
+import json
 import random
+import time
 
 import delayed
 import mirroring
@@ -26,15 +28,33 @@ TIERED = tiering.TIERED | {"internal_segment_bytes": 1 << 20, "segment_ms": 5000
 DELAYED = {"ottla_delayed_delivery_enable": "true"}
 READING = {"enable.auto.commit": False, "check.crcs": True, "fetch.wait.max.ms": 500}
 BROKER_RESOURCE, BALLAST = 4, "app-ballast"
+FETCHER_FIELDS = ("fetch_state", "next_offset", "leader", "leader_epoch", "broker", "ls_offset")
 
 
 def values(records):
     return [record["value"] for record in records]
 
 
+def fetcher_state(statistics):
+    """The time, the connections and the partitions in librdkafka's statistics."""
+    report = json.loads(statistics)
+    state = {"time": time.strftime("%T", time.gmtime(report["time"]))}
+    state |= {name: one["state"] for name, one in report["brokers"].items()}
+    for topic, entry in report["topics"].items():
+        for number, one in entry["partitions"].items():
+            if one["desired"]:
+                state[f"{topic}-{number}"] = {field: one[field] for field in FETCHER_FIELDS}
+    return state
+
+
 def follow(workload, places, take):
     """A read_committed consumer without a group, which never resets its position."""
+
+    def keep(statistics):
+        workload.reader_state = fetcher_state(statistics)
+
     own = {"group.id": workload.group + "-reader", "auto.offset.reset": "error"}
+    own |= {"statistics.interval.ms": 10000, "stats_cb": keep}
     settings = workload.cluster.client_settings() | READING | own
     with contextlib.closing(Consumer(settings)) as consumer:
         consumer.assign([TopicPartition(*place, 0) for place in places])

@@ -51,6 +51,7 @@ class Workload:
         self.topic = self.group = PREFIX + self.name
         self.stop_writing, self.stop_reading = threading.Event(), threading.Event()
         self.writers, self.readers, self.last_error = [], [], None
+        self.reader_state = None  # of a librdkafka consumer, to explain a stall
 
     def spawn(self, threads, function, *arguments):
         def guarded():
@@ -80,6 +81,8 @@ class Workload:
             until(f"{self.name}: {what}", lambda: self.run.check_alive() or check())
         except AssertionError:
             say(f"{self.name} is at {self.progress()}; its last error: {self.last_error!r}")
+            if self.reader_state:
+                say(f"its consumer's state: {self.reader_state}")
             faulthandler.dump_traceback()
             raise
 
