@@ -70,10 +70,14 @@ def stop_on_slow_disks(nodes):
 
 
 def checkpointed(node):
-    """The offsets that a node's checkpoints cover."""
-    paths = (Path(one) for one in node.overrides.get("log.dirs", node.data_dir).split(","))
+    """The offsets of `orders` that a node's checkpoints cover. A log with nothing to sync, such as
+    that of `emptied`, can get its checkpoint even on a slow disk."""
+    paths = [Path(one) for one in node.overrides.get("log.dirs", node.data_dir).split(",")]
+    (named,) = (file for path in paths for file in path.glob("orders-0/partition.metadata"))
+    topic_id = re.search(r"topic_id: (\S+)", named.read_text())[1]
     files = (file for path in paths for file in path.glob("groups/[1-9]*/checkpoint"))
-    return sum(p["next_offset"] for one in files for p in json.loads(one.read_text())["partitions"])
+    parts = (part for one in files for part in json.loads(one.read_text())["partitions"])
+    return sum(part["next_offset"] for part in parts if part["topic_id"] == topic_id)
 
 
 class Clients:
