@@ -123,8 +123,9 @@ def produce(root, port, turn):
 
 
 def expect_next(root, port, records):
-    """They follow the offset that the group has committed. kcat 1.6 ignores -e in a group."""
-    settings = ("-Xauto.offset.reset=earliest", "-Xcheck.crcs=true")
+    """They follow the offset that the group has committed. kcat 1.6 ignores -e in a group. It needs
+    -E, because it can take its own closing of the coordinator's connection for all brokers down."""
+    settings = ("-E", "-Xauto.offset.reset=earliest", "-Xcheck.crcs=true")
     assert kcat(root, port, "-G", "g", "-c", len(records), "-q", *settings, "t") == records
 
 
