@@ -83,6 +83,9 @@ def test_of_two_voters_one_moves():
             wait_address(cluster, node)
             create(cluster, node, "with-%d" % node, 2)
             cluster.restart(3 - node)  # it has kept the address
+            # Until both voters commit again, the controller may resign with a request in flight.
+            wait_for("its registration", lambda: "Registered as broker" in
+                     cluster[3 - node].log().rpartition("Starting Ottla")[2], 20)
             create(cluster, node, "again-%d" % node, 2)
 
     guarded(voting_cluster(2), case)
