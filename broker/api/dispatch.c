@@ -10,6 +10,7 @@
 #include "broker/api/grants/handlers.h"
 #include "broker/api/forward.h"
 #include "broker/api/groups/handlers.h"
+#include "broker/api/groups/topic_names.h"
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/versions.h"
 #include "broker/api/mqtt/handlers.h"
@@ -47,8 +48,9 @@ static const struct service services[] = {
     {API_LIST_OFFSETS, ON_BROKER | INSIDE, EACH(DESCRIBE, TOPIC), list_offsets_handle},
     {API_METADATA, ON_BROKER, EACH(DESCRIBE, TOPIC), metadata_handle},
     {API_OFFSET_COMMIT, ON_BROKER | INSIDE, NAMED(READ, GROUP), offset_commit_handle,
-     .changes = true, .is_routine = true, .deny = group_call_refuse},
-    {API_OFFSET_FETCH, ON_BROKER | INSIDE, EACH(DESCRIBE, GROUP), offset_fetch_handle},
+     .changes = true, .is_routine = true, .deny = group_call_refuse, .names_offsets = true},
+    {API_OFFSET_FETCH, ON_BROKER | INSIDE, EACH(DESCRIBE, GROUP), offset_fetch_handle,
+     .names_offsets = true},
     {API_FIND_COORDINATOR, ON_BROKER, EACH(DESCRIBE, GROUP), find_coordinator_handle,
      .is_routine = true},
     {API_JOIN_GROUP, ON_BROKER, NAMED(READ, GROUP), join_group_handle, .is_routine = true,
@@ -79,7 +81,7 @@ static const struct service services[] = {
      .changes = true},
     {API_TXN_OFFSET_COMMIT, ON_BROKER, NAMED(WRITE, TRANSACTIONAL_ID), txn_offset_commit_handle,
      .changes = true, .is_routine = true,
-     .deny = group_call_refuse},
+     .deny = group_call_refuse, .names_offsets = true},
     {API_DESCRIBE_ACLS, ON_BOTH, CLUSTER(DESCRIBE), describe_acls_handle},
     {API_CREATE_ACLS, ON_BOTH | INSIDE, CLUSTER(ALTER), create_acls_handle, create_acls_refuse,
      create_acls_check, .changes = true},
@@ -114,7 +116,8 @@ static const struct service services[] = {
      alter_partition_reassignments_handle, access_respond_without_message, .changes = true},
     {API_LIST_PARTITION_REASSIGNMENTS, ON_BOTH | INSIDE, CLUSTER(DESCRIBE),
      list_partition_reassignments_handle, access_respond_without_message},
-    {API_OFFSET_DELETE, ON_BROKER, NAMED(DELETE, GROUP), offset_delete_handle, .changes = true},
+    {API_OFFSET_DELETE, ON_BROKER, NAMED(DELETE, GROUP), offset_delete_handle, .changes = true,
+     .names_offsets = true},
     {API_DESCRIBE_CLIENT_QUOTAS, ON_BROKER, CLUSTER(DESCRIBE_CONFIGS),
      describe_client_quotas_handle},
     {API_ALTER_CLIENT_QUOTAS, ON_BOTH | INSIDE, CLUSTER(ALTER_CONFIGS), alter_client_quotas_handle,
@@ -170,11 +173,11 @@ static const struct service services[] = {
      .is_routine = true},
     {API_STREAMS_GROUP_DESCRIBE, ON_BROKER, EACH(DESCRIBE, GROUP), streams_group_describe_handle},
     {API_DESCRIBE_SHARE_GROUP_OFFSETS, ON_BROKER, EACH(DESCRIBE, GROUP),
-     describe_share_group_offsets_handle},
+     describe_share_group_offsets_handle, .names_offsets = true},
     {API_ALTER_SHARE_GROUP_OFFSETS, ON_BROKER, NAMED(READ, GROUP), alter_share_group_offsets_handle,
-     .changes = true},
+     .changes = true, .names_offsets = true},
     {API_DELETE_SHARE_GROUP_OFFSETS, ON_BROKER, NAMED(DELETE, GROUP),
-     delete_share_group_offsets_handle, .changes = true},
+     delete_share_group_offsets_handle, .changes = true, .names_offsets = true},
     {API_STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE, ON_BROKER, NAMED(READ, GROUP),
      streams_group_topology_description_update_handle},
     {API_UNREGISTER_CONTROLLER, ON_BOTH, CLUSTER(ALTER), unregister_controller_handle,
@@ -207,7 +210,8 @@ static const struct service services[] = {
     {API_DESCRIBE_SURVIVORS, ON_BROKER, CLUSTER(DESCRIBE), describe_survivors_handle},
     {API_DESCRIBE_CLIENTS, ON_BROKER, CLUSTER(DESCRIBE), describe_clients_handle},
     {API_DESCRIBE_AGES, ON_BROKER | INSIDE, EACH(DESCRIBE, TOPIC), describe_ages_handle},
-    {API_SEEK_GROUP, ON_BROKER, NAMED(DELETE, GROUP), seek_group_handle, .changes = true},
+    {API_SEEK_GROUP, ON_BROKER, NAMED(DELETE, GROUP), seek_group_handle, .changes = true,
+     .names_offsets = true},
     {API_DESCRIBE_TOPIC_USE, ON_BROKER, EACH(DESCRIBE, TOPIC), describe_topic_use_handle},
     {API_REWIND_GROUPS, ON_BROKER, CLUSTER(ALTER), rewind_groups_handle, .changes = true},
     {API_ALTER_MIRROR, ON_BROKER | INSIDE, CLUSTER(ALTER), alter_mirror_handle,
@@ -292,6 +296,16 @@ const struct service *service_table(size_t *count)
     return services;
 }
 
+static void handle(const struct service *service, struct request *request)
+{
+    work_watch_name(request->api->name);
+    if (service->names_offsets) {
+        topic_names_await(request, service->handle);
+    } else {
+        service->handle(request);
+    }
+}
+
 static void serve(const struct service *service, struct request *request)
 {
     if (!access_check(service, request) || (service->check != NULL && !service->check(request))) {
@@ -300,8 +314,7 @@ static void serve(const struct service *service, struct request *request)
     if (service->refuse != NULL && forward_is_needed(request)) {
         forward_to_controller(request);
     } else {
-        work_watch_name(request->api->name);
-        service->handle(request);
+        handle(service, request);
     }
 }
 
@@ -396,8 +409,7 @@ static bool dispatch_inside(struct shard *shard, const struct inside_request *in
     }
     struct request *request = request_new_inside(shard, api, inside);
     if (request != NULL && access_check(service, request)) {
-        work_watch_name(request->api->name);
-        service->handle(request);
+        handle(service, request);
     }
     return request != NULL;
 }

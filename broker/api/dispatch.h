@@ -36,6 +36,8 @@ struct service {
     /* Part of a client's ordinary traffic. It is left out of the audit log, and on a busy shard it
      * passes the other requests, whose cost may grow with the cluster. */
     bool is_routine;
+    /* It reads or changes a group's offsets by topic name (groups/topic_names.h). */
+    bool names_offsets;
     /* Responds to a request that fails ACCESS_WHOLE. Null: `refuse` does, or else the response has
      * only its top-level error. */
     void (*deny)(struct request *request, int16_t error);

@@ -90,6 +90,7 @@ void forward_to_controller(struct request *request)
                                              .sender = &request->sender,
                                              .body = request->body,
                                              .repeatable = !service->changes,
+                                             .accepts_lag = true,
                                              .done = forwarded};
     if (request->connection->is_service) {
         forward->call.sender = NULL;

@@ -5,6 +5,7 @@
 
 #include "base/buffer.h"
 #include "broker/coordinator/runtime.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/log_reader.h"
 #include "storage/log_prefetch.h"
 
@@ -26,6 +27,7 @@ struct hosted {
     struct log_prefetch prefetch; /* of a load step that missed the page cache */
     struct shard_timer reload;
     struct shard_task flush;
+    struct metadata_barrier barrier;
     uint64_t generation; /* counts the machines, so that none gets the results of another */
     uint64_t appended_batch_id;
     uint64_t committed_batch_id;

@@ -457,6 +457,11 @@ uint64_t hosted_generation(const struct hosted *hosted)
     return hosted->generation;
 }
 
+struct metadata_barrier *hosted_barrier(struct hosted *hosted)
+{
+    return &hosted->barrier;
+}
+
 int32_t hosted_epoch(const struct hosted *hosted)
 {
     return partition_epoch(hosted->partition);

@@ -142,6 +142,9 @@ int32_t hosted_epoch(const struct hosted *hosted);
 /* A number that rises with each machine of the partition, also within one coordinator epoch. */
 uint64_t hosted_generation(const struct hosted *hosted);
 
+/* The barrier that proves the metadata to be newer than the state that the machine has loaded. */
+struct metadata_barrier *hosted_barrier(struct hosted *hosted);
+
 /* Brackets an event that reaches a loaded machine from outside the runtime. The first returns the
  * time of the event. */
 int64_t hosted_begin_event(struct hosted *hosted);

@@ -115,6 +115,7 @@ void hosted_start(struct hosted *hosted)
     hosted->appended_batch_id = 0;
     hosted->committed_batch_id = 0;
     hosted->has_failed = false;
+    hosted->barrier = (struct metadata_barrier){0};
     hosted->machine = hosted->type->create(hosted);
     log_reader_start(&hosted->reader, partition_log_of(hosted->partition), replay, hosted);
     hosted->reader.reads_control = true;

@@ -242,8 +242,11 @@ void mqtt_session_flush(struct mqtt_client *client);
 /* Starts a save that is due. */
 void mqtt_session_tick(struct mqtt_client *client, uint64_t now_ms);
 
-/* Takes over the stored MqttProgress. False while this node's metadata is older than it. */
-bool mqtt_session_restore(struct mqtt_client *client, struct view stored);
+/* Whether this node's metadata has every partition of the stored MqttProgress. */
+bool mqtt_session_knows_partitions(const struct mqtt_client *client, struct view stored);
+
+/* Takes it over. What it has of unknown partitions is lost. */
+void mqtt_session_restore(struct mqtt_client *client, struct view stored);
 
 /* Gives up the session of a closed client. True once that is done. */
 bool mqtt_session_detach(struct mqtt_client *client);

@@ -10,6 +10,7 @@
 #include "broker/metadata/format_level.h"
 #include "broker/features/mqtt/host.h"
 #include "broker/mqtt_listener/client.h"
+#include "broker/quorum/lag/metadata_barrier.h"
 #include "broker/security/audit.h"
 #include "io/clock.h"
 #include "io/random.h"
@@ -21,6 +22,7 @@ struct mqtt_handshake {
     struct buffer properties; /* of the CONNACK */
     struct buffer progress;   /* as stored */
     int64_t evicted;          /* the connection that was asked to close */
+    struct metadata_barrier barrier;
     uint64_t force_ms;
     bool is_present;
     size_t length;
@@ -253,14 +255,18 @@ static void report_loss(struct mqtt_client *client)
 
 static bool restore(struct mqtt_client *client)
 {
+    struct view progress = buffer_view(&client->handshake->progress);
+    if (!mqtt_session_knows_partitions(client, progress) &&
+        !metadata_barrier_pass(client->hub->shard, &client->handshake->barrier)) {
+        mqtt_client_poll(client);
+        return false;
+    }
     if (!mqtt_feeds_sync(&client->hub->feeds, client->held_topics, &client->barrier,
                          &client->out.waiter)) {
         return false;
     }
-    if (!mqtt_session_restore(client, buffer_view(&client->handshake->progress))) {
-        mqtt_client_poll(client);
-    }
-    return client->session.is_resumed;
+    mqtt_session_restore(client, progress);
+    return true;
 }
 
 static void resume(struct mqtt_client *client)

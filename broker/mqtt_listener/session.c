@@ -4,7 +4,6 @@
 #include <assert.h>
 
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
 #include "io/clock.h"
 
@@ -80,43 +79,54 @@ bool mqtt_session_await_will(struct mqtt_client *client)
     return !session->awaits_will;
 }
 
-bool mqtt_session_restore(struct mqtt_client *client, struct view stored)
+bool mqtt_session_knows_partitions(const struct mqtt_client *client, struct view stored)
 {
+    const struct metadata_cache *metadata = client->hub->shard->metadata;
     struct mqtt_progress progress;
     struct arena arena;
-    bool is_current = true;
-    assert(!client->session.is_resumed);
+    bool knows_all = true;
     arena_init(&arena, SIZE_MAX);
     mqtt_data_decode(&mqtt_progress_type, stored, &arena, &progress);
     for (int32_t i = 0; i < progress.positions_count; i++) {
-        const struct topic_image *topic =
-            metadata_topic_by_id(client->hub->shard->metadata, progress.positions[i].topic_id);
-        is_current &= topic == NULL || topic_image_has(topic, progress.positions[i].partition);
+        const struct mqtt_progress_position *at = &progress.positions[i];
+        knows_all &= metadata_has_partition(metadata, at->topic_id, at->partition);
     }
-    if (is_current) {
-        mqtt_backlog_restore(client, &progress);
-        buffer_append(&client->out.deliveries, progress.deliveries,
-                      (size_t)progress.deliveries_count * sizeof *progress.deliveries);
-        for (int32_t i = 0; i < progress.deliveries_count; i++) {
-            uint32_t serial = progress.deliveries[i].subscription;
-            client->last_serial = serial > client->last_serial ? serial : client->last_serial;
-        }
-        client->in.inherited = (uint32_t)progress.received.length / 2;
-        buffer_append(&client->in.received, progress.received.data,
-                      (size_t)client->in.inherited * 2);
-        client->in.intent = progress.intent;
-        client->out.last_packet_id = progress.last_packet_id;
-        client->in.may_have_reset = progress.may_have_reset;
-        if (client->out.pending_scans > 0) {
-            mqtt_scan_set_position(client, progress.retained_after);
-        }
-        client->session.is_resumed = true;
-        client->session.has_progress = stored.length > 0;
-        client->session.generation = client->hub->feeds.generation - is_behind(client);
-        client->session.saved_ms = clock_monotonic_ms();
+    for (int32_t i = 0; i < progress.deliveries_count; i++) {
+        const struct mqtt_progress_delivery *at = &progress.deliveries[i];
+        knows_all &= uuid_is_zero(at->topic_id) ||
+                     metadata_has_partition(metadata, at->topic_id, at->partition);
     }
     arena_free(&arena);
-    return is_current;
+    return knows_all;
+}
+
+void mqtt_session_restore(struct mqtt_client *client, struct view stored)
+{
+    struct mqtt_progress progress;
+    struct arena arena;
+    assert(!client->session.is_resumed);
+    arena_init(&arena, SIZE_MAX);
+    mqtt_data_decode(&mqtt_progress_type, stored, &arena, &progress);
+    mqtt_backlog_restore(client, &progress);
+    buffer_append(&client->out.deliveries, progress.deliveries,
+                  (size_t)progress.deliveries_count * sizeof *progress.deliveries);
+    for (int32_t i = 0; i < progress.deliveries_count; i++) {
+        uint32_t serial = progress.deliveries[i].subscription;
+        client->last_serial = serial > client->last_serial ? serial : client->last_serial;
+    }
+    client->in.inherited = (uint32_t)progress.received.length / 2;
+    buffer_append(&client->in.received, progress.received.data, (size_t)client->in.inherited * 2);
+    client->in.intent = progress.intent;
+    client->out.last_packet_id = progress.last_packet_id;
+    client->in.may_have_reset = progress.may_have_reset;
+    if (client->out.pending_scans > 0) {
+        mqtt_scan_set_position(client, progress.retained_after);
+    }
+    client->session.is_resumed = true;
+    client->session.has_progress = stored.length > 0;
+    client->session.generation = client->hub->feeds.generation - is_behind(client);
+    client->session.saved_ms = clock_monotonic_ms();
+    arena_free(&arena);
 }
 
 static struct view encode_progress(struct mqtt_client *client, struct arena *arena)

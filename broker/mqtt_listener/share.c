@@ -9,6 +9,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
+#include "broker/quorum/lag/metadata_barrier.h"
 #include "protocol/mqtt/topic.h"
 
 enum { MAX_OFFERED = 256, MAX_SCANNED = 16 * 1024 };
@@ -16,6 +17,8 @@ enum { MAX_OFFERED = 256, MAX_SCANNED = 16 * 1024 };
 struct mqtt_share {
     struct buffer group; /* the MqttGroup of the latest result */
     int32_t credit;      /* as last reported */
+    struct uuid unknown_topic;
+    struct metadata_barrier barrier; /* began after an entry had that topic */
     uint32_t round;
     bool has_news;
     bool is_loading;
@@ -182,6 +185,21 @@ void mqtt_shares_offer(struct mqtt_client *client, struct arena *arena,
     assert((uint32_t)save->shares_count == client->share_count);
 }
 
+/* The delivery of an entry is dropped if its topic is unknown. */
+static bool is_known_or_deleted(struct shard *shard, struct mqtt_share *share,
+                                const struct mqtt_group_entry *entry)
+{
+    const struct topic_image *topic = metadata_topic_by_id(shard->metadata, entry->topic_id);
+    if (topic != NULL) {
+        return topic_image_has(topic, entry->partition);
+    }
+    if (!uuid_equal(entry->topic_id, share->unknown_topic)) {
+        share->unknown_topic = entry->topic_id;
+        share->barrier = (struct metadata_barrier){0};
+    }
+    return metadata_barrier_pass(shard, &share->barrier);
+}
+
 static void take(struct mqtt_client *client, struct mqtt_subscription *member, struct view result)
 {
     struct mqtt_share *share = member->share;
@@ -196,11 +214,9 @@ static void take(struct mqtt_client *client, struct mqtt_subscription *member, s
            credit_of(client, member) > 0;
          taken++) {
         const struct mqtt_group_entry *entry = &group.entries[taken];
-        const struct topic_image *topic =
-            metadata_topic_by_id(client->hub->shard->metadata, entry->topic_id);
         const struct mqtt_feed *feed =
             mqtt_feeds_find(&client->hub->feeds, entry->topic_id, entry->partition);
-        if ((topic != NULL && !topic_image_has(topic, entry->partition)) ||
+        if (!is_known_or_deleted(client->hub->shard, share, entry) ||
             (feed != NULL && feed->head >= 0 && feed->leader_epoch < entry->tail_epoch)) {
             break;
         }

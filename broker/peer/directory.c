@@ -53,10 +53,10 @@ static struct directory_table *add_table(struct directory *directory, uint64_t g
     return found;
 }
 
-static void raise_group_end(struct directory *directory, uint64_t end)
+static void raise_to(_Atomic uint64_t *value, uint64_t min)
 {
-    uint64_t known = atomic_load(&directory->group_end);
-    while (known < end && !atomic_compare_exchange_weak(&directory->group_end, &known, end)) {
+    uint64_t known = atomic_load(value);
+    while (known < min && !atomic_compare_exchange_weak(value, &known, min)) {
     }
 }
 
@@ -72,7 +72,7 @@ void directory_add(struct directory *directory, uint64_t group_id)
         atomic_init(&page->entries[i].lag, 0);
     }
     /* First, so that a thread that sees the page also sees the new end. */
-    raise_group_end(directory, (group_id / DIRECTORY_PAGE_GROUPS + 1) * DIRECTORY_PAGE_GROUPS);
+    raise_to(&directory->group_end, (group_id / DIRECTORY_PAGE_GROUPS + 1) * DIRECTORY_PAGE_GROUPS);
     struct directory_page *expected = NULL;
     struct directory_table *table = add_table(directory, group_id);
     if (!atomic_compare_exchange_strong(&table->pages[page_number(group_id)], &expected, page)) {
@@ -101,6 +101,7 @@ void directory_set_told(struct directory *directory, uint64_t group_id, int32_t 
 {
     assert(leader >= 0 && epoch >= 0);
     directory_add(directory, group_id);
+    raise_to(&directory->max_announced_id, group_id);
     if (epoch >= directory_get(directory, group_id).epoch) {
         directory_set_lag(directory, group_id, lag);
         directory_set(directory, group_id, leader, epoch);

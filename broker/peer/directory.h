@@ -37,6 +37,7 @@ struct directory_table {
 struct directory {
     _Atomic(struct directory_table *) tables[DIRECTORY_TABLES];
     _Atomic uint64_t group_end;   /* above every id that has a page; bounds the scans */
+    _Atomic uint64_t max_announced_id; /* of the groups that another node has led */
 };
 
 /* What one read gives; leader -1 when nobody leads. */

@@ -54,11 +54,10 @@ static void wait_to_try(struct controller_call *call, unsigned wait_ms)
     set_timer(call->shard, wait_ms);
 }
 
-/* Or it took too long; then what the leader did is told all the same. */
 static void applied_here(struct metadata_wait *wait, int16_t error)
 {
-    (void)error;
-    end(container_of(wait, struct controller_call, wait), KAFKA_NONE);
+    struct controller_call *call = container_of(wait, struct controller_call, wait);
+    end(call, call->accepts_lag ? KAFKA_NONE : error);
 }
 
 /* The answer is given when this node too has what it speaks of. */

@@ -30,6 +30,7 @@ struct controller_calls {
     struct list waiting;         /* to be tried again */
     struct list asked;           /* another node, and not answered yet */
     struct shard_timer timer;
+    struct metadata_checks *checks; /* lag/metadata_barrier.h; null until its first use */
     bool ended;
 };
 
@@ -37,6 +38,9 @@ struct controller_call {
     int16_t api_key;
     int16_t api_version;
     bool repeatable;             /* having it done twice does no harm */
+    /* The caller needs only the response, and gets it even if this node has not reached the
+     * controller's offset within CONTROLLER_CALL_MS. Otherwise that is REQUEST_TIMED_OUT. */
+    bool accepts_lag;
     struct view client_id;
     const struct request_sender *sender; /* null: this node's own request */
     struct view body;            /* the encoded message; lives until `done` */

@@ -101,7 +101,8 @@ enum following { FOLLOWING_STUCK, FOLLOWING_ADVANCES, FOLLOWING_CURRENT };
 /* Raft knows what a broker has stored. One that does not apply it responds as a withdrawn replica
  * (replica/leadership/metadata_lag.h), and so does one whose catch-up is stuck. An offline replica
  * does not respond. */
-static enum following following_of(const struct metadata_log *log, struct broker_heard *heard)
+static enum following following_of(const struct metadata_log *log, struct broker_heard *heard,
+                                   uint64_t now_ms)
 {
     struct raft_peer_info peer;
     if (heard->node == log->broker->node_id) {
@@ -116,6 +117,10 @@ static enum following following_of(const struct metadata_log *log, struct broker
                     (peer.state == RAFT_PEER_SNAPSHOT && peer.recently_active);
     heard->match_index = peer.match_index;
     heard->commit_index = raft_commit_index(group_raft(log->group));
+    if (peer.match_index >= heard->goal.index) {
+        lag_goal_advance(&heard->goal, log->broker->config, heard->commit_index, now_ms);
+    }
+    advances = advances && !heard->goal.is_late;
     if (peer.withdrawn || !peer.recently_active || (!is_current && !advances)) {
         return FOLLOWING_STUCK;
     }
@@ -132,7 +137,7 @@ static void look_at(struct metadata_log *log, const struct register_broker_recor
     /* A broker that only sends learns of no leader and no metadata change. */
     bool is_alive = reach_is_mutual(group_status(log->group).shard, broker->broker_id);
     heard->at_ms = is_alive ? now_ms : heard->at_ms;
-    enum following following = following_of(log, heard);
+    enum following following = following_of(log, heard, now_ms);
     if (!is_alive || following != FOLLOWING_STUCK) {
         heard->followed_ms = now_ms;
     }

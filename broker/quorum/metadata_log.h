@@ -59,6 +59,12 @@ void metadata_await(struct shard *from, struct metadata_wait *wait);
 /* What is below this offset is in force here; 0 before the log is opened. Any thread. */
 int64_t metadata_delivered(const struct broker *broker);
 
+/* Whether every shard's metadata is from after the creation of this partition group. Any thread. */
+bool metadata_has_created_group(const struct broker *broker, uint64_t group_id);
+
+/* On any shard: ends its part of a round that has held later changes for too long. */
+void metadata_round_check_deadline(struct shard *shard);
+
 /* Opens the metadata group when shard 0 runs; ends in broker->opened. */
 void metadata_log_start(struct broker *broker);
 

@@ -19,8 +19,13 @@
 #include "base/memory.h"
 #include "broker/metadata/change_set.h"
 #include "broker/quorum/metadata_members.h"
+#include "io/clock.h"
 #include "io/work_watch.h"
 #include "messages/errors.h"
+
+/* A round waits for the elections of its new groups, but holds no later change for longer than
+ * this. The time runs for all queued rounds at once, so a backlog waits for no election. */
+enum { MAX_QUEUED_MS = 500 };
 
 struct metadata_update {
     struct list_link link;               /* among those to come */
@@ -29,6 +34,9 @@ struct metadata_update {
     bool brokers_changed;
     struct cluster_image *cluster;       /* null: the brokers are as they were */
     int64_t offset;                      /* of the log: what is below is in the changes */
+    uint64_t next_group_id;              /* of the image at that offset */
+    _Atomic uint64_t deadline_ms;        /* monotonic; UINT64_MAX while it has no successor */
+    atomic_int shards_unvisited;
     struct mail home;                    /* back on shard 0 when all are through */
     atomic_int shards_left;
     struct update_visit {
@@ -179,21 +187,39 @@ static void update_visits(struct shard *shard, struct mail *mail)
         replicas_set_cluster(shard->replicas, update->cluster);
     }
     replicas_change(shard->replicas, &update->set.changes);
+    if (atomic_fetch_sub(&update->shards_unvisited, 1) == 1) {
+        atomic_store(&update->log->next_group_id, update->next_group_id);
+    }
     replicas_round_end(shard->replicas);
+    metadata_round_check_deadline(shard);
 }
 
-static struct metadata_update *update_add(struct metadata_log *log)
+void metadata_round_check_deadline(struct shard *shard)
 {
-    struct metadata_update *update = memory_new_zero(1, sizeof *update);
-    update->log = log;
-    update->offset = log->rounds_end;
-    list_push_back(&log->updates, &update->link);
-    return update;
+    if (shard->update != NULL && clock_monotonic_ms() >= atomic_load(&shard->update->deadline_ms)) {
+        replicas_round_end_waits(shard->replicas);
+    }
 }
 
 static struct metadata_update *update_of(struct list_link *link)
 {
     return container_of(link, struct metadata_update, link);
+}
+
+static struct metadata_update *update_add(struct metadata_log *log)
+{
+    struct list_link *last = list_last(&log->updates);
+    struct metadata_update *previous = last != NULL ? update_of(last) : log->update;
+    if (previous != NULL) {
+        atomic_store(&previous->deadline_ms, clock_monotonic_ms() + MAX_QUEUED_MS);
+    }
+    struct metadata_update *update = memory_new_zero(1, sizeof *update);
+    update->log = log;
+    update->offset = log->rounds_end;
+    update->next_group_id = log->rounds_next_group_id;
+    atomic_init(&update->deadline_ms, UINT64_MAX);
+    list_push_back(&log->updates, &update->link);
+    return update;
 }
 
 static void log_topic_change(const struct image_change *change)
@@ -240,12 +266,14 @@ void metadata_rounds_take(struct metadata_log *log)
         }
     }
     log->rounds_end = log->reader.offset;
+    log->rounds_next_group_id = image_next_group_id(log->image);
     if (log->broker->remote != NULL) {
         log->broker->remote->max_metadata_offset = log->rounds_end;
     }
     if (update != NULL) {
         update->brokers_changed |= changes->brokers_changed;
         update->offset = log->rounds_end;
+        update->next_group_id = log->rounds_next_group_id;
     }
     image_changes_free(changes);
     metadata_rounds_go(log);
@@ -261,6 +289,7 @@ static void send_round(struct metadata_log *log, struct metadata_update *update)
         node_tls_update(node_security_tls(broker->security), update->cluster->store_settings,
                         update->cluster->store_setting_count);
     }
+    atomic_init(&update->shards_unvisited, broker->shard_count);
     atomic_init(&update->shards_left, broker->shard_count);
     for (int i = 0; i < broker->shard_count; i++) {
         update->visits[i].update = update;
@@ -283,6 +312,7 @@ static void round_due(struct shard_task *task)
     if (next != NULL) {
         send_round(log, update_of(next));
     } else {
+        atomic_store(&log->next_group_id, log->rounds_next_group_id);
         deliver(log, log->rounds_end);
     }
 }
@@ -326,4 +356,17 @@ int64_t metadata_delivered(const struct broker *broker)
 {
     const struct metadata_log *log = broker->metadata;
     return log == NULL ? 0 : atomic_load_explicit(&log->delivered, memory_order_acquire);
+}
+
+int64_t metadata_rounds_applied(struct metadata_log *log)
+{
+    if (log->update == NULL || atomic_load(&log->update->shards_unvisited) > 0) {
+        return metadata_delivered(log->broker);
+    }
+    return list_is_empty(&log->updates) ? log->rounds_end : log->update->offset;
+}
+
+bool metadata_has_created_group(const struct broker *broker, uint64_t group_id)
+{
+    return group_id < atomic_load(&broker->metadata->next_group_id);
 }

@@ -31,6 +31,7 @@ struct broker_heard {
     uint64_t followed_ms;                /* when its metadata was last current or advanced */
     uint64_t match_index;                /* at the last look */
     uint64_t commit_index;               /* of this node, likewise */
+    struct lag_goal goal;
 };
 
 /* See fencing.h. */
@@ -87,6 +88,8 @@ struct metadata_log {
     struct metadata_update *update;      /* the round under way; null: none */
     struct list updates;                 /* the rounds to come, in order */
     int64_t rounds_end;                  /* what is below was given to rounds, or changed nothing */
+    uint64_t rounds_next_group_id;       /* of the image at that offset */
+    _Atomic uint64_t next_group_id;      /* of the image that every shard has */
     struct shard_task round;             /* begins the next one */
     _Atomic int64_t delivered;           /* what is below is in force on every shard */
     struct list waits;                   /* struct metadata_wait */
@@ -128,6 +131,9 @@ void metadata_snapshot_count(struct metadata_log *log, const struct batch_header
 
 /* The image has moved on to where the reader is: its changes go to the rounds to come. */
 void metadata_rounds_take(struct metadata_log *log);
+
+/* Every shard has the changes below this offset, though their round may wait for elections. */
+int64_t metadata_rounds_applied(struct metadata_log *log);
 
 /* Begins the next round when none is under way. */
 void metadata_rounds_go(struct metadata_log *log);

@@ -45,6 +45,7 @@ static void send_body(struct registration *registration, int16_t api_key, int16_
     registration->call = (struct controller_call){.api_key = api_key,
                                                   .api_version = version,
                                                   .repeatable = true,
+                                                  .accepts_lag = true,
                                                   .body = buffer_view(&registration->body),
                                                   .done = done};
     controller_call(&registration->broker->shards[0], &registration->call);

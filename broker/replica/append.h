@@ -244,4 +244,7 @@ struct marker_append {
 /* Appends a marker through Raft, like any batch. Its producer id and epoch are not negative. */
 void partition_append_marker(struct partition *partition, struct marker_append *append);
 
+/* On the leader: whether the producer has a transaction that needs a marker here. */
+bool partition_has_open_transaction(const struct partition *partition, int64_t producer_id);
+
 #endif

@@ -122,6 +122,10 @@ void replicas_close(struct replicas *replicas);
 void replicas_round_begin(struct replicas *replicas);
 void replicas_round_end(struct replicas *replicas);
 
+/* The round no longer waits for its groups to open and elect leaders. This does nothing before the
+ * broker serves, because it does not get ready without them. */
+void replicas_round_end_waits(struct replicas *replicas);
+
 /* The brokers have changed. Takes a reference of its own. */
 void replicas_set_cluster(struct replicas *replicas, struct cluster_image *cluster);
 

@@ -72,6 +72,7 @@ struct request {
     void (*audit)(struct request *request);   /* at home, once it is answered; may be null */
     bool begun;                               /* request_order.h */
     bool is_waiter;                           /* waiting.h */
+    bool has_stale_names;                     /* broker/api/groups/topic_names.h */
     bool answered;
     bool silent;                  /* no answer is written (Produce with acks 0) */
     bool close_after;             /* the connection ends after this answer */

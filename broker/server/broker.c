@@ -63,6 +63,7 @@
 #include "broker/quorum/first_start.h"
 #include "broker/quorum/format_upgrade.h"
 #include "broker/quorum/history.h"
+#include "broker/quorum/lag/metadata_barrier.h"
 #include "broker/server/journal_dirs.h"
 #include "broker/server/machine.h"
 #include "broker/quorum/metadata_log.h"
@@ -208,6 +209,7 @@ static void shard_tick(struct shard *shard)
                             replicas_progress(shard->replicas).delivered_bytes,
                         now_ms);
     replicas_tick(shard->replicas, now_ms);
+    metadata_round_check_deadline(shard);
     retention_poll_tick(shard, now_ms);
     rewinds_tick(shard, now_ms);
     scrubber_tick(shard, now_ms);
@@ -572,6 +574,7 @@ static void close_shards(struct broker *broker)
             replicas_close(shard->replicas);
         }
         acl_cache_free(shard->acl_cache);
+        metadata_checks_free(shard);
         controller_calls_close(shard);
         validator_close(shard);
         fetch_converter_close(shard);

@@ -122,6 +122,7 @@ static void call_controller(struct remote *remote, const struct modern_remote_ca
         (struct controller_call){.api_key = (int16_t)call->api,
                                  .api_version = api_find(call->api)->request->last_version,
                                  .repeatable = true,
+                                 .accepts_lag = true,
                                  .client_id = arena_copy(&remote->arena, request->client_id),
                                  .sender = &remote->sender,
                                  .body = body,

@@ -2,9 +2,7 @@
 #include "broker/api/groups/offsets_group.h"
 
 #include <assert.h>
-#include <stdlib.h>
 
-#include "base/memory.h"
 #include "broker/api/groups/modern_host.h"
 #include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
@@ -13,7 +11,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
-#include "broker/quorum/auto_create_call.h"
+#include "broker/quorum/lag/metadata_barrier.h"
 #include "broker/request/request.h"
 #include "io/random.h"
 #include "protocol/api_table.h"
@@ -95,46 +93,9 @@ static void host_rewound(void *hosted, const struct offset_move *move)
                                                         move->offset});
 }
 
-/* A controller command completes when the local metadata is current. This one changes nothing. It
- * may outlive the machine that began it. */
-struct metadata_check {
-    struct controller_call call;
-    struct buffer body;
-    struct buffer group;
-    int32_t epoch;
-    uint64_t generation;
-};
-
-static void metadata_checked(struct controller_call *call, int16_t error, struct view body)
+static bool host_passes_barrier(void *hosted)
 {
-    struct metadata_check *check = container_of(call, struct metadata_check, call);
-    struct coordinator *coordinator =
-        offsets_coordinator_of_group(call->shard, buffer_view(&check->group));
-    struct hosted *hosted = coordinator != NULL ? coordinator_owner(coordinator) : NULL;
-    if (hosted != NULL && hosted_epoch(hosted) == check->epoch &&
-        hosted_generation(hosted) == check->generation) {
-        bool is_current =
-            error == KAFKA_NONE && auto_create_result(call, body) != KAFKA_LEADER_NOT_AVAILABLE;
-        coordinator_metadata_checked(coordinator, is_current, hosted_begin_event(hosted));
-        hosted_end_event(hosted);
-    }
-    buffer_free(&check->body);
-    buffer_free(&check->group);
-    free(check);
-}
-
-static void host_check_metadata(void *hosted, struct view group)
-{
-    struct shard *shard = hosted_shard(hosted);
-    if (atomic_load(&shard->broker->closing)) {
-        return;
-    }
-    struct metadata_check *check = memory_new_zero(1, sizeof *check);
-    check->call.done = metadata_checked;
-    check->epoch = hosted_epoch(hosted);
-    check->generation = hosted_generation(hosted);
-    buffer_append(&check->group, group.data, group.length);
-    auto_create_call(shard, &check->call, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS), &check->body);
+    return metadata_barrier_pass(hosted_shard(hosted), hosted_barrier(hosted));
 }
 
 static bool host_admits(void *hosted, void *token, size_t bytes, bool is_brief)
@@ -177,7 +138,7 @@ static void *create(struct hosted *hosted)
         .modern = &modern_group_host,
         .offset_moved = host_offset_moved,
         .keeps_offsets = host_keeps_offsets,
-        .check_metadata = host_check_metadata,
+        .passes_barrier = host_passes_barrier,
         .lost_tail = host_lost_tail,
         .rewound = host_rewound,
     };
@@ -212,6 +173,11 @@ static void loaded(void *machine, int64_t now_ms)
 
 static void request(void *machine, struct coordinator_call *call)
 {
+    const struct request *client = call->client;
+    if (client != NULL && client->has_stale_names) {
+        call->type->reject(call, KAFKA_COORDINATOR_LOAD_IN_PROGRESS);
+        return;
+    }
     coordinator_request(machine, &call->context, call->api, call->request);
 }
 

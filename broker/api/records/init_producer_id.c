@@ -84,6 +84,7 @@ static void ask(struct shard *shard, struct producer_ids *ids)
     ids->asking = true;
     ids->call = (struct controller_call){.api_key = API_ALLOCATE_PRODUCER_IDS,
                                          .repeatable = true,
+                                         .accepts_lag = true,
                                          .done = block_came};
     controller_call_message(shard, &ids->call, &allocate_producer_ids_request_type, &message,
                             &ids->body);

@@ -42,6 +42,7 @@ static void begin_transaction(struct request *request, const struct IN_TRANSACTI
         .operation = in->verify_only ? TRANSACTION_VERIFY : TRANSACTION_ADD,
         .id = in->transactional_id,
         .is_probe = in->is_probe,
+        .group_id = in->group_id,
         .producer_id = in->producer_id,
         .epoch = in->producer_epoch,
         .version = request->api_version >= BATCHED_VERSION ? TRANSACTION_VERSION_2 : 0,

@@ -7,13 +7,13 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
-#include "broker/quorum/auto_create_call.h"
+#include "broker/quorum/lag/metadata_barrier.h"
+#include "broker/quorum/metadata_log.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
@@ -35,9 +35,8 @@ struct marker_job {
     struct shard_timer timer;
     uint64_t delay_ms;
     uint64_t warn_ms; /* monotonic; UINT64_MAX: it has warned */
-    struct controller_call catch_up;
-    struct buffer catch_up_body;
-    bool has_caught_up; /* the local metadata is newer than the transaction */
+    uint64_t max_group_id;
+    struct metadata_barrier barrier;
 };
 
 struct marker_call {
@@ -60,7 +59,6 @@ static void job_free(struct marker_job *job)
     shard_timer_stop(&job->timer);
     partition_set_clear(&job->remaining);
     coordinator_text_free(&job->id);
-    buffer_free(&job->catch_up_body);
     free(job);
 }
 
@@ -73,7 +71,8 @@ static void warn_if_late(struct marker_job *job)
     job->warn_ms = UINT64_MAX;
     log_warn("coordinator",
              "Cannot write the marker of transactional id %.*s to %.*s-%d for %d s. "
-             "The transaction ends when that partition has a leader.",
+             "The transaction ends when that partition has a leader, and this broker has current "
+             "metadata.",
              VIEW_PRINT(job->id), VIEW_PRINT(first->topic), first->partition_ids[0],
              WARN_AFTER_MS / 1000);
 }
@@ -173,24 +172,6 @@ static void send_to(struct marker_job *job, int32_t node, struct group_leader *l
     free(marker.topics);
 }
 
-static void caught_up(struct controller_call *call, int16_t error, struct view body)
-{
-    struct marker_job *job = container_of(call, struct marker_job, catch_up);
-    job->has_caught_up =
-        error == KAFKA_NONE && auto_create_result(call, body) != KAFKA_LEADER_NOT_AVAILABLE;
-    end_call(job);
-}
-
-/* A partition that is unknown here may be deleted, or newer than this node's metadata. A controller
- * command returns when the local metadata is current; creating an existing topic is harmless. */
-static void catch_up(struct marker_job *job)
-{
-    struct view name = VIEW_LITERAL(TOPIC_TRANSACTION_STATE);
-    job->catch_up.done = caught_up;
-    job->calls++;
-    auto_create_call(job->shard, &job->catch_up, name, &job->catch_up_body);
-}
-
 /* The image of the topic if it has the partition; else null. */
 static const struct topic_image *image_of(const struct marker_job *job, struct view name,
                                           int32_t partition)
@@ -205,7 +186,8 @@ static void remove_deleted(struct marker_job *job)
     for (int32_t t = set->topic_count - 1; t >= 0; t--) {
         for (int32_t p = set->topics[t].partition_ids_count - 1; p >= 0; p--) {
             const struct TRANSACTION_TOPIC *topic = &set->topics[t];
-            if (image_of(job, topic->topic, topic->partition_ids[p]) == NULL) {
+            if (image_of(job, topic->topic, topic->partition_ids[p]) == NULL &&
+                metadata_barrier_pass(job->shard, &job->barrier)) {
                 partition_set_remove(set, topic->topic, topic->partition_ids[p]);
             }
         }
@@ -229,18 +211,20 @@ static void run_round(struct marker_job *job)
     const struct partition_set *set = &job->remaining;
     assert(job->calls == 0 && job->writer != NULL);
     job->calls++; /* the round's own, so that it cannot end before all are sent */
-    if (job->has_caught_up) {
-        remove_deleted(job);
+    /* With older metadata, a marker could go to a deleted topic that had the same name. */
+    if (!metadata_has_created_group(job->shard->broker, job->max_group_id) &&
+        !metadata_barrier_pass(job->shard, &job->barrier)) {
+        end_call(job);
+        return;
     }
+    remove_deleted(job);
     struct group_leader *leaders =
         memory_new_zero(set->record_bytes / PARTITION_SET_PARTITION_BYTES + 1, sizeof *leaders);
     size_t count = 0;
-    bool has_unknown = false;
     for (int32_t t = 0; t < set->topic_count; t++) {
         for (int32_t p = 0; p < set->topics[t].partition_ids_count; p++) {
             int32_t number = set->topics[t].partition_ids[p];
             const struct topic_image *image = image_of(job, set->topics[t].topic, number);
-            has_unknown |= image == NULL;
             leaders[count++] = leader_of(job, image, number);
         }
     }
@@ -250,9 +234,6 @@ static void run_round(struct marker_job *job)
         }
     }
     free(leaders);
-    if (has_unknown) {
-        catch_up(job);
-    }
     end_call(job);
 }
 
@@ -268,6 +249,7 @@ void marker_writer_write(struct marker_writer *writer, const struct transaction_
     job->writer = writer;
     job->shard = writer->shard;
     job->id = coordinator_text_copy(markers->id);
+    job->max_group_id = (uint64_t)markers->max_group_id;
     job->marker.producer_id = markers->producer_id;
     job->marker.producer_epoch = markers->epoch;
     job->marker.transaction_result = markers->commit;

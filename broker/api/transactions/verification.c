@@ -80,6 +80,7 @@ static void verify(struct transaction_write *write)
         .producer_epoch = write->epoch,
         .verify_only = !verification->adds,
         .is_probe = write->is_probe,
+        .group_id = (int64_t)place.group_id,
         .topics = &topic,
         .topics_count = 1};
     struct add_partitions_to_txn_request message = add_partitions_to_txn_request_default;

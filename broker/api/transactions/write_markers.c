@@ -17,6 +17,7 @@ struct marker_part {
     struct part part;
     struct marker_append append;
     struct OUT_PARTITION *out;
+    bool is_mirrored;
 };
 
 struct markers_state {
@@ -34,13 +35,27 @@ static void appended(struct marker_append *append, int16_t error)
     part_done(part_shard(part), part);
 }
 
+/* A local transaction has no batch in a mirrored partition, and its marker would take an offset.
+ * If it has one, the topic was promoted, and this node does not know yet. */
+static int16_t drop_marker(struct partition *partition, int64_t producer_id)
+{
+    int16_t error = partition_error(partition);
+    if (error == KAFKA_NONE && partition_has_open_transaction(partition, producer_id)) {
+        return KAFKA_CONCURRENT_TRANSACTIONS;
+    }
+    return error;
+}
+
 static void run_part(struct shard *shard, struct part *base)
 {
+    struct marker_part *part = container_of(base, struct marker_part, part);
     struct partition *partition = part_partition(shard, base);
     if (partition == NULL) {
         part_done(shard, base);
+    } else if (part->is_mirrored) {
+        appended(&part->append, drop_marker(partition, part->append.marker.producer_id));
     } else {
-        partition_append_marker(partition, &container_of(base, struct marker_part, part)->append);
+        partition_append_marker(partition, &part->append);
     }
 }
 
@@ -59,7 +74,9 @@ static void add_part(struct request *request, const struct IN_MARKER *in, struct
     struct markers_state *state = request->state;
     struct marker_part *part = &state->parts[state->count++];
     const struct topic_image *topic = metadata_topic(request->home->metadata, name);
+    const struct mirror_image *mirrors = &request->home->metadata->cluster->mirrors;
     part->out = out;
+    part->is_mirrored = topic != NULL && mirror_image_topic(mirrors, topic->id) != NULL;
     part->append.marker = (struct transaction_marker){.producer_id = in->producer_id,
                                                       .epoch = in->producer_epoch,
                                                       .coordinator_epoch = in->coordinator_epoch,
@@ -78,9 +95,8 @@ static void add_part(struct request *request, const struct IN_MARKER *in, struct
         part->part.error = KAFKA_UNKNOWN_SERVER_ERROR; /* as in Kafka */
     } else if (!transactions_are_enabled(request->home)) {
         part->part.error = KAFKA_UNSUPPORTED_FOR_MESSAGE_FORMAT;
-    } else if (mirror_image_topic(&request->home->metadata->cluster->mirrors, topic->id) != NULL) {
-        /* A local transaction has no batch here, and its marker would take an offset. */
-        part->part.error = request->connection != NULL ? KAFKA_POLICY_VIOLATION : KAFKA_NONE;
+    } else if (part->is_mirrored && request->connection != NULL) {
+        part->part.error = KAFKA_POLICY_VIOLATION;
     } else {
         fan_out_add(state->fan, &part->part, topic, out->partition_index);
     }

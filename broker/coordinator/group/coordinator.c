@@ -329,13 +329,6 @@ void coordinator_topic_deleted(struct coordinator *coordinator, struct view name
     }
 }
 
-void coordinator_metadata_checked(struct coordinator *coordinator, bool is_current, int64_t now_ms)
-{
-    assert(coordinator->active);
-    begin(coordinator, now_ms);
-    retention_metadata_checked(coordinator, is_current);
-}
-
 void coordinator_tails_changed(struct coordinator *coordinator, int64_t now_ms)
 {
     assert(coordinator->active);
@@ -374,7 +367,7 @@ static void fire(struct coordinator *coordinator, struct coordinator_timer *time
         if (timer == &coordinator->retention.check) {
             retention_check(coordinator);
         } else if (timer == &coordinator->retention.metadata) {
-            retention_check_metadata(coordinator);
+            retention_await_metadata(coordinator);
         } else {
             retention_step(coordinator);
         }

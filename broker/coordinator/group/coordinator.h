@@ -109,9 +109,9 @@ struct coordinator_host {
     /* Whether the group's offsets in the topic never expire. May be null. */
     bool (*keeps_offsets)(void *owner, struct view group, struct view topic);
 
-    /* Brings this node's metadata up to date, and calls coordinator_metadata_checked later. `group`
-     * is one of the machine's. Needs `modern`. Null: the topic ids of offsets are not checked. */
-    void (*check_metadata)(void *owner, struct view group);
+    /* Whether this node's metadata is proven to be newer than the loaded state. If not, ask again
+     * later. Needs `modern`. Null: the topic ids of offsets are not checked. */
+    bool (*passes_barrier)(void *owner);
 
     /* As lost_tails_find. Null: no log loses its tail. */
     struct lost_tail (*lost_tail)(void *owner, struct view topic, int32_t partition,
@@ -191,9 +191,6 @@ void coordinator_failed(struct coordinator *coordinator, uint64_t batch_id, enum
  * No-op when not active. */
 void coordinator_topic_deleted(struct coordinator *coordinator, struct view name, struct uuid id,
                                int64_t now_ms);
-
-/* The end of this machine's check_metadata. */
-void coordinator_metadata_checked(struct coordinator *coordinator, bool is_current, int64_t now_ms);
 
 /* The host's lost_tail has new results, or has had some before the load. The machine is active. */
 void coordinator_tails_changed(struct coordinator *coordinator, int64_t now_ms);

@@ -14,7 +14,6 @@
 /* A visit is one unit of work, and so is each offset. All coordinators of a shard may step in one
  * turn. */
 enum { WORK_PER_STEP = 256, BATCH_WORK = 16, STEP_MS = 1, WAIT_MS = 10, REPEAT_MS = 100 };
-enum { METADATA_RETRY_MS = 1000 };
 
 struct deleted_topic {
     UT_hash_handle hh;
@@ -151,7 +150,7 @@ static bool had_id(const struct deleted_topic *deleted, struct uuid id)
 static bool is_unknown(const struct coordinator *coordinator, struct uuid id)
 {
     struct coordinator_topic topic;
-    return coordinator->host.check_metadata != NULL && !uuid_is_zero(id) &&
+    return coordinator->host.passes_barrier != NULL && !uuid_is_zero(id) &&
            !modern_topic_by_id(coordinator->modern, id, &topic);
 }
 
@@ -291,7 +290,8 @@ static void begin_pass(struct coordinator *coordinator)
     }
     retention->next_group = coordinator->groups;
     retention->next_modern = coordinator->modern->groups;
-    retention->expires = retention->is_check_due;
+    /* An unknown topic may have retention groups, whose offsets never expire. */
+    retention->expires = retention->is_check_due && !retention->doubts_metadata;
     retention->is_check_due = false;
     retention->is_running = true;
 }
@@ -370,18 +370,12 @@ void retention_add_deleted(struct coordinator *coordinator, struct view name, st
 
 /* Topics that were deleted before the load ---------------------------------------------------- */
 
-struct search {
-    const struct coordinator *coordinator;
-    struct view group; /* one that has an offset of an unknown topic */
-};
-
 static void search_open(void *owner, const struct coordinator_key *key,
                         const struct coordinator_offset *offset)
 {
-    struct search *search = owner;
-    if (is_unknown(search->coordinator, offset->topic_id)) {
-        search->group = key->group;
-    }
+    struct coordinator *coordinator = owner;
+    (void)key;
+    coordinator->retention.doubts_metadata |= is_unknown(coordinator, offset->topic_id);
 }
 
 static bool has_unknown_topic(const struct coordinator *coordinator,
@@ -404,27 +398,26 @@ static bool has_unknown_topic(const struct coordinator *coordinator,
  * offsets too, any that it misses from then on has been deleted. */
 void retention_check_metadata(struct coordinator *coordinator)
 {
-    struct search search = {coordinator, VIEW_NULL};
-    offset_store_each_open_offset(&coordinator->store, search_open, &search);
+    struct retention *retention = &coordinator->retention;
+    offset_store_each_open_offset(&coordinator->store, search_open, coordinator);
     const struct stored_group *group = coordinator->store.groups;
-    for (; group != NULL && search.group.data == NULL; group = group->hh.next) {
-        search.group = has_unknown_topic(coordinator, group) ? group->id : VIEW_NULL;
+    for (; group != NULL && !retention->doubts_metadata; group = group->hh.next) {
+        retention->doubts_metadata = has_unknown_topic(coordinator, group);
     }
-    coordinator->retention.doubts_metadata = search.group.data != NULL;
-    if (coordinator->retention.doubts_metadata) {
-        coordinator->host.check_metadata(coordinator->host.owner, search.group);
+    if (retention->doubts_metadata) {
+        retention_await_metadata(coordinator);
     }
 }
 
-void retention_metadata_checked(struct coordinator *coordinator, bool is_current)
+void retention_await_metadata(struct coordinator *coordinator)
 {
     struct retention *retention = &coordinator->retention;
-    if (is_current) {
+    if (coordinator->host.passes_barrier(coordinator->host.owner)) {
         retention->doubts_metadata = false;
         retention_check(coordinator);
     } else {
         coordinator_timer_start(&coordinator->timers, &retention->metadata, TIMER_RETENTION,
-                                coordinator->now_ms + METADATA_RETRY_MS);
+                                coordinator->now_ms + WAIT_MS);
     }
 }
 

@@ -20,7 +20,7 @@ struct stored_group;
 struct retention {
     struct coordinator_timer check; /* of offsets.retention.check.interval.ms */
     struct coordinator_timer step;
-    struct coordinator_timer metadata; /* after a check of it has failed */
+    struct coordinator_timer metadata; /* while doubts_metadata */
     struct deleted_topic *deleted;     /* hash by name: those that a pass has yet to finish */
     struct consumer_group *next_group; /* the cursors; a group that goes moves them on */
     struct modern_group *next_modern;
@@ -36,15 +36,13 @@ enum offset_topic { OFFSET_TOPIC_EXISTS, OFFSET_TOPIC_DELETED, OFFSET_TOPIC_IN_D
 /* The timers' ends. */
 void retention_check(struct coordinator *coordinator);
 void retention_step(struct coordinator *coordinator);
+void retention_await_metadata(struct coordinator *coordinator);
 
 /* Has the offsets of a deleted topic removed. */
 void retention_add_deleted(struct coordinator *coordinator, struct view name, struct uuid id);
 
-/* After the load, and at the end of its timer. */
+/* After the load: looks for offsets of unknown topics. */
 void retention_check_metadata(struct coordinator *coordinator);
-
-/* The result of the host's check_metadata. */
-void retention_metadata_checked(struct coordinator *coordinator, bool is_current);
 
 /* The state of the topic for which this stored offset was committed. */
 enum offset_topic retention_topic_of(const struct coordinator *coordinator,

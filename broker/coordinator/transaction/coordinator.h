@@ -97,6 +97,7 @@ struct transaction_request {
     int32_t timeout_ms; /* INIT; positive */
     int32_t topic_count;
     const struct TRANSACTION_TOPIC *topics;  /* ADD, VERIFY */
+    int64_t group_id;                        /* ADD, VERIFY: of the leader that asks; else 0 */
     const struct transaction_filter *filter; /* LIST */
     struct arena *arena;                     /* for the result */
     bool commit;                             /* END */
@@ -128,6 +129,7 @@ struct transaction_markers {
     bool commit;
     int64_t number;                         /* rises with each transaction that ends */
     const struct partition_set *partitions; /* not empty */
+    int64_t max_group_id;                   /* their names need metadata that has this group */
     struct transaction_history history;
 };
 

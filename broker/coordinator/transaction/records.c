@@ -41,6 +41,7 @@ void transaction_value_write(struct buffer *out, const struct transaction_value 
     message.client_transaction_version = value->version;
     message.is_interrupted = value->is_interrupted;
     message.aborted_below = value->aborted_below;
+    message.max_group_id = value->max_group_id;
     message.committed_from = value->history.committed_from;
     message.committed_to = value->history.committed_to;
     write_message(out, VALUE_VERSION, &transaction_log_value_type, &message);
@@ -96,6 +97,7 @@ bool transaction_value_read(struct view bytes, struct transaction_value *value)
             .is_interrupted = message.is_interrupted,
             .start_ms = message.transaction_start_timestamp_ms,
             .update_ms = message.transaction_last_update_timestamp_ms,
+            .max_group_id = message.max_group_id,
             .history = {true, message.committed_from, message.committed_to},
             .aborted_below =
                 message.aborted_below < 0 ? message.producer_epoch + 1 : message.aborted_below,

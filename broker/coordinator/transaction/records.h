@@ -12,7 +12,7 @@
 #include "broker/coordinator/transaction/partition_set.h"
 
 /* The max size of a key and value, without the id and the partitions. */
-enum { TRANSACTION_RECORD_FIXED_BYTES = 98 };
+enum { TRANSACTION_RECORD_FIXED_BYTES = 108 };
 
 /* The state of a transactional id as the log holds it. */
 struct transaction_value {
@@ -29,6 +29,7 @@ struct transaction_value {
     struct partition_set partitions;
     struct transaction_history history; /* the log does not hold `unwritten` */
     int32_t aborted_below; /* no transaction of this epoch or a later one has aborted */
+    int64_t max_group_id;  /* the newest partition group that the id has written to */
 };
 
 /* Append a key or a value. The id and the topic names came in requests, so they fit. */

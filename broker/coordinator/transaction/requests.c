@@ -203,6 +203,17 @@ static size_t added_bytes(const struct partition_set *set,
     return bytes;
 }
 
+/* The id outlasts the transaction, so a VERIFY writes a record only for a newer partition. */
+static void note_group(struct transaction_coordinator *coordinator, struct transaction *transaction,
+                       const struct transaction_request *request)
+{
+    if (transaction->value.state == TRANSACTION_ONGOING &&
+        request->group_id > transaction->value.max_group_id) {
+        transaction_enter(coordinator, transaction, TRANSACTION_ONGOING);
+        transaction->value.max_group_id = request->group_id;
+    }
+}
+
 static int add(struct transaction_coordinator *coordinator, struct transaction *transaction,
                struct transaction_request *request)
 {
@@ -305,9 +316,14 @@ static int serve(struct transaction_coordinator *coordinator, struct transaction
     case TRANSACTION_INIT:
         return init(coordinator, transaction, request);
     case TRANSACTION_ADD:
-        return add(coordinator, transaction, request);
-    case TRANSACTION_VERIFY:
-        return verify(transaction, request);
+    case TRANSACTION_VERIFY: {
+        int error = request->operation == TRANSACTION_ADD ? add(coordinator, transaction, request)
+                                                          : verify(transaction, request);
+        if (error == KAFKA_NONE) {
+            note_group(coordinator, transaction, request);
+        }
+        return error;
+    }
     case TRANSACTION_END:
         return end(coordinator, transaction, request);
     case TRANSACTION_IMPORT:

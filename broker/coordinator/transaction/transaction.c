@@ -204,6 +204,7 @@ void transaction_write_markers(struct transaction_coordinator *coordinator,
         .commit = value->state == TRANSACTION_PREPARE_COMMIT,
         .number = coordinator->config.marker_base + ++coordinator->marker_count,
         .partitions = &value->partitions,
+        .max_group_id = value->max_group_id,
         .history = value->history,
     };
     coordinator->host.write_markers(coordinator->host.owner, &markers);

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/quorum/lag/metadata_barrier.h"
 #include "broker/replica/status.h"
 #include "broker/features/share/leader.h"
 #include "broker/features/share/shard_state.h"
@@ -41,6 +42,7 @@ struct dead_letters {
     struct buffer create_body;
     struct replica_reader reader;
     struct shard_timer retry;
+    struct metadata_barrier barrier;
 };
 
 static void job_free(struct dead_letters *job)
@@ -354,6 +356,8 @@ static void write_batch(struct dead_letters *job, struct partition *partition,
     buffer_free(&originals.unpacked);
 }
 
+static void attempt_due(struct shard_timer *timer);
+
 static void attempt(struct dead_letters *job)
 {
     assert(job->leader != NULL && !job->is_calling);
@@ -364,9 +368,15 @@ static void attempt(struct dead_letters *job)
         finish(job);
         return;
     }
-    if (topic_name(leader).length == 0) { /* the group no longer wants dead letters */
-        share_partition_archive(&leader->machine, 0, INT64_MAX);
-        finish(job);
+    /* The group no longer wants dead letters, or an earlier leader had newer metadata. */
+    if (topic_name(leader).length == 0) {
+        if (metadata_barrier_pass(leader->shard, &job->barrier)) {
+            share_partition_archive(&leader->machine, 0, INT64_MAX);
+            finish(job);
+        } else {
+            job->retry.run = attempt_due;
+            shard_timer_set(leader->shard, &job->retry, RETRY_MS);
+        }
         return;
     }
     const struct topic_image *topic = metadata_topic(leader->shard->metadata, topic_name(leader));
@@ -378,6 +388,11 @@ static void attempt(struct dead_letters *job)
     } else {
         write_batch(job, partition, topic, run->first);
     }
+}
+
+static void attempt_due(struct shard_timer *timer)
+{
+    attempt(container_of(timer, struct dead_letters, retry));
 }
 
 static void read_woken(struct replica_reader *reader)

@@ -10,6 +10,7 @@
 #include "broker/features/share/shard_state.h"
 #include "broker/features/share/state_host.h"
 #include "broker/features/share/state_messages.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
@@ -101,7 +102,7 @@ static bool is_retriable(const struct job *job, const struct share_operation *re
            result->error == KAFKA_COORDINATOR_NOT_AVAILABLE ||
            result->error == KAFKA_COORDINATOR_LOAD_IN_PROGRESS ||
            (result->error == KAFKA_UNKNOWN_TOPIC_OR_PARTITION &&
-            share_partition_exists(job->shard, result->topic_id, result->partition));
+            metadata_has_partition(job->shard->metadata, result->topic_id, result->partition));
 }
 
 static void keep_result(struct job *job, struct share_operation *operation,

@@ -13,19 +13,14 @@
 #include "broker/coordinator/known_tails.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/auto_create_call.h"
+#include "broker/quorum/lag/metadata_barrier.h"
+
+enum { BARRIER_RETRY_MS = 100 };
 
 struct host {
     struct hosted *hosted;
     struct share_coordinator *coordinator;
-    struct catch_up *catch_up; /* in flight, or null */
-};
-
-/* An unknown topic may be deleted, or newer than this node's metadata. A controller command
- * completes when the local metadata is current. */
-struct catch_up {
-    struct controller_call call;
-    struct buffer body;
-    struct host *host; /* null: destroyed */
+    struct shard_timer orphans; /* runs while the loaded state has unknown partitions */
 };
 
 struct topic_image *share_state_topic(const struct shard *shard)
@@ -48,12 +43,6 @@ int32_t share_state_partition(const struct topic_image *state_topic, struct view
         coordinator_partition_for_transaction(buffer_view(&key), state_topic->partition_count);
     buffer_free(&key);
     return found;
-}
-
-bool share_partition_exists(const struct shard *shard, struct uuid topic_id, int32_t partition)
-{
-    const struct topic_image *topic = metadata_topic_by_id(shard->metadata, topic_id);
-    return topic != NULL && topic_image_has(topic, partition);
 }
 
 void share_state_topic_create(struct shard *shard, struct controller_call *call,
@@ -98,7 +87,7 @@ static void respond(void *owner, struct share_operation *operation)
 
 static bool has_partition(void *owner, struct uuid topic_id, int32_t partition)
 {
-    return share_partition_exists(hosted_shard(hosted_of(owner)), topic_id, partition);
+    return metadata_has_partition(hosted_shard(hosted_of(owner))->metadata, topic_id, partition);
 }
 
 static struct lost_tail lost_tail(void *owner, struct uuid topic_id, int32_t partition,
@@ -127,9 +116,7 @@ static void *create(struct hosted *hosted)
 static void destroy(void *machine)
 {
     struct host *host = machine;
-    if (host->catch_up != NULL) {
-        host->catch_up->host = NULL;
-    }
+    shard_timer_stop(&host->orphans);
     share_coordinator_free(host->coordinator);
     free(host);
 }
@@ -140,36 +127,26 @@ static void replay(void *machine, int64_t producer_id, struct view key, struct v
     share_coordinator_replay(coordinator_of(machine), key, value);
 }
 
-/* After a failure the state stays until the next load. */
-static void caught_up(struct controller_call *call, int16_t error, struct view body)
+static void delete_orphans(struct shard_timer *timer)
 {
-    struct catch_up *catch_up = container_of(call, struct catch_up, call);
-    struct host *host = catch_up->host;
-    bool is_current =
-        error == KAFKA_NONE && auto_create_result(call, body) != KAFKA_LEADER_NOT_AVAILABLE;
-    buffer_free(&catch_up->body);
-    free(catch_up);
-    if (host != NULL) {
-        host->catch_up = NULL;
+    struct host *host = container_of(timer, struct host, orphans);
+    struct shard *shard = hosted_shard(host->hosted);
+    if (!metadata_barrier_pass(shard, hosted_barrier(host->hosted))) {
+        shard_timer_set(shard, timer, BARRIER_RETRY_MS);
+        return;
     }
-    if (host != NULL && is_current) {
-        hosted_begin_event(host->hosted);
-        share_coordinator_delete_topic(host->coordinator, NULL);
-        hosted_end_event(host->hosted);
-    }
+    hosted_begin_event(host->hosted);
+    share_coordinator_delete_topic(host->coordinator, NULL);
+    hosted_end_event(host->hosted);
 }
 
 static void loaded(void *machine, int64_t now_ms)
 {
     struct host *host = machine;
-    struct shard *shard = hosted_shard(host->hosted);
     (void)now_ms;
-    if (!shard->share->is_stopped && share_coordinator_has_orphans(host->coordinator)) {
-        struct catch_up *catch_up = memory_new_zero(1, sizeof *catch_up);
-        host->catch_up = catch_up;
-        catch_up->host = host;
-        catch_up->call.done = caught_up;
-        share_state_topic_create(shard, &catch_up->call, &catch_up->body);
+    if (share_coordinator_has_orphans(host->coordinator)) {
+        host->orphans.run = delete_orphans;
+        shard_timer_set(hosted_shard(host->hosted), &host->orphans, 0);
     }
 }
 

@@ -28,9 +28,6 @@ int32_t share_state_partition(const struct topic_image *state_topic, struct view
 struct share_coordinator *share_coordinator_at(struct shard *shard, uint64_t group_id,
                                                int32_t partition);
 
-/* Whether this shard's metadata has the partition. */
-bool share_partition_exists(const struct shard *shard, struct uuid topic_id, int32_t partition);
-
 /* Asks the active controller to create __share_group_state unless it exists. The caller sets
  * call->done, and frees `body` afterwards. */
 void share_state_topic_create(struct shard *shard, struct controller_call *call,

@@ -33,6 +33,12 @@ struct topic_image *metadata_topic_by_id(const struct metadata_cache *cache, str
     return topic_index_find_id(&cache->topics_by_id, id);
 }
 
+bool metadata_has_partition(const struct metadata_cache *cache, struct uuid id, int32_t partition)
+{
+    const struct topic_image *topic = metadata_topic_by_id(cache, id);
+    return topic != NULL && topic_image_has(topic, partition);
+}
+
 static int by_topic_name(const void *a, const void *b)
 {
     return view_compare((*(struct topic_image *const *)a)->name,

@@ -24,6 +24,12 @@ struct metadata_cache {
     bool has_retention_groups;      /* a topic has had ottla.retention.groups */
 };
 
+/* One user's place in broker/quorum/lag/metadata_barrier.h. Start it zeroed. It belongs to one
+ * shard, and needs no cleanup. */
+struct metadata_barrier {
+    uint64_t check; /* the first of the shard's checks that counts for it */
+};
+
 /* A cache without topics. It takes over the reference to `cluster`. */
 struct metadata_cache *metadata_cache_new(struct cluster_image *cluster);
 void metadata_cache_free(struct metadata_cache *cache);
@@ -31,6 +37,9 @@ void metadata_cache_free(struct metadata_cache *cache);
 /* A topic by name or id, or null. It is borrowed until the next metadata change. */
 struct topic_image *metadata_topic(const struct metadata_cache *cache, struct view name);
 struct topic_image *metadata_topic_by_id(const struct metadata_cache *cache, struct uuid id);
+
+/* Whether the topic is known, with this partition. */
+bool metadata_has_partition(const struct metadata_cache *cache, struct uuid id, int32_t partition);
 
 /* Calls `each` for every topic, sorted by name. */
 void metadata_each_topic(const struct metadata_cache *cache,

@@ -2,10 +2,20 @@
  * must reach it, and then every shard. It is current if that took less than METADATA_LAG_MS. */
 #include "broker/quorum/lag/metadata_progress.h"
 
+#include "base/min_max.h"
 #include "broker/peer/peers.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/status.h"
+
+void lag_goal_advance(struct lag_goal *goal, const struct config *config, uint64_t index,
+                      uint64_t now_ms)
+{
+    uint64_t timeout_ms =
+        max_u64((uint64_t)config_int(config, CONFIG_BROKER_SESSION_TIMEOUT_MS), METADATA_LAG_MS);
+    bool is_late = goal->set_ms != 0 && now_ms - goal->set_ms >= timeout_ms;
+    *goal = (struct lag_goal){index, now_ms, is_late};
+}
 
 void metadata_progress_tick(struct metadata_log *log, uint64_t now_ms)
 {
@@ -14,23 +24,24 @@ void metadata_progress_tick(struct metadata_log *log, uint64_t now_ms)
         return;
     }
     const struct metadata_position at = metadata_group_position(log->group);
-    uint64_t commit = at.commit_index;
-    progress->goal_index = progress->goal_index < commit ? progress->goal_index : commit;
-    if (!progress->is_applied && at.stored_index >= progress->goal_index) {
+    struct lag_goal *goal = &progress->goal;
+    goal->index = min_u64(goal->index, at.commit_index);
+    if (!progress->is_applied && at.stored_index >= goal->index) {
         progress->is_applied = true;
         progress->goal_offset = log->rounds_end;
     }
     /* Only work that the goal waits for counts. */
-    uint64_t position =
-        progress->is_applied ? (uint64_t)metadata_delivered(log->broker) + at.round_steps : at.work;
-    bool is_reached =
-        progress->is_applied && metadata_delivered(log->broker) >= progress->goal_offset;
+    int64_t applied = metadata_rounds_applied(log);
+    uint64_t position = progress->is_applied ? (uint64_t)applied + at.round_steps : at.work;
+    bool is_reached = progress->is_applied && applied >= progress->goal_offset;
+    bool is_current = is_reached && now_ms - goal->set_ms < METADATA_LAG_MS;
+    bool has_advanced = is_reached || position != progress->position;
     bool awaits_controller = !progress->is_applied && !peers_has_controller(log->broker);
-    metadata_group_note_progress(log->group,
-                                 is_reached || awaits_controller || position != progress->position,
-                                 is_reached && now_ms - progress->goal_ms < METADATA_LAG_MS);
     progress->position = position;
     if (is_reached) {
-        *progress = (struct metadata_progress){.goal_index = commit, .goal_ms = now_ms};
+        progress->is_applied = false;
+        lag_goal_advance(goal, log->broker->config, at.commit_index, now_ms);
     }
+    metadata_group_note_progress(log->group, awaits_controller || (has_advanced && !goal->is_late),
+                                 is_current);
 }

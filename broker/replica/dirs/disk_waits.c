@@ -9,6 +9,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
+#include "broker/replica/core/awaited.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/dir_assign.h"
 #include "broker/replica/core/group_role.h"
@@ -189,24 +190,31 @@ void disk_waits_retry(struct replicas *replicas)
     }
 }
 
-/* A broker does not get ready without its partition groups, so there is no deadline before. */
+void replicas_round_end_waits(struct replicas *replicas)
+{
+    if (!atomic_load(&replicas->shard->broker->serving)) {
+        return;
+    }
+    for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        group_started(group);
+    }
+    for (struct unopened_group *at = replicas->waits.unopened; at != NULL; at = at->hh.next) {
+        end_start(replicas, at);
+    }
+    awaited_end_all(replicas);
+}
+
 void disk_waits_tick(struct replicas *replicas, uint64_t now_ms)
 {
     struct disk_waits *waits = &replicas->waits;
     disk_waits_retry(replicas);
-    if (!replicas->is_in_round || !atomic_load(&replicas->shard->broker->serving)) {
+    if (!replicas->is_in_round) {
         return;
     }
     if (replicas->groups_starting < waits->min_starting) {
         waits->min_starting = replicas->groups_starting;
         waits->round_deadline_ms = now_ms + GROUP_START_MS;
-        atomic_fetch_add(&replicas->lag.round_steps, 1);
     } else if (now_ms >= waits->round_deadline_ms) {
-        for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
-            group_started(group);
-        }
-        for (struct unopened_group *at = waits->unopened; at != NULL; at = at->hh.next) {
-            end_start(replicas, at);
-        }
+        replicas_round_end_waits(replicas);
     }
 }

@@ -92,6 +92,11 @@ static struct producer_view view_of(const struct partition *partition, int64_t i
     return view;
 }
 
+bool partition_has_open_transaction(const struct partition *partition, int64_t producer_id)
+{
+    return view_of(partition, producer_id).open_epoch >= 0;
+}
+
 /* After a failed marker the transaction is still open, and needs its `opened_after`. */
 static void remove_if_unused(struct partition *partition, struct gated_producer *producer)
 {

@@ -184,6 +184,7 @@ void share_alter_offsets(struct modern_call *call)
         return;
     }
     int32_t room;
+    bool was_committed = modern_is_committed(group);
     bool has_changed = false;
     struct initialize_share_group_state_request remote = {
         group->id, modern_list_of(call, request->topics_count, NULL, sizeof *remote.topics, &room)};
@@ -201,7 +202,8 @@ void share_alter_offsets(struct modern_call *call)
         modern_respond(call, group);
         return;
     }
-    if (call->epoch != group->epoch) {
+    /* Two resets would raise the epoch in turn for ever, so the later one waits. */
+    if (call->epoch != group->epoch && was_committed) {
         modern_bump_epoch(group, "its offsets are reset", VIEW_NULL);
         modern_set_assignment_epoch(group, group->epoch, 0);
         group->is_logged_stable = true;
@@ -235,6 +237,23 @@ static void altered(struct modern_call *call,
         }
         next += taken > 0;
     }
+}
+
+/* A deletion skips the state of partitions that do not exist. So it fails while this node may only
+ * be late to learn of them. */
+static bool knows_partitions(struct modern_call *call, const struct modern_group *group)
+{
+    const struct coordinator_host *host = &call->all->coordinator->host;
+    for (const struct share_topic *at = group->share->topics; at != NULL; at = at->hh.next) {
+        struct coordinator_topic known;
+        bool is_known =
+            modern_topic_by_id(call->all, at->id, &known) && known.partition_count >= at->count;
+        if (!is_known && host->passes_barrier != NULL && !host->passes_barrier(host->owner)) {
+            modern_fail(call, KAFKA_COORDINATOR_LOAD_IN_PROGRESS, NULL);
+            return false;
+        }
+    }
+    return true;
 }
 
 /* Returns whether the topic has state. */
@@ -278,7 +297,7 @@ void share_delete_offsets(struct modern_call *call)
         return;
     }
     struct modern_group *group = modern_require(call, &share_group_type, request->group_id);
-    if (group == NULL || !is_empty(call, group)) {
+    if (group == NULL || !is_empty(call, group) || !knows_partitions(call, group)) {
         return;
     }
     bool has_state = false;
@@ -301,6 +320,9 @@ bool share_delete_state(struct modern_call *call, struct modern_group *group)
     bool has_changed = false;
     struct share_topic *next;
     assert(group->members == NULL && group->ticket == 0);
+    if (!knows_partitions(call, group)) {
+        return false;
+    }
     for (struct share_topic *at = group->share->topics; at != NULL; at = next) {
         struct coordinator_topic known;
         next = at->hh.next;
