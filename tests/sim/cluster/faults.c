@@ -24,7 +24,7 @@ enum fault_kind {
     FAULT_KILL, FAULT_POWER, FAULT_PAUSE, FAULT_CUT, FAULT_ONE_WAY, FAULT_ISOLATE, FAULT_SLOW_WAY,
     FAULT_SLOW_DISK, FAULT_STALL, FAULT_CLOCK, FAULT_ALL_POWER, FAULT_LOSE_DISK, FAULT_TORN,
     FAULT_HALVES, FAULT_FULL_DISK, FAULT_BAD_DISK, FAULT_WITNESS, FAULT_ROT, FAULT_RETURN,
-    FAULT_UNREAD, FAULT_ALL_STOP, FAULT_CONTROLLERS, FAULT_LOOKUPS,
+    FAULT_UNREAD, FAULT_ALL_STOP, FAULT_CONTROLLERS, FAULT_LOOKUPS, FAULT_LATE,
     FAULT_KINDS
 };
 
@@ -457,6 +457,13 @@ static void stop_or_kill(struct sim_node *node)
     }
 }
 
+static void make_late(struct sim_node *node)
+{
+    enum lateness_kind kind = (enum lateness_kind)world_random(LATENESS_KINDS);
+    bool trickles = world_chance(2);
+    lateness_begin(node, kind, trickles, a_while_ns(15000) / MS_NS);
+}
+
 static void one_fault(enum fault_kind kind)
 {
     struct sim_node *node = any_node();
@@ -472,10 +479,8 @@ static void one_fault(enum fault_kind kind)
         pause_node(node);
         break;
     case FAULT_CUT:
-        cut(node->id, other, true);
-        break;
     case FAULT_ONE_WAY:
-        cut(node->id, other, false);
+        cut(node->id, other, kind == FAULT_CUT);
         break;
     case FAULT_ISOLATE:
         isolate(node, a_while_ns(5000));
@@ -533,6 +538,9 @@ static void one_fault(enum fault_kind kind)
     case FAULT_LOOKUPS:
         break_lookups(node);
         break;
+    case FAULT_LATE:
+        make_late(node);
+        break;
     case FAULT_KINDS:
         break;
     }
@@ -564,7 +572,7 @@ void faults_start(void)
         [FAULT_TORN] = 5, [FAULT_HALVES] = 4, [FAULT_FULL_DISK] = 3,
         [FAULT_BAD_DISK] = 3, [FAULT_WITNESS] = 2, [FAULT_ROT] = 3,
         [FAULT_RETURN] = 4, [FAULT_UNREAD] = 3, [FAULT_ALL_STOP] = 2, [FAULT_CONTROLLERS] = 2,
-        [FAULT_LOOKUPS] = 8,
+        [FAULT_LOOKUPS] = 8, [FAULT_LATE] = 4,
     };
     active = true;
     weight_sum = 0;
@@ -623,6 +631,7 @@ void faults_stop(void)
         node->disk_us = 300;
         node->disk_stall_ns = 0;
         node->torn_starts = 0;
+        lateness_end(node);
         node_mend_disk(node);
         if (node->broker == NULL) {
             node_start(node);

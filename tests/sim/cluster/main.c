@@ -6,6 +6,7 @@
  *   sim_cluster --links [SEED [COUNT [tell]]]     only the scenario of links/broken_link.h
  *   sim_cluster --lost-tails [SEED [COUNT [tell]]]  only that of rollback/lost_tails.h
  *   sim_cluster --moves [SEED [COUNT [tell]]]     only that of reassignment/stale_leader.h
+ *   sim_cluster --late [SEED [COUNT [tell]]]      only that of late/late_node.h
  *   sim_cluster --nodes N [SEED [COUNT [tell]]]   only that of size/large_cluster.h
  *   sim_cluster --list
  *
@@ -42,6 +43,7 @@
 #include "tests/sim/cluster/delay/delay_writer.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/late/late_node.h"
 #include "tests/sim/cluster/links/broken_link.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/reassignment/stale_leader.h"
@@ -263,6 +265,7 @@ static struct features forced;
 static bool has_only_lost_tails;
 static bool has_only_links;
 static bool has_only_moves;
+static bool has_only_late;
 static int large_node_count; /* 0 without --nodes */
 
 /* The draws are independent, so all combinations occur. They use a random sequence of their own, so
@@ -420,6 +423,11 @@ static int take_options(int count, char **arguments)
             taken++;
             continue;
         }
+        if (strcmp(option, "--late") == 0) {
+            has_only_late = true;
+            taken++;
+            continue;
+        }
         if (strcmp(option, "--caching") == 0) {
             forced.has_caching = true;
             taken++;
@@ -476,6 +484,11 @@ static void run_one(uint64_t number, struct tally *tally)
         tally->virtual_ns += world.now_ns;
         return;
     }
+    if (has_only_late) {
+        late_node_run(seed, tells);
+        tally->virtual_ns += world.now_ns;
+        return;
+    }
     if (has_only_moves) {
         stale_leader_run(seed, true, tells);
         tally->virtual_ns += world.now_ns;
@@ -496,6 +509,9 @@ static void run_one(uint64_t number, struct tally *tally)
     lost_majority_run(seed, tells);
     lost_controllers_run(seed, tells);
     stale_leader_run(seed, false, tells);
+    if (seed % 11 < 2) {
+        late_node_run(seed, tells);
+    }
     if (forced.has_caching || seed % 7 == 1) {
         power_cut_run(seed, tells);
     }

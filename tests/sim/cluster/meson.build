@@ -19,7 +19,7 @@ sim_cluster = executable('sim_cluster',
   'rollback/lost_majority.c', 'rollback/lost_tails.c', 'rollback/rollback.c', 'rollback/scenario.c',
   'journals.c', 'retention/waiting_topic.c', 'size/large_cluster.c',
   'snapshots.c', 'transactions/auditor.c', 'transactions/ledger.c', 'transactions/processor.c',
-  'transactions/late_markers.c',
+  'transactions/late_markers.c', 'late/late_node.c', 'late/lateness.c', 'late/requests.c',
   link_args: ['-Wl,--wrap=partition_log_append', '-Wl,--wrap=journal_submit_all',
     '-Wl,--wrap=log_writer_submit', '-Wl,--wrap=group_window_release',
     '-Wl,--wrap=log_writer_submit_read', '-Wl,--wrap=log_writer_submit_placed',
@@ -39,7 +39,8 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=write_cache_append', '-Wl,--wrap=journal_open',
     '-Wl,--wrap=checkpoint_remove', '-Wl,--wrap=log_dir_each_partition',
     '-Wl,--wrap=group_removal_begin', '-Wl,--wrap=liveness_max_format_level',
-    '-Wl,--wrap=move_epoch_allows_target',
+    '-Wl,--wrap=move_epoch_allows_target', '-Wl,--wrap=metadata_rounds_init',
+    '-Wl,--wrap=replicas_raft_message',
     '-Wl,--wrap=group_step', '-Wl,--wrap=placed_boot_restore',
     '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append', '-Wl,--wrap=node_call'],
   dependencies: [sim_io_dep, broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
@@ -52,6 +53,8 @@ test('sim_cluster_balance', sim_cluster, args: ['--balance', '1', '150'], suite:
 test('sim_cluster_caching', sim_cluster, args: ['--caching', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
 test('sim_cluster_moves', sim_cluster, args: ['--moves', '1', '500'], suite: ['sim', 'cluster'],
+  timeout: 900)
+test('sim_cluster_late', sim_cluster, args: ['--late', '1', '2000'], suite: ['sim', 'cluster'],
   timeout: 900)
 test('sim_cluster_large', sim_cluster, args: ['--nodes', '200', '1', '2'],
   suite: ['sim', 'cluster'], timeout: 1800)

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "broker/server/broker.h"
+#include "tests/sim/cluster/late/lateness.h"
 #include "tests/sim/cluster/network.h"
 
 struct sim_disk;
@@ -71,6 +72,7 @@ struct sim_node {
         int64_t delivered;
         unsigned frozen_checks;
     } metadata;                  /* for check_metadata.c */
+    struct lateness lateness;
     int64_t wall_ahead_ms;
     struct sim_disk *disk;
     void (*torn)(void *context, uint64_t life); /* its power went while it wrote */
@@ -83,6 +85,7 @@ struct cluster {
     struct sim_node nodes[NODES_MAX]; /* by number, from 0; ids count from 1 */
     int count;
     int controller_count;        /* the first nodes are only controllers; 0: all are brokers */
+    int session_timeout_ms;      /* of brokers; 0: the shortest that fences for lag */
     int rack_count;              /* 0: none; else node N is in rack N % rack_count */
     bool changes_voters;         /* on metadata: at the beginning the first node votes alone */
     bool has_one_voter;          /* and never another one: the others are brokers around it */

@@ -30,7 +30,7 @@ void check_metadata_goes_on(struct sim_node *node)
     const struct broker *broker = node->broker;
     int64_t delivered = metadata_delivered(broker);
     bool is_frozen = atomic_load(&broker->serving) && !atomic_load(&broker->closing) &&
-                     delivered == node->metadata.delivered &&
+                     !lateness_holds(node) && delivered == node->metadata.delivered &&
                      delivered < broker->metadata->rounds_end;
     node->metadata.delivered = delivered;
     node->metadata.frozen_checks = is_frozen ? node->metadata.frozen_checks + 1 : 0;
