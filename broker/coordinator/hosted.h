@@ -16,6 +16,12 @@ enum hosted_state {
     HOSTED_READY,
 };
 
+/* A machine's state of known_tails.c: the reports to it that the metadata lacked. */
+struct reported_tails {
+    struct record_table *tails;
+    struct record_table *topics; /* TopicRecords by name, of those that it did not know */
+};
+
 struct hosted {
     const struct coordinator_type *type;
     struct shard *shard;
@@ -28,6 +34,7 @@ struct hosted {
     struct shard_timer reload;
     struct shard_task flush;
     struct metadata_barrier barrier;
+    struct reported_tails reported;
     uint64_t generation; /* counts the machines, so that none gets the results of another */
     uint64_t appended_batch_id;
     uint64_t committed_batch_id;
@@ -39,13 +46,15 @@ struct hosted {
 /* A shard's state of known_tails.c. */
 struct known_tails {
     struct record_table *published; /* a reference to the metadata's, as the machines know it */
-    struct record_table *reported;  /* those that were reported before the metadata had them */
     struct buffer moves;            /* struct rewound_group, which own their group ids */
 };
 
 /* The shard's, and its release. */
 struct known_tails *coordinators_tails(const struct shard *shard);
 void known_tails_free(struct known_tails *tails);
+
+/* Forgets the reports to a machine that has ended. */
+void known_tails_forget(struct reported_tails *reported);
 
 /* Calls tails_changed of one loaded machine, or of all on the shard. */
 void hosted_tails_changed(struct hosted *hosted, const void *unused);

@@ -6,26 +6,51 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/hosted.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/record_table.h"
+#include "messages/metadata_records.h"
 #include "messages/ottla_records.h"
 
 enum { MAX_MOVES = 2048 };
 
-bool known_tails_exist(const struct shard *shard)
+static int compare_names(const void *record, const void *other)
 {
-    const struct known_tails *tails = coordinators_tails(shard);
-    return record_table_count(tails->published) + record_table_count(tails->reported) > 0;
+    const struct topic_record *a = record;
+    const struct topic_record *b = other;
+    return view_compare(a->name, b->name);
 }
 
-struct lost_tail known_tails_find(const struct shard *shard, struct uuid topic_id,
+static const struct record_order by_name = {&topic_record_type, compare_names};
+
+bool known_tails_exist(const struct hosted *hosted)
+{
+    const struct known_tails *tails = coordinators_tails(hosted->shard);
+    return record_table_count(tails->published) + record_table_count(hosted->reported.tails) > 0;
+}
+
+struct uuid known_tails_topic_id(const struct hosted *hosted, struct view name, struct uuid id)
+{
+    if (!uuid_is_zero(id)) {
+        return id;
+    }
+    const struct topic_image *topic = metadata_topic(hosted->shard->metadata, name);
+    if (topic != NULL) {
+        return topic->id;
+    }
+    const struct topic_record *reported =
+        record_table_find(hosted->reported.topics, &(struct topic_record){.name = name});
+    return reported != NULL ? reported->topic_id : id;
+}
+
+struct lost_tail known_tails_find(const struct hosted *hosted, struct uuid topic_id,
                                   int32_t partition, int32_t valid_epoch)
 {
-    const struct known_tails *tails = coordinators_tails(shard);
+    const struct known_tails *tails = coordinators_tails(hosted->shard);
     struct lost_tail a = lost_tails_find(tails->published, topic_id, partition, valid_epoch);
-    struct lost_tail b = lost_tails_find(tails->reported, topic_id, partition, valid_epoch);
+    struct lost_tail b = lost_tails_find(hosted->reported.tails, topic_id, partition, valid_epoch);
     return (struct lost_tail){a.epoch > b.epoch ? a.epoch : b.epoch,
                               a.end_offset < b.end_offset ? a.end_offset : b.end_offset};
 }
@@ -41,43 +66,55 @@ void known_tails_update(struct shard *shard)
     }
 }
 
-void known_tails_report(struct shard *shard, const struct peer_rewind_request *request)
+void known_tails_report(struct hosted *hosted, const struct peer_rewind_request *request)
 {
     bool is_changed = false;
-    known_tails_update(shard);
     for (int32_t i = 0; i < request->tails_count; i++) {
         const struct peer_rewind_request_tail *tail = &request->tails[i];
-        const struct topic_image *topic = metadata_topic_by_id(shard->metadata, tail->topic_id);
         const struct lost_tail_record record = {tail->topic_id, tail->partition, tail->first_epoch,
                                                 tail->end_offset};
-        if (topic != NULL && topic_image_has(topic, tail->partition) &&
-            tail->first_epoch > known_tails_find(shard, topic->id, tail->partition, 0).epoch) {
-            is_changed |= lost_tails_add(&coordinators_tails(shard)->reported, &record);
+        if (uuid_is_zero(tail->topic_id) || tail->topic.length > TOPIC_NAME_LONGEST ||
+            tail->first_epoch <=
+                known_tails_find(hosted, tail->topic_id, tail->partition, 0).epoch) {
+            continue;
+        }
+        is_changed |= lost_tails_add(&hosted->reported.tails, &record);
+        if (metadata_topic(hosted->shard->metadata, tail->topic) == NULL) {
+            record_table_put(
+                &hosted->reported.topics, &by_name,
+                &(struct topic_record){.name = tail->topic, .topic_id = tail->topic_id});
         }
     }
-    if (is_changed) {
-        coordinators_tails_changed(shard);
+    if (is_changed && hosted->state == HOSTED_READY) {
+        hosted_tails_changed(hosted, NULL);
     }
+}
+
+void known_tails_forget(struct reported_tails *reported)
+{
+    record_table_unref(reported->tails);
+    record_table_unref(reported->topics);
+    *reported = (struct reported_tails){0};
 }
 
 void known_tails_log_move(const struct shard *shard, const struct rewound_group *move)
 {
     const struct topic_image *topic = metadata_topic_by_id(shard->metadata, move->topic_id);
-    if (topic == NULL) {
-        return;
-    }
+    char id[UUID_TEXT_LENGTH + 1];
+    uuid_text(move->topic_id, id);
+    const struct view name = topic != NULL ? topic->name : view_text(id);
     if (move->from_offset < 0) {
         log_warn("rewind",
                  "Removed the members of consumer group %.*s, because the log of %.*s-%d may have "
                  "lost its tail. They rejoin, and continue from the committed offsets.",
-                 VIEW_PRINT(move->group), VIEW_PRINT(topic->name), move->partition);
+                 VIEW_PRINT(move->group), VIEW_PRINT(name), move->partition);
         return;
     }
     log_warn("rewind",
              "Moved %s group %.*s back from offset %" PRId64 " to %" PRId64 " in %.*s-%d, because "
              "the log has lost its tail.",
              move->is_share ? "share" : "consumer", VIEW_PRINT(move->group), move->from_offset,
-             move->to_offset, VIEW_PRINT(topic->name), move->partition);
+             move->to_offset, VIEW_PRINT(name), move->partition);
 }
 
 static struct rewound_group *moves_of(const struct known_tails *tails, size_t *count)
@@ -148,5 +185,4 @@ void known_tails_free(struct known_tails *tails)
     }
     buffer_free(&tails->moves);
     record_table_unref(tails->published);
-    record_table_unref(tails->reported);
 }

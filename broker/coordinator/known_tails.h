@@ -1,6 +1,9 @@
 /* The lost tails that a shard's coordinators know, and the groups that they have moved back
  * (docs/internals/replication.md, "Lost tails"). The metadata has the tails from format level 9 on.
- * A leader's report may bring one sooner, and is the only source below that level. */
+ * A leader's report may bring one sooner, and is the only source below that level.
+ *
+ * A report is for one machine, and ends with it. A later machine would apply it to offsets that
+ * another node has taken since, without knowing of it. */
 #ifndef OTTLA_BROKER_COORDINATOR_KNOWN_TAILS_H
 #define OTTLA_BROKER_COORDINATOR_KNOWN_TAILS_H
 
@@ -8,6 +11,7 @@
 #include "broker/metadata/lost_tails.h"
 #include "messages/rewind.h"
 
+struct hosted;
 struct shard;
 
 /* A group that a lost tail has moved. */
@@ -21,15 +25,18 @@ struct rewound_group {
 };
 
 /* Whether there is any. */
-bool known_tails_exist(const struct shard *shard);
+bool known_tails_exist(const struct hosted *hosted);
 
-/* As lost_tails_find. */
-struct lost_tail known_tails_find(const struct shard *shard, struct uuid topic_id,
+/* The topic of an offset: its id, or if that is zero, the id of its name. Zero: unknown. */
+struct uuid known_tails_topic_id(const struct hosted *hosted, struct view name, struct uuid id);
+
+/* As lost_tails_find. The metadata need not know the topic. */
+struct lost_tail known_tails_find(const struct hosted *hosted, struct uuid topic_id,
                                   int32_t partition, int32_t valid_epoch);
 
 /* Each adopts new tails and notifies the machines: those of the metadata, or of a PeerRewind. */
 void known_tails_update(struct shard *shard);
-void known_tails_report(struct shard *shard, const struct peer_rewind_request *request);
+void known_tails_report(struct hosted *hosted, const struct peer_rewind_request *request);
 
 /* Logs the move, and keeps it for known_tails_take_moves. */
 void known_tails_add_move(struct shard *shard, const struct rewound_group *move);

@@ -197,7 +197,6 @@ static void report_deletion(struct hosted *hosted, const void *topic)
 void coordinators_topic_deleted(struct shard *shard, const struct topic_image *topic)
 {
     each_ready(shard, report_deletion, topic);
-    lost_tails_remove_topic(&shard->coordinators->tails.reported, topic->id);
 }
 
 struct known_tails *coordinators_tails(const struct shard *shard)
@@ -208,7 +207,7 @@ struct known_tails *coordinators_tails(const struct shard *shard)
 void hosted_tails_changed(struct hosted *hosted, const void *unused)
 {
     (void)unused;
-    if (hosted->type->tails_changed != NULL && known_tails_exist(hosted->shard)) {
+    if (hosted->type->tails_changed != NULL && known_tails_exist(hosted)) {
         hosted->type->tails_changed(hosted->machine, hosted_begin_event(hosted));
         hosted_end_event(hosted);
     }
@@ -385,13 +384,16 @@ void *coordinators_machine(struct shard *shard, const struct coordinator_type *t
 static void run_call(struct coordinator_call *call)
 {
     struct hosted *hosted = find(call->shard, call->type, call->group_id, call->partition);
+    known_tails_update(call->shard);
+    if (call->api == API_PEER_REWIND && hosted != NULL && hosted->machine != NULL) {
+        known_tails_report(hosted, call->request);
+    }
     if (hosted == NULL || hosted->state != HOSTED_READY) {
         bool is_loading = hosted != NULL && hosted->state != HOSTED_IDLE;
         call->type->reject(call,
                            is_loading ? KAFKA_COORDINATOR_LOAD_IN_PROGRESS : KAFKA_NOT_COORDINATOR);
         return;
     }
-    known_tails_update(call->shard);
     int64_t now_ms = hosted_begin_event(hosted);
     if (hosted->type->next_deadline_ms(hosted->machine) <= now_ms) {
         /* Deadlines that have passed come first, however late the timer is. */

@@ -144,6 +144,7 @@ void hosted_stop(struct hosted *hosted)
     hosted->generation++;
     if (machine != NULL) {
         hosted->type->destroy(machine);
+        known_tails_forget(&hosted->reported);
         coordinators_count_memory(hosted->shard);
     }
 }

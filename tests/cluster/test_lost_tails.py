@@ -183,8 +183,8 @@ def test_a_power_cut_moves_groups_before_the_first_new_record():
             assert [offset_of(cluster, name) for name in ("ahead", "behind")] == [3, 2]
 
 
-def test_a_crash_moves_no_group_and_restarts_only_members_without_leader_epochs():
-    """Such a member may have read lost records that it has not committed, and would not notice."""
+def test_a_crash_moves_no_group_and_restarts_its_members():
+    """A member may have read lost records, and an epoch in its commits may be inherited."""
     with started(1, CACHING) as (cluster, client):
         cluster.create_topic("t")
         cache_after(cluster, 3, 4)
@@ -198,7 +198,7 @@ def test_a_crash_moves_no_group_and_restarts_only_members_without_leader_epochs(
         with coordinator(cluster) as again:
             for name, member in members.items():
                 member.client = again
-                assert member.send() == (NONE if epochs[name] > 0 else UNKNOWN_MEMBER), name
+                assert member.send() == UNKNOWN_MEMBER, name
                 assert offset_of(cluster, name) == 7
 
 

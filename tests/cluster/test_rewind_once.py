@@ -91,6 +91,33 @@ def test_a_late_commit_is_cut_to_the_end_of_its_epoch():
         wait_log(cluster[1], "group lost has committed offset 7 of a lost tail of t-0; storing 3")
 
 
+def fetched_epoch(cluster, group):
+    with coordinator(cluster) as client:
+        topics = [{"name": "t", "partitionIndexes": [0]}]
+        response = client.call("OffsetFetch", 7, groupId=group, topics=topics)
+    return response["topics"][0]["partitions"][0]["committedLeaderEpoch"]
+
+
+def test_commits_that_repeat_the_epoch_of_offset_fetch_are_stored():
+    """As those of sarama do, also in a group whose earlier consumers tracked epochs."""
+    for loses in (False, True):
+        with started(1, CACHING) as (cluster, _):
+            cluster.create_topic("t")
+            cache_after(cluster, 3, 4)
+            old = leader_epoch(cluster)
+            for group, offset in ("behind", 2), ("ahead", 7):
+                commit_with_epoch(cluster, group, offset, old)
+                assert fetched_epoch(cluster, group) == old > 0
+            cut_power(cluster, loses)
+            write(cluster, b"new", 10)
+            commit_with_epoch(cluster, "late", 2, old)
+            commit_with_epoch(cluster, "new", 9, leader_epoch(cluster))
+            assert fetched_epoch(cluster, "new") > old
+            for group in ("behind", "ahead", "late", "new"):
+                commit_with_epoch(cluster, group, 12, fetched_epoch(cluster, group))
+                assert offset_of(cluster, group) == 12, group
+
+
 def test_restarts_do_not_move_a_group_again():
     with started(1, CACHING | GROUPS) as (cluster, client):
         cluster.create_topic("t")

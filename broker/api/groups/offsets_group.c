@@ -73,24 +73,18 @@ static bool host_keeps_offsets(void *hosted, struct view group, struct view name
     return false;
 }
 
-static struct lost_tail host_lost_tail(void *hosted, struct view name, int32_t partition,
-                                       int32_t valid_epoch)
+static struct lost_tail host_lost_tail(void *hosted, struct view name, struct uuid id,
+                                       int32_t partition, int32_t valid_epoch)
 {
-    const struct shard *shard = hosted_shard(hosted);
-    const struct topic_image *topic =
-        known_tails_exist(shard) ? metadata_topic(shard->metadata, name) : NULL;
-    return topic != NULL ? known_tails_find(shard, topic->id, partition, valid_epoch)
-                         : (struct lost_tail){0, INT64_MAX};
+    return known_tails_find(hosted, known_tails_topic_id(hosted, name, id), partition, valid_epoch);
 }
 
 static void host_rewound(void *hosted, const struct offset_move *move)
 {
-    struct shard *shard = hosted_shard(hosted);
-    const struct topic_image *topic = metadata_topic(shard->metadata, move->topic);
-    assert(topic != NULL); /* host_lost_tail has found it in the same event */
-    known_tails_add_move(shard, &(struct rewound_group){false, move->group, topic->id,
-                                                        move->partition, move->previous,
-                                                        move->offset});
+    const struct uuid id = known_tails_topic_id(hosted, move->topic, move->topic_id);
+    known_tails_add_move(hosted_shard(hosted),
+                         &(struct rewound_group){false, move->group, id, move->partition,
+                                                 move->previous, move->offset});
 }
 
 static bool host_passes_barrier(void *hosted)

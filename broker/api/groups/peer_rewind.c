@@ -41,7 +41,6 @@ static void arrived(struct shard *shard, struct mail *mail)
 {
     struct rewind_request *own = request_of_mail(mail)->state;
     const struct peer_rewind_request *message = own->request->message;
-    known_tails_report(shard, message);
     coordinators_call(shard, own->partition_group, message->partition, &own->check.call);
 }
 

@@ -71,6 +71,7 @@ struct offset_move {
     int64_t previous; /* -1: none */
     int64_t offset;
     struct view origin; /* null if an earlier coordinator took the request */
+    struct uuid topic_id; /* only for `rewound`; may be zero */
 };
 
 /* What the machine needs from its surroundings. None of these may call back into the machine. */
@@ -113,9 +114,9 @@ struct coordinator_host {
      * later. Needs `modern`. Null: the topic ids of offsets are not checked. */
     bool (*passes_barrier)(void *owner);
 
-    /* As lost_tails_find. Null: no log loses its tail. */
-    struct lost_tail (*lost_tail)(void *owner, struct view topic, int32_t partition,
-                                  int32_t valid_epoch);
+    /* As lost_tails_find; the name counts only if the id is zero. Null: no log loses its tail. */
+    struct lost_tail (*lost_tail)(void *owner, struct view topic, struct uuid topic_id,
+                                  int32_t partition, int32_t valid_epoch);
 
     /* A lost tail has moved a group back. With `previous` -1 it has only removed the members. */
     void (*rewound)(void *owner, const struct offset_move *move);

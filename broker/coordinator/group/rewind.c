@@ -12,14 +12,16 @@
 
 enum { OFFSETS_PER_STEP = 4096, GROUPS_PER_STEP = 64, STEP_MS = 1, POLL_MS = 10, REPEAT_MS = 50 };
 
-enum finding { FINDING_NONE, FINDING_UNAWARE, FINDING_LOST };
+enum finding { FINDING_NONE, FINDING_MEMBERS, FINDING_LOST };
 
-/* sarama commits the epoch 0 without tracking any. */
+/* Some clients commit the epoch 0 without tracking any. */
 static bool has_epoch(const struct coordinator_offset *offset)
 {
     return offset->leader_epoch > 0;
 }
 
+/* The result has no leader epoch from before a tail. sarama repeats the epoch of OffsetFetch in all
+ * its commits, and each of them would be cut. */
 static struct coordinator_offset cut(const struct coordinator *coordinator, struct view topic,
                                      int32_t partition, struct coordinator_offset offset,
                                      int32_t valid_epoch)
@@ -28,32 +30,42 @@ static struct coordinator_offset cut(const struct coordinator *coordinator, stru
     if (host->lost_tail == NULL) {
         return offset;
     }
-    const struct lost_tail tail = host->lost_tail(host->owner, topic, partition, valid_epoch);
+    const struct lost_tail tail =
+        host->lost_tail(host->owner, topic, offset.topic_id, partition, valid_epoch);
     if (offset.offset > tail.end_offset) {
         offset.offset = tail.end_offset;
-        offset.leader_epoch = -1;
     }
     if (tail.epoch > offset.lost_tail_epoch) {
         offset.lost_tail_epoch = tail.epoch;
     }
+    if (offset.leader_epoch < offset.lost_tail_epoch) {
+        offset.leader_epoch = -1;
+    }
     return offset;
+}
+
+/* The latest epoch in which the offset is known to have been valid. */
+static int32_t valid_epoch_of(const struct coordinator_offset *offset)
+{
+    bool is_read_later = offset->leader_epoch > offset->lost_tail_epoch;
+    return is_read_later ? offset->leader_epoch : offset->lost_tail_epoch;
 }
 
 struct coordinator_offset rewind_check(const struct coordinator *coordinator, struct view topic,
                                        int32_t partition, struct coordinator_offset offset)
 {
-    bool is_read_later = offset.leader_epoch > offset.lost_tail_epoch;
-    return cut(coordinator, topic, partition, offset,
-               is_read_later ? offset.leader_epoch : offset.lost_tail_epoch);
+    return cut(coordinator, topic, partition, offset, valid_epoch_of(&offset));
 }
 
-/* An earlier coordinator may have known a later tail than this one does yet. */
+/* An earlier coordinator may have known a later tail than this one does yet. A commit without an
+ * epoch then follows that tail, and any other is checked when the tail arrives. */
 void rewind_check_commit(const struct coordinator *coordinator, struct view group,
                          struct view topic, int32_t partition, struct coordinator_offset *offset)
 {
     struct coordinator_offset stored;
     int64_t wanted = offset->offset;
-    if (offset_store_find(offset_store_group(&coordinator->store, group), topic, partition,
+    if (!has_epoch(offset) &&
+        offset_store_find(offset_store_group(&coordinator->store, group), topic, partition,
                           &stored) &&
         uuid_equal(stored.topic_id, offset->topic_id)) {
         offset->lost_tail_epoch = stored.lost_tail_epoch;
@@ -75,8 +87,8 @@ static bool has_members(const struct coordinator *coordinator, struct view id)
     return modern != NULL ? modern->members != NULL : classic != NULL && classic->member_count > 0;
 }
 
-/* A member may have read further than it has committed. If it tracks leader epochs, it finds the
- * truncation itself; else it is unaware of it. */
+/* A member may have read further than it has committed. An epoch in its commits does not
+ * prove that it would detect the truncation, because it may be inherited. */
 static enum finding examine(const struct coordinator *coordinator, struct view group,
                             const struct stored_topic *topic, size_t index,
                             struct coordinator_offset *checked)
@@ -86,10 +98,10 @@ static enum finding examine(const struct coordinator *coordinator, struct view g
     if (checked->offset < stored.offset) {
         return FINDING_LOST;
     }
-    bool is_unaware = coordinator->rewind.is_first_pass && !has_epoch(checked) &&
-                      checked->lost_tail_epoch > stored.lost_tail_epoch &&
-                      has_members(coordinator, group);
-    return is_unaware ? FINDING_UNAWARE : FINDING_NONE;
+    bool may_be_ahead = coordinator->rewind.is_first_pass &&
+                        checked->lost_tail_epoch > valid_epoch_of(&stored) &&
+                        has_members(coordinator, group);
+    return may_be_ahead ? FINDING_MEMBERS : FINDING_NONE;
 }
 
 bool rewind_is_due(const struct coordinator *coordinator, struct view id)
@@ -141,14 +153,19 @@ static size_t rewind_group(struct coordinator *coordinator, const struct stored_
             if (finding == FINDING_NONE) {
                 continue;
             }
-            const struct offset_move move = {group->id, topic->name, topic->offsets[i].partition,
-                                             topic->offsets[i].offset, checked.offset};
+            const struct offset_move move = {group->id,
+                                             topic->name,
+                                             topic->offsets[i].partition,
+                                             topic->offsets[i].offset,
+                                             checked.offset,
+                                             .topic_id = checked.topic_id};
             batch = batch != NULL ? batch : coordinator_batch_new(BATCH_OFFSETS, group->id);
             if (finding == FINDING_LOST) {
                 is_moved = true;
                 host->rewound(host->owner, &move);
             } else {
-                removal = (struct offset_move){move.group, move.topic, move.partition, -1};
+                removal = move;
+                removal.previous = -1;
             }
             if (finding == FINDING_LOST ||
                 may_rewrite(coordinator, move.group, move.topic, move.partition)) {

@@ -1,6 +1,7 @@
 /* The reports are a queue, and each partition of the two coordinator topics has a position in it. A
  * report stays until all have passed it, also if the leadership has moved meanwhile: an event moves
- * only the offsets from before it, however late it comes. */
+ * only the offsets from before it, however late it comes. It is sent once it is published, so that
+ * most coordinators need no copy of their own. */
 #include "broker/features/rewind/rewinds.h"
 
 #include <inttypes.h>
@@ -16,6 +17,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/hello.h"
 #include "broker/quorum/controller_call.h"
+#include "broker/quorum/lag/metadata_barrier.h"
 #include "broker/replica/admin.h"
 #include "broker/replica/status.h"
 #include "broker/request/node_call.h"
@@ -66,7 +68,9 @@ struct rewinds {
     struct buffer positions[2];    /* struct position *, by partition; [1]: of share groups */
     struct move *moves;            /* a ring of MAX_MOVES, or null */
     uint64_t move_count;
-    uint64_t warned; /* the last report that an older coordinator was logged to miss */
+    uint64_t warned;        /* the last report that an older coordinator was logged to miss */
+    uint64_t last_unstored; /* the last report that the metadata does not get */
+    struct metadata_barrier barrier; /* since that one */
 };
 
 static uint64_t last_number(const struct rewinds *rewinds)
@@ -115,6 +119,10 @@ uint64_t rewinds_add(struct shard *shard, const struct partition *partition, str
                               .leader_epoch = event.epoch,
                               .is_stored = is_stored};
     buffer_append(&rewinds->tails, &tail, sizeof tail);
+    if (!is_stored) {
+        rewinds->last_unstored = last_number(rewinds);
+        rewinds->barrier = (struct metadata_barrier){0};
+    }
     return last_number(rewinds);
 }
 
@@ -178,7 +186,7 @@ static void send_tails(struct position *position, int32_t node, int32_t partitio
     struct rewinds *rewinds = position->rewinds;
     struct buffer tails = {0};
     struct peer_rewind_request request = {position->is_share, partition};
-    while (position->sent < last_number(rewinds) && request.tails_count < REWIND_TAILS_PER_CALL) {
+    while (position->sent < rewinds->published && request.tails_count < REWIND_TAILS_PER_CALL) {
         const struct tail *tail = tail_at(rewinds, ++position->sent);
         bool is_held = position->sent > replicas_progress(rewinds->shard->replicas).released_report;
         const struct peer_rewind_request_tail row = {.number = (int64_t)position->sent,
@@ -206,7 +214,7 @@ static void advance(struct position *position, const struct topic_image *topic, 
     struct rewinds *rewinds = position->rewinds;
     struct shard *shard = rewinds->shard;
     int32_t node = node_call_leader(shard, topic, partition);
-    if (position->sent > position->passed || position->passed >= last_number(rewinds) ||
+    if (position->sent > position->passed || position->passed >= rewinds->published ||
         now_ms < position->retry_ms || node < 0) {
         return;
     }
@@ -217,7 +225,7 @@ static void advance(struct position *position, const struct topic_image *topic, 
         send_tails(position, node, partition);
         return;
     }
-    position->passed = position->sent = last_number(rewinds);
+    position->passed = position->sent = rewinds->published;
     if (rewinds->warned < position->passed) {
         rewinds->warned = position->passed;
         log_warn("rewind",
@@ -227,12 +235,17 @@ static void advance(struct position *position, const struct topic_image *topic, 
     }
 }
 
-/* Returns the number up to which all partitions of the topic have handled the reports. */
+/* Returns the number up to which all partitions of the topic have handled the reports. An unknown
+ * topic may be newer than this node's metadata, and its groups then depend on unstored reports. */
 static uint64_t advance_all(struct rewinds *rewinds, const struct topic_image *topic, bool is_share,
                             uint64_t now_ms)
 {
+    if (topic == NULL && rewinds->last_unstored > rewinds->dropped &&
+        !metadata_barrier_pass(rewinds->shard, &rewinds->barrier)) {
+        return rewinds->dropped;
+    }
     struct buffer *positions = &rewinds->positions[is_share];
-    uint64_t passed = last_number(rewinds);
+    uint64_t passed = rewinds->published;
     for (int32_t i = 0; topic != NULL && i < topic->partition_count; i++) {
         if (positions->length == (size_t)i * sizeof(void *)) {
             struct position *added = memory_new(sizeof *added);
@@ -246,6 +259,7 @@ static uint64_t advance_all(struct rewinds *rewinds, const struct topic_image *t
     return passed;
 }
 
+/* This shard has led the partition, so a topic that it does not know is deleted. */
 static bool is_published(const struct shard *shard, const struct tail *tail)
 {
     const struct record_table *known = shard->metadata->cluster->lost_tails;
@@ -321,13 +335,12 @@ void rewinds_tick(struct shard *shard, uint64_t now_ms)
         atomic_load(&shard->broker->stopping)) {
         return;
     }
+    publish(rewinds, now_ms);
     const struct topic_image *offsets =
         metadata_topic(shard->metadata, VIEW_LITERAL(TOPIC_CONSUMER_OFFSETS));
     uint64_t passed = advance_all(rewinds, offsets, false, now_ms);
     uint64_t shares = advance_all(rewinds, share_state_topic(shard), true, now_ms);
-    publish(rewinds, now_ms);
     passed = shares < passed ? shares : passed;
-    passed = rewinds->published < passed ? rewinds->published : passed;
     if (passed > rewinds->dropped) {
         drop_up_to(rewinds, passed);
     }

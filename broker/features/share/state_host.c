@@ -93,7 +93,7 @@ static bool has_partition(void *owner, struct uuid topic_id, int32_t partition)
 static struct lost_tail lost_tail(void *owner, struct uuid topic_id, int32_t partition,
                                   int32_t valid_epoch)
 {
-    return known_tails_find(hosted_shard(hosted_of(owner)), topic_id, partition, valid_epoch);
+    return known_tails_find(hosted_of(owner), topic_id, partition, valid_epoch);
 }
 
 static void rewound(void *owner, const struct share_snapshot_key *key, int64_t from, int64_t to)

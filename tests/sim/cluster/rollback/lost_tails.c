@@ -1,7 +1,8 @@
 /* Groups read a topic whose log loses its tail: by a power cut with write caching, by the loss of a
  * sole replica's disk or journal, or by an unclean election. Other rounds only crash a replica.
  * Meanwhile leaders are paused or killed right after their election, the controller or the
- * coordinators stop, and commits arrive late.
+ * coordinators stop, and commits arrive late. Consumers commit no leader epoch, that of their last
+ * record, or the one that OffsetFetch gave them.
  *
  * A commit stands for the records that its group has read. Once new records have taken the offsets
  * of some of them, OffsetFetch must return the first such offset. It never returns a lower one. */
@@ -16,28 +17,33 @@
 #include "messages/create_topics.h"
 #include "messages/elect_leaders.h"
 #include "messages/errors.h"
+#include "messages/join_group.h"
 #include "messages/offset_commit.h"
 #include "messages/offset_fetch.h"
+#include "messages/sync_group.h"
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
 
 /* Node 1 is the controller. It and the last two nodes have __consumer_offsets. */
-enum { NODES = 6, FIRST_REPLICA = 2, GROUPS = 6, ROUNDS = 3, NAME_BYTES = 16 };
+enum { NODES = 6, FIRST_REPLICA = 2, ROUNDS = 3, NAME_BYTES = 24, MEMBER_ID_BYTES = 128 };
+enum { SIMPLE_GROUPS = 6, GROUPS = 8 }; /* the others have a member */
 enum { ELECTION_UNCLEAN = 1, HOLD_STEPS = 12000 / STEP_MS };
 
-/* The records that a group has read, and the leader epoch of the last one. */
+/* The records that a group has read, and the leader epoch that it commits. */
 struct position {
     struct contents read;
     int64_t offset;
     int32_t epoch;
 };
 
-/* Odd groups commit leader epochs. */
+/* Odd simple groups commit leader epochs. */
 struct reader {
     struct position committed;
-    struct position late; /* not committed yet; offset 0: none */
+    struct position late;            /* not committed yet; offset 0: none */
+    char member_id[MEMBER_ID_BYTES]; /* empty: none */
+    int32_t generation;
 };
 
 static struct {
@@ -45,6 +51,8 @@ static struct {
     struct caller caller;
     bool has_succeeded; /* the latest call */
     int64_t fetched;
+    int32_t fetched_epoch;
+    struct reader *calling;
     int64_t acknowledged; /* records */
     bool are_coordinators_down;
 } state;
@@ -86,12 +94,46 @@ static struct view name_of(int group, char name[NAME_BYTES])
     return view_text(name);
 }
 
+/* A member's call also ends when it has been removed. */
+static void end_call(int16_t error)
+{
+    bool is_removed = state.calling->member_id[0] != '\0' &&
+                      (error == KAFKA_UNKNOWN_MEMBER_ID || error == KAFKA_ILLEGAL_GENERATION ||
+                       error == KAFKA_REBALANCE_IN_PROGRESS);
+    if (is_removed) {
+        state.calling->member_id[0] = '\0';
+    }
+    state.has_succeeded = error == KAFKA_NONE || is_removed;
+}
+
+static void joined(void *owner, const void *message)
+{
+    const struct join_group_response *response = message;
+    (void)owner;
+    state.has_succeeded = response != NULL && response->error_code == KAFKA_NONE;
+    if (state.has_succeeded) {
+        snprintf(state.calling->member_id, MEMBER_ID_BYTES, "%.*s",
+                 VIEW_PRINT(response->member_id));
+        state.calling->generation = response->generation_id;
+    }
+}
+
+static void synced(void *owner, const void *message)
+{
+    const struct sync_group_response *response = message;
+    (void)owner;
+    if (response != NULL) {
+        end_call(response->error_code);
+    }
+}
+
 static void committed(void *owner, const void *message)
 {
     const struct offset_commit_response *response = message;
     (void)owner;
-    state.has_succeeded =
-        response != NULL && response->topics[0].partitions[0].error_code == KAFKA_NONE;
+    if (response != NULL) {
+        end_call(response->topics[0].partitions[0].error_code);
+    }
 }
 
 static void fetched(void *owner, const void *message)
@@ -102,6 +144,9 @@ static void fetched(void *owner, const void *message)
                           response->topics[0].partitions[0].error_code == KAFKA_NONE;
     state.fetched = state.has_succeeded ? response->topics[0].partitions[0].committed_offset : 0;
     state.fetched = state.fetched < 0 ? 0 : state.fetched;
+    if (state.has_succeeded) {
+        state.fetched_epoch = response->topics[0].partitions[0].committed_leader_epoch;
+    }
 }
 
 static void call_coordinator(enum api_key api, int16_t version, const void *request, answered *done)
@@ -126,10 +171,12 @@ static void commit(int group, const struct position *position)
         .name = VIEW_LITERAL(TOPIC), .partitions = &partition, .partitions_count = 1};
     struct offset_commit_request request = offset_commit_request_default;
     partition.committed_offset = position->offset;
-    partition.committed_leader_epoch = group % 2 == 1 ? position->epoch : -1;
+    partition.committed_leader_epoch = position->epoch;
     partition.committed_metadata = VIEW_EMPTY;
     request.group_id = name_of(group, name);
-    request.member_id = VIEW_EMPTY;
+    state.calling = &state.readers[group];
+    request.member_id = view_text(state.calling->member_id);
+    request.generation_id_or_member_epoch = group < SIMPLE_GROUPS ? -1 : state.calling->generation;
     request.topics = &topic;
     request.topics_count = 1;
     world_say("group %d commits %" PRId64, group, position->offset);
@@ -149,9 +196,8 @@ static const struct partition *read_log(void)
     return replica;
 }
 
-static void check_offset(int group)
+static void fetch_offset(int group)
 {
-    const struct position *last = &state.readers[group].committed;
     char name[NAME_BYTES];
     int32_t partition = 0;
     struct offset_fetch_request_offset_fetch_request_topic topic = {
@@ -160,6 +206,12 @@ static void check_offset(int group)
     request.group_id = name_of(group, name);
     request.topics = &topic;
     request.topics_count = 1;
+    call_coordinator(API_OFFSET_FETCH, 7, &request, fetched);
+}
+
+static void check_offset(int group)
+{
+    const struct position *last = &state.readers[group].committed;
     if (read_log() == NULL) {
         return;
     }
@@ -167,18 +219,75 @@ static void check_offset(int group)
     while (kept < last->offset && last->read.serials[kept] == now.serials[kept]) {
         kept++;
     }
-    call_coordinator(API_OFFSET_FETCH, 7, &request, fetched);
+    fetch_offset(group);
     world_require(state.fetched >= kept, "group %d repeats offsets %" PRId64 " to %" PRId64, group,
                   state.fetched, kept - 1);
     world_require(state.fetched == kept || now.serials[kept] == 0,
                   "group %d skips offsets %" PRId64 " to %" PRId64, group, kept, state.fetched - 1);
 }
 
-/* A group reads to the end, and commits that now or after the next fault. */
+static void join(int group)
+{
+    char name[NAME_BYTES];
+    struct reader *reader = &state.readers[group];
+    struct join_group_request_join_group_request_protocol protocol = {VIEW_LITERAL("any"),
+                                                                      VIEW_EMPTY};
+    const struct join_group_request request = {.group_id = name_of(group, name),
+                                               .session_timeout_ms = 1800000,
+                                               .rebalance_timeout_ms = 500,
+                                               .member_id = VIEW_EMPTY,
+                                               .protocol_type = VIEW_LITERAL("reader"),
+                                               .protocols = &protocol,
+                                               .protocols_count = 1};
+    state.calling = reader;
+    call_coordinator(API_JOIN_GROUP, 3, &request, joined);
+    const struct sync_group_request sync = {.group_id = request.group_id,
+                                            .generation_id = reader->generation,
+                                            .member_id = view_text(reader->member_id)};
+    call_coordinator(API_SYNC_GROUP, 2, &sync, synced);
+}
+
+/* A member reads on from its position until it is removed, and repeats the epoch of OffsetFetch, as
+ * sarama does. Its predecessor may have tracked epochs. */
+static void consume_as_member(int group)
+{
+    static struct position position;
+    struct reader *reader = &state.readers[group];
+    check_offset(group);
+    position = reader->committed;
+    for (int tries = 0; tries == 0 || reader->member_id[0] == '\0'; tries++) {
+        world_require(tries < 10, "group %d keeps losing its member", group);
+        bool is_new = reader->member_id[0] == '\0';
+        while (reader->member_id[0] == '\0') {
+            join(group);
+        }
+        if (is_new) {
+            fetch_offset(group);
+            position.offset = state.fetched;
+            position.epoch = state.fetched_epoch;
+        }
+        const struct partition *replica = read_log();
+        for (; replica != NULL && position.offset < partition_log_end(replica->log);
+             position.offset++) {
+            position.read.serials[position.offset] = now.serials[position.offset];
+        }
+        bool is_predecessor = is_new && replica != NULL && world_chance(2);
+        if (is_predecessor) {
+            position.epoch = partition_log_latest_epoch(replica->log);
+        }
+        commit(group, &position);
+        if (is_predecessor) {
+            fetch_offset(group);
+            reader->committed.epoch = state.fetched_epoch;
+        }
+    }
+}
+
+/* A simple group reads to the end, and commits that now or after the next fault. */
 static void consume(void)
 {
     static struct position position;
-    int group = (int)world_random(GROUPS);
+    int group = (int)world_random(SIMPLE_GROUPS);
     struct reader *reader = &state.readers[group];
     if (state.are_coordinators_down) {
         return;
@@ -194,7 +303,7 @@ static void consume(void)
     }
     position.read = now;
     position.offset = partition_log_end(replica->log);
-    position.epoch = partition_log_latest_epoch(replica->log);
+    position.epoch = group % 2 == 1 ? partition_log_latest_epoch(replica->log) : -1;
     if (group % 2 == 1 && world_chance(2)) {
         reader->late = position;
     } else {
@@ -222,6 +331,9 @@ static void work(void)
     for (uint64_t left = 1 + world_random(8); left > 0; left--) {
         produce((int64_t)world_random(4));
         consume();
+        if (!state.are_coordinators_down && world_chance(3)) {
+            consume_as_member(SIMPLE_GROUPS + (int)world_random(GROUPS - SIMPLE_GROUPS));
+        }
     }
 }
 
