@@ -3,7 +3,7 @@
 
 import os
 import sys
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -269,6 +269,18 @@ def alter_share_offset(client, partition, offset):
     topics = [{"topicName": "t", "partitions": partitions}]
     response = client.call("AlterShareGroupOffsets", 0, groupId="g", topics=topics)
     return response["errorCode"] or response["responses"][0]["partitions"][0]["errorCode"]
+
+
+def test_concurrent_resets_of_a_share_group_all_end():
+    with one_node() as (broker, client), ExitStack() as stack:
+        assert alter_share_offset(client, 0, 0) == NONE
+        others = [stack.enter_context(Client(broker.port)) for _ in range(8)]
+        topics = [{"topicName": "t", "partitions": [{"partitionIndex": 0, "startOffset": 0}]}]
+        for other in others:
+            other.send("AlterShareGroupOffsets", 0, groupId="g", topics=topics)
+        for other in others:
+            (topic,) = other.receive("AlterShareGroupOffsets", 0)["responses"]
+            assert topic["partitions"][0]["errorCode"] == NONE
 
 
 def test_share_members_share_partitions_and_offsets_are_administered():
