@@ -65,9 +65,13 @@ bool topic_names_collide(struct view a, struct view b)
     return true;
 }
 
-bool topic_is_internal(struct view name)
+bool topic_has_coordinator(struct view name)
 {
     return view_is(name, TOPIC_CONSUMER_OFFSETS) || view_is(name, TOPIC_TRANSACTION_STATE) ||
-           view_is(name, TOPIC_SHARE_GROUP_STATE) || view_is(name, CONSUMPTION_TOPIC) ||
-           view_is(name, TOPIC_MQTT_STATE);
+           view_is(name, TOPIC_SHARE_GROUP_STATE) || view_is(name, TOPIC_MQTT_STATE);
+}
+
+bool topic_is_internal(struct view name)
+{
+    return topic_has_coordinator(name) || view_is(name, CONSUMPTION_TOPIC);
 }

@@ -25,6 +25,9 @@ MUST_USE enum status topic_name_check(struct view name, struct arena *arena, str
  * the second, because metric names are made of them. */
 bool topic_names_collide(struct view a, struct view b);
 
+/* Whether the topic holds the state of a coordinator. */
+bool topic_has_coordinator(struct view name);
+
 /* Whether Metadata marks the topic as internal. */
 bool topic_is_internal(struct view name);
 

@@ -12,7 +12,7 @@
 #define CREATABLE create_topics_request_creatable_topic
 #define SETTING create_topics_request_creatable_topic_config
 
-enum { MOST_SETTINGS = 4, LEAST_SEGMENT_BYTES = 1024 * 1024 };
+enum { MOST_SETTINGS = 3, LEAST_SEGMENT_BYTES = 1024 * 1024 };
 
 /* How an internal topic is made. */
 struct internal_topic {
@@ -110,8 +110,6 @@ static enum status wish_internal(const struct command *command, const struct REQ
                                 : 1;
     topic->replication_factor = (int16_t)at_most(replication, most_replicas(command));
     topic->configs = settings;
-    settings[topic->configs_count++] =
-        (struct SETTING){VIEW_LITERAL("cleanup.policy"), VIEW_LITERAL("compact")};
     settings[topic->configs_count++] =
         (struct SETTING){VIEW_LITERAL("compression.type"), VIEW_LITERAL("producer")};
     settings[topic->configs_count++] =

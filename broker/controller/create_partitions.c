@@ -8,6 +8,7 @@
 #include <assert.h>
 
 #include "broker/controller/mirrors.h"
+#include "broker/controller/state_topics.h"
 
 #include "broker/config/topic_name.h"
 #include "broker/metadata/leader_rank.h"
@@ -105,6 +106,9 @@ static enum status add_partitions(struct command *command, const struct WISH *wi
         return STATUS_OK;
     }
     *refusal = check_count(command, wish, topic);
+    if (refusal->error == KAFKA_NONE) {
+        *refusal = state_topic_check_growth(command, topic->name);
+    }
     if (refusal->error == KAFKA_NONE) {
         *refusal = mirror_check_change(command->controller, topic, "the partition count",
                                        command->arena);

@@ -6,6 +6,8 @@
 
 #include <assert.h>
 
+#include "broker/controller/state_topics.h"
+
 #define STATE delete_topics_request_delete_topic_state
 #define RESULT delete_topics_response_deletable_topic_result
 
@@ -192,7 +194,8 @@ static void delete_rest(struct deleter *deleter)
             continue;
         }
         const struct topic_image *topic = find_topic(deleter, i);
-        if (topic != NULL && topic_image_settings(topic)->is_protected) {
+        if (topic != NULL &&
+            (topic_image_settings(topic)->is_protected || state_topic_is_protected(topic))) {
             answer(deleter, topic->name, topic->id,
                    (struct refusal){deleter->disabled,
                                     VIEW_LITERAL("The topic is protected. Set "

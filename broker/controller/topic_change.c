@@ -13,6 +13,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "broker/controller/mirrors.h"
+#include "broker/controller/state_topics.h"
 #include "broker/metadata/format_level.h"
 
 struct changer {
@@ -173,6 +174,11 @@ static struct refusal record_differences(const struct changer *changer)
         struct refusal refusal = mirror_check_change(
             changer->command->controller, topic, config_keys[key].name, changer->command->arena);
         if (refusal.error != KAFKA_NONE && carried_key(key)) {
+            return refusal;
+        }
+        refusal = state_topic_check_config(changer->command, topic->name,
+                                           (struct topic_override){.key = key, .value = new});
+        if (refusal.error != KAFKA_NONE) {
             return refusal;
         }
         record_key(changer, key, new);

@@ -10,6 +10,7 @@
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/controller/capacity.h"
+#include "broker/controller/state_topics.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/leader_rank.h"
 #include "io/random.h"
@@ -30,7 +31,7 @@ static struct refusal check_name(const struct command *command, struct view name
             arena_format(command->arena, "Topic '%.*s' already exists.", VIEW_PRINT(name))};
     }
     const struct topic_image *other = image_topic_colliding(image, name);
-    if (other != NULL) {
+    if (other != NULL && !topic_is_internal(name)) { /* no client's topic may block those */
         return (struct refusal){
             KAFKA_INVALID_TOPIC_EXCEPTION,
             arena_format(command->arena,
@@ -64,6 +65,10 @@ static enum status plan_overrides(struct command *command, const struct CREATABL
     if (plan->overrides == NULL) {
         return STATUS_LIMIT;
     }
+    if (topic_has_coordinator(topic->name)) {
+        insert_override(plan, (struct topic_override){.key = TOPIC_CONFIG_CLEANUP_POLICY,
+                                                      .value = VIEW_LITERAL("compact")});
+    }
     for (int32_t i = 0; i < topic->configs_count; i++) {
         struct topic_override override = {0};
         struct view why = VIEW_NULL;
@@ -77,6 +82,9 @@ static enum status plan_overrides(struct command *command, const struct CREATABL
             return STATUS_OK;
         }
         *refusal = command_check_override(command, override);
+        if (refusal->error == KAFKA_NONE) {
+            *refusal = state_topic_check_config(command, topic->name, override);
+        }
         if (refusal->error != KAFKA_NONE) {
             return STATUS_OK;
         }

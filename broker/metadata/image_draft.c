@@ -273,8 +273,7 @@ static struct topic_image *build(struct image *image, const struct topic_draft *
                                                          : draft->inherited_producer_ids;
     parts.needs_offset_ids =
         draft->before != NULL ? draft->before->needs_offset_ids : draft->needs_offset_ids;
-    return topic_image_new(
-        &parts, image_settings_share(image, draft->overrides, draft->override_count));
+    return topic_image_new(&parts, image_settings_share(image, &parts));
 }
 
 void image_replace_topic(struct image *image, struct topic_image *before,

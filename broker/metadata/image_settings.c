@@ -14,6 +14,7 @@
 #include "broker/config/describe.h"
 #include "broker/config/key_status.h"
 #include "broker/config/settings.h"
+#include "broker/config/topic_name.h"
 #include "broker/config/value.h"
 #include "broker/metadata/image_state.h"
 
@@ -80,19 +81,26 @@ static void make_config(struct image *image)
     free(settings);
 }
 
-struct settings_share *image_settings_share(struct image *image,
-                                            const struct topic_override *overrides, uint32_t count)
+struct settings_share *image_settings_share(struct image *image, const struct topic_parts *topic)
 {
-    return count == 0 ? settings_share_ref(image->defaults)
-                      : settings_share_new(image->config, overrides, count);
+    bool has_coordinator = topic_has_coordinator(topic->name);
+    if (topic->override_count == 0 && !has_coordinator) {
+        return settings_share_ref(image->defaults);
+    }
+    struct settings_share *share =
+        settings_share_new(image->config, topic->overrides, topic->override_count);
+    if (has_coordinator) { /* Kafka and releases up to 0.6.0 may have stored another policy */
+        share->settings.compacts = true;
+        share->settings.deletes = false;
+    }
+    return share;
 }
 
 static void renew_topic(struct image *image, struct topic_image *topic,
                         struct image_changes *changes)
 {
     struct topic_parts parts = topic_image_parts(topic);
-    struct settings_share *share =
-        image_settings_share(image, topic->overrides, topic->override_count);
+    struct settings_share *share = image_settings_share(image, &parts);
     image_replace_topic(image, topic, topic_image_new(&parts, share), changes);
 }
 

@@ -122,10 +122,8 @@ void image_settings_note(struct image *image, const struct config_record *record
  * it. There must be no draft. */
 void image_settings_finish(struct image *image, struct image_changes *changes);
 
-/* The settings of a topic with these overrides; the reference is the caller's. */
-struct settings_share *image_settings_share(struct image *image,
-                                            const struct topic_override *overrides,
-                                            uint32_t count);
+/* The settings of this topic; the reference is the caller's. */
+struct settings_share *image_settings_share(struct image *image, const struct topic_parts *topic);
 
 /* Another picture takes a topic's place, with the caller's reference on it; no place (null): it is
  * new. */

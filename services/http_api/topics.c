@@ -314,10 +314,8 @@ json_t *api_add_partitions(struct exchange *exchange)
     if (total < 0) {
         api_complain(exchange, "\"total\" is missing.");
     }
-    return api_ready(exchange) &&
-                   api_check_not_internal(exchange, exchange->name, "given more partitions") &&
-                   admin_create_partitions(exchange->client, exchange->arena, exchange->name, total,
-                                           NULL)
+    return api_ready(exchange) && admin_create_partitions(exchange->client, exchange->arena,
+                                                          exchange->name, total, NULL)
                ? json_object()
                : NULL;
 }

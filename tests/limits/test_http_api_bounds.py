@@ -215,7 +215,6 @@ def test_internal_topics_cannot_be_changed():
             path = "/topics/" + name
             for *call, query in (
                 ("POST", "/topics", {"name": name.replace("%5F", "_")}, {}),
-                ("POST", path + "/partitions", {"total": 99}, {}),
                 ("DELETE", path, None, {}),
                 ("DELETE", path + "/records", None, {"before": -1}),
                 ("PATCH", path + "/configs", {"configs": {"cleanup.policy": "compact,delete"}}, {}),
@@ -223,6 +222,8 @@ def test_internal_topics_cannot_be_changed():
                 ("PATCH", path + "/configs", {"configs": {"retention.ms": 1}}, {}),
             ):
                 assert api.error(*call, **query) == (400, "INVALID_TOPIC_EXCEPTION"), call
+        growth = ("POST", "/topics/__consumer_offsets/partitions", {"total": 99})
+        assert api.error(*growth) == (400, "INVALID_TOPIC_EXCEPTION")
         api.patch("/topics/__consumer_offsets/configs", configs={"max.message.bytes": 2000000})
         assert len(api.get("/groups/g")["offsets"]) == 1
 

@@ -198,7 +198,7 @@ START_TEST(two_topics_in_one_request)
 }
 END_TEST
 
-START_TEST(internal_topics_keep_their_cap)
+START_TEST(internal_topics_do_not_grow)
 {
     tear_down();
     world_start(&world, NO_SETTINGS);
@@ -212,7 +212,7 @@ START_TEST(internal_topics_keep_their_cap)
     fresh_wish("__consumer_offsets", 60);
     send(&wish, 1, false);
     ck_assert_uint_eq(world_topic(&world, "__consumer_offsets")->group_count, 50);
-    ck_assert_int_eq(world_topic(&world, "__consumer_offsets")->partition_count, 60);
+    ck_assert_int_eq(world_topic(&world, "__consumer_offsets")->partition_count, 50);
 }
 END_TEST
 
@@ -243,7 +243,7 @@ int main(void)
     tcase_add_test(tests, lost_brokers_make_the_replication_impossible);
     tcase_add_test(tests, a_name_named_twice_is_answered_once_and_first);
     tcase_add_test(tests, two_topics_in_one_request);
-    tcase_add_test(tests, internal_topics_keep_their_cap);
+    tcase_add_test(tests, internal_topics_do_not_grow);
     tcase_add_test(tests, answers_encode_in_every_version);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
