@@ -165,7 +165,8 @@ class PastProducers:
         cluster.create_topic("t")
         producers = past_producers.new_producers(cluster, 2 * self.PAIRS)
         self.unused, self.expired = producers[::2], producers[1::2]
-        is_current = cluster[1].binary is None  # its expiry ignores the records' timestamps
+        # From 0.6.0 on, the expiry ignores the records' timestamps.
+        is_current = cluster[1].binary is None or cluster[1].binary.level >= 9
         if is_current:
             cluster.alter_configs(BROKER, "", {"producer.id.expiration.ms": "1000"})
         past_producers.write_and_expire(cluster, self.expired)

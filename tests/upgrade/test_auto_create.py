@@ -11,7 +11,12 @@ import releases
 from client import wait_for
 from cluster import Cluster
 
-TAGS = {"*_from_8ff5503": "slow", "*_from_84aa620": "slow", "*_from_8c2a3f3": "slow"}
+TAGS = {
+    "*_from_8ff5503": "slow",
+    "*_from_84aa620": "slow",
+    "*_from_8c2a3f3": "slow",
+    "*_from_7029478": "slow",
+}
 
 
 def with_an_old_controller(release):

@@ -21,9 +21,10 @@ TAGS = {
     "*_stopped_*": "slow",
     "a_rollback_*": "slow",
     "three_*_84aa620": "slow",
-    "three_*_7029478": "slow",
     "*_dd67d65": "slow",
     "*_8c2a3f3": "slow",
+    "*_7029478": "slow",
+    "three_*_de7c2d9": "slow",
 }
 
 

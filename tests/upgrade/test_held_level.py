@@ -15,6 +15,7 @@ import features
 import level6
 import level7
 import level8
+import level9
 import mirroring
 import releases
 import share
@@ -36,7 +37,7 @@ from test_level6 import check, new_cluster, start_over
 from test_rolling import under_load, upgrade_node, wait_in_sync
 from tiering import Log, numbered
 
-TAGS = {"*_under_load_*": "slow", "killed_level[67]_*": "slow", "finalize_*_8c2a3f3": "slow"}
+TAGS = {"*_under_load_*": "slow", "killed_level[678]_*": "slow", "finalize_*_8c2a3f3": "slow"}
 
 HELD = {"ottla.format.level.auto": "false"}
 UNSIGNED_TOKENS = {
@@ -256,12 +257,15 @@ def test_a_new_cluster_has_the_latest_level():
 
 
 if __name__ == "__main__":
-    scenarios = {one.__name__: one for one in (backup, single_node)}
-    scenarios["level5_under_load"] = older_features
-    for one in (level6, level7, level8):
+    scenarios = {"backup": backup, "level5_under_load": older_features}
+    for one in (level6, level7, level8, level9):
         scenarios[f"killed_{one.__name__}"] = partial(newer_features, one, 1)
         scenarios[f"{one.__name__}_under_load"] = partial(newer_features, one, 3)
     chosen = releases.cases_for(releases.commits()[-1:], scenarios)
-    chosen |= releases.for_levels(7, finalize=finalize) | releases.for_levels(7, 7, groups=groups)
+    # The last release has a level to finalize only once this build has a new format.
+    lower = [commit for commit, level in releases.levels().items() if 7 <= level < FORMAT_LEVEL]
+    chosen |= releases.cases_for(lower, {"finalize": finalize})
+    chosen |= releases.cases_for(lower[-1:], {"single_node": single_node})
+    chosen |= releases.for_levels(7, 7, groups=groups)
     chosen |= releases.for_levels(8, 8, queue_rules=queue_rules)
     cases.main("upgrade", globals() | chosen)

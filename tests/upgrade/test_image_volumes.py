@@ -29,6 +29,17 @@ def redpanda_stays_closed(release):
             assert call(node.admin + USERS, login="admin:secret") == ["admin"]
 
 
+def redpanda_stays_open(release):
+    """The file .image says that the cluster began with Redpanda's defaults."""
+    with Stack() as stack:
+        (node,) = seeded(stack, 1, *SASL, RP_BOOTSTRAP_USER="admin:secret")
+        for binary in (release, BINARY):
+            node.binary = binary
+            assert call(node.start().ready().admin + USERS) == ["admin"]
+            node.stop()
+            assert ":808" in node.output(*node.words, "--print-settings")
+
+
 def data_stays_in_place(release):
     with Stack() as stack:
         controllers, broker = isolated_roles(stack, 3)
@@ -50,4 +61,5 @@ def data_stays_in_place(release):
 
 if __name__ == "__main__":
     scenarios = {one.__name__: one for one in (redpanda_stays_closed, data_stays_in_place)}
-    cases.main("upgrade", releases.for_levels(8, 8, **scenarios))
+    marked = releases.for_levels(9, redpanda_stays_open=redpanda_stays_open)
+    cases.main("upgrade", releases.for_levels(8, 8, **scenarios) | marked)

@@ -12,7 +12,12 @@ from client import NONE, produce_one, wait_for
 from cluster import Cluster
 from message_sets import GZIP, Message, consume, message_set
 
-TAGS = {"*_from_8ff5503": "slow", "*_from_dd67d65": "slow", "*_from_8c2a3f3": "slow"}
+TAGS = {
+    "*_from_8ff5503": "slow",
+    "*_from_dd67d65": "slow",
+    "*_from_8c2a3f3": "slow",
+    "*_from_7029478": "slow",
+}
 
 
 def beside_an_old_controller(release):

@@ -33,6 +33,7 @@ TAGS = {
     "rolling_*": "slow",
     "*_dd67d65": "slow",
     "*_8c2a3f3": "slow",
+    "*_7029478": "slow",
 }
 
 # The contents of a backup, beside topics and group offsets.

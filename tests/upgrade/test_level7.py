@@ -27,6 +27,7 @@ TAGS = {
     "rolling_*": "slow",
     "grants_*": "slow",
     "*_8c2a3f3": "slow",
+    "*_7029478": "slow",
 }
 
 

@@ -31,6 +31,7 @@ TAGS = {
     "mixed_*": "slow",
     "rolling_*": "slow",
     "late_voter_*": "slow",
+    "*_7029478": "slow",
 }
 
 

@@ -11,8 +11,13 @@ import releases
 from client import batch
 from tapped import carried, tapped_cluster, wait_replicated
 
-TAGS = {"data_links_*_8ff5503": "slow", "*_84aa620": "slow", "*_dd67d65": "slow",
-        "*_8c2a3f3": "slow"}
+TAGS = {
+    "data_links_*_8ff5503": "slow",
+    "*_84aa620": "slow",
+    "*_dd67d65": "slow",
+    "*_8c2a3f3": "slow",
+    "*_7029478": "slow",
+}
 
 
 def replicate(cluster, leader, step):

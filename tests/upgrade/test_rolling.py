@@ -23,7 +23,13 @@ from kcat import kcat
 from leash import on_leash
 from state import SETTINGS, at_leader
 
-TAGS = {"*_8ff5503": "slow", "*_84aa620": "slow", "*_dd67d65": "slow", "*_8c2a3f3": "slow"}
+TAGS = {
+    "*_8ff5503": "slow",
+    "*_84aa620": "slow",
+    "*_dd67d65": "slow",
+    "*_8c2a3f3": "slow",
+    "*_7029478": "slow",
+}
 
 TOPIC, PARTITIONS, STEP_RECORDS = "load", 3, 50
 COMPACTED, VERSIONS = "compacted", [f"key:{number}" for number in range(20)]
