@@ -111,6 +111,7 @@ static void renamed(struct log_job *job, enum status status)
         return;
     }
     removal->job.run = run_remove;
+    removal->job.fatal = false;
     removal->job.even_offline = true;
     removal->job.is_background = true;
     removal->job.done = free_removal;
@@ -129,6 +130,7 @@ void log_remove_files(struct partition_log *log, int64_t base_offset, int64_t no
     removal->delay_ms = log->settings->file_delete_delay_ms;
     removal->now_ms = now_ms;
     removal->job.run = run_rename;
+    removal->job.fatal = true; /* the next segment must not go before it: that is a gap */
     removal->job.done = renamed;
     log->shard->renames++;
     log_writer_submit(log->shard->writer, log->shard, &removal->job);

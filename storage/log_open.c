@@ -231,21 +231,28 @@ static void remove_snapshots_below(struct listing *listing, int64_t first_offset
     }
 }
 
-/* Keeps the newest snapshots up to the end of the log and removes the others. */
-static void keep_snapshots(struct partition_log *log, const struct listing *listing)
+/* Keeps the newest snapshots up to the end of the log and removes the others. One beyond the end
+ * must be gone for good before other batches take its offsets; an old one may stay. */
+static enum status keep_snapshots(struct partition_log *log, const struct listing *listing)
 {
     size_t kept = 0;
+    bool needs_sync = false;
     for (size_t i = listing->snapshots.count; i > 0; i--) {
         int64_t offset = listing->snapshots.values[i - 1];
-        if (offset <= log->next_offset && kept < LOG_SNAPSHOTS_KEPT) {
+        bool is_ahead = offset > log->next_offset;
+        if (!is_ahead && kept < LOG_SNAPSHOTS_KEPT) {
             log->content->snapshots[kept++] = offset;
         } else {
             char path[FILE_PATH_MAX];
             log_file_path(listing->directory, offset, LOG_FILE_SNAPSHOT, path);
             enum status status = file_remove(path);
-            (void)status; /* logged; looked at again at the next open */
+            if (is_ahead && status != STATUS_OK && status != STATUS_NOT_FOUND) {
+                return status;
+            }
+            needs_sync |= is_ahead;
         }
     }
+    return needs_sync ? file_sync_directory(listing->directory) : STATUS_OK;
 }
 
 /* Segments ---------------------------------------------------------------------------------- */
@@ -610,7 +617,7 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     }
     status = status == STATUS_OK ? log_checksums_load(log) : status;
     if (status == STATUS_OK) {
-        keep_snapshots(log, listing);
+        status = keep_snapshots(log, listing);
     }
     if (status == STATUS_OK && has_to_write(log->content)) {
         log_mark_dirty(log, log->shard->now_ms);

@@ -119,6 +119,29 @@ def test_an_unreadable_secondary_directory_is_only_offline():
         check_after_restart(node)
 
 
+def test_a_segment_that_cannot_be_deleted_leaves_no_gap():
+    count = 3 * COUNT
+    fault = Fault("rename", "a/t-0/00000000000000000000.log*", 1)
+
+    def last_value():
+        with Client(node.port) as client:
+            return read_batches(client.fetch_to_end("t", 0, count - 1)["records"] or b"")
+
+    with disks() as template, Node(template, fault) as node:
+        serve(node)
+        produce(node, range(COUNT, count))
+        node.stop()
+        serve(node, count)
+        with node.faults():
+            with contextlib.suppress(*LOST), Client(node.port) as client:
+                client.delete_records("t", 0, count - 1)
+            until("the fault", node.hit.exists)
+            node.shut_down()
+        node.start()
+        assert not node.has_logged("corrupt"), node.log_tail()
+        assert until("the last record", last_value)[0].values == values(count)[-1:]
+
+
 def checkpoint(node):
     serve(node)
     with node.faults():

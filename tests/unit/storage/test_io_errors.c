@@ -1,6 +1,6 @@
 /* Fails each call of the simulated disk in turn, in the storage layer's part of a start, a
- * checkpoint, a move and a backup. An operation either reports the error or has the right result,
- * also after a power cut. tests/disk/test_io_errors.py does the same to a whole broker. */
+ * checkpoint, a deletion, a move and a backup. An operation either reports the error or has the
+ * right result, also after a power cut. tests/disk/test_io_errors.py does that to a broker. */
 #include "base/log.h"
 #include "storage/checkpoint.h"
 #include "storage/dirs/replica_copy.h"
@@ -165,6 +165,45 @@ static bool run_checkpoint(struct sim_log *f, uint64_t call)
     return has_failed;
 }
 
+/* A segment that stays while its successor goes would be a gap in the log. */
+static bool run_deletion(struct sim_log *f, uint64_t call)
+{
+    f->settings.file_delete_delay_ms = 0;
+    sim_disk_fail_call(call);
+    OK(partition_log_delete_records(f->log, BATCHES - 1));
+    sim_log_settle(f);
+    bool has_failed = end_fault(log_writer_status(f->writer));
+    sim_log_close_shard(f);
+    sim_log_open_shard(f, &shard);
+    OK(sim_log_open(f, BATCHES, BATCHES - 1));
+    ck_assert_str_eq(f->damage.file, "");
+    ck_assert_int_eq(partition_log_end(f->log), BATCHES);
+    return has_failed;
+}
+
+/* Other batches take the offsets of a lost tail. Its producer snapshot must not describe them. */
+static bool run_start_after_lost_tail(struct sim_log *f, uint64_t call)
+{
+    enum { KEPT = 10 };
+    cut_power(f);
+    ck_assert(sim_disk_cut_file("/data/t-0/00000000000000000010.log", 0));
+    sim_disk_fail_call(call);
+    enum status status = sim_log_open(f, KEPT, 0);
+    bool has_failed = end_fault(status);
+    OK(status == STATUS_OK ? status : sim_log_open(f, KEPT, 0));
+    for (int i = KEPT; i <= BATCHES; i++) {
+        sim_log_append(f, &(struct sim_log_batch){4, -1, -1, 300});
+    }
+    sim_log_flush(f);
+    cut_power(f);
+    OK(sim_log_open(f, BATCHES + 1, 0));
+    const struct producer_batch lost = {
+        .producer_id = PRODUCER, .base_sequence = KEPT, .record_count = 1};
+    ck_assert_int_ne(producer_state_check(partition_log_producers(f->log), &lost).verdict,
+                     PRODUCER_DUPLICATE);
+    return has_failed;
+}
+
 static enum status move(const struct sim_log *f)
 {
     struct replica_copy *copy = replica_copy_new("/data", "/other", GROUP);
@@ -224,7 +263,8 @@ static bool run_upload(struct sim_log *f, uint64_t call)
 }
 
 static bool (*const operations[])(struct sim_log *f, uint64_t call) = {
-    run_start, run_start_with_corruption, run_checkpoint, run_move, run_upload};
+    run_start,    run_start_with_corruption, run_checkpoint, run_move, run_upload,
+    run_deletion, run_start_after_lost_tail};
 
 START_TEST(a_write_does_not_create_a_store_that_has_gone)
 {
