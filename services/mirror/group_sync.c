@@ -21,7 +21,7 @@ enum { MAX_TIMEOUTS = 3 }; /* then the round ends */
 static uint64_t hash_of(const struct group_sync *sync, struct topic_partition key, int64_t offset)
 {
     uint64_t hash = memo_hash((uint64_t)key.partition, view_text(sync->group));
-    return memo_hash_number(memo_hash(hash, view_text(key.topic)), offset);
+    return memo_pair(memo_hash(hash, view_text(key.topic)), offset);
 }
 
 void group_sync_note(struct group_sync *sync, struct topic_partition key, int64_t offset)
@@ -146,6 +146,7 @@ static void report_failure(struct group_sync *sync, struct failure failure)
 {
     const char *action =
         text_format(&sync->arena, "Cannot copy the offsets of group %s", sync->group);
+    sync->has_failed = true;
     sync->timeouts += failure.code == KAFKA_REQUEST_TIMED_OUT;
     if (sync->timeouts > MAX_TIMEOUTS) {
         return;
@@ -299,8 +300,8 @@ void mirror_sync_groups(struct mirror_round *round)
         arena_free(&sync.arena);
     }
     struct buffer *memo = &session->host->memos.offsets;
-    if (!mirror_sleep(session, 0) && memo->length > 0) {
-        buffer_append(&sync.copied, memo->data, memo->length); /* the round is incomplete */
+    if (sync.has_failed || !groups.is_complete || !mirror_sleep(session, 0)) {
+        memo_keep_unseen(memo, &sync.copied); /* else they would pass for local commits */
     }
     memo_replace(memo, &sync.copied);
 }

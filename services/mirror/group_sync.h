@@ -9,6 +9,7 @@ struct group_sync {
     struct mirror_round *round;
     struct buffer copied; /* the next memo */
     int timeouts;
+    bool has_failed;    /* for some group */
     struct arena arena; /* of one batch of groups */
     const char *group;  /* the current one */
 };

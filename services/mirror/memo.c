@@ -18,6 +18,31 @@ uint64_t memo_hash_number(uint64_t hash, int64_t number)
     return XXH64(&number, sizeof number, hash);
 }
 
+uint64_t memo_pair(uint64_t key_hash, int64_t value)
+{
+    return key_hash ^ (memo_hash_number(key_hash, value) >> 32);
+}
+
+static int compare_keys(const void *left, const void *right)
+{
+    uint64_t a = *(const uint64_t *)left >> 32;
+    uint64_t b = *(const uint64_t *)right >> 32;
+    return compare_u64(&a, &b);
+}
+
+void memo_keep_unseen(const struct buffer *memo, struct buffer *next)
+{
+    const uint64_t *pairs = (const void *)memo->data;
+    size_t seen = next->length / sizeof *pairs;
+    sort_items(next->data, seen, sizeof *pairs, compare_keys);
+    for (size_t i = 0; i < memo->length / sizeof *pairs; i++) {
+        if (seen == 0 ||
+            bsearch(&pairs[i], next->data, seen, sizeof *pairs, compare_keys) == NULL) {
+            memo_add(next, pairs[i]);
+        }
+    }
+}
+
 void memo_add(struct buffer *next, uint64_t hash)
 {
     buffer_append(next, &hash, sizeof hash);

@@ -11,6 +11,12 @@
 uint64_t memo_hash(uint64_t hash, struct view bytes);
 uint64_t memo_hash_number(uint64_t hash, int64_t number);
 
+/* The hash of a key's value. Its upper half depends only on the key. */
+uint64_t memo_pair(uint64_t key_hash, int64_t value);
+
+/* After an incomplete round: adds the memo's pairs whose keys `next` lacks. */
+void memo_keep_unseen(const struct buffer *memo, struct buffer *next);
+
 /* Adds a hash to a round's buffer. */
 void memo_add(struct buffer *next, uint64_t hash);
 

@@ -41,7 +41,8 @@ static bool list_offset(struct client *client, const char *topic, int64_t timest
     return is_done;
 }
 
-/* One broker's metadata can lag behind the creation of a topic that already has records. */
+/* One broker's metadata can lag behind the creation of a topic that already has records. A broker
+ * that does not respond in time may know it. */
 static bool is_known_to_any_broker(struct client *client, const char *topic, uint64_t deadline)
 {
     struct metadata_request_metadata_request_topic wanted = {.name = view_text(topic)};
@@ -53,10 +54,14 @@ static bool is_known_to_any_broker(struct client *client, const char *topic, uin
     bool is_known = !client_cluster(client, &arena, &cluster);
     EACH(node, cluster.nodes) {
         const struct call call = {TO_NODE(node->id), {API_METADATA, &request}, &response, &arena};
-        is_known = is_known || clock_monotonic_ms() >= deadline ||
-                   (client_call_once(client, &call, clock_monotonic_ms() + POLL_TIMEOUT_MS) &&
-                    response.topics_count == 1 &&
-                    response.topics->error_code != KAFKA_UNKNOWN_TOPIC_OR_PARTITION);
+        if (is_known || clock_monotonic_ms() >= deadline) {
+            is_known = true;
+        } else if (client_call_once(client, &call, clock_monotonic_ms() + POLL_TIMEOUT_MS)) {
+            is_known = response.topics_count == 1 &&
+                       response.topics->error_code != KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+        } else {
+            is_known = client_failure(client).code == KAFKA_REQUEST_TIMED_OUT;
+        }
     }
     arena_free(&arena);
     return is_known;

@@ -12,8 +12,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import metrics
 import registry
+import steering
 import wire
-from client import Client, Tail, batch, wait_for
+from client import Client, Tail, batch, wait_for, wait_log
+from cluster import Cluster
 from http_api import Api
 from kcat import kcat
 from mirroring import (
@@ -154,6 +156,25 @@ def test_group_offsets_follow_but_never_undo_local_progress():
         mirror.run("promote")
         found = [committed(target.client, group, "t") for group in ("beyond", "moved", "rewound")]
         assert found == [10, 9, 1], found
+
+
+@cases.tag("ci")
+def test_an_offset_follows_back_after_rounds_that_could_not_read_it():
+    with Cluster(2, SMALL, voters=1) as source, Broker(SMALL) as target:
+        source.create_on(steering.OFFSETS, [2])
+        source.create_on("t", [1])
+        source.produce("t", 0, batch([b"v"] * 10))
+        steering.commit(source, "g", 7)
+        mirror = Mirror(target).create(source[1])
+        with Client(target.port) as client:
+            wait_for("the offset", lambda: committed(client, "g", "t") == 7)
+            source.stop(2)
+            wait_log(target, "A group coordinator of the source is offline")
+            mirror.run("pause")
+            source.start(2)
+            steering.commit(source, "g", 1)
+            mirror.run("promote")
+            assert committed(client, "g", "t") == 1
 
 
 def test_a_truncated_or_recreated_topic_stops_alone():

@@ -23,12 +23,14 @@ import group_members
 import metrics
 from certificates import LOOPBACK, PASSWORD, Authority
 from client import Client, wait_for
+from cluster import Cluster
 from commands import run_ottla
 from http_api import Api
 from kafka_peer import KafkaBroker
 from kcat import kcat
 from ottla import Broker, all_descriptors, free_port
 from registry import Registry, Standalone, compact, of_broker, one_node, record, three_nodes
+from relay import Relay
 from sasl import plain_users
 
 PORT_KEY = "ottla.schema.registry.listener"
@@ -64,6 +66,22 @@ def test_racing_nodes_agree_and_read_each_others_writes():
     with three_nodes() as (cluster, apis), Standalone(cluster[1].bootstrap) as process:
         check_log(cluster.bootstrap, race([*apis.values(), process.api], 120))
         assert len(cluster.partition(1, "_schemas", 0)["replicaNodes"]) == 3
+
+
+@cases.tag("slow")
+def test_a_broker_that_times_out_does_not_confirm_that_the_topic_is_missing():
+    """It may be the only one whose metadata has the topic."""
+    with Relay() as relay:
+        each = {2: {"advertised.listeners": f"PLAINTEXT://127.0.0.1:{relay.port}"}}
+        cluster = Cluster(2, each=each)
+        relay.target_port = cluster[2].port
+        with cluster, Standalone(cluster[1].bootstrap) as process:
+            assert process.api.get("/subjects") == []
+            relay.drops_responses = True
+            status, result = process.api.send("GET", "/subjects")
+            assert status == 500, (status, result)
+            relay.drops_responses = False
+            assert process.api.get("/subjects") == []
 
 
 def test_lookups_that_share_a_sync_see_earlier_deletions():
