@@ -173,6 +173,6 @@ void first_start_tick(struct metadata_log *log, uint64_t now_ms)
         go_on(log, now_ms);
     } else if (log->announced && atomic_load(&broker->groups_catching_up) == 0 &&
                log_dir_is_incomplete(broker->log_dir)) {
-        (void)complete(broker);
+        (void)complete(broker); /* the next tick tries again */
     }
 }

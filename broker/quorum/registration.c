@@ -141,7 +141,7 @@ static int16_t read_answer(struct view body, int64_t *epoch)
 static void retry(struct metadata_wait *wait, int16_t error)
 {
     struct registration *registration = container_of(wait, struct registration, wait);
-    (void)error;
+    (void)error; /* the wait is only a timer */
     if (!atomic_load(&registration->broker->stopping)) {
         ask(registration);
     }

@@ -63,6 +63,20 @@ CASES = {
         {"storage/x.c": body("    s = s == STATUS_OK ? file_exists(f(a), &b) : s;\n")},
         [{"storage/x.c": body("    return file_exists(f(a),\n &b) == STATUS_OK && b;\n")},
          {"cli/x.c": body("    return file_list(a, b, c) != STATUS_NOT_FOUND;\n")}]),
+    "ignored_results": (
+        {"broker/x.c": body("    (void)error; /* the next tick retries */\n    (void)shard;\n"
+                            "    /* The job keeps it. */\n    (void)status;\n    (void)g(a);\n"
+                            "    assert(status == STATUS_OK);\n    (void)status;\n"),
+         "tests/x.c": body("    (void)status;\n")},
+        [{"broker/x.c": body("    (void)error;\n")},
+         {"services/x.c": body("    (void)a, (void)job->status;\n")},
+         {"storage/x.c": body("    (void)status; /* unused */\n")},
+         {"storage/x.c": body("    enum status removed = g();\n    (void)removed;\n")},
+         {"broker/x.c": "static void f(enum kafka_error why)\n{\n    (void)why;\n}\n"},
+         {"broker/x.c": body("    g(); /* about another line */\n    (void)error;\n")},
+         {"broker/x.c": body("    assert(status == STATUS_OK || a);\n    (void)status;\n")},
+         {"broker/x.c": body("    assert(error == 0);\n    error = g();\n    (void)error;\n")},
+         {"broker/x.c": body("    (void)g(a);\n"), "io/y.h": "enum status g(int a);\n"}]),
     "banned_calls": (
         {"base/x.c": body('    my_strcpy(a, "strcpy(b)"); /* rand() */\n    a->time(b);\n'),
          "base/memory.c": body("    malloc(1);\n"), "tests/x.c": body("    time(NULL);\n")},

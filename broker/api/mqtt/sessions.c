@@ -39,7 +39,7 @@ static void respond(struct request *request)
 
 static void answered(struct coordinator_call *call, enum api_key api, const void *response)
 {
-    (void)response;
+    (void)response; /* the result is in the part */
     assert(api == call->api);
     part_done(call->shard, &container_of(call, struct coordinator_part, call.call)->part);
 }

@@ -85,7 +85,7 @@ void share_state_deny(struct request *request, int16_t error)
 static void answered(struct coordinator_call *call, enum api_key api, const void *response)
 {
     (void)api;
-    (void)response;
+    (void)response; /* the result is in the part */
     part_done(call->shard, &container_of(call, struct state_part, call.call)->part);
 }
 

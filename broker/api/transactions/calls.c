@@ -20,7 +20,7 @@ static void answered(struct coordinator_call *call, enum api_key api, const void
     struct transaction_part *part = container_of(call, struct transaction_part, call.call);
     assert(response == &part->call.request);
     (void)api;
-    (void)response;
+    (void)response; /* the result is in the part */
     part_done(call->shard, &part->part);
 }
 

@@ -161,7 +161,7 @@ static void run_step(struct metadata_command *command, struct image *image,
 static void end_step(struct metadata_command *command, int16_t error)
 {
     struct balancer *balancer = container_of(command, struct balancer, command);
-    (void)error;
+    (void)error; /* the next step plans from the image */
     assert(balancer->is_stepping);
     balancer->is_stepping = false;
     balancer->stepped_ms = clock_monotonic_ms();
@@ -179,7 +179,7 @@ static void run_advance(struct metadata_command *command, struct image *image,
 
 static void end_advance(struct metadata_command *command, int16_t error)
 {
-    (void)error;
+    (void)error; /* a move that is not in the image leaves the queue */
     container_of(command, struct balancer, command)->is_stepping = false;
 }
 

@@ -48,7 +48,7 @@ static enum status verify(struct list_link *link, uint8_t **pages)
 static void hand_back(struct list_link *link, enum status status)
 {
     struct login_queue *queue = container_of(link, struct job, link)->queue;
-    (void)status;
+    (void)status; /* not OK only when the queue closes, which drops the job */
     atomic_store(&queue->lent, NULL);
     eventfd_write(queue->done_fd, 1);
 }

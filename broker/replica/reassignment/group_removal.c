@@ -134,7 +134,7 @@ static void begin_next_batch(struct removal *removal)
 static void log_renamed(void *context, enum status status)
 {
     struct removal *removal = context;
-    (void)status; /* logged by the storage; a later topic of the name meets it again */
+    (void)status; /* logged; no other topic id opens it, and the next start removes it */
     if (++removal->renamed == removal->begun) {
         begin_next_batch(removal);
     }

@@ -39,7 +39,7 @@ bool move_epoch_allows_target(const struct group *group)
 
 static void proposal_ended(struct proposal *proposal, enum status status)
 {
-    (void)status;
+    (void)status; /* it is proposed again until it is applied */
     container_of(proposal, struct move_epoch, proposal)->is_proposing = false;
 }
 

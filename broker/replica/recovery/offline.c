@@ -71,7 +71,7 @@ static enum status run_barrier(struct log_job *job)
 static void barrier_passed(struct log_job *job, enum status status)
 {
     struct barrier *barrier = container_of(job, struct barrier, job);
-    (void)status;
+    (void)status; /* only its place among the writer's jobs matters */
     group_io_done(barrier->group);
     free(barrier);
 }
@@ -133,7 +133,7 @@ void group_freeze(struct group *group)
 
 static void leader_told(struct peer_call *call, enum status status, struct slice body)
 {
-    (void)status;
+    (void)status; /* each visit asks again while the replica is in the ISR */
     (void)body;
     free(call);
 }

@@ -115,7 +115,7 @@ static void transfer_leadership(struct group *group)
 
 static void refreshed(struct confirm *confirm, bool leads)
 {
-    (void)leads;
+    (void)leads; /* only the followers' responses matter */
     free(confirm);
 }
 

@@ -123,7 +123,7 @@ static bool is_due(const struct tier_log *tiers)
 
 static void free_proposal(struct proposal *proposal, enum status status)
 {
-    (void)status;
+    (void)status; /* the sweep waits for the applied term */
     free(proposal);
 }
 
