@@ -157,4 +157,4 @@ def late_leader(release):
 if __name__ == "__main__":
     tests = held_level, old_event, late_coordinator, late_leader
     scenarios = {one.__name__: one for one in tests}
-    cases.main("upgrade", releases.for_levels(8, 8, **scenarios) | {"TAGS": TAGS})
+    cases.main("upgrade", releases.for_levels(8, 8, **scenarios))
