@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""All features at once on three secured nodes, under kills, power cuts, flipped bits, and full and
-rolled-back disks. The seed fixes the order of the faults, but not their timing."""
+"""All features at once on three secured nodes, under kills, power cuts, flipped bits, full and
+rolled-back disks, and late metadata. The seed fixes the faults' order, but not their timing."""
 
 import contextlib
 import os
@@ -17,20 +17,37 @@ OPTIONS = None
 FLAGS = [
     ("--seconds", int, 120, "how long faults are injected; each kind occurs at least once"),
     ("--without", str, "", "workloads to leave out, such as mqtt,share"),
+    ("--faults", str, "", "the kinds of faults in place of the case's own, such as late,kill"),
 ]
 
 
-@cases.tag("slow", "asan")
-def test_all_features_under_all_faults():
+def names(text):
+    return set(text.replace(",", " ").split())
+
+
+def run_faults(faults):
     from everything.run import Run  # needs the clients' virtual environment
 
     with contextlib.ExitStack() as stack:
-        run = Run(stack, OPTIONS.seed, set(OPTIONS.without.replace(",", " ").split()))
+        run = Run(stack, OPTIONS.seed, names(OPTIONS.without), names(OPTIONS.faults) or faults)
         run.start()
         run.inject_faults(OPTIONS.seconds)
         run.check()
         run.sabotage()
     return f"{len(run.workloads)} workloads, {run.faults.counts.total()} faults"
+
+
+@cases.tag("slow", "asan")
+def test_all_features_under_all_faults():
+    """On nodes with one data directory, which cannot be made late."""
+    from everything.faults import Faults
+
+    return run_faults(set(Faults.KINDS) - {"late"})
+
+
+@cases.tag("slow", "asan")
+def test_all_features_with_a_late_node():
+    return run_faults({"late", "kill", "stop", "pause", "power_cut"})
 
 
 if __name__ == "__main__":

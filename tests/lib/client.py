@@ -211,6 +211,16 @@ def by_partition(topics, *names):
             for topic in topics for one in topic["partitions"]}
 
 
+def error_codes(value):
+    """Every error code in a response."""
+    if isinstance(value, list):
+        return {code for item in value for code in error_codes(item)}
+    if not isinstance(value, dict):
+        return set()
+    own = {item for key, item in value.items() if key.lower().endswith("errorcode")}
+    return own | error_codes(list(value.values()))
+
+
 class Client(wire.Conn):
     """One connection to a broker."""
 

@@ -56,9 +56,9 @@ def wait_configured(cluster, group, configs):
 class Queue:
     """One share group on one topic."""
 
-    def __init__(self, cluster, topic, group=None):
+    def __init__(self, cluster, topic, group=None, node=None):
         self.cluster, self.topic, self.group = cluster, topic, group or f"{topic}-workers"
-        self.id = cluster.metadata(cluster.running()[0], [topic])["topics"][0]["topicId"]
+        self.id = cluster.metadata(node or cluster.running()[0], [topic])["topics"][0]["topicId"]
 
     @classmethod
     def create(cls, cluster, topic, partitions=1, start=0, configs=None, **topic_configs):

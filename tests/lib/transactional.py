@@ -47,9 +47,12 @@ class TransactionalProducer:
         response = self.client.call("DescribeTransactions", 0, transactionalIds=[self.name])
         return response["transactionStates"][0]["transactionState"]
 
-    def end(self, commit):
-        """Returns when the markers are written."""
+    def request_end(self, commit):
         response = self.client.call("EndTxn", 3, transactionalId=self.name, producerId=self.id,
                                     producerEpoch=self.epoch, committed=commit)
         assert response["errorCode"] == NONE, response
+
+    def end(self, commit):
+        """Returns when the markers are written."""
+        self.request_end(commit)
         wait_for("the markers", lambda: self.state().startswith("Complete"))

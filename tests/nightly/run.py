@@ -22,6 +22,7 @@ import tiers
 from jobs import Job, run_job, run_jobs
 
 LAYER = "search"
+CHAOS_CASES = ("all_features_under_all_faults", "all_features_with_a_late_node")
 CHAOS_ROUND_S = 600
 SLACK_S = 900  # for a program's start and its checks
 
@@ -33,8 +34,8 @@ def new_seed():
 def chaos(build, seconds):
     rounds = math.ceil(seconds / CHAOS_ROUND_S)
     env = {"OTTLA_BIN": f"{build}-sanitize/ottla"}
-    for _ in range(rounds):
-        words = ["--seed", str(new_seed()), "--seconds", str(seconds // rounds)]
+    for case in itertools.islice(itertools.cycle(CHAOS_CASES), rounds):
+        words = [case, "--seed", str(new_seed()), "--seconds", str(seconds // rounds)]
         argv = [sys.executable, TESTS / "chaos" / "test_everything.py", *words]
         run_job(LAYER, Job(" ".join(["everything", *words]), argv, CHAOS_ROUND_S + SLACK_S, env))
 

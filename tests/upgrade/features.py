@@ -15,7 +15,7 @@ import metrics
 import sasl
 import share
 import wire
-from client import NONE, Tail, batch, wait_for
+from client import NONE, Tail, batch, error_codes, wait_for
 from format_level import stored_level
 from kcat import kcat
 from ottla import free_port
@@ -49,16 +49,6 @@ def configure(broker):
     listeners = broker.overrides.get("listeners", "PLAINTEXT://" + broker.bootstrap)
     broker.overrides.update(SETTINGS, **metrics.listener())
     broker.overrides["listeners"] = f"{listeners},SASL_PLAINTEXT://127.0.0.1:{broker.sasl_port}"
-
-
-def error_codes(value):
-    """Every error code in a response."""
-    if isinstance(value, list):
-        return {code for item in value for code in error_codes(item)}
-    if not isinstance(value, dict):
-        return set()
-    own = {item for key, item in value.items() if key.lower().endswith("errorcode")}
-    return own | error_codes(list(value.values()))
 
 
 def consume(cluster, topic, isolation="read_committed", form="%s"):

@@ -15,9 +15,9 @@ import mqtt
 import share
 import volumes
 import wire
-from client import NONE, SHARE_KEY, batch, until, wait_equal
+from client import NONE, SHARE_KEY, batch, error_codes, until, wait_equal
 from cluster import Cluster
-from features import Router, consume, error_codes
+from features import Router, consume
 from level6 import commit, committed, each_leader, expect, files, ottla
 from level7 import Written
 from state import TOPIC, at_coordinator, at_leader

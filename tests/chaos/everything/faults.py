@@ -15,6 +15,7 @@ from disk_files import flip
 from mounts import Mounted
 from test_bit_flips import choose_file, choose_position
 
+from .late import LateMetadata
 from .workload import DEADLINE_S, say, until
 
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
@@ -75,16 +76,25 @@ class Disk(Mounted):
 
 class Faults:
     KINDS = ("kill", "stop", "pause", "power_cut", "blackout", "full_disk", "flipped_bit")
-    KINDS += ("outage", "rollback")
+    KINDS += ("outage", "rollback", "late")
 
-    def __init__(self, cluster, disks, chance, workloads):
+    def __init__(self, cluster, disks, chance, workloads, kinds):
         self.cluster, self.disks, self.chance, self.workloads = cluster, disks, chance, workloads
         self.counts, self.remaining, self.lossy_cuts = Counter(), [], 0
         self.power_cuts = []  # (time, node)
+        self.kinds = [kind for kind in self.KINDS if kind in kinds]
+        self.late_metadata = LateMetadata(cluster, workloads) if "late" in kinds else None
+
+    def check_effects(self):
+        """A run in which a fault had no effect has not tested it."""
+        if self.counts["power_cut"] or self.counts["blackout"]:
+            assert self.lossy_cuts, "no power cut lost an unsynced write"
+        if self.late_metadata:
+            assert self.late_metadata.late_coordinators, "no late node became a coordinator"
 
     def inject(self):
         """One fault and its end. No kind repeats before all others have had their turn."""
-        self.remaining = self.remaining or self.chance.sample(self.KINDS, len(self.KINDS))
+        self.remaining = self.remaining or self.chance.sample(self.kinds, len(self.kinds))
         kind, node = self.remaining.pop(), self.chance.choice(list(self.cluster))
         time.sleep(self.chance.uniform(0, 2))
         say(f"{kind} of node {node}")
@@ -126,6 +136,10 @@ class Faults:
         self.cluster.pause(node)
         self.linger()
         self.cluster.resume(node)
+
+    def late(self, node):
+        self.wait_healed()
+        self.late_metadata.inject(node)
 
     def cut_power(self, *nodes):
         for node in nodes:

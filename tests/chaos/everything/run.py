@@ -14,6 +14,7 @@ from .caching import Caching, CachingPairs
 from .faults import DISK_MIB, Disk, Faults
 from .groups import Classic, Consumer, Share, Streams
 from .logs import Balancing, Compaction, Delays, Mirror, Records, Tiers
+from .new_topics import Markers, Offsets, Queues
 from .nodes import SecuredCluster
 from .pairs import Pairs, StrictPairs
 from .scrubber import Scrubber
@@ -26,6 +27,7 @@ KINDS = (
     *(Pairs, StrictPairs, Caching, CachingPairs),
     *(Classic, Consumer, Share, Streams, Registry, Mqtt, Acls, Scrubber, Backups),
 )
+LATE_KINDS = (Markers, Offsets, Queues)
 SETTINGS = {
     "ottla.internal.topic.min.brokers": 3,
     "checkpoint.interval.ms": 5000,
@@ -36,8 +38,11 @@ SETTINGS = {
 
 
 class Run:
-    def __init__(self, stack, seed, without):
-        kinds = {kind.__name__.lower(): kind for kind in KINDS}
+    def __init__(self, stack, seed, without, faults):
+        assert faults <= set(Faults.KINDS), f"the faults are {', '.join(Faults.KINDS)}"
+        kinds = {kind.__name__.lower(): kind for kind in LATE_KINDS + KINDS}
+        if "late" not in faults:
+            without = without | {name for name, kind in kinds.items() if kind in LATE_KINDS}
         assert without <= kinds.keys(), f"the workloads are {', '.join(kinds)}"
         kinds = {name: kind for name, kind in kinds.items() if name not in without}
         settings = {key: value for kind in kinds.values() for key, value in kind.SETTINGS.items()}
@@ -50,7 +55,7 @@ class Run:
         for node, disk in disks.items():
             self.cluster[node].data_dir = disk.data
         self.workloads = {name: kind(self) for name, kind in kinds.items()}
-        self.faults = Faults(self.cluster, disks, self.chance, self.workloads.values())
+        self.faults = Faults(self.cluster, disks, self.chance, self.workloads.values(), faults)
 
     def start(self):
         self.stack.enter_context(self.cluster)
@@ -78,7 +83,7 @@ class Run:
         for node in self.cluster:
             self.faults.take_snapshot(node)
         end = time.monotonic() + seconds
-        while time.monotonic() < end or len(self.faults.counts) < len(Faults.KINDS):
+        while time.monotonic() < end or len(self.faults.counts) < len(self.faults.kinds):
             for _ in range(self.chance.randint(2, 5)):
                 self.faults.inject()
                 self.check_alive()
@@ -86,7 +91,7 @@ class Run:
             self.wait_progress()
             for node in self.cluster:
                 self.cluster[node].check_log()
-        assert self.faults.lossy_cuts, "no power cut lost an unsynced write"
+        self.faults.check_effects()
 
     def check(self):
         for workload in self.workloads.values():
