@@ -87,6 +87,7 @@ struct log_recovery {
     uint64_t placed_bytes;
     struct view checksums; /* from log_checksums_save; may be empty */
     bool is_only_copy;     /* every valid batch is taken, also a placed one of unknown fate */
+    bool is_sole_replica;  /* no other replica can repair a corrupt range */
     const struct log_epochs *journal_epochs; /* of its batches from next_offset on; may be null */
 };
 

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "storage/verify/corrupt_replay.h"
 #include "storage/verify/lost_successor.h"
 #include "storage/verify/segment_check.h"
 
@@ -123,27 +124,6 @@ enum status open_check_batches(struct log_recover *recover, struct log_segment *
     return unless_invalid(status);
 }
 
-/* No corruption turns a producer id and epoch into ten bytes of -1. */
-static enum status check_one_batch_without_producer(struct file *file,
-                                                    const struct log_corruption *range)
-{
-    struct batch_check check = {
-        .file = file, .position = range->position, .end = range->position + range->length_bytes};
-    uint8_t bytes[sizeof(int64_t) + sizeof(int16_t)];
-    size_t got = 0;
-    enum status status =
-        file_read(file, range->position + offsetof(struct batch_layout, producer_id), bytes,
-                  sizeof bytes, &got);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    bool has_none = got == sizeof bytes;
-    for (size_t i = 0; i < got; i++) {
-        has_none = has_none && bytes[i] == UINT8_MAX;
-    }
-    return has_none ? batch_check_last(&check) : STATUS_CORRUPT;
-}
-
 enum status open_check_skip(struct log_recover *recover, struct log_segment *segment,
                             struct log_scan *scan)
 {
@@ -152,7 +132,7 @@ enum status open_check_skip(struct log_recover *recover, struct log_segment *seg
     if (range != NULL && range->position == scan->position) {
         recover->expected = range->offset;
         enum status status = range->next_offset > recover->producers_from
-                                 ? check_one_batch_without_producer(scan->file, range)
+                                 ? corrupt_replay(recover, segment, scan->file, range)
                                  : STATUS_OK;
         if (status != STATUS_OK) {
             return status;

@@ -10,8 +10,8 @@
 MUST_USE enum status open_check_batches(struct log_recover *recover, struct log_segment *segment,
                                         uint64_t start);
 
-/* Moves the replay past a corrupt range at its position. STATUS_CORRUPT: the producer state may
- * depend on that range, or its end is unknown. STATUS_UNSUPPORTED: it has a newer magic. */
+/* Moves the replay past a corrupt range at its position. STATUS_CORRUPT: it cannot be replayed
+ * (corrupt_replay.h), or its end is unknown. STATUS_UNSUPPORTED: it has a newer magic. */
 MUST_USE enum status open_check_skip(struct log_recover *recover, struct log_segment *segment,
                                      struct log_scan *scan);
 

@@ -183,10 +183,12 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
      * and all of it comes from the journal. Without a checkpoint, unless all of it comes again,
      * everything in the log has to be whole. */
     int64_t unlisted = checkpoint->index > 0 || comes_again ? 0 : -1;
+    const struct partition_group *place = group_place(group);
     struct log_recovery recovery = {
         .next_offset = known == NULL ? unlisted : known->next_offset,
         .log_start = known == NULL ? unlisted : known->log_start,
         .checksums = known == NULL ? VIEW_EMPTY : buffer_view(&known->checksums),
+        .is_sole_replica = place != NULL && place->replica_count == 1 && group->members.count == 0,
     };
     struct log_epochs epochs = journal_epochs(boot, partition->number, recovery.next_offset);
     recovery.journal_epochs = &epochs;

@@ -1,0 +1,14 @@
+/* Takes the replay of the producer state across a corrupt range above its snapshot. The range's
+ * bytes stay as they are, and are never served. */
+#ifndef OTTLA_STORAGE_VERIFY_CORRUPT_REPLAY_H
+#define OTTLA_STORAGE_VERIFY_CORRUPT_REPLAY_H
+
+#include "storage/log_recover.h"
+#include "storage/verify/log_repair.h"
+
+/* `file` is the segment's. STATUS_CORRUPT: the log must not open without the range. Other errors
+ * are those of file_read. Blocks. */
+MUST_USE enum status corrupt_replay(struct log_recover *recover, struct log_segment *segment,
+                                    struct file *file, const struct log_corruption *range);
+
+#endif
