@@ -4,6 +4,7 @@
 #include "io/file_whole.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -60,6 +61,17 @@ enum status file_read_whole(const char *path, size_t limit_bytes, struct buffer 
         content->length = before + (status == STATUS_OK ? got : 0);
     }
     file_unref(file);
+    return status;
+}
+
+enum status file_evict(const char *path)
+{
+    struct file *file;
+    enum status status = file_open(path, FILE_READ, &file);
+    if (status == STATUS_OK) {
+        posix_fadvise(file_descriptor(file), 0, 0, POSIX_FADV_DONTNEED);
+        file_unref(file);
+    }
     return status;
 }
 

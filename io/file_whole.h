@@ -44,4 +44,7 @@ MUST_USE enum status file_make_path(const char *path);
 /* Syncs the directory that holds `path`. */
 MUST_USE enum status file_sync_parent(const char *path);
 
+/* Drops the file's clean pages from the page cache. */
+MUST_USE enum status file_evict(const char *path);
+
 #endif

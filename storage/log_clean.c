@@ -14,9 +14,9 @@
 #include "io/random.h"
 #include "io/work_watch.h"
 #include "storage/compaction/cleaner_state.h"
+#include "storage/dirs/partition_dir.h"
 #include "storage/flush/paced_removal.h"
 #include "storage/log_content.h"
-#include "storage/log_dir.h"
 #include "storage/bypass/log_places.h"
 #include "storage/segment_summaries.h"
 
@@ -490,20 +490,6 @@ struct log_deletion {
     void *context;
 };
 
-/* The log could not be opened for that, or not at all. An unreadable log is deleted all the same:
- * the metadata has given up its name, so the next start would remove it as stray with any id. */
-static bool is_anothers(const struct log_deletion *deletion)
-{
-    struct uuid found;
-    if (log_dir_topic_id(deletion->directory, &found) != STATUS_OK) {
-        log_warn("log", "Cannot read the topic id of %s; deleting it as requested.",
-                 deletion->directory);
-        return false;
-    }
-    return !uuid_is_zero(found) && !uuid_is_zero(deletion->topic_id)
-        && !uuid_equal(found, deletion->topic_id);
-}
-
 /* Deletions that share one directory sync. */
 struct deletion_batch {
     struct log_job job;
@@ -518,15 +504,18 @@ static enum status run_renames(struct log_job *job)
     bool has_renamed = false;
     for (size_t i = 0; i < batch->count; i++) {
         struct log_deletion *deletion = batch->deletions[i];
-        if (is_anothers(deletion)) {
-            log_warn("log", "Not deleting %s: it belongs to another topic with the same name.",
-                     deletion->directory);
+        enum partition_dir_owner owner;
+        deletion->status = partition_dir_owner(deletion->directory, deletion->topic_id, &owner);
+        if (deletion->status == STATUS_OK && owner == PARTITION_DIR_FOREIGN) {
+            log_warn("log", "Not deleting %s: it belongs to another topic.", deletion->directory);
+        }
+        if (deletion->status != STATUS_OK || owner != PARTITION_DIR_OWN) {
             continue;
         }
         enum status status = file_rename(deletion->directory, deletion->doomed);
         status = status == STATUS_NO_SPACE ? file_remove_tree(deletion->directory) : status;
         has_renamed = has_renamed || status == STATUS_OK;
-        deletion->status = status == STATUS_NOT_FOUND ? STATUS_OK : status; /* never written */
+        deletion->status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
     return has_renamed ? file_sync_directory(batch->deletions[0]->data_path) : STATUS_OK;
 }

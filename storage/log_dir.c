@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +32,8 @@ struct log_dir {
     char *groups_path;
     struct file *lock;
     struct log_dir_identity identity;
+    pthread_mutex_t names_lock;
+    bool ignores_case;
     bool is_new;
     atomic_bool is_incomplete;
 };
@@ -329,6 +332,7 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
     dir->journal_path = inside_copy(
         dir->path, settings->is_secondary ? LOG_DIR_SECONDARY_JOURNAL_NAME : LOG_DIR_JOURNAL_NAME);
     dir->groups_path = inside_copy(dir->path, "groups");
+    pthread_mutex_init(&dir->names_lock, NULL);
     enum status status = file_make_path(dir->path);
     if (status != STATUS_OK) {
         log_error("storage", "Cannot create the data directory %s: %s. Check log.dirs and the "
@@ -338,6 +342,9 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
     }
     if (status == STATUS_OK) {
         status = lock(dir);
+    }
+    if (status == STATUS_OK) {
+        status = file_exists_in(dir->path, ".LOCK", &dir->ignores_case);
     }
     if (status == STATUS_OK) {
         status = load_identity(dir, settings);
@@ -399,6 +406,7 @@ enum status log_dir_set_owner(struct log_dir *dir, struct uuid owner)
 void log_dir_close(struct log_dir *dir)
 {
     file_unref(dir->lock);
+    pthread_mutex_destroy(&dir->names_lock);
     free(dir->path);
     free(dir->journal_path);
     free(dir->groups_path);
@@ -428,6 +436,25 @@ const struct log_dir_identity *log_dir_identity(const struct log_dir *dir)
 bool log_dir_is_new(const struct log_dir *dir)
 {
     return dir->is_new;
+}
+
+bool log_dir_ignores_case(const struct log_dir *dir)
+{
+    return dir->ignores_case;
+}
+
+void log_dir_lock_names(struct log_dir *dir)
+{
+    if (dir->ignores_case) {
+        pthread_mutex_lock(&dir->names_lock);
+    }
+}
+
+void log_dir_unlock_names(struct log_dir *dir)
+{
+    if (dir->ignores_case) {
+        pthread_mutex_unlock(&dir->names_lock);
+    }
 }
 
 bool log_dir_is_incomplete(const struct log_dir *dir)

@@ -114,6 +114,14 @@ MUST_USE enum status log_dir_complete(struct log_dir *dir);
  * long. */
 MUST_USE enum status log_dir_change_cluster(struct log_dir *dir, const char *cluster_id);
 
+/* Whether its file system ignores the case of names, so that two topics can have one path. */
+bool log_dir_ignores_case(const struct log_dir *dir);
+
+/* If so, a thread holds this lock from checking the owner of a partition's directory until it has
+ * created or replaced that directory. */
+void log_dir_lock_names(struct log_dir *dir);
+void log_dir_unlock_names(struct log_dir *dir);
+
 /* A partition directory found on the disk. */
 struct log_dir_partition {
     const char *topic; /* valid during the call */

@@ -2,6 +2,7 @@
 #include "storage/pending_deletions.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <uthash.h>
@@ -19,10 +20,21 @@ struct entry {
     size_t count;
 };
 
+static char *lower_case_copy(struct view topic)
+{
+    char *key = view_copy_text(topic);
+    for (size_t i = 0; i < topic.length; i++) {
+        key[i] = (char)tolower(topic.data[i]);
+    }
+    return key;
+}
+
 static struct entry *find(const struct pending_deletions *deletions, struct view topic)
 {
     struct entry *entry = NULL;
-    HASH_FIND(hh, deletions->entries, topic.data, topic.length, entry);
+    char *key = lower_case_copy(topic);
+    HASH_FIND(hh, deletions->entries, key, topic.length, entry);
+    free(key);
     return entry;
 }
 
@@ -46,7 +58,7 @@ void pending_deletions_add(struct pending_deletions *deletions, struct view topi
     struct entry *entry = find(deletions, topic);
     if (entry == NULL) {
         entry = memory_new_zero(1, sizeof *entry);
-        entry->topic = view_copy_text(topic);
+        entry->topic = lower_case_copy(topic);
         HASH_ADD_KEYPTR(hh, deletions->entries, entry->topic, topic.length, entry);
     }
     entry->count++;

@@ -1,5 +1,5 @@
 /* The topics of which a data directory is still removing replicas. No other replica of a topic with
- * such a name may open its logs there yet. Thread-safe. */
+ * such a name, in any case, may open its logs there yet. Thread-safe. */
 #ifndef OTTLA_STORAGE_PENDING_DELETIONS_H
 #define OTTLA_STORAGE_PENDING_DELETIONS_H
 

@@ -15,6 +15,7 @@
 #include "broker/quorum/auto_create_call.h"
 #include "broker/quorum/brokers_to_come.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/replica/status.h"
 #include "broker/request/request_quota.h"
 #include "broker/request/authorize.h"
 #include "messages/api_keys.h"
@@ -115,7 +116,8 @@ static void run(struct metadata_command *command, struct image *image,
     struct creation *creation = container_of(command, struct creation, command);
     struct request *request = creation->request;
     const struct peer_auto_create_request *message = request->message;
-    const struct controller controller = {image};
+    const struct controller controller = {
+        .image = image, .ignores_case = replicas_ignore_case(command->wait.from->broker)};
     size_t count = (size_t)message->names_count;
     struct refusal *refusals = request_take(request, count, sizeof *refusals);
     int to_come = brokers_to_come(command->wait.from->broker, image);

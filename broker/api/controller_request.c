@@ -8,6 +8,7 @@
 #include "broker/api/forward.h"
 #include "broker/node.h"
 #include "broker/quorum/metadata_log.h"
+#include "broker/replica/status.h"
 #include "broker/request/authorize.h"
 #include "broker/request/request_quota.h"
 #include "messages/api_keys.h"
@@ -48,7 +49,9 @@ static void run(struct metadata_command *command, struct image *image,
     struct mutation_quota quota;
     bool has_quota = mutation_quota_begin(&quota, asked->request, image_security(image)->quotas,
                                           mutation_mode(asked->request));
+    const struct broker *broker = command->wait.from->broker;
     const struct controller controller = {.image = image,
+                                          .ignores_case = replicas_ignore_case(broker),
                                           .admits = has_quota ? mutation_quota_admits : NULL,
                                           .quota = &quota,
                                           .may = client_may,

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <strings.h>
 
 #include "protocol/consumption.h"
 
@@ -63,6 +64,23 @@ bool topic_names_collide(struct view a, struct view b)
         }
     }
     return true;
+}
+
+bool topic_names_equal_any_case(struct view a, struct view b)
+{
+    return a.length == b.length &&
+           strncasecmp((const char *)a.data, (const char *)b.data, a.length) == 0;
+}
+
+/* FNV-1a with a final mix. */
+uint32_t topic_name_hash(struct view name)
+{
+    uint64_t hash = 14695981039346656037u;
+    for (size_t i = 0; i < name.length; i++) {
+        uint8_t byte = name.data[i] == '.' ? '_' : (uint8_t)tolower(name.data[i]);
+        hash = (hash ^ byte) * 1099511628211u;
+    }
+    return (uint32_t)(hash ^ hash >> 32);
 }
 
 bool topic_has_coordinator(struct view name)

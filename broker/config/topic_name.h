@@ -25,6 +25,12 @@ MUST_USE enum status topic_name_check(struct view name, struct arena *arena, str
  * the second, because metric names are made of them. */
 bool topic_names_collide(struct view a, struct view b);
 
+/* Whether the two names differ only in case, or not at all. */
+bool topic_names_equal_any_case(struct view a, struct view b);
+
+/* A hash that is equal for names that collide, or that differ only in case. */
+uint32_t topic_name_hash(struct view name);
+
 /* Whether the topic holds the state of a coordinator. */
 bool topic_has_coordinator(struct view name);
 

@@ -21,6 +21,7 @@ struct command {
     int brokers_to_come;    /* that are not registered yet; only internal topics wait for them */
     uint64_t next_group;    /* the next group id to give out */
     struct capacity *capacity; /* of capacity.c; null until the command adds partitions */
+    struct new_name **new_names; /* of name_case.c; may be null */
 };
 
 /* No refusal. */

@@ -52,6 +52,7 @@ struct controller {
     bool (*may)(void *client, enum acl_operation operation, enum acl_resource resource,
                 struct view name, bool is_quiet);
     void *client;
+    bool ignores_case; /* a data directory of this node does (name_case.h) */
 };
 
 /* The configuration by which its node decides. */

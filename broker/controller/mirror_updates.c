@@ -283,7 +283,8 @@ enum status controller_update_mirror(const struct controller *controller,
     static const int next_states[MIRROR_DELETED] = {[MIRROR_DRAINING] = MIRROR_PROMOTING,
                                                     [MIRROR_PROMOTING] = MIRROR_PROMOTED,
                                                     [MIRROR_DELETING] = MIRROR_DELETED};
-    const struct controller unrestricted = {controller->image};
+    const struct controller unrestricted = {.image = controller->image,
+                                            .ignores_case = controller->ignores_case};
     const struct mirror_record *mirror =
         mirror_image_find(image_mirrors(controller->image), request->name);
     struct update update = {.mirror = mirror, .request = request, .response = response};

@@ -10,6 +10,7 @@
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/controller/capacity.h"
+#include "broker/controller/name_case.h"
 #include "broker/controller/state_topics.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/leader_rank.h"
@@ -39,7 +40,7 @@ static struct refusal check_name(const struct command *command, struct view name
                          "metric names",
                          VIEW_PRINT(name), VIEW_PRINT(other->name))};
     }
-    return REFUSAL_NONE;
+    return name_case_check(command, name);
 }
 
 /* Keeps the overrides sorted; of a key that is named twice the last value counts. */
@@ -244,7 +245,11 @@ enum status topic_plan_make(struct command *command, const struct topic_wish *wi
     if (status != STATUS_OK || refusal->error != KAFKA_NONE || wish->is_internal) {
         return status;
     }
-    return capacity_take(command, (struct growth){NULL, &plan->groups}, refusal);
+    status = capacity_take(command, (struct growth){NULL, &plan->groups}, refusal);
+    if (status != STATUS_OK || refusal->error != KAFKA_NONE) {
+        return status;
+    }
+    return name_case_add(command, plan->name);
 }
 
 void topic_plan_record(struct command *command, const struct topic_plan *plan)

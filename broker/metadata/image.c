@@ -133,6 +133,12 @@ struct topic_image *image_topic_by_id(const struct image *image, struct uuid id)
     return topic_index_find_id(&image->by_id, id);
 }
 
+struct topic_image *image_topic_any_case(const struct image *image, struct view name)
+{
+    uint32_t cursor = 0;
+    return topic_index_next_any_case(&image->by_name, name, &cursor);
+}
+
 struct topic_image *image_topic_colliding(const struct image *image, struct view name)
 {
     return topic_index_find(&image->by_collision, name);

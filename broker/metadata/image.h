@@ -80,6 +80,9 @@ struct topic_image *image_topic_by_id(const struct image *image, struct uuid id)
  * what is found. */
 struct topic_image *image_topic_colliding(const struct image *image, struct view name);
 
+/* A topic that has this name in any case, or null. */
+struct topic_image *image_topic_any_case(const struct image *image, struct view name);
+
 /* Whether this image has applied the deletion of a topic with this name. It may also be true for
  * other names, more often the more topics were deleted. */
 bool image_may_have_deleted(const struct image *image, struct view name);

@@ -16,18 +16,6 @@ void topic_index_init(struct topic_index *index, enum topic_index_key key)
     *index = (struct topic_index){.key = key};
 }
 
-/* FNV-1a with a final mix; "." and "_" count as the same where names collide. */
-static uint32_t hash_name(const struct topic_index *index, struct view name)
-{
-    uint64_t hash = 14695981039346656037u;
-    for (size_t i = 0; i < name.length; i++) {
-        uint8_t byte = name.data[i];
-        byte = index->key == TOPIC_INDEX_COLLISION && byte == '.' ? '_' : byte;
-        hash = (hash ^ byte) * 1099511628211u;
-    }
-    return (uint32_t)(hash ^ hash >> 32);
-}
-
 /* Ids are random already. */
 static uint32_t hash_id(struct uuid id)
 {
@@ -38,7 +26,7 @@ static uint32_t hash_id(struct uuid id)
 
 static uint32_t hash_topic(const struct topic_index *index, const struct topic_image *topic)
 {
-    return index->key == TOPIC_INDEX_ID ? hash_id(topic->id) : hash_name(index, topic->name);
+    return index->key == TOPIC_INDEX_ID ? hash_id(topic->id) : topic_name_hash(topic->name);
 }
 
 static void place(struct topic_index *index, struct topic_image *topic)
@@ -129,11 +117,25 @@ struct topic_image *topic_index_find(const struct topic_index *index, struct vie
         return NULL;
     }
     uint32_t mask = index->capacity - 1;
-    uint32_t at = hash_name(index, name) & mask;
+    uint32_t at = topic_name_hash(name) & mask;
     while (index->table[at] != NULL && !has_name(index, index->table[at], name)) {
         at = (at + 1) & mask;
     }
     return index->table[at];
+}
+
+struct topic_image *topic_index_next_any_case(const struct topic_index *index, struct view name,
+                                              uint32_t *cursor)
+{
+    assert(index->key == TOPIC_INDEX_NAME);
+    uint32_t home = topic_name_hash(name);
+    while (*cursor < index->capacity) {
+        struct topic_image *topic = index->table[(home + (*cursor)++) & (index->capacity - 1)];
+        if (topic == NULL || topic_names_equal_any_case(topic->name, name)) {
+            return topic;
+        }
+    }
+    return NULL;
 }
 
 struct topic_image *topic_index_find_id(const struct topic_index *index, struct uuid id)

@@ -46,4 +46,8 @@ struct topic_image *topic_index_find_id(const struct topic_index *index, struct 
  * not change meanwhile. */
 struct topic_image *topic_index_next(const struct topic_index *index, uint32_t *cursor);
 
+/* Likewise, in an index by name, the topics that have this name in any case. */
+struct topic_image *topic_index_next_any_case(const struct topic_index *index, struct view name,
+                                              uint32_t *cursor);
+
 #endif

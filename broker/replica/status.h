@@ -85,6 +85,9 @@ struct shard_progress {
 /* The node's replicas that are not online. Any thread, while the node serves. */
 int replicas_count_offline(const struct broker *broker);
 
+/* Whether the node is a broker with a data directory that ignores case. On any thread. */
+bool replicas_ignore_case(const struct broker *broker);
+
 /* For each tick. */
 struct shard_progress replicas_progress(const struct replicas *replicas);
 

@@ -14,21 +14,22 @@
 #include "cli/format_voters.h"
 #include "storage/compaction/cleaned_segment.h"
 #include "storage/dirs/dir_table.h"
+#include "storage/dirs/partition_dir.h"
 
 #define START_ONCE "Start Ottla and stop it again, which repairs what it can."
 
 /* Logs ---------------------------------------------------------------------------------------- */
 
-/* A folder with another id is that of a deleted topic, which a start would remove. */
+/* A folder with another id is that of a deleted topic, or of one whose name differs in case. */
 static bool list_files(struct arena *arena, const char *path, struct uuid topic_id,
                        struct kafka_log *files)
 {
-    struct uuid id;
+    enum partition_dir_owner owner;
     *files = (struct kafka_log){.path = path};
-    if (!files_check(log_dir_topic_id(path, &id), "read", path)) {
+    if (!files_check(partition_dir_owner(path, topic_id, &owner), "read", path)) {
         return false;
     }
-    if (!uuid_is_zero(id) && !uuid_equal(id, topic_id)) {
+    if (owner == PARTITION_DIR_FOREIGN) {
         return true;
     }
     bool is_listed = segments_list(arena, path, files);

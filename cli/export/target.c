@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/data_dir.h"
+#include "cli/takeover/import_steps.h"
 #include "cli/takeover/kafka_dir.h"
 
 #define IDENTITY "meta.properties"
@@ -158,7 +159,9 @@ bool targets_commit(const struct source *source, struct targets targets, const c
     struct arena *arena = source->arena;
     const struct path folder = files_join(targets.items[0].path, KAFKA_METADATA_FOLDER);
     const struct path model = files_join(log_dir_path(source->dirs[METADATA_DIR].dir), IDENTITY);
-    bool is_done = files_make_directory(folder.text) &&
+    const struct uuid metadata_id = {.bytes = {[UUID_BYTES - 1] = 1}};
+    bool is_done = import_check_folder(folder.text, metadata_id) &&
+                   files_make_directory(folder.text) &&
                    files_write(PATH_IN(folder.text, snapshot_name), snapshot);
     EACH(target, targets) {
         const char *path = target->path;

@@ -104,6 +104,16 @@ static bool add_topic(struct catalog *catalog, const struct topic_record *record
                topic->name, count);
 }
 
+static const struct catalog_topic *find_topic_by_id(const struct catalog *catalog, struct uuid id)
+{
+    EACH(topic, catalog->topics) {
+        if (uuid_equal(topic->id, id)) {
+            return topic;
+        }
+    }
+    return NULL;
+}
+
 /* A future folder counts only if Kafka stopped between the two renames that end a move. */
 static bool assign_folder(struct catalog *catalog, const struct kafka_dir *dir,
                           struct kafka_folder *folder)
@@ -119,6 +129,13 @@ static bool assign_folder(struct catalog *catalog, const struct kafka_dir *dir,
     if (is_other && dir->uses_zookeeper) {
         return TAKEOVER_FAIL("%s/%s/partition.metadata does not have the id of its topic.",
                              dir->path, folder->name);
+    }
+    const struct catalog_topic *owner =
+        topic == NULL || is_other ? find_topic_by_id(catalog, id) : NULL;
+    if (owner != NULL && view_is_any_case(view_text(owner->name), folder->topic)) {
+        return TAKEOVER_FAIL("%s has the id of the topic %s, whose name differs in case. Give the "
+                             "folder that name, or move it out of the directory.",
+                             path.text, owner->name);
     }
     if (topic == NULL || is_other || folder->partition >= topic->partitions.count) {
         log_warn(TAKEOVER_LOG,

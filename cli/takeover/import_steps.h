@@ -33,6 +33,9 @@ void import_end(struct import *import);
 /* Writes a file of the segment at that offset, unless `to` is null. */
 bool import_write_file(const char *to, int64_t offset, const char *suffix, struct view content);
 
+/* Fails if another topic has the folder at this path. */
+bool import_check_folder(const char *to, struct uuid topic_id);
+
 /* Creates the folder, with its partition.metadata. */
 bool import_make_folder(const char *to, struct uuid topic_id);
 

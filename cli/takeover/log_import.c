@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "cli/takeover/import_steps.h"
+#include "storage/dirs/partition_dir.h"
 #include "storage/log_aborted.h"
 #include "storage/log_index.h"
 #include "storage/verify/batch_check.h"
@@ -37,6 +38,16 @@ bool import_write_file(const char *to, int64_t offset, const char *suffix, struc
     return to == NULL || files_write(segment_path(to, offset, suffix).text, content);
 }
 
+bool import_check_folder(const char *to, struct uuid topic_id)
+{
+    enum partition_dir_owner owner;
+    return files_check(partition_dir_owner(to, topic_id, &owner), "read", to) &&
+           (owner != PARTITION_DIR_FOREIGN ||
+            TAKEOVER_FAIL("Cannot create %s: that directory belongs to another topic. Use a file "
+                          "system that does not ignore case.",
+                          to));
+}
+
 bool import_make_folder(const char *to, struct uuid topic_id)
 {
     char id[UUID_TEXT_LENGTH + 1];
@@ -44,7 +55,7 @@ bool import_make_folder(const char *to, struct uuid topic_id)
     assert(!uuid_is_zero(topic_id));
     uuid_text(topic_id, id);
     snprintf(text, sizeof text, "version: 0\ntopic_id: %s", id);
-    return files_make_directory(to) &&
+    return import_check_folder(to, topic_id) && files_make_directory(to) &&
            files_write(PATH_IN(to, "partition.metadata"), view_text(text));
 }
 

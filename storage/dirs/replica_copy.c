@@ -14,6 +14,7 @@
 #include "io/file_copy.h"
 #include "io/file_whole.h"
 #include "storage/cache/log_cache.h"
+#include "storage/dirs/partition_dir.h"
 #include "storage/log_content.h"
 
 #define STAGING_NAME "moving"
@@ -40,6 +41,7 @@ struct replica_copy {
     const char *source;
     const char *target;
     uint64_t group;
+    struct uuid topic_id;
     bool is_final;
     bool has_started;
     struct folder *folders; /* the first has the checkpoint */
@@ -147,6 +149,7 @@ void replica_copy_add_log(struct replica_copy *copy, const struct log_identity *
              is_nested ? "/" : "", is_nested ? identity->subdirectory : "");
     struct folder *folder = add_folder(copy, name);
     folder->is_nested = is_nested;
+    copy->topic_id = identity->topic_id;
     if (segment_count > 0) {
         folder->active_segment = partition_log_segment_info(log, segment_count - 1).base_offset;
         folder->active_bytes = partition_log_position(log);
@@ -372,6 +375,25 @@ static enum status install_folder(const struct replica_copy *copy, const struct 
     status = status == STATUS_OK ? file_rename(from, to) : status;
     status = status == STATUS_OK ? file_sync_parent(from) : status;
     return status == STATUS_NOT_FOUND && folder->is_absent ? STATUS_OK : status;
+}
+
+enum status replica_copy_check_target(const struct replica_copy *copy)
+{
+    enum status status = STATUS_OK;
+    for (size_t i = 1; i < copy->folder_count && status == STATUS_OK; i++) {
+        char path[FILE_PATH_MAX];
+        enum partition_dir_owner owner;
+        file_path_format(path, "%s/%s", copy->target, copy->folders[i].name);
+        status = partition_dir_owner(path, copy->topic_id, &owner);
+        if (status == STATUS_OK && owner == PARTITION_DIR_FOREIGN) {
+            log_error("storage",
+                      "Cannot use %s: that directory belongs to another topic, whose name may "
+                      "differ in case.",
+                      path);
+            status = STATUS_BUSY;
+        }
+    }
+    return status;
 }
 
 enum status replica_copy_install(const struct replica_copy *copy)

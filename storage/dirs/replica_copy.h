@@ -40,7 +40,10 @@ MUST_USE enum status replica_copy_step(struct replica_copy *copy, size_t max_byt
 /* Whether the pass needs no further step. */
 bool replica_copy_is_done(const struct replica_copy *copy);
 
-/* After the final pass: renames the logs and the checkpoint into place, durably. Blocks. */
+/* After the final pass. STATUS_BUSY: another topic has a log's directory in the target. Blocks. */
+MUST_USE enum status replica_copy_check_target(const struct replica_copy *copy);
+
+/* After that check: renames the logs and the checkpoint into place, durably. Blocks. */
 MUST_USE enum status replica_copy_install(const struct replica_copy *copy);
 
 /* Removes the files that were not installed. Blocks. */

@@ -8,6 +8,7 @@
 #include "base/planted.h"
 #include "io/file_whole.h"
 #include "io/work_watch.h"
+#include "storage/dirs/partition_dir.h"
 #include "storage/log_direct.h"
 #include "storage/bypass/log_places.h"
 #include "storage/flush/write_pacer.h"
@@ -18,22 +19,6 @@ static bool sync_each(const struct log_write *write)
     return write->sync && !write->job.grouped;
 }
 
-static enum status make_with_metadata(const char *directory, struct uuid topic_id, bool durable)
-{
-    char path[FILE_PATH_MAX];
-    char id[UUID_TEXT_LENGTH + 1];
-    char text[96];
-    enum status status = file_make_directory(directory);
-    if (status != STATUS_OK) {
-        return status;
-    }
-    assert(strlen(directory) + 32 < sizeof path);
-    uuid_text(topic_id, id);
-    file_path_format(path, "%s/partition.metadata", directory);
-    snprintf(text, sizeof text, "version: 0\ntopic_id: %s", id);
-    return file_replace(path, view_text(text), durable);
-}
-
 /* The partition's own log may never be written, but its directory needs the topic id. */
 static enum status make_directory(struct log_write *write)
 {
@@ -42,10 +27,10 @@ static enum status make_directory(struct log_write *write)
         char parent[FILE_PATH_MAX];
         int length = (int)(strrchr(write->directory, '/') - write->directory);
         snprintf(parent, sizeof parent, "%.*s", length, write->directory);
-        status = make_with_metadata(parent, write->topic_id, true);
+        status = partition_dir_create(parent, write->topic_id, true);
     }
     return status == STATUS_OK
-               ? make_with_metadata(write->directory, write->topic_id, sync_each(write))
+               ? partition_dir_create(write->directory, write->topic_id, sync_each(write))
                : status;
 }
 

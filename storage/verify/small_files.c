@@ -77,10 +77,7 @@ enum status partition_metadata_check(const struct partition_log *log, const char
         log_warn("log", "The topic id in %s is corrupt; rewriting it.", path);
         *is_present = rewrite_metadata(path, expected);
     } else {
-        log_error("log",
-                  "Cannot open %s: it belongs to another topic with the same name. Move it out of "
-                  "the data directory.",
-                  directory);
+        log_error("log", "Cannot open %s: it has the id of another topic.", directory);
         status = STATUS_INVALID;
     }
     free(text);

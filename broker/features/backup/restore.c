@@ -9,6 +9,7 @@
 #include "broker/features/backup/state.h"
 #include "broker/config/describe.h"
 #include "broker/quorum/brokers_to_come.h"
+#include "broker/replica/status.h"
 #include "io/clock.h"
 
 /* The brokers of a new cluster count as complete once none has registered for so long. */
@@ -61,7 +62,8 @@ static void make_records(struct metadata_command *own, struct image *image,
                          struct record_list *records)
 {
     struct operation *operation = container_of(own, struct operation, command);
-    const struct controller controller = {image};
+    const struct controller controller = {
+        .image = image, .ignores_case = replicas_ignore_case(operation->backups->broker)};
     struct command command;
     enum status status = command_start(&command, &controller, &operation->arena, records);
     assert(status == STATUS_OK && image_format_level(image) >= FORMAT_LEVEL_REMOTE);

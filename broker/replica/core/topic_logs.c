@@ -11,6 +11,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/bypass/placed_boot.h"
+#include "broker/replica/dirs/dir_names.h"
 #include "broker/replica/jobs/jobs.h"
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/tiering/tier_log.h"
@@ -201,6 +202,11 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         : partition->tiers != NULL ? &partition->tiers->settings
                                    : &partition->delay->settings;
     enum status status = keep_unconfirmed(group, &identity, &recovery);
+    /* Elsewhere no other topic has this path, and the first write creates the directory. */
+    if (status == STATUS_OK && group->topic != NULL && !is_nested &&
+        log_dir_ignores_case(group->dir->data->log_dir)) {
+        status = dir_names_take(group, &identity);
+    }
     if (status == STATUS_OK) {
         status = partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);
     }
@@ -208,10 +214,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         status = STATUS_CORRUPT; /* the checkpoint says that this topic has written to it */
     }
     if (status == STATUS_INVALID) {
-        /* The directory is that of an earlier topic of this name: a crash cut its deletion off. */
-        status = is_nested ? log_subdirectory_remove(&identity)
-                           : log_dir_discard_partition(group->dir->data->log_dir,
-                                                       identity.topic, identity.partition);
+        status = dir_names_take(group, &identity);
         if (status == STATUS_OK) {
             status =
                 partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);

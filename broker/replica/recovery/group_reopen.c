@@ -14,6 +14,7 @@
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "storage/dirs/partition_dir.h"
 #include "storage/log_dir.h"
 
 struct discard {
@@ -78,9 +79,11 @@ static enum status move_logs(const struct discard *discard)
                  (const char *)topic.data, discard->partitions[i]);
         snprintf(to, sizeof to, "%s/%.*s-%d", discard->folder, (int)topic.length,
                  (const char *)topic.data, discard->partitions[i]);
-        bool exists;
-        status = file_exists(from, &exists);
-        status = status == STATUS_OK && exists ? file_rename(from, to) : status;
+        enum partition_dir_owner owner;
+        status = partition_dir_owner(from, discard->start.topic->id, &owner);
+        if (status == STATUS_OK && owner == PARTITION_DIR_OWN) {
+            status = file_rename(from, to);
+        }
     }
     status = status == STATUS_OK ? file_sync_directory(discard->folder) : status;
     return status == STATUS_OK ? file_sync_directory(data_path) : status;

@@ -134,7 +134,10 @@ static void check_partition(void *context, const struct log_dir_partition *found
     if (view_is(name, TOPIC_CLUSTER_METADATA)) {
         return;
     }
-    struct topic_image *topic = image_topic(discard->image, name);
+    struct topic_image *topic = image_topic_by_id(discard->image, found->topic_id);
+    if (topic == NULL) {
+        topic = image_topic(discard->image, name);
+    }
     /* Without an id nothing was written yet; another id is that of an earlier topic of the name. */
     bool is_of_topic = topic != NULL && (uuid_is_zero(found->topic_id) ||
                                          topic_id_matches(found->topic_id, topic->id));

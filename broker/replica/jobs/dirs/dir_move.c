@@ -27,6 +27,7 @@
 #include "messages/errors.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/dirs/replica_copy.h"
+#include "storage/log_dir.h"
 #include "storage/space/disk_space.h"
 
 enum {
@@ -219,7 +220,15 @@ static void handed_over(void *context, enum status status)
 
 static enum status run_install(struct log_job *job)
 {
-    return replica_copy_install(container_of(job, struct move, job)->copy);
+    const struct move *move = container_of(job, struct move, job);
+    log_dir_lock_names(move->target->data->log_dir);
+    enum status status = replica_copy_check_target(move->copy);
+    job->fatal = status == STATUS_OK;
+    if (status == STATUS_OK) {
+        status = replica_copy_install(move->copy);
+    }
+    log_dir_unlock_names(move->target->data->log_dir);
+    return status;
 }
 
 static void installed(struct log_job *job, enum status status)

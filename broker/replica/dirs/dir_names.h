@@ -1,0 +1,14 @@
+/* Gives an opening log the directory at its path, unless another topic needs that. */
+#ifndef OTTLA_BROKER_REPLICA_DIRS_DIR_NAMES_H
+#define OTTLA_BROKER_REPLICA_DIRS_DIR_NAMES_H
+
+#include "base/status.h"
+
+struct group;
+struct log_identity;
+
+/* Removes the directory of a deleted topic of this name, and creates the log's own if there is
+ * none. STATUS_BUSY: another topic has the directory, which is logged. Blocks. */
+MUST_USE enum status dir_names_take(const struct group *group, const struct log_identity *identity);
+
+#endif

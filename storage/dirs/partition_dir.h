@@ -1,0 +1,25 @@
+/* The owner of a partition's directory. A path does not prove it: a topic's name can be reused, and
+ * a file system may take two names for the same. So whoever takes, removes, renames or replaces the
+ * directory at a topic's path asks here first. All functions block. */
+#ifndef OTTLA_STORAGE_DIRS_PARTITION_DIR_H
+#define OTTLA_STORAGE_DIRS_PARTITION_DIR_H
+
+#include <stdbool.h>
+
+#include "base/status.h"
+#include "base/uuid.h"
+
+enum partition_dir_owner { PARTITION_DIR_ABSENT, PARTITION_DIR_OWN, PARTITION_DIR_FOREIGN };
+
+/* Whose directory this topic finds at `path`. The id in its partition.metadata decides. Without a
+ * readable one, it is the topic's own if it has exactly that name. */
+MUST_USE enum status partition_dir_owner(const char *path, struct uuid topic_id,
+                                         enum partition_dir_owner *owner);
+
+/* Whether the parent directory lists the last part of `path` in exactly this spelling. */
+MUST_USE enum status partition_dir_has_exact_name(const char *path, bool *has_name);
+
+/* Creates the directory unless it exists, and writes its partition.metadata. */
+MUST_USE enum status partition_dir_create(const char *path, struct uuid topic_id, bool is_durable);
+
+#endif
