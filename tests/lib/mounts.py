@@ -55,15 +55,21 @@ class Mounted:
     def __init__(self, kind, mib, options="loop", parent=None):
         self.kind, self.mib, self.options, self.parent = kind, mib, options, parent
 
-    def __enter__(self):
+    def make_folder(self):
         self.folder = tempfile.mkdtemp(prefix="ottla-disk-", dir=self.parent)
         self.path = os.path.join(self.folder, "mounted")
         self.data = os.path.join(self.path, "data")
         os.mkdir(self.path)
+
+    def make_image(self):
+        self.image = os.path.join(self.folder, "image")
+        with open(self.image, "wb") as file:
+            file.truncate(self.mib << 20)
+
+    def __enter__(self):
+        self.make_folder()
         if self.kind in FORMAT:
-            self.image = os.path.join(self.folder, "image")
-            with open(self.image, "wb") as file:
-                file.truncate(self.mib << 20)
+            self.make_image()
             subprocess.run([tool(f"mkfs.{self.kind}"), *FORMAT[self.kind], self.image], check=True)
             if self.parent:
                 subprocess.run(["fallocate", "-l", f"{self.mib}M", self.image], check=True)
@@ -125,3 +131,38 @@ class Mounted:
     def __exit__(self, *_):
         self.unmount()
         shutil.rmtree(self.folder, ignore_errors=True)
+
+
+class IgnoresCase(Mounted):
+    """exFAT through FUSE, because few kernels have a file system that ignores case."""
+
+    def __init__(self, mib=512):
+        super().__init__("exfat", mib)
+
+    def __enter__(self):
+        if not os.access("/dev/fuse", os.W_OK):
+            raise cases.Skip("needs root and /dev/fuse, to mount exFAT")
+        mkfs, driver, losetup = map(tool, ("mkfs.exfat", "mount.exfat-fuse", "losetup"))
+        self.make_folder()
+        self.make_image()
+        subprocess.run([mkfs, "-c", "4K", self.image], check=True, stdout=subprocess.DEVNULL)
+        attached = run(losetup, "--find", "--show", self.image)
+        device = attached.stdout.strip()
+        if attached.returncode != 0:
+            shutil.rmtree(self.folder)
+            raise cases.Skip(f"needs root, for a loop device: {device}")
+        try:
+            # -d keeps the driver in the foreground, so that it ends with this process.
+            words = ["setpriv", "--pdeathsig", "KILL", driver, "-d", device, self.path]
+            self.driver = subprocess.Popen(
+                words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+            )
+            wait_for("the exFAT mount", lambda: os.path.ismount(self.path))
+        finally:
+            run(losetup, "--detach", device)  # takes effect at the last close
+        return self
+
+    def __exit__(self, *_):
+        super().__exit__()
+        self.driver.kill()
+        self.driver.wait()

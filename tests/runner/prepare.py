@@ -11,7 +11,7 @@ from plan import variant_of
 
 PACKAGES = (
     "python3-venv python3-yaml procps git util-linux iproute2 e2fsprogs xfsprogs kcat openssl curl "
-    "mosquitto-clients ca-certificates check ccache"
+    "mosquitto-clients ca-certificates check ccache exfatprogs exfat-fuse"
 )
 JAVA = "default-jdk-headless maven libzookeeper-java"
 SANITIZERS = {"sanitize": "address,undefined", "threads": "thread"}
