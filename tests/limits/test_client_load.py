@@ -6,6 +6,7 @@ Waits are counted in the CPU time of the busiest shard, which does not grow with
 
 import contextlib
 import os
+import re
 import select
 import signal
 import sys
@@ -268,6 +269,15 @@ def test_a_node_stays_reachable_while_it_starts():
     check_slow_opening(restarts=True)
 
 
+def open_topics(broker):
+    """The topics of which the broker has a segment open."""
+    found = set()
+    for entry in os.scandir(f"/proc/{broker.pid}/fd"):
+        with contextlib.suppress(FileNotFoundError):
+            found.update(re.findall(r"/(t\d+)-0/\d+\.log$", os.readlink(entry)))
+    return found
+
+
 @cases.tag("slow")
 def test_a_stop_while_replicas_open_loses_nothing():
     """The last records are only in the journal. The stop comes when some replicas are open."""
@@ -284,9 +294,14 @@ def test_a_stop_while_replicas_open_loses_nothing():
         broker.fault("SLOW checkpoint")
         starts = broker.log().count("ready after")
         broker.spawn()
-        time.sleep(3)
-        broker.stop()
-        print("Stopped before it was ready:", broker.log().count("ready after") == starts)
+        wait_for("some open replicas", lambda: len(open_topics(broker)) >= 10, 60)
+        broker.fault("HOLD checkpoint")
+        wait_for("the next replica", lambda: os.path.exists(broker.trigger + ".held"), 60)
+        assert open_topics(broker) < set(names)
+        broker.process.send_signal(signal.SIGTERM)
+        broker.fault("SLOW checkpoint")
+        broker.stop_after_signal()
+        assert broker.log().count("ready after") == starts
         broker.heal()
         broker.start()
         with Client(broker.port) as client:
