@@ -3,8 +3,8 @@
 clang-format, clang-tidy and shellcheck are pinned here, and ruff and mypy in
 requirements.txt. Their settings are in the top directory, where editors find them too. ESLint and
 tsc check console/ as a whole, and are pinned and configured there. For other JavaScript, ESLint is
-pinned and configured in scripts/ beside this file. The tests of examples/ and testkit/ lint their
-own Go and TypeScript.
+pinned and configured in scripts/ beside this file, and staticcheck is pinned in go/. The tests of
+examples/ and testkit/ lint their own Go and TypeScript.
 """
 import fcntl
 import functools
@@ -25,7 +25,8 @@ import workspace
 from ottla import TOP
 
 SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".go": "go",
-            ".js": "javascript", ".ts": "javascript"}
+            **dict.fromkeys((".js", ".mjs", ".cjs", ".ts", ".mts", ".cts"), "javascript")}
+GO_LINTERS = ["gofmt", "go-vet", "staticcheck"]
 TIMEOUT_S = 600
 # The static analyzer takes most of the layer's time. Its own limit for a function is 225,000.
 SHORT_ANALYSIS = [f"--extra-arg={word}" for word in
@@ -52,7 +53,7 @@ def linters_for(name, root=TOP):
     python = ["ruff"] if name.startswith("tests/") else ["ruff", "mypy"]
     by_language = {"c": ["clang-format", "clang-tidy"], "python": python, "shell": ["shellcheck"]}
     if not name.startswith(("console/", "examples/", "testkit/")):
-        by_language |= {"go": ["go-vet"], "javascript": ["eslint-script"]}
+        by_language |= {"go": GO_LINTERS, "javascript": ["eslint-script"]}
     return by_language.get(language(os.path.join(root, name)), [])
 
 
@@ -64,6 +65,12 @@ def python_tool(name):
 @functools.cache
 def conda_tool(name):
     return os.path.join(conda.programs(*FROM_CONDA[name]), name)
+
+
+@functools.cache
+def gofmt():
+    root = subprocess.check_output(["go", "env", "GOROOT"], env=toolchains.tool_environment())
+    return os.path.join(root.decode().strip(), "bin", "gofmt")
 
 
 @functools.cache
@@ -101,6 +108,12 @@ def command(linter, path, build):
                 f"--cache-dir={build}/mypy-cache", path]
     if linter == "go-vet":
         return ["go", "vet", "-C", os.path.dirname(path), "."]
+    if linter == "gofmt":
+        return [gofmt(), "-d", path]
+    if linter == "staticcheck":
+        home = toolchains.go_build("go-linters", os.path.join(HERE, "go"), "tool")
+        return ["env", "-C", os.path.dirname(path), f"STATICCHECK_CACHE={home}/cache",
+                f"{home}/staticcheck", "."]
     if linter == "eslint-script":
         home = toolchains.node_program("", "eslint", os.path.join(HERE, "scripts"))
         return [f"{home}node_modules/.bin/eslint", f"--config={home}eslint.config.js",
@@ -119,7 +132,7 @@ def check(linter, path, build, root=TOP):
 
 
 def report_of(linter, words, root):
-    env = toolchains.tool_environment() if linter in ("go-vet", "eslint-script") else None
+    env = toolchains.tool_environment() if linter in (*GO_LINTERS, "eslint-script") else None
     try:
         done = subprocess.run(words, cwd=root, env=env, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,

@@ -60,8 +60,8 @@ def shared_inputs(linter):
 
 def stamp(linter, path, build):
     """The file that exists if this content has passed; None if an input is not known."""
-    if linter == "go-vet":
-        return None  # Go has its own cache
+    if linter in linters.GO_LINTERS:
+        return None  # gofmt is fast, and the others have their own caches
     words, paths = [linter], []
     if linter not in linters.NPM_SCRIPTS:
         _, *arguments = linters.command(linter, str(path), str(build))

@@ -85,7 +85,7 @@ def main(build, words):
     work = select(files, entries, words)
     generate_headers(build)
     # The runs of these share a directory, so they run one at a time.
-    serial = {"mypy", *linters.NPM_SCRIPTS}
+    serial = {"mypy", "staticcheck", *linters.NPM_SCRIPTS}
     with ThreadPoolExecutor(tiers.cores()) as pool:
         running = [pool.submit(lint, *item, build) for item in work if item[0] not in serial]
         for item in work:

@@ -67,6 +67,17 @@ def test_go_vet():
            {"wrong type string": program.replace("VALUE", '""')})
 
 
+@cases.tag("go")
+def test_gofmt():
+    expect("gofmt", "a.go", "package main\n", {"+package main": "package  main\n"})
+
+
+@cases.tag("go")
+def test_staticcheck():
+    program = "package main\nfunc main() {}\n"
+    expect("staticcheck", "a.go", program, {"U1000": program + "func unused() {}\n"})
+
+
 @cases.tag("node")
 def test_eslint_of_scripts():
     expect("eslint-script", "a.js", "process.exit(1);\n", {"no-undef": "exit(1);\n"})
@@ -92,7 +103,8 @@ def test_files_get_the_linters_of_their_language():
     assert linters.linters_for("tests/lint/run.py") == ["ruff"]
     assert linters.linters_for("bench/compare") == ["ruff", "mypy"]
     assert linters.linters_for("scripts/test") == ["shellcheck"]
-    assert linters.linters_for("tests/clients/go/steady/main.go") == ["go-vet"]
+    assert linters.linters_for("tests/new/a.go") == ["gofmt", "go-vet", "staticcheck"]
+    assert linters.linters_for("tests/new/a.mjs") == ["eslint-script"]
     assert linters.linters_for("scripts/parts/site/tables.js") == ["eslint-script"]
     assert linters.linters_for("LICENSE") == []
 

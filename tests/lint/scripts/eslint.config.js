@@ -13,5 +13,5 @@ export default defineConfig(
     files: SITE,
     languageOptions: { globals: { ...globals.browser, elasticlunr: false, MiniSearch: false } },
   },
-  { files: ["**/*.ts"], extends: [typescript.configs.recommended] },
+  { files: ["**/*.{ts,mts,cts}"], extends: [typescript.configs.recommended] },
 );

@@ -13,6 +13,7 @@ func runFranz() {
 	reportVersion("github.com/twmb/franz-go")
 	options := context.Background()
 	if os.Getenv("STEADY_PROTOCOL") == "consumer" {
+		//lint:ignore SA1029 franz-go looks this key up as a plain string.
 		options = context.WithValue(options, "opt_in_kafka_next_gen_balancer_beta", true)
 	}
 	settings := []kgo.Opt{kgo.SeedBrokers(servers...),
