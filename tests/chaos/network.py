@@ -13,6 +13,8 @@ import os
 import subprocess
 import sys
 
+import pytest_setup
+
 INSIDE = "OTTLA_TEST_CHAOS"
 NOBODY = "02:00:0a:4d:ff:ff"
 HUB = 254
@@ -42,6 +44,7 @@ def enter(before):
             run("ip", "link", "set", "lo", "up")
         return
     before()
+    pytest_setup.install()
     words = unshare_words()
     try:
         run(*words, "ip", "link", "set", "lo", "up")

@@ -24,6 +24,7 @@ import cases
 import kafka_peer
 import conda
 import debian_packages
+import pytest_setup
 import toolchains
 from client import wait_for
 from ottla import TOP
@@ -184,6 +185,7 @@ def start(prepare=lambda: None):
         compose_program()
         import_base()
         build_with_binary()
+        pytest_setup.install()
         prepare()
     except toolchains.Unavailable as why:
         cases.skip_all(LAYER, why)

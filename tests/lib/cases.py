@@ -1,15 +1,15 @@
 """A test script made of cases: functions named test_*, each a row of its own in the results.
 
-main(layer, module globals) runs them in order, or those named on the command line, and exits with 1
-when one failed. A case fails by raising; Skip("why") skips it. What it prints goes to the log.
+main(layer, module globals) has pytest run them in order, or those named on the command line, and
+exits with 1 when one failed. A case fails by raising; Skip("why") skips it. What it prints goes to
+the log.
 Options every script takes: --seed N, --list. Each case starts with `random` seeded.
 """
 import argparse
+import functools
 import os
 import random
 import sys
-import time
-import traceback
 
 import ottla
 import tiers
@@ -36,26 +36,19 @@ def skip_all(layer, why):
     sys.exit(0)
 
 
-def place_of(error):
-    """The case's line and the next two calls, as a CI run may keep nothing but the row."""
-    frames = traceback.extract_tb(error.__traceback__)[1:4]
-    return " ".join("%s:%d" % (os.path.basename(one.filename), one.lineno) for one in frames)
-
-
-def run_case(layer, name, case, seed):
-    start, details = time.monotonic(), ""
+def run_case(case, seed):
+    """Wraps every case. Returns the note of its row; an exception fails it."""
     random.seed(seed)
-    try:
-        note = case()
-        verdict = "PASS"
-    except Skip as why:
-        verdict, note = "SKIP", str(why)
-    except Exception as error:  # a case's failure of any kind is a row, the others still run
-        traceback.print_exc()
-        verdict, details = "FAIL", traceback.format_exc()
-        note = "seed %d: %s: %s: %s" % (seed, place_of(error), type(error).__name__, error)
-    add_row(layer, name, verdict, time.monotonic() - start, note or "", details)
-    return verdict != "FAIL"
+    return case()
+
+
+def run(layer, cases, seed):
+    """Runs [(row's name, case)] under pytest, and exits."""
+    import pytest_setup  # not at the top: most importers of this module run no case
+    pytest_setup.load()
+    import pytest_session
+    wrapped = [(name, functools.partial(run_case, case, seed)) for name, case in cases]
+    sys.exit(pytest_session.run(layer, wrapped, seed, Skip))
 
 
 def main(layer, scope, options=()):
@@ -85,7 +78,5 @@ def main(layer, scope, options=()):
     ottla.Broker.checks_health = layer == "disk"
     ottla.Broker.checks_jobs = layer in ("cluster", "aged") and "sanitize" not in ottla.BINARY
     stem = stem_of(sys.argv[0])
-    good = [run_case(layer, "%s:%s" % (stem, name), cases[name], chosen.seed)
-            for name in chosen.cases or cases]
-    print("%d of %d cases failed" % (good.count(False), len(good)))
-    sys.exit(0 if all(good) else 1)
+    run(layer, [("%s:%s" % (stem, name), cases[name]) for name in chosen.cases or cases],
+        chosen.seed)

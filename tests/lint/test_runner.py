@@ -16,6 +16,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import pytest_setup
 from client import wait_for
 from ottla import TOP
 
@@ -49,6 +50,12 @@ class Tree:
         for folder in ("tests/lib", "tests/runner", "tests/tidy", "scripts", ".ci"):
             ignored = shutil.ignore_patterns("__pycache__")
             shutil.copytree(Path(TOP, folder), self.home / folder, ignore=ignored)
+        for name in ("pytest.ini", "tests/conftest.py"):
+            shutil.copy(Path(TOP, name), self.home / name)
+        cache, installed = self.home / ".cache/ottla-test", pytest_setup.install()
+        cache.mkdir(parents=True)
+        for shared in (installed, installed.with_name("asserts")):
+            (cache / shared.name).symlink_to(shared)
         (self.home / "protocol").symlink_to(Path(TOP, "protocol"))
         self.append("scripts/parts/common.sh", NO_BUILD)
         self.append("tests/runner/layer_table.py", 'LAYERS = {"crash": LAYERS["crash"]}\n')
@@ -76,6 +83,11 @@ class Tree:
         path = self.home / "build/results/results.tsv"
         rows = [line.split("\t") for line in path.read_text().splitlines()] if path.exists() else []
         return [(test, verdict, note) for _, test, verdict, _, note in rows]
+
+    def pytest(self, words, status=0):
+        """{LAYER/SCRIPT::CASE: outcome}"""
+        self.run(f"-v {words}", status, pytest_setup.install() / "bin/pytest")
+        return dict(re.findall(r"^tests/(\S+::\w+) ([A-Z]+)", self.output, re.M))
 
 
 @contextlib.contextmanager
@@ -170,6 +182,64 @@ def test_a_failure_prints_the_brokers_log_and_a_command_that_repeats_it():
         assert "Starting Ottla" in tree.output and "Traceback" in tree.output, tree.output
         command = re.search(r"repeat: (.*)", tree.output)[1]
         assert tree.run(status=1, program=command) == first[1:]
+
+
+def test_a_failed_assert_shows_its_values():
+    body = (
+        "import helper\n"
+        "def test_own(): found = 6 * 7; assert found == 41\n"
+        "def test_closure(): helper.is_five(2 + 2)\n"
+        "def test_message(): assert not OPTIONS, list(range(20))\n"
+        "def test_long(): assert list(range(50000)) == list(range(0, 100000, 2))"
+    )
+    helper = "def equals(a):\n def check(b): assert a == b\n return check\nis_five = equals(5)"
+    texts = "assert 42 == 41", "assert 5 == 4", str(list(range(20))), "index 1 diff: 1 != 2"
+    for in_ci in ("", "true"):  # the second tree finds the code of the first in the cache
+        with tree_with(a=body) as tree:
+            tree.append("tests/lib/helper.py", helper)
+            for row, text in zip(tree.run(status=1, CI=in_ci), texts, strict=True):
+                assert text in row[2] and "Full diff" not in row[2]
+            assert "def check(b): assert a == b" in tree.output
+
+
+def test_an_assert_evaluates_its_operands_once():
+    body = "def test_x():\n a = [1, 2]\n assert (b := a.pop()) == 2\n assert b == 2\n return a"
+    with tree_with(a=body) as tree:
+        assert tree.run() == [("a:x", "PASS", "[1]")]
+
+
+def test_pytest_selects_by_name_id_and_tag():
+    with tree_with(a=TAGGED + "def test_never(): open('ran', 'w')") as tree:
+        for words, names in (
+            ("tests/crash/test_a.py -k new", ["new"]),
+            ("tests/crash/test_a.py::test_java tests/crash/test_a.py::test_new", ["java", "new"]),
+            ("-m slow", ["listed", "slow"]),
+        ):
+            assert tree.pytest(words) == {f"crash/test_a.py::test_{one}": "PASSED" for one in names}
+        assert not (tree.home / "ran").exists()
+
+
+def test_pytest_reports_each_outcome_of_scripts_with_the_same_name():
+    scripts = {
+        "a": "def test_x(): assert OPTIONS.count == 8\ndef test_y(): raise cases.Skip('no')",
+        "b": "def test_x(): pass\ndef test_y(): os._exit(0)",
+        "c": "def test_x(): pass\ncases.skip_all('crash', 'no')",
+        "d": "def test_x(): import atexit; atexit.register(os._exit, 3)",
+    }
+    again = "if not sys.flags.no_site: os.execv(sys.executable, [sys.executable, '-S', *sys.argv])"
+    with tree_with(**scripts) as tree:
+        tree.append("tests/runner/layer_table.py", 'LAYERS["disk"] = LAYERS["crash"]\n')
+        tree.append("tests/disk/test_a.py", SCRIPT.format(again + "\ndef test_x(): pass"))
+        outcomes = " ".join(tree.pytest("tests/crash tests/disk", 1).values())
+        assert outcomes == "FAILED SKIPPED PASSED FAILED SKIPPED FAILED PASSED"
+        assert "assert 9 == 8" in tree.output
+
+
+def test_pytest_ends_a_script_after_the_first_failure_if_asked():
+    body = "def test_x(): print(os.getpid(), file=open('pid', 'w'), flush=True); assert 0\n"
+    with tree_with(a=body + "def test_y(): time.sleep(600)") as tree:
+        assert tree.pytest("-x", 1) == {"crash/test_a.py::test_x": "FAILED"}
+        assert not Path("/proc", (tree.home / "pid").read_text().strip()).exists()
 
 
 def test_only_nightly_has_new_seeds():

@@ -5,6 +5,7 @@ import functools
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 from dataclasses import dataclass, field
@@ -14,6 +15,8 @@ import tags
 from cases import stem_of
 from layer_table import BUILD, TESTS, UsageError
 
+# The interpreter of scripts/test, which has Debian's modules. An editor's pytest may have another.
+PYTHON = shutil.which("/usr/bin/python3") or sys.executable
 # Programs that take their tests from tiers.includes(), and print them all with --list.
 RUNNERS = {
     **{name: TESTS / name / "run.py" for name in ("lint", "field", "clients", "suites", "oracle")},
@@ -53,7 +56,7 @@ class Test:
 
 def listed_by(program):
     env = {key: value for key, value in os.environ.items() if key != "OTTLA_SELECTION"}
-    command = [sys.executable, program, "--list"]
+    command = [PYTHON, program, "--list"]
     done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=300)
     if done.returncode != 0:
         raise UsageError(f"{program} --list failed:\n{done.stderr}")

@@ -16,7 +16,7 @@ IMPORT = re.compile(r"^\s*(?:from|import) (\w+(?:, \w+)*)", re.M)
 FILE_NAME = re.compile(r"[\w-]+(?:\.\w+)+|Dockerfile")
 FOLDER = re.compile(r"""["'/](docs|packaging|scripts|bench|console|testkit|examples)["'/]""")
 DOCSTRING = re.compile(r'^\s*""".*?"""$', re.M | re.S)
-NOT_INPUTS = ("tests/runner/", "tests/tiers.txt", "tests/features.txt")
+NOT_INPUTS = ("tests/runner/", "tests/lib/pytest", "tests/tiers.txt", "tests/features.txt")
 
 
 @functools.cache

@@ -6,6 +6,8 @@ import subprocess
 import sys
 
 import catalog
+import pytest_setup
+import toolchains
 from layer_table import BUILD, LAYERS, TESTS, TOP, build_dir, is_within
 from plan import variant_of
 
@@ -75,9 +77,18 @@ def build(variant, targets):
     shell("logged", "ninja", "-C", build_dir(variant), *sorted(targets))
 
 
+def install_pytest():
+    try:
+        shell("ln", "-sf", pytest_setup.install() / "bin/pytest", BUILD / "pytest")
+    except toolchains.Missing as why:
+        sys.exit(f"test: cannot install pytest: {why}")
+
+
 def prepare(tests):
     layers = {test.layer for test in tests}
     shell("install_packages", *packages_of(tests))
+    if any(test.kind != "meson" for test in tests):
+        install_pytest()
     if "lint" in layers:
         shell("install_node")
     for variant, targets in sorted(targets_of(tests).items()):

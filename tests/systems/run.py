@@ -246,8 +246,7 @@ def main(names):
     if unknown := set(names) - set(CASES):
         sys.exit(f"no case {', '.join(unknown)}; there are: {', '.join(CASES)}")
     names = names or filter(tiers.includes, CASES)
-    passed = [cases.run_case(LAYER, one, lambda one=one: run_case(one), 1) for one in names]
-    sys.exit(0 if all(passed) else 1)
+    cases.run(LAYER, [(one, lambda one=one: run_case(one)) for one in names], 1)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,21 @@
+"""Installs the pinned pytest, and imports it into any interpreter that runs a script."""
+
+import importlib
+import sys
+from pathlib import Path
+
+import toolchains
+
+
+def install():
+    """Returns pytest's virtual environment. Call it before leaving the machine's network."""
+    return Path(toolchains.venv(Path(__file__).with_name("pytest-requirements.txt")))
+
+
+def load():
+    """Prefers the pinned pytest to the interpreter's own, but hides no other package."""
+    (packages,) = map(str, install().glob("lib/*/site-packages"))
+    sys.path.insert(0, packages)
+    importlib.import_module("pytest")
+    sys.path.remove(packages)
+    sys.path.append(packages)
