@@ -121,10 +121,7 @@ class Node:
             api("persistentvolumes", {"metadata": {"name": f"{self.name}-{number}"}, "spec": spec})
 
     def power_on(self):
-        cgroups.remove(self.name)
-        enter = "".join(f'echo $$ >"{file}"; ' for file in cgroups.make(self.name)) + 'exec "$@"'
-        words = ["sh", "-ec", enter, "sh", "nsenter", f"--net=/run/netns/{self.name}", "unshare"]
-        words += "--mount --pid --uts --ipc --cgroup --fork --kill-child --mount-proc".split()
+        words = ["nsenter", f"--net=/run/netns/{self.name}", *cgroups.isolated(self.name)]
         words += ["bash", Path(engine.HERE, "node.sh"), self.name, self.address, self.zone]
         ip(f"link set {self.name} up")
         self.process = kubernetes.spawn(self.name, words, self.home)
@@ -158,7 +155,7 @@ def stop():
 @functools.cache
 def start():
     """The first case that needs the nodes starts them, and all others share them."""
-    cgroups.require()
+    cgroups.require_controllers("kubelets")
     kubernetes.start()
     atexit.register(stop)
     engine.write("/proc/sys/net/ipv4/ip_forward", "1")

@@ -25,22 +25,31 @@ def with_missing_libraries(folder, packages):
     raise toolchains.missing(f"apt cannot install {' or '.join(packages)}: {done.stderr}")
 
 
+def unpack(folder, *choices):
+    """Unpacks, of each list of packages, the first that this Debian has."""
+    (folder / "lists/partial").mkdir(parents=True)
+    toolchains.run(apt_get(folder, "update"))
+    names = {name for packages in choices for name in with_missing_libraries(folder, packages)}
+    toolchains.run(apt_get(folder, "download", *names), cwd=folder)
+    for package in folder.glob("*.deb"):
+        toolchains.run(["dpkg-deb", "--extract", package, folder])
+        package.unlink()
+    shutil.rmtree(folder / "lists")
+
+
+def libraries(folder):
+    """The LD_LIBRARY_PATH of the programs that were unpacked there."""
+    return ":".join(map(str, [folder / "usr/lib", *folder.glob("usr/lib/*-linux-*")]))
+
+
 def program(path, *packages):
     """A program of the first package that this Debian has. It is unpacked into the cache, because
     an installation would start a server."""
     with toolchains.cached("unpacked-" + Path(path).name, ["/etc/os-release"]) as (name, is_new):
         folder = Path(name)
         if is_new:
-            (folder / "lists/partial").mkdir(parents=True)
-            toolchains.run(apt_get(folder, "update"))
-            names = with_missing_libraries(folder, packages)
-            toolchains.run(apt_get(folder, "download", *names), cwd=folder)
-            for package in folder.glob("*.deb"):
-                toolchains.run(["dpkg-deb", "--extract", package, folder])
-                package.unlink()
-            shutil.rmtree(folder / "lists")
-            libraries = ":".join(map(str, [folder / "usr/lib", *folder.glob("usr/lib/*-linux-*")]))
-            start = ["exec", "env", f"LD_LIBRARY_PATH={libraries}", str(folder / path)]
+            unpack(folder, packages)
+            start = ["exec", "env", f"LD_LIBRARY_PATH={libraries(folder)}", str(folder / path)]
             (folder / "start").write_text(f'#!/bin/sh\n{shlex.join(start)} "$@"\n')
             (folder / "start").chmod(0o755)
     return str(folder / "start")
