@@ -97,7 +97,7 @@ class LostTails:
         self.write_lost()
         cluster.stop(2)
         cluster.start(3)
-        wait_equal("both partitions", lambda: len(volumes.run(cluster, "cluster", "recover")), 2)
+        wait_equal("the survivors", self.survivors, {"mqtt": 3, "markers": 3})
         ottla(cluster, "cluster", "recover", "--accept-loss")
         cluster.produce("markers", 0, batch([b"plain"]))
         wait_equal("the positions", self.positions, (0, 0))
@@ -113,6 +113,10 @@ class LostTails:
         for producer in self.producers:
             producer.end(True)
         self.payloads = []
+
+    def survivors(self):
+        rows = volumes.run(self.cluster, "cluster", "recover")
+        return {row["topic"]: row["survivor"] for row in rows}
 
     def positions(self):
         return committed(self.cluster, "reader", "mqtt"), self.queue.summary()["startOffset"]
