@@ -4,15 +4,18 @@
 import os
 import shutil
 import sys
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import log_dirs
 import tiering
 from client import until, wait_log
+from faulty import Triggered
 from kcat import kcat
 from tiering import metric, ottla
-from volumes import SETTINGS, copies, new_cluster, run, stored_values, wait_equal, write
+from volumes import SETTINGS, copies, new_cluster, run, stored, stored_values, wait_equal, write
 
 UNCLEAN = 1
 NO_ELIGIBLE_LEADER, NOT_NEEDED = 83, 84
@@ -45,11 +48,15 @@ def lose_the_majority(cluster, between=lambda: None):
     return kept, lost
 
 
+def check_copy(copy, lost):
+    data = b"".join(path.read_bytes() for path in copy.rglob("*") if path.is_file())
+    assert all(value in data for value in lost), copy
+
+
 def check_aside(cluster, lost):
     for node in (2, 3):
         (copy,) = copies(cluster, node)
-        data = b"".join(path.read_bytes() for path in copy.rglob("*") if path.is_file())
-        assert all(value in data for value in lost), copy
+        check_copy(copy, lost)
 
 
 def test_former_replicas_return_together_and_keep_their_records_aside():
@@ -83,6 +90,75 @@ def test_a_former_replica_that_was_reassigned_keeps_its_records_aside():
         for node in (2, 3):
             wait_log(cluster.start(node), "t-0 was reassigned")
         check_aside(cluster, lost)
+
+
+@cases.tag("ci")
+def test_an_unreadable_former_replica_waits_and_then_keeps_its_records_aside():
+    """Only node 3 has a checkpoint. The latest records are only in the journals."""
+    with new_cluster({"checkpoint.interval.ms": 600000}) as cluster:
+        cluster.create_on("t", [2, 3, 4])
+        kept = write(cluster, b"kept", 3)
+        wait_equal(cluster, kept)
+        cluster.restart(3)
+        cluster.stop(4)
+        synced = len(stored(cluster[3].data_dir))
+        lost = write(cluster, b"lost", 3)
+        wait_equal(cluster, lost, (2, 3))
+        for node in (2, 3):
+            cluster.kill(node)
+            os.truncate(f"{cluster[node].data_dir}/t-0/{0:020}.log", synced)  # as in a power cut
+        cluster.start(4)
+        until("a survivor", lambda: survivors(cluster) == [4])
+        assert elect(cluster) == 0
+        cluster.reassign("t", [4, 1], node=1)
+        cluster.wait_replicas("t", [4, 1], nodes=[1])
+        disks = {2: Triggered(), 3: Triggered()}
+        for node, disk in disks.items():
+            disk.env = cluster[node].env
+            disk.preload(os.path.join(cluster[node].own_dir, "fault"), cluster[node].data_dir)
+            disk.fault("EMFILE open /t-0/0")
+            cluster.start(node)
+
+        def has_decided(node):
+            log = cluster[node].log()
+            return "removing its local" in log or log.count("Cannot open the replica of t-0") > 1
+
+        for node, disk in disks.items():
+            until("a removal or a second attempt", lambda node=node: has_decided(node))
+            disk.heal()
+        for node in disks:
+            wait_log(cluster[node], "t-0 was reassigned to other brokers")
+        check_aside(cluster, kept + lost)
+
+
+@cases.tag("ci")
+def test_a_former_replica_in_an_offline_directory_keeps_its_records_aside():
+    cluster = new_cluster({"ottla.log.dir.rebuild.delay.ms": 0})
+    broker = cluster[2]
+    _, disk = log_dirs.spread(broker)
+    with cluster:
+        cluster.create_on("t", [2, 3, 4])
+        wait_log(broker, "The cluster format level is")
+        log_dirs.move(broker, "t", {0: disk})
+        kept = write(cluster, b"kept", 1)
+        until("a copy on node 4", lambda: kept[0] in stored(cluster[4].data_dir))
+        cluster.stop(4)
+        lost = write(cluster, b"lost", 3)
+        cluster.kill(2)
+        cluster.kill(3)
+        cluster.start(4)
+        until("a survivor", lambda: survivors(cluster) == [4])
+        assert elect(cluster) == 0
+        cluster.reassign("t", [4, 1], node=1)
+        cluster.wait_replicas("t", [4, 1], nodes=[1])
+        os.rename(disk, f"{disk}.away")
+        cluster.start(2)
+        until("a decision", lambda: "was reassigned" in broker.log())
+        cluster.stop(2)
+        os.rename(f"{disk}.away", disk)
+        cluster.start(2)
+        until("the log to leave", lambda: not os.path.exists(f"{disk}/t-0"))
+        check_copy(Path(disk, "diverged"), lost)
 
 
 def test_the_longest_log_wins():

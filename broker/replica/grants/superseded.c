@@ -25,10 +25,25 @@ static bool may_have_records(const struct group *group)
     return has_records;
 }
 
+/* Such a replica waits until it opens, because a move would lose what is only in the journal. The
+ * operator gives up a directory by removing it from log.dirs. A replica whose path belongs to
+ * another topic (STATUS_BUSY) may never open, so it waits only if the journal knows it. */
+static bool may_have_unread_records(const struct group *group)
+{
+    if (group->dir->is_detached) {
+        return group->dir->data->is_listed;
+    }
+    return group_is_offline_for(group, OFFLINE_UNREADABLE) &&
+           (group_failure(group) != STATUS_BUSY || group->offline.boot != NULL);
+}
+
 bool superseded_keep(struct group *group)
 {
     const struct raft_grant grant = grants_latest(group);
     bool has_entry = raft_log_unclean_term(group->raft, UINT64_MAX) >= grant.unclean_term;
+    if (!has_entry && may_have_unread_records(group)) {
+        return true;
+    }
     if (!may_have_records(group) || has_entry || group->dir->is_detached) {
         return false;
     }

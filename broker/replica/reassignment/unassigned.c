@@ -53,8 +53,9 @@ static void retry(struct unassigned *state)
         replicas_may_log(group->shard->replicas, REPLICAS_LOG_UNASSIGNED)) {
         log_warn("replica",
                  "The replica of %s, and possibly others, was reassigned but keeps its data: no "
-                 "leader has confirmed its removal. If the partition stays offline although its "
-                 "brokers run, reassign it to its former brokers.",
+                 "leader has confirmed its removal, or its data directory is offline. If the "
+                 "partition stays offline although its brokers run, reassign it to its former "
+                 "brokers.",
                  GROUP_LABEL(group));
     }
     shard_timer_set(group->shard, &state->timer,

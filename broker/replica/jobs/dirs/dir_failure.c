@@ -85,7 +85,7 @@ static void rebuild_if_due(struct group *group)
     assert(group->dir->is_detached);
     if (delay_ms < 0 || clock_monotonic_ms() - group->dir->offline_ms < (uint64_t)delay_ms ||
         atomic_load(&broker->closing) || dir_move_is_active(replicas, group->id) ||
-        dir_assign_find(replicas, group->id) != group->dir) {
+        dir_assign_find(replicas, group->id) != group->dir || !group_is_assigned(group)) {
         return;
     }
     const struct shard_dir *dir = dir_assign_choose(replicas);
