@@ -15,6 +15,7 @@ import delayed
 import kafka_files
 import log_dirs
 import tiering
+import volumes
 from client import NONE, Client, batch, until, wait_equal, wait_log
 from cluster import log_bytes
 from commands import run_ottla
@@ -179,6 +180,10 @@ def mixed_cluster():
             yield cluster
 
 
+def survivors(cluster):
+    return {row["topic"]: row["survivor"] for row in volumes.run(cluster, "cluster", "recover")}
+
+
 def wait_copy(cluster, topic):
     def is_equal():
         return b"" != log_bytes(cluster[1].data_dir, topic, 0) == copy()
@@ -232,6 +237,26 @@ def test_a_reassignment_leaves_the_records_and_the_delayed_ones():
         cluster.restart(3)
         check(cluster, BOTH)
         delayed.wait_waiting(cluster, "orders", 1)
+
+
+@cases.tag("ci")
+def test_a_reassignment_after_an_unclean_election_moves_nothing_aside():
+    with mixed_cluster() as cluster:
+        cluster.create_on("orders", [3])
+        Log(cluster, "orders").fill(50)
+        cluster.create_on("Orders", [1, 2, 3])
+        Log(cluster, "Orders").fill(30)
+        cluster.kill(2)
+        cluster.kill(3)
+        wait_equal("the survivor", lambda: survivors(cluster).get("Orders"), 1)
+        tiering.ottla(cluster, "cluster", "recover", "--accept-loss", status=1)  # orders has none
+        seen = len(cluster[3].log())
+        cluster.start(3)
+        until("an offline replica", lambda: "to the topic orders" in cluster[3].log()[seen:])
+        assert cluster.reassign("Orders", [1], node=1) == NONE
+        wait_log(cluster[3], "/Orders-0: it belongs to another topic")
+        assert not volumes.copies(cluster, 3)
+        check(cluster, BOTH)
 
 
 @cases.tag("ci")
