@@ -70,6 +70,7 @@ void directory_add(struct directory *directory, uint64_t group_id)
     for (int i = 0; i < DIRECTORY_PAGE_GROUPS; i++) {
         atomic_init(&page->entries[i].leadership, pack(-1, -1));
         atomic_init(&page->entries[i].lag, 0);
+        atomic_init(&page->announced_epochs[i], -1);
     }
     /* First, so that a thread that sees the page also sees the new end. */
     raise_to(&directory->group_end, (group_id / DIRECTORY_PAGE_GROUPS + 1) * DIRECTORY_PAGE_GROUPS);
@@ -96,6 +97,20 @@ void directory_set_lag(struct directory *directory, uint64_t group_id, uint64_t 
     atomic_store_explicit(&entry->lag, lag, memory_order_relaxed);
 }
 
+/* The group must have a page. */
+static _Atomic int32_t *announced_epoch(const struct directory *directory, uint64_t group_id)
+{
+    return &page_of(directory, group_id)->announced_epochs[group_id % DIRECTORY_PAGE_GROUPS];
+}
+
+int32_t directory_announced_leader(const struct directory *directory, uint64_t group_id)
+{
+    const struct group_leader known = directory_get(directory, group_id);
+    bool is_announced =
+        known.leader >= 0 && atomic_load(announced_epoch(directory, group_id)) == known.epoch;
+    return is_announced ? known.leader : -1;
+}
+
 void directory_set_told(struct directory *directory, uint64_t group_id, int32_t leader,
                         int32_t epoch, uint64_t lag)
 {
@@ -105,6 +120,7 @@ void directory_set_told(struct directory *directory, uint64_t group_id, int32_t 
     if (epoch >= directory_get(directory, group_id).epoch) {
         directory_set_lag(directory, group_id, lag);
         directory_set(directory, group_id, leader, epoch);
+        atomic_store(announced_epoch(directory, group_id), epoch);
     }
 }
 
@@ -115,6 +131,9 @@ void directory_set_ended(struct directory *directory, uint64_t group_id, int32_t
     assert(leader >= 0);
     if (known.leader == leader && known.epoch == epoch) {
         directory_set(directory, group_id, -1, epoch);
+    }
+    if (known.epoch >= 0 && known.epoch <= epoch && (known.leader == leader || known.leader < 0)) {
+        atomic_store(announced_epoch(directory, group_id), -1);
     }
 }
 

@@ -14,6 +14,7 @@
 #define OTTLA_BROKER_PEER_DIRECTORY_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Three levels that cover every id below PARTITION_GROUP_ID_END. */
@@ -28,6 +29,7 @@ struct directory_entry {
 
 struct directory_page {
     struct directory_entry entries[DIRECTORY_PAGE_GROUPS];
+    _Atomic int32_t announced_epochs[DIRECTORY_PAGE_GROUPS]; /* -1: none, or it has ended */
 };
 
 struct directory_table {
@@ -59,6 +61,10 @@ void directory_set_lag(struct directory *directory, uint64_t group_id, uint64_t 
  * Only the group's own shard. */
 void directory_set_told(struct directory *directory, uint64_t group_id, int32_t leader,
                         int32_t epoch, uint64_t lag);
+
+/* The group's leader if it has announced itself, and not its end; else -1. directory_get may also
+ * name one whose last Raft messages were delayed. */
+int32_t directory_announced_leader(const struct directory *directory, uint64_t group_id);
 
 /* Another node says that it led in this epoch and does so no more: nobody leads, unless a later
  * epoch is known. Only the group's own shard. */

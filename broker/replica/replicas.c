@@ -31,6 +31,7 @@
 #include "broker/replica/producers/first_sequences.h"
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/peer/directory.h"
+#include "broker/peer/peers.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/memory/backlog.h"
@@ -458,6 +459,10 @@ static void remove_topic(struct replicas *replicas, struct topic_image *topic)
     for (uint32_t i = 0; i < topic->group_count; i++) {
         struct group *group = replicas_group(replicas, topic->groups[i].id);
         awaited_end(replicas, topic->groups[i].id);
+        if (group != NULL && !group->leads && raft_term(group->raft) > 1) {
+            /* It may just have been deposed, and no successor will announce itself now. */
+            peers_tell_end(replicas->shard, group->id, (int32_t)raft_term(group->raft));
+        }
         if (!disk_waits_defer_removal(replicas, topic->groups[i].id) && group != NULL) {
             remove_group(group);
         }

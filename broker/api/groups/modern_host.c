@@ -25,6 +25,7 @@ struct remote {
     struct arena arena;
     struct view group;
     uint64_t ticket;
+    int32_t epoch; /* of the coordinator */
 };
 
 static int64_t number(void *owner, struct view group, enum config_key key)
@@ -96,6 +97,14 @@ static void share_state_done(struct share_state_call *call, const void *response
     finish(container_of(call, struct remote, share), response);
 }
 
+/* A deposed coordinator's retry could bring back state that its successor has deleted. */
+static bool is_coordinator(struct share_state_call *call)
+{
+    const struct remote *remote = container_of(call, struct remote, share);
+    struct coordinator *coordinator = offsets_coordinator_of_group(remote->shard, remote->group);
+    return coordinator != NULL && hosted_epoch(coordinator_owner(coordinator)) == remote->epoch;
+}
+
 static void *decode(struct remote *remote, const struct message_type *type, struct view bytes)
 {
     void *message = arena_require(&remote->arena, 1, type->body->size_bytes);
@@ -149,8 +158,10 @@ static void call_remote(void *owner, const struct modern_remote_call *call)
         call_controller(remote, call, body);
         return;
     }
-    remote->share = (struct share_state_call){call->api, decode(remote, type, body), &remote->arena,
-                                              SHARE_STATE_TIMEOUT_MS, share_state_done};
+    remote->epoch = hosted_epoch(owner);
+    remote->share = (struct share_state_call){call->api,        decode(remote, type, body),
+                                              &remote->arena,   SHARE_STATE_TIMEOUT_MS,
+                                              share_state_done, is_coordinator};
     assert(remote->share.request != NULL);
     share_state_call(shard, &remote->share);
 }

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "broker/api/groups/modern_host.h"
+#include "broker/api/groups/topic_names.h"
 #include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/known_tails.h"
@@ -29,6 +30,9 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
     if (known_as.data != NULL && call->may_use_topic != NULL &&
         !call->may_use_topic(call, hosted_shard(owner), known_as)) {
         return KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    }
+    if (name.data != NULL && topic_names_doubt(call->client, topic)) {
+        return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
     if (topic == NULL) {
         return name.data != NULL ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION : KAFKA_UNKNOWN_TOPIC_ID;
@@ -167,11 +171,6 @@ static void loaded(void *machine, int64_t now_ms)
 
 static void request(void *machine, struct coordinator_call *call)
 {
-    const struct request *client = call->client;
-    if (client != NULL && client->has_stale_names) {
-        call->type->reject(call, KAFKA_COORDINATOR_LOAD_IN_PROGRESS);
-        return;
-    }
     coordinator_request(machine, &call->context, call->api, call->request);
 }
 

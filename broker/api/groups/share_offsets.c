@@ -155,6 +155,9 @@ static void add_topic(struct describer *describer, const struct OUT_TOPIC *out,
         request_take(request, (size_t)out->partitions_count, sizeof *one.partitions)};
     for (int32_t p = 0; p < out->partitions_count && topic != NULL; p++) {
         struct OUT_PARTITION *partition = &out->partitions[p];
+        if (request->has_stale_names && partition->partition_index >= topic->partition_count) {
+            partition->error_code = KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+        }
         if (partition->error_code == KAFKA_NONE &&
             topic_image_has(topic, partition->partition_index)) {
             one.partitions[one.partitions_count++].partition = partition->partition_index;

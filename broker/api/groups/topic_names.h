@@ -6,10 +6,16 @@
 #ifndef OTTLA_BROKER_API_GROUPS_TOPIC_NAMES_H
 #define OTTLA_BROKER_API_GROUPS_TOPIC_NAMES_H
 
-struct request;
+#include <stdbool.h>
 
-/* Runs `handle` when the metadata has caught up, or after LEADER_WAIT_MS with has_stale_names set.
- * A coordinator rejects such a request with COORDINATOR_LOAD_IN_PROGRESS. */
+struct request;
+struct topic_image;
+
+/* Runs `handle` when the metadata has caught up, or after LEADER_WAIT_MS regardless. */
 void topic_names_await(struct request *request, void (*handle)(struct request *request));
+
+/* Whether the request may mean a newer topic than the one that has the name here. Both may be null.
+ * On any shard. */
+bool topic_names_doubt(const struct request *request, const struct topic_image *topic);
 
 #endif

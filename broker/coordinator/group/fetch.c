@@ -51,6 +51,7 @@ static enum kafka_error find_topic(const struct fetching *fetching, struct view 
         coordinator->host.find_topic(coordinator->host.owner, fetching->request->context->token,
                                      API_OFFSET_FETCH, name, id, topic);
     coordinator->in_host = false;
+    *fetching->is_in_doubt |= error == KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     return error;
 }
 

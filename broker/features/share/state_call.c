@@ -231,7 +231,11 @@ static void retry_due(struct shard_timer *timer)
 {
     struct job *job = container_of(timer, struct job, timer);
     list_remove(&job->link);
-    run_round(job);
+    if (job->call->is_wanted == NULL || job->call->is_wanted(job->call)) {
+        run_round(job);
+    } else {
+        shard_defer(job->shard, &job->finish);
+    }
 }
 
 void share_state_call(struct shard *shard, struct share_state_call *call)

@@ -21,6 +21,8 @@ struct share_state_call {
      * struct, in the arena, with the request's topics and partitions in their order. A partition
      * whose coordinator did not respond in time has COORDINATOR_NOT_AVAILABLE. */
     void (*done)(struct share_state_call *call, const void *response);
+    /* False ends the retries, as the timeout does. May be null. */
+    bool (*is_wanted)(struct share_state_call *call);
 };
 
 /* Starts the call on this shard. */

@@ -77,18 +77,17 @@ static void list_named(
     struct LIST_TOPIC *out)
 {
     struct coordinator_topic known;
-    bool is_denied = modern_find_allowed(call, in->topic_name, (struct uuid){{0}}, &known) ==
-                     KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    enum kafka_error error = modern_find_allowed(call, in->topic_name, (struct uuid){{0}}, &known);
+    error = error == KAFKA_UNKNOWN_TOPIC_OR_PARTITION ? KAFKA_NONE : error;
     out->topic_name = in->topic_name;
     out->topic_id = known.id;
     out->partitions = modern_list_of(call, in->partitions_count, NULL, sizeof *out->partitions,
                                      &out->partitions_count);
     for (int32_t i = 0; i < out->partitions_count; i++) {
-        out->partitions[i] =
-            (struct LIST_PARTITION){.partition_index = in->partitions[i],
-                                    .start_offset = -1,
-                                    .lag = -1,
-                                    .error_code = is_denied ? KAFKA_TOPIC_AUTHORIZATION_FAILED : 0};
+        out->partitions[i] = (struct LIST_PARTITION){.partition_index = in->partitions[i],
+                                                     .start_offset = -1,
+                                                     .lag = -1,
+                                                     .error_code = (int16_t)error};
     }
 }
 
