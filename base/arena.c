@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sanitizer.h"
 
 enum { FIRST_CHUNK_BYTES = 960, LARGEST_STEP_BYTES = 256 * 1024 };
 
@@ -30,12 +31,12 @@ void arena_init(struct arena *arena, size_t limit_bytes)
 static struct arena_chunk *chunk_for(struct arena *arena, size_t bytes)
 {
     struct arena_chunk *chunk = arena->chunks;
-    if (chunk != NULL && chunk->size - chunk->used >= bytes) {
+    if (chunk != NULL && chunk->size - chunk->used >= bytes && !HAS_ADDRESS_SANITIZER) {
         return chunk;
     }
     size_t size = chunk == NULL ? FIRST_CHUNK_BYTES : chunk->size * 2;
     size = size > LARGEST_STEP_BYTES ? LARGEST_STEP_BYTES : size;
-    size = size < bytes ? bytes : size;
+    size = size < bytes || HAS_ADDRESS_SANITIZER ? bytes : size;
     struct arena_chunk *fresh = memory_new(sizeof *fresh + size);
     *fresh = (struct arena_chunk){.next = chunk, .size = size};
     arena->chunks = fresh;
@@ -58,10 +59,11 @@ void *arena_take(struct arena *arena, size_t count, size_t size)
     if (bytes > arena->limit_bytes - arena->used_bytes) {
         return NULL;
     }
+    arena->used_bytes += bytes;
+    bytes = HAS_ADDRESS_SANITIZER ? count * size : bytes;
     struct arena_chunk *chunk = chunk_for(arena, bytes);
     void *taken = chunk->bytes + chunk->used;
     chunk->used += bytes;
-    arena->used_bytes += bytes;
     assert(chunk->used <= chunk->size);
     return memset(taken, 0, bytes);
 }

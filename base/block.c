@@ -10,6 +10,7 @@
 #include "base/block_pool.h"
 #include "base/list.h"
 #include "base/memory.h"
+#include "base/sanitizer.h"
 
 _Static_assert(offsetof(struct block, bytes) == sizeof(struct block), "bytes follow at once");
 
@@ -55,8 +56,11 @@ struct block *block_on_pages(uint8_t *memory, size_t capacity, struct block_regi
 
 struct block *block_new_pages(size_t capacity)
 {
-    /* Of the page before the bytes, only the head is allocated. */
-    uint8_t *allocation = memory_new(block_pages_bytes(capacity) + sizeof(struct paged_head));
+    /* Of the page before the bytes, only the head is allocated. Under ASan, the allocation ends
+     * with the last page. */
+    size_t size = block_pages_bytes(capacity);
+    uint8_t *allocation = HAS_ADDRESS_SANITIZER ? aligned_alloc(BLOCK_PAGE, size)
+                                                : memory_new(size + sizeof(struct paged_head));
     uintptr_t bytes = (uintptr_t)allocation + sizeof(struct paged_head);
     uint8_t *memory = (uint8_t *)(bytes + -bytes % BLOCK_PAGE - BLOCK_PAGE);
     struct block *block = block_on_pages(memory, capacity, NULL);

@@ -9,6 +9,7 @@
 #include <sys/mman.h>
 
 #include "base/memory.h"
+#include "base/sanitizer.h"
 
 enum { REGIONS_KEPT = 6 };
 
@@ -138,7 +139,7 @@ void block_pool_free(struct block_pool *pool)
 struct block *block_pool_take(struct block_pool *pool, size_t capacity)
 {
     size_t needed = block_pages_bytes(capacity);
-    if (capacity < BLOCK_POOL_LEAST || needed > BLOCK_REGION_BYTES) {
+    if (capacity < BLOCK_POOL_LEAST || needed > BLOCK_REGION_BYTES || HAS_ADDRESS_SANITIZER) {
         return block_new_pages(capacity);
     }
     if (pool->current == NULL || needed > BLOCK_REGION_BYTES - pool->current->used) {

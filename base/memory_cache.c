@@ -8,11 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#if defined(__SANITIZE_ADDRESS__)
-enum { IS_ENABLED = 0 };
-#else
-enum { IS_ENABLED = 1 };
-#endif
+#include "base/sanitizer.h"
 
 /* Classes are 16 bytes apart up to 256, and then eight to each power of two. */
 enum { LINEAR_STEP = 16, LINEAR_CLASSES = 16, STEP_BITS = 3, CLASS_COUNT = 82 };
@@ -183,7 +179,7 @@ void memory_cache_set_limit(size_t bytes)
 void memory_cache_start(void)
 {
     assert(own == NULL && class_bytes(CLASS_COUNT - 1) == MEMORY_CACHE_PIECE_MAX_BYTES);
-    own = IS_ENABLED ? calloc(1, sizeof *own) : NULL;
+    own = HAS_ADDRESS_SANITIZER ? NULL : calloc(1, sizeof *own);
     pthread_mutex_lock(&depot.lock);
     depot.thread_count++;
     pthread_mutex_unlock(&depot.lock);

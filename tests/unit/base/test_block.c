@@ -5,6 +5,7 @@
 
 #include "base/block_pool.h"
 
+#include "base/sanitizer.h"
 #include "tests/unit/runner.h"
 
 START_TEST(last_reference_frees)
@@ -55,7 +56,7 @@ START_TEST(blocks_of_a_pool_outlive_it_and_give_regions_back)
         memset(blocks[i]->bytes, i, blocks[i]->capacity);
     }
     uintptr_t first = (uintptr_t)blocks[0]->bytes / BLOCK_REGION_BYTES;
-    ck_assert_uint_eq((uintptr_t)blocks[1]->bytes / BLOCK_REGION_BYTES, first);
+    ck_assert(HAS_ADDRESS_SANITIZER || (uintptr_t)blocks[1]->bytes / BLOCK_REGION_BYTES == first);
     for (int i = 0; i < COUNT; i++) {
         size_t last = blocks[i]->capacity - 1;
         ck_assert_int_eq(blocks[i]->bytes[0], i);
@@ -70,7 +71,7 @@ START_TEST(blocks_of_a_pool_outlive_it_and_give_regions_back)
         blocks[i] = block_pool_take(pool, SIZE);
         came_again = came_again || (uintptr_t)blocks[i]->bytes / BLOCK_REGION_BYTES == first;
     }
-    ck_assert(came_again);
+    ck_assert(HAS_ADDRESS_SANITIZER || came_again);
     struct block *small = block_pool_take(pool, 10);
     struct block *large = block_pool_take(pool, 3 * BLOCK_REGION_BYTES);
     block_pool_free(pool);

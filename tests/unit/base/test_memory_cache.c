@@ -7,13 +7,10 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/sanitizer.h"
 #include "tests/unit/runner.h"
 
-#if defined(__SANITIZE_ADDRESS__)
-enum { KEEPS = 0 };
-#else
-enum { KEEPS = 1 };
-#endif
+enum { KEEPS = !HAS_ADDRESS_SANITIZER };
 
 enum { PIECES = 500, PIECE_BYTES = 1024, LIMIT_BYTES = 4 * 1024 * 1024 };
 

@@ -10,16 +10,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/sanitizer.h"
 #include "broker/server/hardening/seccomp.h"
 #include "tests/unit/runner.h"
 
-#if defined(__SANITIZE_ADDRESS__)
-enum { HAS_LEAK_SANITIZER = 1 };
-#elif defined(__has_feature)
-enum { HAS_LEAK_SANITIZER = __has_feature(address_sanitizer) };
-#else
-enum { HAS_LEAK_SANITIZER = 0 };
-#endif
+enum { HAS_LEAK_SANITIZER = HAS_ADDRESS_SANITIZER };
 
 static void set_up(void)
 {
