@@ -63,10 +63,11 @@ static bool probation_takes(struct request *request)
         return false;
     }
     if (probation->is_over_limit) {
+        struct connection *connection = request->connection;
         request->silent = true;
         request->answered = true;
-        connection_close(request->connection, NULL); /* the acceptor has logged the limit */
-        connection_answered(request->connection);
+        connection_close(connection, NULL); /* frees the request; the acceptor has logged why */
+        connection_answered(connection);
         return true;
     }
     request->cancel = client_gone;
