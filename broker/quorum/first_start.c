@@ -93,9 +93,12 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
     if (has_past(log)) {
         log->first_start = FIRST_START_OVER;
     } else if (answers.kept > 0 || any_keeps(broker)) {
-        log_warn("cluster", "The %s is empty, but the cluster already exists. This "
-                 "node recovers from the other nodes and does not vote until it has caught up.",
-                 broker->dirs[METADATA_DIR].has_lost_journal ? "journal" : "data directory");
+        /* Every new broker starts like this. One that has lost replicas reports them. */
+        bool has_lost_journal = broker->dirs[METADATA_DIR].has_lost_journal;
+        log_at(is_voter(broker) || has_lost_journal ? LOG_WARN : LOG_INFO, "cluster",
+               "The %s is empty, but the cluster already exists. This "
+               "node recovers from the other nodes and does not vote until it has caught up.",
+               has_lost_journal ? "journal" : "data directory");
         log->first_start = FIRST_START_OVER;
     } else if (may_begin(broker) &&
                (answers.empty == answers.voters ||

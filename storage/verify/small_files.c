@@ -104,8 +104,11 @@ enum status leader_epochs_load(struct partition_log *log, const char *directory,
     buffer_free(&text);
     bool matches = log_checksums_match_epochs(log, given); /* also loads has_unordered_epochs */
     if (status == STATUS_OK && !matches) {
-        log_epochs_free(&log->content->epochs);
-        status = STATUS_CORRUPT;
+        /* A file that was cut at a later log start cannot be verified, and is not corrupt. */
+        struct log_epochs *epochs = &log->content->epochs;
+        bool is_newer = epochs->count > 0 && epochs->entries[0].start_offset > given->log_start;
+        log_epochs_free(epochs);
+        status = is_newer ? STATUS_NOT_FOUND : STATUS_CORRUPT;
     }
     if (status == STATUS_UNSUPPORTED) {
         log_error("log",

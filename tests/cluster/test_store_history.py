@@ -53,6 +53,28 @@ def test_a_copy_of_the_disks_changes_nothing_in_the_store():
         ottla(live, "backup", "create")
 
 
+@cases.tag("ci")
+def test_a_deposed_controller_does_not_take_newer_tokens_for_a_fork():
+    """It resumes while the others are paused, and so checks the store with its old metadata."""
+    with tiered(3) as (cluster, store):
+        until("a token", lambda: newest_token(store) > 0)
+        deposed = until("a controller", lambda: max(cluster.metadata_leader(), 0))
+        others = [node for node in cluster if node != deposed]
+        cluster.pause(deposed)
+        before = newest_token(store)
+        until("three more tokens", lambda: newest_token(store) > before + 3)
+        for node in others:
+            cluster.pause(node)
+        cluster.resume(deposed)
+        for node in others:
+            wait_log(cluster[deposed], f"Node {node} is unreachable")
+        for node in others:
+            cluster.resume(node)
+        cluster.wait_brokers(3)
+        until("the store", lambda: metric(cluster, "ottla_remote_available") == 3)
+        assert "uploads and removes nothing" not in cluster[deposed].log()
+
+
 def test_an_adoption_keeps_the_other_backups_but_does_not_build_on_them():
     with directory() as store, single(store.settings) as first:
         log = Log.create(first, "t", remote_storage_enable="false").fill(10)

@@ -192,6 +192,24 @@ def test_corrupt_indexes_are_rebuilt():
         )
 
 
+def test_leader_epochs_that_retention_has_cut_are_not_called_corrupt():
+    settings = {"log.initial.task.delay.ms": 0, "log.retention.check.interval.ms": 50}
+    for end in Broker.stop, Broker.kill9:
+        with Cluster(1, settings) as cluster:
+            cluster.create_topic("t")
+            for _ in range(2):
+                cluster.produce("t", 0, batch([b"x"]))
+                cluster.restart(1)
+            (path,) = files(cluster[1], "t-0", "leader-epoch-checkpoint")
+            before = read(path)
+            cluster.alter_configs(2, "t", {"retention.ms": "1"})
+            wait_for("the cut", lambda path=path, before=before: read(path) != before)
+            end(cluster[1])
+            cluster.start(1)
+            assert cluster.produce("t", 0, batch([b"x"])) == 2
+            assert "checksum" not in cluster[1].log()
+
+
 @cases.tag("slow")
 def test_a_corrupt_leader_steps_down_and_repairs_itself():
     data = known_data(3)

@@ -237,7 +237,7 @@ void backups_free(struct broker *broker)
 {
     struct backups *backups = backups_of(broker);
     if (backups != NULL) {
-        assert(!backups->check.is_running);
+        assert(!backups->check.is_running || backups->check.awaits_barrier);
         operations_free(backups);
         round_clear(&backups->restores);
         publisher_free(&backups->publisher);

@@ -132,28 +132,19 @@ static void advance_or_finish(struct backups *backups)
     }
 }
 
-/* The metadata of other nodes than the active controller may lag, so they wait for a second check
- * before they report a fork. */
 static void set_state(struct backups *backups, enum store_state state, struct store_error *error)
 {
     struct store_check *check = &backups->check;
     struct remote_node *node = backups->broker->remote;
-    bool may_lag = state == STORE_FORKED && !backups_is_controller(backups->broker);
-    bool is_reported = !may_lag || check->state == state;
     if (state == STORE_SAME && !node->is_available) {
         log_info("remote", "The remote store %s is available; this cluster's folder is %s.",
                  node->url, node->folder.text);
-    } else if (may_lag) {
-        store_fail(
-            error, STATUS_INVALID,
-            "the folder %s is ahead of this node's metadata; see the active controller's log",
-            node->folder.text);
     } else if (state != STORE_SAME) {
         store_fail(error, STATUS_INVALID, "the folder %s %s, run `ottla backup adopt --yes`",
                    node->folder.text, problems[state]);
     }
     check->log_ms = state != check->state ? 0 : check->log_ms;
-    if (state != STORE_SAME && is_reported && clock_monotonic_ms() >= check->log_ms) {
+    if (state != STORE_SAME && clock_monotonic_ms() >= check->log_ms) {
         check->log_ms = clock_monotonic_ms() + LOG_INTERVAL_MS;
         log_warn("remote",
                  "Remote store %s: %s. This node uploads and removes nothing, and keeps its local "
@@ -163,7 +154,7 @@ static void set_state(struct backups *backups, enum store_state state, struct st
     check->state = state;
     check->newest = state == STORE_MISSING ? (struct history_token){0} : check->found;
     node->is_verified = state == STORE_SAME;
-    node->is_available = state == STORE_SAME || (node->is_available && !is_reported);
+    node->is_available = state == STORE_SAME;
 }
 
 static void checked(struct remote_job *job, enum status status)
@@ -183,6 +174,13 @@ static void checked(struct remote_job *job, enum status status)
         submit(backups, false);
         return;
     }
+    /* The folder is also ahead of late metadata, such as a deposed controller's. */
+    if (state == STORE_FORKED &&
+        !metadata_barrier_pass(&backups->broker->shards[0], &check->barrier)) {
+        job->node->is_verified = false;
+        check->awaits_barrier = true;
+        return;
+    }
     set_state(backups, state, &job->error);
     if (state == STORE_SAME) {
         advance_or_finish(backups);
@@ -200,6 +198,7 @@ static void submit(struct backups *backups, bool writes)
     check->has_folder = backups->broker->remote->has_folder;
     check->own = store_history_of(backups_image(backups));
     check->added = writes ? check->own.current : (struct history_token){0};
+    check->barrier = (struct metadata_barrier){0};
     check->job = (struct remote_job){REMOTE_CONTROL, run_check, checked};
     remote_job_submit(&backups->broker->shards[0], &check->job);
 }
@@ -210,6 +209,10 @@ void store_check_tick(struct backups *backups, uint64_t now_ms)
     struct remote_node *node = backups->broker->remote;
     if (node->store == NULL) {
         return;
+    }
+    if (check->awaits_barrier) {
+        check->awaits_barrier = false;
+        checked(&check->job, STATUS_OK);
     }
     struct uuid id =
         node->has_folder ? (struct uuid){0} : backups_read_id(backups_image(backups), STORE_ID_KEY);

@@ -3,6 +3,7 @@
 #ifndef OTTLA_BROKER_FEATURES_BACKUP_STORE_CHECK_H
 #define OTTLA_BROKER_FEATURES_BACKUP_STORE_CHECK_H
 
+#include "broker/quorum/lag/metadata_barrier.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/store/remote_node.h"
 #include "storage/remote/store_history.h"
@@ -32,6 +33,8 @@ struct store_check {
     bool is_running;
     bool is_for_waiter;
     bool has_advanced;
+    bool awaits_barrier;
+    struct metadata_barrier barrier;
     struct remote_job job;
     struct metadata_command command;
     bool has_folder;

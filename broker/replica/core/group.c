@@ -304,8 +304,11 @@ void group_fail(struct group *group, enum status status)
         return;
     }
     group_set_failing(group, status);
-    log_error("replica", "The replica of %s is offline: %s. Clients get KAFKA_STORAGE_ERROR.",
-              GROUP_LABEL(group), status_text(status));
+    /* A shutdown cuts the last writes short. */
+    if (status != STATUS_CLOSED || !atomic_load(&group->shard->broker->closing)) {
+        log_error("replica", "The replica of %s is offline: %s. Clients get KAFKA_STORAGE_ERROR.",
+                  GROUP_LABEL(group), status_text(status));
+    }
     step(group, &(struct raft_event){.kind = RAFT_EVENT_WITHDRAW}, NULL);
     group_keep_time(group, false);
     linger_leave(group);

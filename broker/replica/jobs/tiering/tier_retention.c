@@ -119,6 +119,7 @@ void tier_retention_run(struct partition *partition, int64_t now_ms)
     if (!partition_is_tiered(partition)) {
         int64_t start = partition_log_start(partition->log);
         if (partition_log_retention(partition->log, now_ms) != start) {
+            group_mark_dirty(partition->group); /* the checksum of its epochs has changed */
             partition_wake(partition);
         }
         return;
