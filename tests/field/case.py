@@ -10,6 +10,8 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "cases"), os.path.join(HERE, "..", "lib")]
 
+import log_check  # noqa: E402
+
 
 class Skip(Exception):
     """Raised by a case that cannot run; its text is the reason."""
@@ -18,7 +20,8 @@ class Skip(Exception):
 def main(bootstrap, module, function):
     case = getattr(importlib.import_module(module), function)
     try:
-        case(bootstrap) if inspect.signature(case).parameters else case()
+        with log_check.checked("field", function.removeprefix("case_")):
+            case(bootstrap) if inspect.signature(case).parameters else case()
     except Exception as error:
         if type(error).__name__ != "Skip":
             raise

@@ -11,6 +11,7 @@ import os
 import random
 import sys
 
+import log_check
 import ottla
 import tiers
 from results import add_row
@@ -36,10 +37,11 @@ def skip_all(layer, why):
     sys.exit(0)
 
 
-def run_case(case, seed):
+def run_case(layer, name, case, seed):
     """Wraps every case. Returns the note of its row; an exception fails it."""
     random.seed(seed)
-    return case()
+    with log_check.checked(layer, name):
+        return case()
 
 
 def run(layer, cases, seed):
@@ -47,7 +49,8 @@ def run(layer, cases, seed):
     import pytest_setup  # not at the top: most importers of this module run no case
     pytest_setup.load()
     import pytest_session
-    wrapped = [(name, functools.partial(run_case, case, seed)) for name, case in cases]
+    wrapped = [(name, functools.partial(run_case, layer, name, case, seed))
+               for name, case in cases]
     sys.exit(pytest_session.run(layer, wrapped, seed, Skip))
 
 
@@ -76,7 +79,7 @@ def main(layer, scope, options=()):
                  % (listed, len(cases)))
     print("seed %d" % chosen.seed)
     ottla.Broker.checks_health = layer == "disk"
-    ottla.Broker.checks_jobs = layer in ("cluster", "aged") and "sanitize" not in ottla.BINARY
+    ottla.Broker.checks_jobs = layer in ("cluster", "aged") and not ottla.IS_INSTRUMENTED
     stem = stem_of(sys.argv[0])
     run(layer, [("%s:%s" % (stem, name), cases[name]) for name in chosen.cases or cases],
         chosen.seed)

@@ -13,6 +13,7 @@ import struct
 import time
 from dataclasses import dataclass
 
+import log_check
 import wire
 
 LOST = (OSError, EOFError)
@@ -438,4 +439,5 @@ def wait_equal(what, read, expected):
 
 
 def wait_log(broker, text):
+    log_check.expect(text)
     until(f"{text!r} in the log", lambda: text in broker.log())

@@ -25,6 +25,7 @@ import signal
 import uuid
 from base64 import urlsafe_b64encode
 
+import log_check
 from client import DEADLINE_S, LOST, Client, until, wait_for
 from ottla import Broker, check_health, free_port
 
@@ -136,6 +137,7 @@ class Cluster:
     def pause(self, node):
         """SIGSTOP, as when its machine or container is paused: its connections stay open."""
         process = self.nodes[node].process
+        log_check.note_fault()
         process.send_signal(signal.SIGSTOP)
         if process.poll() is None:  # the threads run on until one of them takes the signal
             os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
@@ -174,8 +176,9 @@ class Cluster:
                 for node in list(self.paused):
                     self.resume(node)
                 check_health(self.nodes.values())
-                for broker in self.nodes.values():
-                    broker.stop()
+                with log_check.last_stops():
+                    for broker in self.nodes.values():
+                        broker.stop()
                 failed = False
         finally:
             self.close(failed)

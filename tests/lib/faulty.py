@@ -19,6 +19,7 @@ import tempfile
 import time
 
 import health
+import log_check
 from ottla import TOP, Broker
 
 DISK_SHIM = os.path.join(TOP, "tests", "disk", "shim.c")
@@ -80,6 +81,7 @@ class Triggered:
         self.env.update(LD_PRELOAD=shim(), DISK_FAULT=trigger, DISK_FAULT_UNDER=under)
 
     def fault(self, how):
+        log_check.note_fault()
         with open(self.trigger + ".new", "w") as file:
             file.write(how)
         os.rename(self.trigger + ".new", self.trigger)

@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 import evidence
+import log_check
 from leash import on_leash
 from results import add_row
 
@@ -81,5 +82,5 @@ def run_job(layer, job):
 
 def run_jobs(layer, jobs, parallel=2):
     """Run all jobs, `parallel` at a time; returns how many failed."""
-    with ThreadPoolExecutor(parallel) as pool:
+    with log_check.checked(layer, "run"), ThreadPoolExecutor(parallel) as pool:
         return sum(not good for good in pool.map(lambda job: run_job(layer, job), jobs))

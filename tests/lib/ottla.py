@@ -25,6 +25,7 @@ import subprocess
 import tempfile
 import time
 
+import log_check
 from leash import on_leash
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -34,7 +35,11 @@ BUILD = os.environ.get("OTTLA_BUILT") or os.path.dirname(BINARY)
 # Of CPU time. A worker's includes the kernel's, which may write back the whole file system.
 MAX_TURN_MS, MAX_JOB_MS = 1000, 5000
 LONG_JOB = re.compile(r"A (\S+) thread spent (\d+) ms of CPU time")
-SANITIZER = re.compile(r"(ERROR: \w+Sanitizer|runtime error:|Assertion .* failed)")
+SANITIZER = re.compile(
+    r"(ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|runtime error:|Assertion .* failed)")
+# A sanitizer or coverage, which change the process's time and memory.
+IS_INSTRUMENTED = "OTTLA_VARIANT" in os.environ or "sanitize" in BINARY
+SHARDS = os.environ.get("OTTLA_TEST_SHARDS")  # unless a test sets them
 REFERENCE = os.environ.get("OTTLA_TEST_REFERENCE") == "kafka"
 # Of all test processes of this user, wherever their data is.
 PORT_LOCKS = os.path.join(tempfile.gettempdir(), "ottla-ports-%d" % os.getuid())
@@ -152,7 +157,10 @@ class Broker:
         return self.process.pid
 
     def memory_bytes(self, field="VmHWM"):
-        """A field of /proc/PID/status; by default the peak resident size."""
+        """A field of /proc/PID/status; by default the peak resident size. A sanitizer's own memory
+        hides the broker's, so this is 0 there, and only the plain run checks an upper bound."""
+        if IS_INSTRUMENTED:
+            return 0
         with open(f"/proc/{self.pid}/status") as status:
             return int(re.search(rf"{field}:\s*(\d+)", status.read())[1]) << 10
 
@@ -164,6 +172,8 @@ class Broker:
             words.append(self.properties_file)
         settings = {"listeners": "PLAINTEXT://" + self.bootstrap, "log.dirs": self.data_dir,
                     "ottla.http.listener": ""}
+        if SHARDS:
+            settings["ottla.shards"] = SHARDS
         settings.update(self.overrides)
         for key, value in settings.items():
             words += ["--override", "%s=%s" % (key, value)]
@@ -173,11 +183,14 @@ class Broker:
         """Start the process without waiting for it to serve."""
         assert self.process is None, "already started"
         log = open(self.log_path, "ab")
+        position = log.tell()
         self.process = subprocess.Popen(
             self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
             env={**os.environ, **self.env}, cwd=self.own_dir,
             preexec_fn=on_leash(all_descriptors))
         log.close()
+        if self.kind == "ottla" and self.binary in (None, BINARY):  # no earlier release
+            log_check.watch(self.process, self.log_path, position)
         return self
 
     def wait_ready(self, timeout_s=None):
@@ -199,6 +212,7 @@ class Broker:
         """SIGKILL, and wait until the process is gone. An earlier exit is an error."""
         if self.process.poll() is not None:
             self.fail("had exited with status %s" % self.process.returncode)
+        log_check.note_fault()
         self.process.send_signal(signal.SIGKILL)
         self.process.wait()
         self.process = None

@@ -23,9 +23,12 @@ ARGUMENTS = [
 
 def own_frames(error):
     """The traceback from the case on."""
-    runners = ("pytest_session", "cases")
-    frames = error.traceback.cut(path=Path(__file__))
-    return frames.filter(lambda one: one.frame.f_globals.get("__name__") not in runners) or frames
+    runners = ("_pytest", "pluggy", "pytest_session", "cases", "contextlib")
+
+    def is_own(entry):
+        return entry.frame.f_globals.get("__name__", "").partition(".")[0] not in runners
+
+    return error.traceback.filter(is_own) or error.traceback
 
 
 class Case(pytest.Item):

@@ -1,0 +1,87 @@
+"""Fails a test that injects no fault if one of its brokers logs an unexpected warning or error.
+
+Broker.kill9, Cluster.pause and Faulty.fault are faults, and so is a broker that exits with an error.
+A line is expected if the test has waited for it with wait_log, or if tests/warnings.txt lists it.
+"""
+
+import contextlib
+import functools
+import re
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+TABLE = Path(__file__).resolve().parents[1] / "warnings.txt"
+PROBLEM = re.compile(r'^(\S+ (WARN|ERROR) |\{.*"level": ?"(WARN|ERROR)").*', re.M)
+ANY = "*"
+
+_positions = {}  # of each log, up to which it is checked
+# Of the running test:
+_expected, _processes, _lines = set(), [], []
+
+
+def watch(process, path, position):
+    """A broker appends to this log from that position on."""
+    _processes.append(process)
+    _positions.setdefault(path, position)
+
+
+def expect(text):
+    _expected.add(text)
+
+
+def note_fault():
+    expect(ANY)
+
+
+@functools.cache
+def table():
+    """[(layer pattern, test pattern, [text])]"""
+    found = []
+    for line in TABLE.read_text().splitlines():
+        if line.startswith(" "):
+            found[-1][2].append(line.strip())
+        elif line and not line.startswith("#"):
+            layer, pattern, *texts = line.split(maxsplit=2)
+            found.append((layer, pattern, texts))
+    return found
+
+
+def new_problems():
+    found = []
+    for path, position in list(_positions.items()):
+        with contextlib.suppress(FileNotFoundError), open(path, "rb") as log:
+            log.seek(position)
+            lines, end, _ = log.read().rpartition(b"\n")
+            _positions[path] += len(lines + end)
+            found += [one[0] for one in PROBLEM.finditer(lines.decode(errors="replace"))]
+    return found
+
+
+@contextlib.contextmanager
+def last_stops():
+    """While a test's nodes stop in turn, the rest lose their majority. Only errors count."""
+    _lines.extend(new_problems())
+    yield
+    _lines.extend(line for line in new_problems() if "ERROR" in line)
+
+
+@contextlib.contextmanager
+def checked(layer, test):
+    """Around one test. After a fault or a failure, its brokers stay unchecked until they restart,
+    because later tests may share them."""
+    for state in _expected, _processes, _lines:
+        state.clear()
+    for layers, tests, texts in table():
+        if fnmatchcase(layer, layers) and fnmatchcase(test, tests):
+            _expected.update(texts)
+    try:
+        yield
+    except BaseException:
+        _positions.clear()
+        raise
+    if ANY in _expected or any((process.returncode or 0) > 0 for process in _processes):
+        _positions.clear()
+        return
+    lines = [one for one in _lines + new_problems() if not any(text in one for text in _expected)]
+    if lines:
+        raise AssertionError("tests/warnings.txt does not expect:\n" + "\n".join(lines[:20]))
