@@ -86,6 +86,7 @@ def test_wrong_settings_stop_the_start():
         (broker_for(keytab, "kafka/other"), "gssapi.sasl.jaas.config: cannot use", "kafka/other"),
         (broker_for(keytab, **{RULES: "DEFAULT,RULE:x"}), RULES + ": rule 2"),
     ):
+        broker.env["LSAN_OPTIONS"] = "detect_leaks=0"  # libkrb5 leaks a name if the keytab fails
         try:
             with broker:
                 raise AssertionError(f"it started despite: {reasons}")

@@ -109,6 +109,7 @@ def test_open_transactions_and_last_stable_offset_lag():
         assert figures() == [[0, 0], 3, 0, 0]
 
 
+@cases.tag("uninstrumented")
 def test_traffic_requests_and_logs_are_counted():
     data = batch([b"value"] * 7)
     with Broker({"ottla.shards": 3, **listener()}) as broker, Client(broker.port) as client:

@@ -3,6 +3,7 @@
 
 import os
 import sys
+from unittest import mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -266,6 +267,8 @@ def both_sides(shop, name, own, anchors, is_accepted):
     shop.check(name + ", server", own, anchors, ANONYMOUS if is_accepted else REJECTED)
 
 
+# OpenSSL 3.0 leaks the policy constraints of a certificate without policies.
+@mock.patch.dict(os.environ, LSAN_OPTIONS="detect_leaks=0")
 def test_authorities():
     policy = AUTHORITY + "\npolicyConstraints=requireExplicitPolicy:0"
     with workshop() as shop:

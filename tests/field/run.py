@@ -22,7 +22,7 @@ from jobs import Job, run_jobs  # noqa: E402
 from ottla import new_broker  # noqa: E402
 from results import add_unavailable  # noqa: E402
 
-LAYER = os.environ.get("OTTLA_LAYER", "field")
+LAYER = "field"
 SETTINGS = {"num.partitions": 4, "auto.create.topics.enable": "true",
             "group.initial.rebalance.delay.ms": 0,
             "log.retention.hours": -1}  # some cases produce records with old timestamps

@@ -102,10 +102,7 @@ class Watched:
         assert peak < self.memory_mib, "memory rose to %d MiB" % peak
 
     def memory(self, line="VmRSS"):
-        with open("/proc/%d/status" % self.broker.pid) as status:
-            for words in map(str.split, status):
-                if words[0] == line + ":":
-                    return int(words[1]) // 1024
+        return self.broker.memory_bytes(line) >> 20
 
     def raw(self, data=b"", timeout_s=20, receive_bytes=None):
         sock = socket.socket()

@@ -221,7 +221,7 @@ def shard_count(broker):
 
 def test_shard_count():
     cpu = min(os.sched_getaffinity(0))
-    with Broker(prefix=["taskset", "--cpu-list", str(cpu)]) as broker:
+    with Broker({"ottla.shards": 0}, prefix=["taskset", "--cpu-list", str(cpu)]) as broker:
         wait_for("one shard", lambda: shard_count(broker) == 1, 5)
     with Broker({"ottla.shards": 200}) as broker:
         wait_for("64 shards", lambda: shard_count(broker) == 64, 5)

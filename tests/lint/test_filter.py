@@ -15,6 +15,7 @@ import cases
 import catalog
 import changes
 import inputs
+import log_check
 import options
 import prepare
 import selection
@@ -119,6 +120,23 @@ def test_rules_name_existing_scripts_and_cases():
     for kind, layer, pattern, _ in tags.rules():
         known = [one.program if kind == "args" else one.name for one in catalog.tests_of(layer)]
         assert any(fnmatchcase(name, pattern) for name in known), f"tests/tiers.txt: {pattern}"
+
+
+def test_expected_warnings_name_existing_cases():
+    for layer, pattern, texts in log_check.table():
+        assert texts, f"tests/warnings.txt: {pattern}"
+        if pattern not in ("*", "run"):
+            known = [one.name for one in catalog.tests_of(layer)]
+            assert any(fnmatchcase(name, pattern) for name in known), f"warnings.txt: {pattern}"
+
+
+def test_full_runs_the_brokers_under_sanitizers_and_ci_a_sample():
+    def further(tier):
+        return {(one.run_name, one.program, one.shards) for one in select(tier) if one.variant}
+
+    wanted = {("disk-san", "corruption", 4), ("field-san", "run", 4), ("cluster-tsan", "share", 4)}
+    assert set() == further("default") < further("ci") < further("full") >= wanted
+    assert {one.run_name for one in select("field-san")} == {"field-san"}
 
 
 def test_features_name_existing_paths_and_tests():

@@ -62,6 +62,7 @@ class Tree:
         self.append("tests/tiers.txt", "slow crash a:listed\nargs crash a --count 2\n")
         for name in ("tests", "targets"):
             self.append(f"build/meson-info/intro-{name}.json", "[]")
+        self.append("tests/warnings.txt", "crash a:listed\n  no.such.key\n")
         self.append("build-sanitize/ottla", "")
         shutil.copy(BINARY, self.home / "build/ottla")
         self.env = {"PATH": os.environ["PATH"], "HOME": home, "OTTLA_RESULTS": "build/results"}
@@ -161,6 +162,38 @@ def test_only_tagged_cases_get_the_asan_broker():
     case = "def test_{}(): return os.environ['OTTLA_BIN'].split('/')[-2]\n"
     with tree_with(a=case.format("a") + "@cases.tag('asan')\n" + case.format("b")) as tree:
         assert [row[2] for row in sorted(tree.run("ci"))] == ["build", "build-sanitize"]
+
+
+def test_options_choose_the_sanitizer_and_the_shards():
+    body = """
+def test_a():
+    words = ottla.Broker().command()
+    assert False, words[0].split("/")[-2] + " " + words[-1]
+@cases.tag("uninstrumented")
+def test_b(): pass
+"""
+    with tree_with(a=body) as tree:
+        first = tree.run("--sanitizer thread --shards 5", status=1)
+        ((_, _, note),) = first
+        assert "build-threads ottla.shards=5" in note and "FAIL crash-tsan a:a" in tree.output
+        assert note.startswith("seed 1: test_a.py:")
+        assert tree.run(status=1, program=re.search(r"repeat: (.*)", tree.output)[1]) == first
+
+
+def test_a_sanitizers_report_fails_a_test_that_does_not_look():
+    body = "def test_a(): print('ERROR: AddressSanitizer', file=open(ottla.Broker().log_path, 'w'))"
+    with tree_with(a=body) as tree:
+        assert [row[1] for row in tree.run("--sanitizer address", status=1)] == ["PASS", "FAIL"]
+
+
+def test_an_unexpected_warning_fails_a_case_without_a_fault():
+    case = "def test_{}():\n with ottla.Broker({{'no.such.key': 1}}) as broker: {}\n"
+    steps = {"awaited": "client.wait_log(broker, 'no.such.key')", "killed": "broker.kill9()"}
+    steps |= {"listed": "pass", "other": "pass"}
+    with tree_with(a="".join(case.format(*step) for step in steps.items())) as tree:
+        tree.append("tests/warnings.txt", "* * finding\n")  # about this machine
+        (failed,) = [row for row in tree.run("full", status=1) if row[1] != "PASS"]
+        assert failed[0] == "a:other" and "no.such.key is unknown" in failed[2]
 
 
 def test_a_script_that_dies_or_leaves_out_a_case_is_a_failure():

@@ -24,7 +24,6 @@ RUNNERS = {
     "restarts": TESTS / "restarts" / "run.py",
     "scale": TESTS / "scale" / "run.py",
     "systems": TESTS / "systems" / "run.py",
-    "field-san": TESTS / "field" / "run.py",
     "planted": TESTS / "sim" / "mutants" / "run.py",
 }
 THREADED = ("threads", "net_mailbox")  # the unit tests of code that several threads use
@@ -41,6 +40,13 @@ class Test:
     source: Path | None = None
     tags: set = field(default_factory=set)
     labels: tuple = ()  # further names that a filter may match
+    variant: str = ""  # the build, and the brokers' shards, where conditions.py has chosen them
+    shards: int = 0
+
+    @property
+    def run_name(self):
+        """Its layer in the results."""
+        return self.layer + {"sanitize": "-san", "threads": "-tsan"}.get(self.variant, "")
 
     @property
     def tier(self):
@@ -119,7 +125,7 @@ def meson_tests(layer):
     for name, test in introspect(BUILD, "tests", "name").items():
         suites = {suite.partition(":")[2] for suite in test["suite"]}
         is_in = {
-            "unit": "sim" not in suites,
+            "unit": not suites & {"sim", "asan"},
             "sanitize": not suites & {"sim", "tidy"},
             "sim": "sim" in suites,
             "threads": name in THREADED,
@@ -152,7 +158,5 @@ def tests_of(layer):
     for path in sorted((TESTS / layer).glob("test_*.py")):
         found += script_tests(layer, path)
     for test in found:
-        test.tags |= tags.listed(layer.removesuffix("-san"), test.name)
-        if layer == "field-san":
-            test.tags -= {"ci"}
+        test.tags |= tags.listed(layer, test.name)
     return found

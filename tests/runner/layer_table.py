@@ -40,7 +40,6 @@ LAYERS = {
     "limits": Layer("default", CLIENTS),
     "fuzz": Layer("ci", CLANG, uses_java=False),
     "field": Layer("default", CLIENTS),
-    "field-san": Layer("full", CLIENTS, variant="sanitize"),
     "clients": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "restarts": Layer("full"),
     "scale": Layer("full"),

@@ -9,6 +9,7 @@ from pathlib import Path
 
 sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("lib", "tidy")]
 
+import coverage_report
 import past_runs
 import plan
 import prepare
@@ -41,10 +42,14 @@ def run(tests, options, report):
         if any(row.verdict == "FAIL" for row in found):
             entries[ended.task.title] = None  # a later round must not record a pass
 
+    if options.variant == "coverage" and not options.after:
+        coverage_report.reset()
     report.begin(len(tasks), reused)
     with scheduler.busy_processes(tiers.cores() if options.stress else 0):
         logs = report.folder / "logs"
         scheduler.run(tasks, options.slots, logs, past_runs.estimate, on_end, report.on_wait)
+    if options.variant == "coverage":
+        coverage_report.write(report.folder / "coverage")
     return report.finish()
 
 
@@ -65,7 +70,7 @@ def main(arguments):
     report = Report(
         Path(os.environ.pop("OTTLA_RESULTS", "") or default).resolve(), options, started
     )
-    tests = [test for test in tests if (test.layer, test.name) not in report.covered]
+    tests = [test for test in tests if (test.run_name, test.name) not in report.covered]
     if options.reference:
         prepare.shell("install_packages", *prepare.JAVA.split())
     prepare.prepare(tests)

@@ -6,11 +6,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import tiers
+from conditions import VARIANTS
 from layer_table import LAYERS, TIERS, UsageError
 
 LAYER_LIST = "Layers: " + " ".join(LAYERS)
 SWITCHES = ("--stress", "--fresh", "--list", "--reference")
 VALUES = {"--only": "a filter", "--repeat": "a number", "--seed": "a number", "--after": "a folder"}
+VALUES |= {"--sanitizer": " or ".join(VARIANTS), "--shards": "a number"}
 
 
 @dataclass
@@ -23,6 +25,8 @@ class Options:
     repeat: int = 1
     seed: int | None = None
     after: Path | None = None
+    variant: str = ""  # the build, if not the layer's own
+    shards: int = 0
     slots: int = 0
     stress: bool = False
     fresh: bool = False
@@ -51,6 +55,12 @@ def set_filter(options, text):
     options.only = text
 
 
+def set_variant(options, variant):
+    if options.variant not in ("", variant):
+        raise UsageError("a run has one sanitizer, or measures coverage")
+    options.variant = variant
+
+
 def set_value(options, flag, value):
     if flag == "--only":
         set_filter(options, value)
@@ -58,6 +68,12 @@ def set_value(options, flag, value):
         options.repeat = number(flag, value, 1, 1000)
     elif flag == "--seed":
         options.seed = number(flag, value, 1, (1 << 31) - 1)
+    elif flag == "--shards":
+        options.shards = number(flag, value, 1, 64)
+    elif flag == "--sanitizer":
+        if value not in VARIANTS:
+            raise UsageError(f"{flag} is {VALUES[flag]}, not '{value}'")
+        set_variant(options, VARIANTS[value])
     elif Path(value, "finished.json").is_file():
         options.after = Path(value)
     else:
@@ -65,6 +81,11 @@ def set_value(options, flag, value):
 
 
 def set_words(options, words):
+    if words[:1] == ["coverage"]:
+        set_variant(options, words.pop(0))
+    if "field-san" in words:  # as its rows are named
+        set_variant(options, "sanitize")
+        words[words.index("field-san")] = "field"
     if words and words[0] in (*TIERS, "changed"):
         options.tier = words.pop(0)
     if words and words[0] not in LAYERS:
@@ -99,6 +120,9 @@ def parse(arguments):
     set_words(options, words)
     options.reference |= os.environ.get("OTTLA_TEST_REFERENCE") == "kafka"
     runs_again = options.fresh or options.stress or options.repeat > 1 or options.reference
+    if options.reference and (options.variant or options.shards):
+        raise UsageError("--reference runs Kafka, which has no other build or shards")
+    runs_again |= options.variant == "coverage"
     options.runs_again = runs_again
     options.resumes = options.tier == "full" and not runs_again
     options.tier = options.tier or ("full" if options.layers else "default")

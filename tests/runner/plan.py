@@ -14,6 +14,12 @@ from layer_table import BUILD, LAYERS, build_dir, is_within
 CORE = 3  # the slots of a task that keeps one core busy
 # These run several programs at once and measure time, or share one container store.
 ALONE = ("scale", "aged", "suites", "kafka", "containers", "release", "search")
+SANITIZER_OPTIONS = {
+    # The libraries that inject faults are preloaded before ASan's.
+    "ASAN_OPTIONS": "detect_stack_use_after_return=1:verify_asan_link_order=0",
+    "UBSAN_OPTIONS": "print_stacktrace=1:halt_on_error=1",
+    "TSAN_OPTIONS": "halt_on_error=1",
+}
 
 
 @dataclass
@@ -38,12 +44,12 @@ class Task:
 
 
 def group_of(test):
-    return test.layer, test.program, *sorted(test.tags & {"asan", "realtime"})
+    return test.run_name, test.program, *sorted(test.tags & {"asan", "realtime"})
 
 
 def variant_of(test):
     is_sanitized = "asan" in test.tags or (test.layer, test.name) == ("search", "everything")
-    return "sanitize" if is_sanitized else LAYERS[test.layer].variant
+    return test.variant or ("sanitize" if is_sanitized else LAYERS[test.layer].variant)
 
 
 def broker_of(test):
@@ -85,11 +91,14 @@ def fuzz_task(test, options):
 def python_task(tests, short, options):
     first = tests[0]
     task = Task(tests, [sys.executable, first.source], binaries=[broker_of(first)])
-    task.env = {"OTTLA_BIN": str(broker_of(first)), "OTTLA_LAYER": first.layer}
+    task.env = {"OTTLA_BIN": str(broker_of(first))}
     task.env["OTTLA_BUILT"] = str(build_dir(""))
-    if "asan" in first.tags:
-        given = os.environ.get("ASAN_OPTIONS", "")
-        task.env["ASAN_OPTIONS"] = "detect_stack_use_after_return=1:" + given
+    if variant_of(first):
+        task.env["OTTLA_VARIANT"] = variant_of(first)
+        for name, ours in SANITIZER_OPTIONS.items():
+            task.env[name] = f"{ours}:{os.environ.get(name, '')}"
+    if first.shards:
+        task.env["OTTLA_TEST_SHARDS"] = str(first.shards)
     if first.layer == "kafka":
         task.env["OTTLA_METHOD"] = options.only.partition(":")[2]
     if first.kind == "script":

@@ -16,7 +16,11 @@ PACKAGES = (
     "mosquitto-clients ca-certificates check ccache exfatprogs exfat-fuse"
 )
 JAVA = "default-jdk-headless maven libzookeeper-java"
-SANITIZERS = {"sanitize": "address,undefined", "threads": "thread"}
+VARIANT_OPTIONS = {
+    "sanitize": ["-Db_sanitize=address,undefined"],
+    "threads": ["-Db_sanitize=thread"],
+    "coverage": ["-Db_coverage=true", "-Doptimization=g", "-Ddebug=false"],
+}
 # The programs that a file of cases runs besides the broker.
 PROGRAMS = {
     "acl_decisions": "tests/unit/broker/acl_decide",
@@ -65,15 +69,14 @@ def targets_of(tests):
         paths = [os.path.relpath(targets[key]["filename"][0], BUILD) for key in keys]
         found.setdefault(variant_of(test), set()).update(paths or ["ottla"])
         if program := PROGRAMS.get(test.name.partition(":")[0]):
-            found[variant_of(test)].add(program)
+            found.setdefault("", set()).add(program)
     return found
 
 
 def build(variant, targets):
     if variant:
-        settings = ["--buildtype=debugoptimized", "-Db_lundef=false", "-Dconsole=false"]
-        settings.append("-Db_sanitize=" + SANITIZERS[variant])
-        shell("build_broker", build_dir(variant), "build.ninja", *settings, *for_tests())
+        settings = ["--buildtype=debugoptimized", "-Db_lundef=false", *VARIANT_OPTIONS[variant]]
+        shell("build_product", build_dir(variant), "build.ninja", *settings, *for_tests())
     shell("logged", "ninja", "-C", build_dir(variant), *sorted(targets))
 
 

@@ -5,6 +5,7 @@ import json
 import shlex
 import time
 
+import conditions
 import evidence
 import rows
 import tiers
@@ -25,7 +26,8 @@ def counts(found):
 
 def repeat_command(task, row, options):
     first = task.tests[0]
-    words = [] if options.is_full_size else [options.tier.replace("quick", "default")]
+    words = ["coverage"] if first.variant == "coverage" else []
+    words += [] if options.is_full_size else [options.tier.replace("quick", "default")]
     words += ["nightly", str(options.minutes)] if first.kind == "search" else []
     words += ["nightly"] if "nightly" in first.tags else []
     words.append(task.layer)
@@ -35,6 +37,7 @@ def repeat_command(task, row, options):
         words += ["--only", row.test]
     elif first.kind != "runner":
         words += ["--only", first.program + (":" if first.kind == "script" else "")]
+    words += conditions.options_of(first)
     words += ["--seed", str(options.seed)] if options.seed != tiers.FIXED_SEED else []
     words += [f"--{name}" for name in ("reference", "stress") if getattr(options, name)]
     return shlex.join(["./scripts/test", *words])
@@ -70,7 +73,7 @@ class Report:
 
     def add(self, found, tests=()):
         self.rows += found
-        self.covered |= {(test.layer, test.name) for test in tests}
+        self.covered |= {(test.run_name, test.name) for test in tests}
         with open(self.folder / "results.tsv", "a") as file:
             file.writelines(row.line() for row in found)
 
@@ -110,11 +113,11 @@ class Report:
         slow = sorted((row for row in self.rows if row.seconds >= 1), key=lambda row: -row.seconds)
         lines = ["", "slowest tests:"] if slow else []
         lines += [f"{row.seconds:7.1f} s  {row.layer} {row.test}" for row in slow[:SLOWEST]]
-        lines += ["", f"{'layer':10} {'passed':>7} {'failed':>7} {'skipped':>7}"]
+        lines += ["", f"{'layer':13} {'passed':>7} {'failed':>7} {'skipped':>7}"]
         total = collections.Counter((row.layer, row.verdict) for row in self.rows)
         for layer in sorted({row.layer for row in self.rows}):
             cells = [f"{total[layer, verdict]:7}" for verdict in ("PASS", "FAIL", "SKIP")]
-            lines.append(" ".join([f"{layer:10}", *cells]))
+            lines.append(" ".join([f"{layer:13}", *cells]))
         skipped = [row for row in self.rows if row.verdict == "SKIP"]
         lines += [f"SKIP {row.layer} {row.test}: {row.note}" for row in skipped]
         lines += [*self.failures, "", f"Results and logs are in {self.folder}"]

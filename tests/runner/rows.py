@@ -4,6 +4,7 @@ import re
 from typing import NamedTuple
 
 from jobs import SKIP_STATUS
+from ottla import SANITIZER
 
 # "ok 3 - tests/unit/x/test_y.c:core:test_name: Passed" from Check, "not ok 2 - name" from others
 TAP = re.compile(r"(not ok|ok) \d+ - (\S.*)")
@@ -48,8 +49,25 @@ def cause(output):
     return next((line for line in lines if CAUSE.search(line)), lines[-1])[:300]
 
 
+def sanitizer_report(folder):
+    """Also of a process that a test has killed, or expects to fail."""
+    for path in sorted(folder.rglob("*.log")):
+        with open(path, errors="replace") as log:
+            if line := next(filter(SANITIZER.search, log), None):
+                return f"{path.name}: {line[:250]}"
+    return None
+
+
 def of_task(task, folder, status, seconds):
     """status is None after a timeout."""
+    first, found = task.tests[0], reported_rows(task, folder, status, seconds)
+    is_clean = "OTTLA_VARIANT" in task.env and all(row.verdict != "FAIL" for row in found)
+    if is_clean and (report := sanitizer_report(folder)):
+        found.append(Row(first.layer, first.program, "FAIL", seconds, report))
+    return [row._replace(layer=first.run_name) if first.variant else row for row in found]
+
+
+def reported_rows(task, folder, status, seconds):
     first, output = task.tests[0], (folder / "output.log").read_text(errors="replace")
     found, missing = read(folder / "rows.tsv"), []
     if first.kind in ("meson", "fuzz"):

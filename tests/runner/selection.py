@@ -6,6 +6,7 @@ import re
 
 import catalog
 import changes
+import conditions
 from layer_table import LAYERS, WITH_REFERENCE, UsageError, is_within
 from options import LAYER_LIST
 
@@ -14,8 +15,6 @@ USES_SEED = re.compile(r"\.seed\b|\brandom\.[a-z]")
 
 def layers_of(options):
     layers = list(options.layers or (WITH_REFERENCE if options.reference else LAYERS))
-    if options.is_full_size and {"field", "sanitize"} <= set(layers) and "field-san" not in layers:
-        layers.append("field-san")
     if not options.layers and not options.reference:
         # The tag `ci` takes tests from layers of the full tier.
         limit = "full" if options.tier in ("ci", "changed") else options.tier
@@ -54,6 +53,7 @@ def select(options):
     if options.tier == "changed":
         found = changes.affected(found, changes.since(options.revision))
     found = [test for test in found if test.matches(options.only)]
+    found = conditions.apply(found, layers, options)
     if not found:
         what = f"has '{options.only}' in its name" if options.only else "is selected"
         where = f"tier: {options.tier}; searched: {' '.join(layers)}"

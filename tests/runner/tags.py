@@ -27,7 +27,9 @@ TIER_OF = {
     "slow": "full",
     "realtime": "full",  # has an upper bound on elapsed time, and so runs alone
     "nightly": "nightly",  # repeats a whole tier
+    "uninstrumented": "quick",  # measures or limits the process, so it runs without a sanitizer
 }
+OTHER_RULES = ("args", "address", "sample", "thread")  # of tests/tiers.txt
 
 
 def checked(tags, place):
@@ -74,13 +76,13 @@ def add_patterns(module, path, cases):
 
 @functools.cache
 def rules():
-    """[(a tag or "args", layer, pattern, further words)] of tests/tiers.txt."""
+    """[(a tag or another rule, layer, pattern, further words)] of tests/tiers.txt."""
     found = []
     for number, line in enumerate((TESTS / "tiers.txt").read_text().splitlines(), 1):
         words = line.partition("#")[0].split()
         if not words:
             continue
-        is_known = len(words) >= 3 and words[0] in (*TIER_OF, "args") and words[1] in LAYERS
+        is_known = len(words) >= 3 and words[0] in (*TIER_OF, *OTHER_RULES) and words[1] in LAYERS
         if not is_known or (words[0] == "args") != (len(words) > 3):
             raise UsageError(f"tests/tiers.txt:{number}: not a rule: {line}")
         found.append((*words[:3], words[3:]))
@@ -92,7 +94,11 @@ def matching(layer, name):
 
 
 def listed(layer, name):
-    return {rule[0] for rule in matching(layer, name)} - {"args"}
+    return {rule[0] for rule in matching(layer, name)} - set(OTHER_RULES)
+
+
+def has_rule(kind, layer, name):
+    return any(rule[0] == kind for rule in matching(layer, name))
 
 
 def short_arguments(layer, program):
