@@ -129,6 +129,8 @@ class Cluster:
         """SIGTERM, and a clean end."""
         self.resume(node)
         self.nodes[node].stop()
+        if 0 < len(self.running()) <= len(self) // 2:
+            log_check.note_fault()  # the rest have no majority
 
     def restart(self, node):
         self.stop(node)
