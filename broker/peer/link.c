@@ -16,6 +16,7 @@
 #include "broker/node.h"
 #include "broker/peer/data_link.h"
 #include "broker/peer/hello.h"
+#include "broker/peer/link_dial.h"
 #include "broker/peer/link_login.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
@@ -30,12 +31,8 @@
 
 enum {
     BACKOFF_LEAST_MS = 20,
-    BACKOFF_MOST_MS = 1000,
     BACKOFF_REFUSED_MS = 5000,   /* only an operator changes that */
-    CONNECT_MS = 1000,           /* patience for a connection */
-    HELLO_MS = 2000,             /* and for the answer to hello */
     LOGIN_MS = 10000,
-    UNACKNOWLEDGED_MS = 2000,    /* TCP_USER_TIMEOUT */
     UNSENT_BYTES = 32 * 1024 * 1024,
     FRAME_BYTES = 4 * 1024 * 1024, /* then Raft messages go on in another frame */
     HELLO_ANSWER_BYTES = 128 * 1024,
@@ -45,7 +42,6 @@ enum {
     TELL_DROPPED_MS = 10000,
 };
 
-static void try_now(struct peer_link *link);
 static void relay_answered(struct peer_link *link, struct view frame);
 
 static void arm(struct peer_link *link, uint64_t ms)
@@ -76,7 +72,7 @@ static void say(struct peer_link *link, const char *why)
         return;
     }
     /* A node that stops closes its listeners before its links, which is no fault. */
-    bool is_lasting = link->backoff_ms == BACKOFF_MOST_MS && link->main->state == LINK_UP;
+    bool is_lasting = link->backoff_ms == LINK_BACKOFF_MAX_MS && link->main->state == LINK_UP;
     if (!is_lasting) {
         link->said[0] = '\0';
     }
@@ -140,7 +136,7 @@ static void broken_for(struct peer_link *link, const char *why, uint64_t wait_ms
     bool was_up = link->state == LINK_UP;
     disconnect(link);
     if (link->main != NULL && wait_ms == BACKOFF_REFUSED_MS) {
-        link->backoff_ms = BACKOFF_MOST_MS;
+        link->backoff_ms = LINK_BACKOFF_MAX_MS;
     }
     say(link, why);
     arm(link, wait_ms);
@@ -160,7 +156,7 @@ static void broken(struct peer_link *link, const char *why)
 {
     uint32_t wait_ms = link->backoff_ms / 2 + (uint32_t)random_below(link->backoff_ms / 2 + 1);
     link->backoff_ms =
-        link->backoff_ms * 2 < BACKOFF_MOST_MS ? link->backoff_ms * 2 : BACKOFF_MOST_MS;
+        link->backoff_ms * 2 < LINK_BACKOFF_MAX_MS ? link->backoff_ms * 2 : LINK_BACKOFF_MAX_MS;
     broken_for(link, why, wait_ms);
 }
 
@@ -245,7 +241,7 @@ static void greet(struct peer_link *link)
 {
     struct buffer body = {0};
     link->state = LINK_GREETING;
-    arm(link, HELLO_MS);
+    arm(link, LINK_HELLO_MS);
     if (link->detour.is_at_relay) {
         detour_request(link);
         return;
@@ -450,29 +446,14 @@ static void readable(void *argument)
     }
 }
 
-static void try_address(struct peer_link *link);
-
-static const struct place *next_hop(const struct peer_link *link)
+void link_connected(struct peer_link *link, const struct dial_security *dial, const char *host)
 {
-    return link->detour.is_at_relay ? &link->detour.place : &link->place;
-}
-
-/* Null for PLAINTEXT. */
-static const struct dial_security *dial_of(const struct peer_link *link)
-{
-    return next_hop(link)->is_broker ? next_hop(link)->dial
-                                     : node_security_dial_controller(link->shard->broker->security);
-}
-
-static void connected(struct peer_link *link)
-{
-    const struct dial_security *dial = dial_of(link);
     transport_set_reading(link->transport, true);
     if (dial == NULL || dial->sasl == NULL) {
         greet(link);
         return;
     }
-    link->login = link_login_new(link->shard, dial, next_hop(link)->host, login_stepped, link);
+    link->login = link_login_new(link->shard, dial, host, login_stepped, link);
     link->state = LINK_GREETING;
     send_login(link);
     arm(link, LOGIN_MS);
@@ -481,41 +462,17 @@ static void connected(struct peer_link *link)
 static void writable(void *argument)
 {
     struct peer_link *link = argument;
-    if (link->state != LINK_CONNECTING) {
+    if (link->state == LINK_CONNECTING) {
+        link_dial_ended(link);
+    } else {
         write_out(link);
-        return;
     }
-    int failed = transport_connect_error(link->transport);
-    if (failed == 0) {
-        connected(link);
-        return;
-    }
-    if (failed == EPROTO) {
-        char text[160];
-        link->detour.has_response = true;
-        snprintf(text, sizeof text, "TLS failed: %s",
-                 transport_error_text(link->transport, failed));
-        broken(link, text);
-        return;
-    }
-    close_socket(link);
-    link->address++;
-    errno = failed;
-    try_address(link);
 }
 
-static const struct transport_callbacks callbacks = {readable, writable};
-
-static void await_connection(struct peer_link *link)
+void link_attach(struct peer_link *link)
 {
-    const struct dial_security *dial = dial_of(link);
-    link->state = LINK_CONNECTING;
-    if (dial != NULL && dial->tls != NULL) {
-        transport_use_tls(link->transport, dial->tls, next_hop(link)->host);
-    }
+    static const struct transport_callbacks callbacks = {readable, writable};
     transport_attach(link->transport, link->shard, &callbacks, link);
-    transport_await_writable(link->transport);
-    arm(link, dial != NULL ? CONNECT_MS + HELLO_MS : CONNECT_MS);
 }
 
 /* From here on the socket leads to the link's node, with which TLS and SASL start over. */
@@ -530,7 +487,7 @@ static void relay_answered(struct peer_link *link, struct view frame)
     transport_drop_tls(transport);
     link->transport = transport;
     link->detour.is_at_relay = false;
-    await_connection(link);
+    link_dial_await(link);
 }
 
 void link_adopt(struct peer_link *link, struct transport *transport,
@@ -540,7 +497,7 @@ void link_adopt(struct peer_link *link, struct transport *transport,
     link->detour = (struct detour){0};
     link->is_reversed = hello == NULL;
     link->transport = transport;
-    transport_attach(transport, link->shard, &callbacks, link);
+    link_attach(link);
     transport_set_reading(transport, true);
     if (hello == NULL) {
         greet(link);
@@ -550,93 +507,15 @@ void link_adopt(struct peer_link *link, struct transport *transport,
     }
 }
 
-/* Tries the addresses from the present one on; errno says why the one before did not do. */
-static void try_address(struct peer_link *link)
-{
-    const struct dial_security *dial = dial_of(link);
-    if (dial != NULL && dial->failure != NULL) {
-        broken_for(link, dial->failure, BACKOFF_REFUSED_MS);
-        return;
-    }
-    for (; link->address < link->addresses.count; link->address++) {
-        link->transport =
-            transport_connect(&link->addresses.list[link->address], UNACKNOWLEDGED_MS);
-        if (link->transport != NULL) {
-            await_connection(link);
-            return;
-        }
-    }
-    broken(link, strerror(errno));
-}
-
-static void resolved(struct shard *shard, struct mail *mail)
-{
-    struct resolve_job *job = container_of(mail, struct resolve_job, mail);
-    struct peer_link *link = job->owner;
-    assert(job->shard == shard);
-    (void)shard;
-    if (link != NULL) {
-        assert(link->job == job && link->state == LINK_RESOLVING);
-        link->job = NULL;
-        link->addresses = job->addresses;
-        link->address = 0;
-        if (job->error != NULL) {
-            broken(link, job->error);
-        } else {
-            try_address(link);
-        }
-    }
-    free(job);
-}
-
-static void try_now(struct peer_link *link)
-{
-    if (!histories_are_loaded(link->shard->broker->histories)) {
-        arm(link, 1);
-        return;
-    }
-    if (peers_rests(link)) {
-        arm(link, BACKOFF_MOST_MS);
-        return;
-    }
-    const struct place *place = reverse_place_to_dial(link);
-    assert(link->transport == NULL && link->job == NULL);
-    if (place == NULL) { /* an address was recorded that is none, or the node is to connect */
-        arm(link, BACKOFF_MOST_MS);
-        peers_link_broken(link);
-        return;
-    }
-    link->place = *place;
-    link->address = 0;
-    link->is_reversed = false;
-    if (link->is_pinned || detour_choose(link) ||
-        resolver_numeric(place->host, place->port, &link->addresses)) {
-        try_address(link);
-        return;
-    }
-    struct resolve_job *job = memory_new_zero(1, sizeof *job);
-    job->mail.run = resolved;
-    job->shard = link->shard;
-    job->owner = link;
-    job->port = place->port;
-    memcpy(job->host, place->host, sizeof job->host);
-    link->job = job;
-    link->state = LINK_RESOLVING;
-    resolver_ask(link->shard->broker->resolver, job);
-}
-
 static void timer_due(struct shard_timer *timer)
 {
     struct peer_link *link = container_of(timer, struct peer_link, timer);
     switch (link->state) {
     case LINK_WAITING:
-        try_now(link);
+        link_dial(link);
         break;
     case LINK_CONNECTING:
-        close_socket(link);
-        link->address++;
-        errno = ETIMEDOUT;
-        try_address(link);
+        link_dial_next(link, ETIMEDOUT);
         break;
     case LINK_GREETING:
         if (link->reversed != NULL && link->reversed->peer != NULL) {
@@ -654,6 +533,11 @@ static void timer_due(struct shard_timer *timer)
 void link_break(struct peer_link *link, const char *why)
 {
     broken(link, why);
+}
+
+void link_give_up(struct peer_link *link, const char *why)
+{
+    broken_for(link, why, BACKOFF_REFUSED_MS);
 }
 
 void link_hurry(struct peer_link *link)

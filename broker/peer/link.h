@@ -24,6 +24,12 @@
 #include "broker/peer/resolver.h"
 #include "broker/peer/routes/detour.h"
 
+enum {
+    LINK_BACKOFF_MAX_MS = 1000,
+    LINK_HELLO_MS = 2000,          /* for the response to PeerHello */
+    LINK_UNACKNOWLEDGED_MS = 2000, /* TCP_USER_TIMEOUT */
+};
+
 enum link_state {
     LINK_WAITING,                /* for its next try */
     LINK_RESOLVING,
@@ -129,6 +135,15 @@ void link_adopt(struct peer_link *link, struct transport *transport,
 
 /* Ends the connection or the attempt, and retries after a backoff. */
 void link_break(struct peer_link *link, const char *why);
+
+/* The same for a fault that only an operator can end, with a longer backoff. */
+void link_give_up(struct peer_link *link, const char *why);
+
+/* Puts the link's new transport on its shard's loop. */
+void link_attach(struct peer_link *link);
+
+/* The transport has connected to this host: logs in if `dial` has SASL, and sends PeerHello. */
+void link_connected(struct peer_link *link, const struct dial_security *dial, const char *host);
 
 /* Collects a request, also before PeerHello. */
 void link_send(struct peer_link *link, int16_t api_key, int16_t api_version, const void *message);
