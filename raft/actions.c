@@ -107,11 +107,11 @@ void raft_emit_save(struct raft *raft)
     save->save.voted_for = raft->voted_for;
 }
 
-void raft_emit_role(struct raft *raft)
+struct raft_action *raft_emit_role(struct raft *raft)
 {
     if (raft->role == raft->told_role && raft->term == raft->told_term &&
         raft->leader == raft->told_leader) {
-        return;
+        return NULL;
     }
     raft->told_role = raft->role;
     raft->told_term = raft->term;
@@ -120,4 +120,5 @@ void raft_emit_role(struct raft *raft)
     action->role.role = (enum raft_role)raft->role;
     action->role.term = raft->term;
     action->role.leader = raft->leader;
+    return action;
 }

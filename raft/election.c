@@ -40,11 +40,25 @@ void raft_reset_timer(struct raft *raft)
     raft->timeout = shortest + (uint32_t)(draw(raft) % shortest);
 }
 
+static enum raft_step_down step_down_for(const struct raft *raft, uint64_t term)
+{
+    if (raft->role != RAFT_LEADER) {
+        return RAFT_STAYS;
+    }
+    if (term > raft->term) {
+        return raft->transfer_to != RAFT_NO_NODE ? RAFT_TRANSFERRED : RAFT_LATER_TERM;
+    }
+    if (raft->withdrawn) {
+        return RAFT_WITHDRAWN;
+    }
+    return raft_may_lead(raft) ? RAFT_NO_QUORUM : RAFT_REMOVED;
+}
+
 void raft_become_follower(struct raft *raft, uint64_t term, int32_t leader)
 {
     assert(term >= raft->term);
     assert(leader != raft->id);
-    bool was_leader = raft->role == RAFT_LEADER;
+    enum raft_step_down step_down = step_down_for(raft, term);
     if (term > raft->term) {
         raft->term = term;
         raft->voted_for = planted(PLANT_VOTE_KEPT) ? raft->voted_for : RAFT_NO_NODE;
@@ -62,13 +76,16 @@ void raft_become_follower(struct raft *raft, uint64_t term, int32_t leader)
     raft->by_order = false;
     raft->uses_grant = false;
     raft->tail_goal = UINT64_MAX;
-    if (was_leader) {
+    if (step_down != RAFT_STAYS) {
         raft_fail_reads(raft);
     }
     raft_free_peers(raft);
     raft_wake(raft);
     raft_reset_timer(raft);
-    raft_emit_role(raft);
+    struct raft_action *action = raft_emit_role(raft);
+    if (action != NULL) {
+        action->role.step_down = step_down;
+    }
 }
 
 static bool said_yes(const struct raft *raft, const struct raft_peer *peer, uint64_t unused)

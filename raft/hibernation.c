@@ -144,9 +144,23 @@ bool raft_rest_if_complete(struct raft *raft, const struct raft_message *heartbe
     return true;
 }
 
+/* A message that was overtaken may wake a follower that has quiesced. Its election timer would then
+ * run out, so the leader asks it again. */
+void raft_peer_is_awake(struct raft *raft, struct raft_peer *peer)
+{
+    if (peer->asleep) {
+        peer->asleep = false;
+        raft_wake_for_round(raft);
+        raft->rest_round = raft->round + 1;
+    }
+}
+
 void raft_rest_answered(struct raft *raft, struct raft_peer *peer,
                         const struct raft_message *reply)
 {
+    if (!reply->sleep) {
+        raft_peer_is_awake(raft, peer);
+    }
     if (raft->rest_round == 0 || !reply->sleep || reply->round < raft->rest_round ||
         reply->index != raft_window_last(&raft->window)) {
         return;

@@ -123,8 +123,21 @@ bool raft_peer_info(const struct raft *raft, int32_t node, struct raft_peer_info
         .state = (enum raft_peer_state)peer->state,
         .recently_active = peer->active || peer->was_active,
         .withdrawn = peer->withdrawn,
+        .awaits_entries = peer->awaits_entries && peer->state != RAFT_PEER_SNAPSHOT,
         .match_index = peer->match,
         .next_index = peer->next,
     };
     return true;
+}
+
+static bool was_sent(const struct raft *raft, const struct raft_peer *peer, uint64_t but_bytes)
+{
+    return peer == NULL || (peer->state != RAFT_PEER_SNAPSHOT &&
+                            raft_bytes_behind(raft, peer->next - 1) <= but_bytes);
+}
+
+bool raft_has_unsent(const struct raft *raft, uint64_t bytes)
+{
+    return raft->role == RAFT_LEADER && raft_bytes_behind(raft, raft->commit) > bytes &&
+           !raft_has_quorum(raft, was_sent, bytes);
 }

@@ -349,6 +349,9 @@ static enum raft_result handle(struct raft *raft, const struct raft_event *event
     case RAFT_EVENT_PEER_BACK:
         raft_peer_back(raft, event->node);
         return RAFT_OK;
+    case RAFT_EVENT_PEER_READY:
+        raft_peer_ready(raft, event->node);
+        return RAFT_OK;
     case RAFT_EVENT_WITHDRAW:
         withdraw(raft);
         return RAFT_OK;

@@ -120,6 +120,7 @@ struct raft_message {
     bool busy;      /* HEARTBEAT_REPLY, set by the caller: it drops appends, so resend none yet */
     bool forgot;    /* PRE_VOTE_REPLY, VOTE_REPLY: by one that has forgotten what it promised */
     bool dir_full;  /* the caller's, like `note` */
+    bool is_first;  /* APPEND, for the sender only: no earlier one is in flight to be overtaken */
     int32_t from;
     int32_t to;
     int32_t note;   /* the caller's: Raft neither sets nor reads it */
@@ -163,6 +164,7 @@ enum raft_event_kind {
     RAFT_EVENT_LINGERED,       /* the time since LINGER is over: spares get what waits for them */
     RAFT_EVENT_GRANT,          /* grant: the group has a new one; every replica gets this event */
     RAFT_EVENT_SKIP_TERM,      /* term: become a follower without a leader in this higher term */
+    RAFT_EVENT_PEER_READY,     /* node: its link has room again (raft_actions.has_room) */
 };
 
 struct raft_event {
@@ -217,7 +219,7 @@ struct raft_event {
             struct raft_grant latest; /* GRANT */
             bool may_use;             /* it was issued to this process, not to an earlier one */
         } grant;
-        int32_t node; /* TRANSFER, PEER_LOST, PEER_GONE, PEER_BACK */
+        int32_t node; /* TRANSFER, PEER_LOST, PEER_GONE, PEER_BACK, PEER_READY */
         uint64_t term; /* SKIP_TERM */
     };
 };
@@ -238,6 +240,16 @@ enum raft_role {
     RAFT_PRE_CANDIDATE,
     RAFT_CANDIDATE,
     RAFT_LEADER,
+};
+
+/* Why a leader has stepped down. */
+enum raft_step_down {
+    RAFT_STAYS = 0,
+    RAFT_TRANSFERRED,
+    RAFT_LATER_TERM,
+    RAFT_WITHDRAWN,
+    RAFT_REMOVED,
+    RAFT_NO_QUORUM,
 };
 
 enum raft_action_kind {
@@ -280,6 +292,7 @@ struct raft_action {
             enum raft_role role;
             uint64_t term;
             int32_t leader;
+            enum raft_step_down step_down;
         } role;
         struct {
             int32_t node;
@@ -305,6 +318,10 @@ struct raft_actions {
     size_t entry_capacity;
     size_t step_from;   /* the first action of the current or latest step */
     const char *reason; /* why the latest step did what it did; a literal, may be null */
+    /* Flow control, or null: whether an APPEND with so many bytes of entries may be sent now. If
+     * not, they stay in the window until PEER_READY or the peer's next reply. */
+    bool (*has_room)(void *context, int32_t node, uint64_t bytes, bool is_first);
+    void *context;
 };
 
 /* An empty list without memory. */
@@ -416,6 +433,8 @@ const struct raft_entry *raft_entry_at(const struct raft *raft, uint64_t index);
 uint64_t raft_bytes_behind(const struct raft *raft, uint64_t after);
 /* The bytes of their payloads alone. */
 uint64_t raft_payload_bytes_behind(const struct raft *raft, uint64_t after);
+/* Leader: whether more than so many bytes of entries have not been sent to a majority. */
+bool raft_has_unsent(const struct raft *raft, uint64_t bytes);
 /* The members in force (the latest configuration, committed or not); borrowed until the next
  * step. */
 const struct raft_member *raft_members(const struct raft *raft, size_t *count);
@@ -463,6 +482,7 @@ struct raft_peer_info {
     enum raft_peer_state state;
     bool recently_active; /* heard within the last one or two election timeouts */
     bool withdrawn;       /* by its latest answer, or it has given none */
+    bool awaits_entries;  /* by its latest heartbeat reply, it has synced all that it received */
     uint64_t match_index; /* durable and equal up to here */
     uint64_t next_index;
 };

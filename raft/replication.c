@@ -6,10 +6,12 @@
  *
  * A lost message shows at the next append (refused with a hint that skips whole terms) or at the
  * next heartbeat's answer, which says how far the logs are equal; both lead back to one probe at a
- * time until an answer fits.
+ * time until an answer fits. A heartbeat may overtake appends, so its answer only raises a doubt.
  */
 #include "base/planted.h"
 #include "raft/state.h"
+
+enum { CHECK_AGAIN_ROUNDS = 3 };
 
 /* ---- Sending ---- */
 
@@ -58,11 +60,22 @@ static void emit_append(struct raft *raft, struct raft_peer *peer, uint64_t end)
     bool known = raft_window_term(&raft->window, before, &message->log_term);
     assert(known);
     message->commit = raft->commit;
+    message->is_first = peer->max_sent <= peer->match;
     peer->told_commit = raft->commit;
     peer->round_sent = raft->round;
     if (end > before) {
         raft_emit_entries(raft, before + 1, end);
+        peer->max_sent = end > peer->max_sent ? end : peer->max_sent;
     }
+}
+
+static bool link_has_room(const struct raft *raft, const struct raft_peer *peer, uint64_t end)
+{
+    const struct raft_actions *out = raft->out;
+    return out->has_room == NULL ||
+           out->has_room(out->context, peer->id,
+                         raft_window_bytes(&raft->window, peer->next - 1, end),
+                         peer->max_sent <= peer->match);
 }
 
 /* The index after which the peer can get entries. */
@@ -102,6 +115,9 @@ void raft_send_append(struct raft *raft, struct raft_peer *peer, bool even_if_em
                            (pipeline_full(raft, peer) || raft_spare_waits(raft, peer, end))) {
             return;
         }
+        if (!is_empty && !link_has_room(raft, peer, end)) {
+            return;
+        }
         emit_append(raft, peer, end);
         even_if_empty = false;
         if (peer->state == RAFT_PEER_PROBE) {
@@ -126,6 +142,14 @@ void raft_send_to_all(struct raft *raft)
 {
     for (uint32_t i = 0; i < raft->peer_count; i++) {
         raft_send_append(raft, &raft->peers[i], false);
+    }
+}
+
+void raft_peer_ready(struct raft *raft, int32_t node)
+{
+    struct raft_peer *peer = raft_find_peer(raft, node);
+    if (raft->role == RAFT_LEADER && peer != NULL) {
+        raft_send_append(raft, peer, false);
     }
 }
 
@@ -301,7 +325,7 @@ static void refused(struct raft *raft, struct raft_peer *peer, const struct raft
 {
     bool probes = peer->state == RAFT_PEER_PROBE;
     if (message->index == 0 || peer->state == RAFT_PEER_SNAPSHOT ||
-        (probes && message->index != peer->probe) ||
+        (probes && message->index != peer->probe && message->index + 1 != peer->next) ||
         (!probes && message->index <= peer->match)) {
         raft_reason(raft, "an answer to an older append");
         return;
@@ -342,6 +366,7 @@ void raft_handle_append_reply(struct raft *raft, const struct raft_message *mess
     }
     peer->active = true;
     raft_peer_back(raft, peer->id);
+    raft_peer_is_awake(raft, peer);
     peer->withdrawn = message->withdrawn;
     if (!message->accepted) {
         refused(raft, peer, message);
@@ -351,17 +376,23 @@ void raft_handle_append_reply(struct raft *raft, const struct raft_message *mess
     after_answer(raft, peer);
 }
 
-/* A probe without answer is sent again; a pipeline with a hole goes back to probing (as it does
- * when the peer began anew and does not know that its log is equal). */
+/* The peer lacks something that was sent. Entries in flight are not sent again: an empty append
+ * follows them, which the peer rejects if they were lost. Without any, the leader probes, because
+ * the probe was lost, or the peer has restarted and does not know that its log is equal. */
 static void find_loss(struct raft *raft, struct raft_peer *peer,
                       const struct raft_message *message)
 {
-    if (peer->state == RAFT_PEER_PROBE) {
-        uint64_t index = peer->probe > peer->match ? peer->probe : peer->match;
+    bool probes = peer->state == RAFT_PEER_PROBE;
+    if (!probes && (peer->state != RAFT_PEER_REPLICATE || message->index + 1 >= peer->next)) {
+        return;
+    }
+    uint64_t index = probes && peer->probe > peer->match ? peer->probe : peer->match;
+    if (peer->next > index + 1 && peer->next > window_start(raft, peer)) {
+        raft_reason(raft, "an append may be lost");
+        emit_append(raft, peer, peer->next - 1);
+        peer->round_sent += CHECK_AGAIN_ROUNDS;
+    } else {
         raft_begin_probe(raft, peer, index, false);
-    } else if (peer->state == RAFT_PEER_REPLICATE && message->index + 1 < peer->next) {
-        raft_reason(raft, "an append was lost");
-        raft_begin_probe(raft, peer, peer->match, false);
     }
 }
 
@@ -377,6 +408,7 @@ void raft_handle_heartbeat_reply(struct raft *raft, const struct raft_message *m
     raft_peer_back(raft, peer->id);
     peer->withdrawn = message->withdrawn;
     peer->tail_nonce = (uint32_t)message->commit;
+    peer->awaits_entries = message->index == message->hint_index && !message->busy;
     if (message->round > peer->round_acked) {
         peer->round_acked = message->round;
     }
@@ -384,7 +416,7 @@ void raft_handle_heartbeat_reply(struct raft *raft, const struct raft_message *m
     if (peer->state == RAFT_PEER_SNAPSHOT && peer->match >= window_start(raft, peer)) {
         raft_begin_probe(raft, peer, peer->match, false);
     } else if (message->round > peer->round_sent && !message->busy) {
-        /* This heartbeat left after the latest append, so that its answer tells what arrived. */
+        /* This heartbeat left after the latest append, so that should have arrived. */
         find_loss(raft, peer, message);
     }
     raft_serve_reads(raft); /* first, because a pending read keeps the leader awake */

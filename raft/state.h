@@ -37,10 +37,12 @@ struct raft_peer {
     bool withdrawn; /* did not say that it may vote */
     bool spare;   /* the latest commit did without it: see spares.c */
     bool joining; /* gets no entries yet: see raft_admit_new_members */
+    bool awaits_entries; /* raft_peer_info */
     uint32_t tail_nonce; /* in its vote or its latest heartbeat reply */
     uint64_t start;       /* entries up to here count as released for it: see learner_bytes */
     uint64_t match;
     uint64_t next;        /* the first entry that was not sent */
+    uint64_t max_sent;    /* the last entry that it was sent in this term, whatever `next` is */
     uint64_t probe;       /* PROBE: the index that the latest probe asks about */
     uint64_t round_sent;  /* the heartbeat round at the latest APPEND */
     uint64_t round_acked; /* the latest heartbeat round it answered */
@@ -138,8 +140,8 @@ struct raft_message *raft_emit_message(struct raft *raft, enum raft_message_kind
 void raft_emit_entries(struct raft *raft, uint64_t first, uint64_t last);
 /* SAVE for the current term and vote; one per step, the latest values win. */
 void raft_emit_save(struct raft *raft);
-/* ROLE if role, term or leader differ from what was told last. */
-void raft_emit_role(struct raft *raft);
+/* ROLE if role, term or leader differ from what was told last; else null. */
+struct raft_action *raft_emit_role(struct raft *raft);
 static inline void raft_reason(struct raft *raft, const char *reason)
 {
     raft->out->reason = reason;
@@ -201,6 +203,8 @@ enum raft_result raft_propose(struct raft *raft, const struct slice *payloads, s
 void raft_append_own(struct raft *raft, enum raft_entry_kind kind, struct slice payload);
 void raft_send_append(struct raft *raft, struct raft_peer *peer, bool even_if_empty);
 void raft_send_to_all(struct raft *raft);
+/* The event PEER_READY, in any role. */
+void raft_peer_ready(struct raft *raft, int32_t node);
 /* Starts to replicate to new members once their membership entry is durable here or committed.
  * Until then, every voter may lose the cached entries before it, and a new member that had applied
  * them would diverge. */
@@ -317,6 +321,8 @@ void raft_call_to_rest(const struct raft *raft, struct raft_message *heartbeat);
 bool raft_rest_if_complete(struct raft *raft, const struct raft_message *heartbeat);
 void raft_rest_answered(struct raft *raft, struct raft_peer *peer,
                         const struct raft_message *reply);
+/* A reply shows that the peer is not quiesced. */
+void raft_peer_is_awake(struct raft *raft, struct raft_peer *peer);
 void raft_peer_lost(struct raft *raft, int32_t node, bool hold);
 void raft_peer_gone(struct raft *raft, int32_t node);
 void raft_peer_back(struct raft *raft, int32_t node);

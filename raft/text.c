@@ -176,10 +176,10 @@ size_t raft_event_text(const struct raft_event *event, char *text, size_t size)
         "?",        "start", "tick",     "message",       "propose",  "persisted",
         "saved",    "change", "transfer", "read",         "campaign", "snapshot-done",
         "restored", "peer-lost", "peer-gone", "peer-back", "withdraw", "rejoin", "lingered",
-        "grant",    "skip-term"};
-    _Static_assert(sizeof names / sizeof *names == RAFT_EVENT_SKIP_TERM + 1, "a name for each");
+        "grant",    "skip-term", "peer-ready"};
+    _Static_assert(sizeof names / sizeof *names == RAFT_EVENT_PEER_READY + 1, "a name for each");
     struct line line = line_begin(text, size);
-    add(&line, "%s", event->kind <= RAFT_EVENT_SKIP_TERM ? names[event->kind] : "?");
+    add(&line, "%s", event->kind <= RAFT_EVENT_PEER_READY ? names[event->kind] : "?");
     switch ((enum raft_event_kind)event->kind) {
     case RAFT_EVENT_MESSAGE:
         add(&line, " ");
@@ -211,6 +211,7 @@ size_t raft_event_text(const struct raft_event *event, char *text, size_t size)
         break;
     case RAFT_EVENT_TRANSFER:
     case RAFT_EVENT_PEER_LOST:
+    case RAFT_EVENT_PEER_READY:
         add(&line, " node=%" PRId32, event->node);
         break;
     default:

@@ -435,6 +435,85 @@ START_TEST(a_dropped_append_is_resent_when_the_follower_is_no_longer_busy)
 }
 END_TEST
 
+/* Ticks until a heartbeat goes to node 2, and returns its reply. */
+static struct raft_message heartbeat_reply(struct node *node)
+{
+    do {
+        node_tick(node);
+    } while (node_sent(node, RAFT_HEARTBEAT, 2) == NULL);
+    return (struct raft_message){.kind = RAFT_HEARTBEAT_REPLY,
+                                 .from = 2,
+                                 .term = 1,
+                                 .round = node_sent(node, RAFT_HEARTBEAT, 2)->round};
+}
+
+START_TEST(an_append_that_a_heartbeat_has_overtaken_is_resent_only_if_it_is_lost)
+{
+    struct node node;
+    open_leader(&node, &raft_limits_default);
+    node_propose(&node, "slow");
+    ck_assert(node_sent(&node, RAFT_APPEND, 2)->is_first);
+    node_message(&node, heartbeat_reply(&node));
+    const struct raft_message *check = node_sent(&node, RAFT_APPEND, 2);
+    ck_assert(check->entry_count == 0 && check->index == 1 && !check->is_first);
+    node_message(&node, heartbeat_reply(&node));
+    ck_assert_ptr_null(node_sent(&node, RAFT_APPEND, 2));
+    node_message(&node, (struct raft_message){
+                            .kind = RAFT_APPEND_REPLY, .from = 2, .term = 1, .index = 1});
+    ck_assert_uint_eq(node_sent(&node, RAFT_APPEND, 2)->entry_count, 1);
+    node_close(&node);
+}
+END_TEST
+
+static bool has_room(void *context, int32_t node, uint64_t bytes, bool is_first)
+{
+    ck_assert(bytes > 0 && is_first);
+    return node == *(int32_t *)context;
+}
+
+START_TEST(entries_wait_in_the_window_until_their_link_has_room)
+{
+    struct node node;
+    int32_t ready = RAFT_NO_NODE;
+    open_leader(&node, &raft_limits_default);
+    node.actions.has_room = has_room;
+    node.actions.context = &ready;
+    node_propose(&node, "one");
+    node_propose(&node, "two");
+    ck_assert_ptr_null(node_find(&node, RAFT_ACTION_SEND, 0));
+    ck_assert(raft_has_unsent(node.raft, 0) && !raft_has_unsent(node.raft, 1000));
+    ready = 3;
+    node_step(&node, (struct raft_event){.kind = RAFT_EVENT_PEER_READY, .node = 3});
+    ck_assert_uint_eq(node_sent(&node, RAFT_APPEND, 3)->entry_count, 2);
+    ck_assert_ptr_null(node_sent(&node, RAFT_APPEND, 2));
+    ck_assert(!raft_has_unsent(node.raft, 0));
+    node_close(&node);
+}
+END_TEST
+
+START_TEST(a_follower_that_a_late_message_has_woken_is_quiesced_again)
+{
+    struct node node;
+    struct raft_limits limits = raft_limits_default;
+    limits.hibernate_ticks = 1;
+    open_leader(&node, &limits);
+    struct raft_message reply = heartbeat_reply(&node);
+    reply.sleep = true;
+    for (reply.from = 2; reply.from <= 3; reply.from++) {
+        node_message(&node, reply);
+    }
+    ck_assert(!raft_needs_ticks(node.raft));
+    node_message(&node, (struct raft_message){.kind = _i ? RAFT_APPEND_REPLY : RAFT_HEARTBEAT_REPLY,
+                                              .accepted = true,
+                                              .from = 2,
+                                              .term = 1});
+    ck_assert(raft_needs_ticks(node.raft));
+    heartbeat_reply(&node);
+    ck_assert(node_sent(&node, RAFT_HEARTBEAT, 2)->sleep);
+    node_close(&node);
+}
+END_TEST
+
 static bool needs_snapshot(const struct node *node)
 {
     return node_find(node, RAFT_ACTION_SNAPSHOT_NEEDED, 0) != NULL;
@@ -536,6 +615,9 @@ int main(void)
     tcase_add_test(tests, follower_at_rest_is_small);
     tcase_add_test(tests, a_transfer_finds_a_voter_right_after_the_quorum_check);
     tcase_add_test(tests, a_dropped_append_is_resent_when_the_follower_is_no_longer_busy);
+    tcase_add_test(tests, an_append_that_a_heartbeat_has_overtaken_is_resent_only_if_it_is_lost);
+    tcase_add_test(tests, entries_wait_in_the_window_until_their_link_has_room);
+    tcase_add_loop_test(tests, a_follower_that_a_late_message_has_woken_is_quiesced_again, 0, 2);
     tcase_add_test(tests, a_learner_within_the_limit_gets_entries);
     tcase_add_test(tests, a_learner_beyond_the_limit_needs_a_snapshot_that_reaches_it);
     suite_add_tcase(suite, tests);
