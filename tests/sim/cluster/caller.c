@@ -142,13 +142,14 @@ void caller_ask_for(struct caller *caller, int node, enum api_key api_key, int16
         (struct call){caller->last_correlation, node, api_key, version, done, owner};
     struct line *line = &caller->lines[node];
     if (line->wire == NULL) {
-        const struct wire_end wire_end = {caller->place, line, received, broke};
+        const struct wire_end wire_end = {caller->place, line, received, broke, NULL};
         line->wire = wire_open(&wire_end, node, 9092);
     }
     wire_send(line->wire, 0, frame.data, frame.length);
     buffer_free(&frame);
     uint64_t patience_ms = world_chance(20) ? world_random(IMPATIENT_MS) : CALL_TIMEOUT_MS;
     patience_ms = caller->is_patient ? CALL_TIMEOUT_MS : patience_ms;
+    patience_ms = caller->timeout_ms > 0 ? caller->timeout_ms : patience_ms;
     world_after(patience_ms * MS_NS, timed_out, caller,
                 (uint64_t)caller->last_correlation);
 }

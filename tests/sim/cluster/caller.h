@@ -36,6 +36,7 @@ struct call {
 struct caller {
     int place;
     bool is_patient;             /* it never gives up before CALL_TIMEOUT_MS */
+    uint64_t timeout_ms;         /* if not 0, it gives up after exactly that time */
     struct line lines[NODES_MAX + 1];
     int32_t last_correlation;
     struct call calls[CALLS_MOST]; /* the oldest first */

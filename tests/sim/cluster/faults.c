@@ -15,6 +15,7 @@
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/journals.h"
+#include "tests/sim/cluster/links/cards.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
@@ -24,7 +25,7 @@ enum fault_kind {
     FAULT_KILL, FAULT_POWER, FAULT_PAUSE, FAULT_CUT, FAULT_ONE_WAY, FAULT_ISOLATE, FAULT_SLOW_WAY,
     FAULT_SLOW_DISK, FAULT_STALL, FAULT_CLOCK, FAULT_ALL_POWER, FAULT_LOSE_DISK, FAULT_TORN,
     FAULT_HALVES, FAULT_FULL_DISK, FAULT_BAD_DISK, FAULT_WITNESS, FAULT_ROT, FAULT_RETURN,
-    FAULT_UNREAD, FAULT_ALL_STOP, FAULT_CONTROLLERS, FAULT_LOOKUPS, FAULT_LATE,
+    FAULT_UNREAD, FAULT_ALL_STOP, FAULT_CONTROLLERS, FAULT_LOOKUPS, FAULT_LATE, FAULT_NARROW,
     FAULT_KINDS
 };
 
@@ -40,6 +41,11 @@ static uint64_t hurry;           /* how many times shorter than usual everything
 static struct sim_node *any_node(void)
 {
     return &cluster.nodes[world_random((uint64_t)cluster.count)];
+}
+
+static int any_other(const struct sim_node *node)
+{
+    return 1 + (node->id + (int)world_random((uint64_t)cluster.count - 1)) % cluster.count;
 }
 
 static uint64_t a_while_ns(uint64_t most_ms)
@@ -170,6 +176,22 @@ static void slow_way(int from, int to)
     network.delay_us[from][to] = (uint32_t)(1000 + world_random(200000));
     world_say("%d -> %d takes %u us more", from, to, network.delay_us[from][to]);
     world_after(a_while_ns(4000), mend_way, NULL, (uint64_t)from * PLACES_MAX + (uint64_t)to);
+}
+
+static void widen_card(void *context, uint64_t node)
+{
+    (void)context;
+    cards_limit((int)node, 0);
+}
+
+/* The clients of this run write little, so only a very slow card is full. */
+static void narrow_card(const struct sim_node *node)
+{
+    uint32_t rate = (uint32_t)(20000 + world_random(200000));
+    world_say("node %d: its card carries %u bytes a second", node->id, rate);
+    cards_limit(node->id, rate);
+    network.socket_bytes = 2000 + world_random(30000);
+    world_after(a_while_ns(6000), widen_card, NULL, (uint64_t)node->id);
 }
 
 static void quick_disk(void *context, uint64_t tag)
@@ -457,6 +479,18 @@ static void stop_or_kill(struct sim_node *node)
     }
 }
 
+static void stop_all_soon(void)
+{
+    admin_hurry(ALL_STOP_AFTER_MS + ALL_STOP_TAKES_MS);
+    world_after((uint64_t)ALL_STOP_AFTER_MS * MS_NS, stop_all, NULL, 0);
+}
+
+static void isolate_and_stop_controller(struct sim_node *node)
+{
+    isolate(node, a_while_ns(3000));
+    world_after(a_while_ns(3000), stop_controller, NULL, 0);
+}
+
 static void make_late(struct sim_node *node)
 {
     enum lateness_kind kind = (enum lateness_kind)world_random(LATENESS_KINDS);
@@ -467,7 +501,6 @@ static void make_late(struct sim_node *node)
 static void one_fault(enum fault_kind kind)
 {
     struct sim_node *node = any_node();
-    int other = 1 + (node->id + (int)world_random((uint64_t)cluster.count - 1)) % cluster.count;
     switch (kind) {
     case FAULT_KILL:
         stop_or_kill(node);
@@ -480,13 +513,13 @@ static void one_fault(enum fault_kind kind)
         break;
     case FAULT_CUT:
     case FAULT_ONE_WAY:
-        cut(node->id, other, kind == FAULT_CUT);
+        cut(node->id, any_other(node), kind == FAULT_CUT);
         break;
     case FAULT_ISOLATE:
         isolate(node, a_while_ns(5000));
         break;
     case FAULT_SLOW_WAY:
-        slow_way(node->id, other);
+        slow_way(node->id, any_other(node));
         break;
     case FAULT_SLOW_DISK:
         slow_disk(node);
@@ -528,18 +561,19 @@ static void one_fault(enum fault_kind kind)
         break_reads(node);
         break;
     case FAULT_ALL_STOP:
-        admin_hurry(ALL_STOP_AFTER_MS + ALL_STOP_TAKES_MS);
-        world_after((uint64_t)ALL_STOP_AFTER_MS * MS_NS, stop_all, NULL, 0);
+        stop_all_soon();
         break;
     case FAULT_CONTROLLERS:
-        isolate(node, a_while_ns(3000));
-        world_after(a_while_ns(3000), stop_controller, NULL, 0);
+        isolate_and_stop_controller(node);
         break;
     case FAULT_LOOKUPS:
         break_lookups(node);
         break;
     case FAULT_LATE:
         make_late(node);
+        break;
+    case FAULT_NARROW:
+        narrow_card(node);
         break;
     case FAULT_KINDS:
         break;
@@ -572,7 +606,7 @@ void faults_start(void)
         [FAULT_TORN] = 5, [FAULT_HALVES] = 4, [FAULT_FULL_DISK] = 3,
         [FAULT_BAD_DISK] = 3, [FAULT_WITNESS] = 2, [FAULT_ROT] = 3,
         [FAULT_RETURN] = 4, [FAULT_UNREAD] = 3, [FAULT_ALL_STOP] = 2, [FAULT_CONTROLLERS] = 2,
-        [FAULT_LOOKUPS] = 8, [FAULT_LATE] = 4,
+        [FAULT_LOOKUPS] = 8, [FAULT_LATE] = 4, [FAULT_NARROW] = 4,
     };
     active = true;
     weight_sum = 0;

@@ -7,6 +7,7 @@
 
 #include "base/list.h"
 #include "base/memory.h"
+#include "tests/sim/cluster/links/cards.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -27,6 +28,9 @@ struct piece {
 };
 
 struct pipe {
+    struct list unsent;      /* pieces that wait for a card */
+    bool is_sending;         /* a card has the previous one */
+    size_t undelivered_bytes;
     struct list pieces;
     uint64_t last_ns;        /* nothing arrives before what was sent earlier */
     uint64_t call;           /* number of the latest event; earlier ones do not count */
@@ -62,6 +66,7 @@ static void schedule(struct wire *wire, int side, uint64_t wait_ns)
 static void free_pieces(struct pipe *pipe)
 {
     struct list_link *at;
+    list_append_all(&pipe->pieces, &pipe->unsent);
     while ((at = list_pop_front(&pipe->pieces)) != NULL) {
         free(container_of(at, struct piece, link));
     }
@@ -83,22 +88,52 @@ static uint64_t delay_ns(int from, int to)
     return us * 1000;
 }
 
-static void push(struct wire *wire, int side, int kind, const uint8_t *bytes, size_t length)
+static void send_next(struct wire *wire, int side);
+
+static void card_done(void *context, uint64_t side)
+{
+    struct wire *wire = context;
+    wire->events--;
+    wire->pipes[side].is_sending = false;
+    send_next(wire, (int)side);
+    free_if_done(wire);
+}
+
+/* A connection has one piece at a time in the cards' queues, so connections share them evenly. */
+static void send_next(struct wire *wire, int side)
 {
     struct pipe *pipe = &wire->pipes[side];
+    int from = wire->ends[side].place;
+    int to = wire->ends[1 - side].place;
+    while (!pipe->is_sending && !wire->dead && !list_is_empty(&pipe->unsent)) {
+        struct piece *piece = container_of(list_pop_front(&pipe->unsent), struct piece, link);
+        const struct passage passage = cards_pass(from, to, piece->length);
+        uint64_t due_ns = world.now_ns + passage.sending_ns + passage.queue_ns + delay_ns(from, to);
+        piece->due_ns = due_ns > pipe->last_ns ? due_ns : pipe->last_ns;
+        pipe->last_ns = piece->due_ns;
+        list_push_back(&pipe->pieces, &piece->link);
+        if (!pipe->scheduled && !pipe->blocked) {
+            schedule(wire, side, piece->due_ns - world.now_ns);
+        }
+        if (passage.sending_ns > 0) {
+            pipe->is_sending = true;
+            wire->events++;
+            world_after(passage.sending_ns, card_done, wire, (uint64_t)side);
+        }
+    }
+}
+
+static void push(struct wire *wire, int side, int kind, const uint8_t *bytes, size_t length)
+{
     struct piece *piece = memory_new_zero(1, sizeof *piece + length);
-    uint64_t due_ns = world.now_ns + delay_ns(wire->ends[side].place, wire->ends[1 - side].place);
-    piece->due_ns = due_ns > pipe->last_ns ? due_ns : pipe->last_ns;
-    pipe->last_ns = piece->due_ns;
     piece->kind = kind;
     piece->length = length;
     if (length > 0) {
         memcpy(piece->bytes, bytes, length);
     }
-    list_push_back(&pipe->pieces, &piece->link);
-    if (!pipe->scheduled && !pipe->blocked) {
-        schedule(wire, side, piece->due_ns - world.now_ns);
-    }
+    wire->pipes[side].undelivered_bytes += length;
+    list_push_back(&wire->pipes[side].unsent, &piece->link);
+    send_next(wire, side);
 }
 
 static void detach(struct wire *wire, int side)
@@ -170,6 +205,10 @@ static void deliver_first(struct wire *wire, int side, struct piece *piece)
     list_pop_front(&pipe->pieces);
     wire->events++; /* held: the callbacks may end it */
     deliver(wire, 1 - side, piece);
+    pipe->undelivered_bytes -= piece->length;
+    if (wire->attached[side] && wire->ends[side].drained != NULL) {
+        wire->ends[side].drained(wire->ends[side].owner);
+    }
     wire->events--;
     free(piece);
     struct list_link *at = wire->dead ? NULL : list_first(&pipe->pieces);
@@ -228,6 +267,7 @@ void network_start(wire_accept *accept)
     network.accept = accept;
     network.usual_us = 200;
     list_init(&wires);
+    cards_start();
     last_id = 0;
 }
 
@@ -251,8 +291,10 @@ struct wire *wire_open(const struct wire_end *opener, int to, unsigned port)
     wire->ends[0] = *opener;
     wire->ends[1].place = to;
     wire->attached[0] = true;
-    list_init(&wire->pipes[0].pieces);
-    list_init(&wire->pipes[1].pieces);
+    for (int side = 0; side < 2; side++) {
+        list_init(&wire->pipes[side].unsent);
+        list_init(&wire->pipes[side].pieces);
+    }
     list_push_back(&wires, &wire->link);
     push(wire, 0, ACCEPT, NULL, 0);
     return wire;
@@ -261,9 +303,34 @@ struct wire *wire_open(const struct wire_end *opener, int to, unsigned port)
 void wire_send(struct wire *wire, int side, const uint8_t *bytes, size_t length)
 {
     assert(length > 0);
-    if (wire->attached[side] && !wire->dead) {
-        push(wire, side, BYTES, bytes, length);
+    size_t packet = cards_packet_bytes(wire->ends[side].place, wire->ends[1 - side].place);
+    while (length > 0 && wire->attached[side] && !wire->dead) {
+        size_t part = length < packet ? length : packet;
+        push(wire, side, BYTES, bytes, part);
+        bytes += part;
+        length -= part;
     }
+}
+
+size_t wire_undelivered(const struct wire *wire, int side)
+{
+    return wire->pipes[side].undelivered_bytes;
+}
+
+size_t wire_room(const struct wire *wire, int side)
+{
+    size_t used = wire_undelivered(wire, side);
+    if (network.socket_bytes == 0 || wire->ends[0].place > NODES_MAX) {
+        return SIZE_MAX;
+    }
+    return used < network.socket_bytes ? network.socket_bytes - used : 0;
+}
+
+unsigned wire_round_trip_ms(const struct wire *wire)
+{
+    int one = wire->ends[0].place;
+    int other = wire->ends[1].place;
+    return (network.delay_us[one][other] + network.delay_us[other][one]) / 1000;
 }
 
 void wire_close(struct wire *wire, int side)
@@ -322,5 +389,6 @@ void network_heal(void)
 {
     memset(network.cut, 0, sizeof network.cut);
     memset(network.delay_us, 0, sizeof network.delay_us);
+    cards_unlimit();
     network_look_again();
 }

@@ -22,10 +22,12 @@ struct wire;
 struct wire_end {
     int place;
     void *owner;
-    /* Bytes that came, as one piece for each that was sent. */
+    /* Bytes that came, as one piece for each that was sent, unless links/cards.h splits it. */
     void (*received)(void *owner, const uint8_t *bytes, size_t length);
     /* The connection is gone; the wire must not be used any more. */
     void (*broke)(void *owner);
+    /* Sent bytes have arrived, so wire_room may be larger. May be null. */
+    void (*drained)(void *owner);
 };
 
 /* What a place does with a new connection: fills its own end, or refuses with false. */
@@ -37,6 +39,7 @@ struct network {
     bool cut[PLACES_MAX][PLACES_MAX];  /* from, to: nothing arrives */
     uint32_t delay_us[PLACES_MAX][PLACES_MAX]; /* added to the usual delay */
     uint32_t usual_us;                 /* the longest usual delay */
+    size_t socket_bytes;               /* the send buffer between nodes; 0: unlimited */
     wire_accept *accept;
 };
 
@@ -55,6 +58,15 @@ struct wire *wire_open(const struct wire_end *opener, int to, unsigned port);
 /* Sends a copy of the bytes from the opener's side (0) or the other (1). */
 void wire_send(struct wire *wire, int side, const uint8_t *bytes, size_t length);
 
+/* The bytes that this side has sent, and that have not arrived. */
+size_t wire_undelivered(const struct wire *wire, int side);
+
+/* The free space in this side's send buffer. */
+size_t wire_room(const struct wire *wire, int side);
+
+/* The delay there and back, without queues. */
+unsigned wire_round_trip_ms(const struct wire *wire);
+
 /* This side closes: its callbacks do not run any more; the other side hears of it. */
 void wire_close(struct wire *wire, int side);
 
@@ -68,7 +80,7 @@ void network_place_vanished(int place);
 /* Something that held back what was sent is so no more: a cut, a pause, a machine without power. */
 void network_look_again(void);
 
-/* Nothing is cut, no delay is added. */
+/* Nothing is cut, no delay is added, and bandwidth is unlimited. */
 void network_heal(void);
 
 #endif

@@ -86,6 +86,7 @@ struct cluster {
     int count;
     int controller_count;        /* the first nodes are only controllers; 0: all are brokers */
     int session_timeout_ms;      /* of brokers; 0: the shortest that fences for lag */
+    int replica_lag_ms;          /* replica.lag.time.max.ms; 0: one second */
     int rack_count;              /* 0: none; else node N is in rack N % rack_count */
     bool changes_voters;         /* on metadata: at the beginning the first node votes alone */
     bool has_one_voter;          /* and never another one: the others are brokers around it */

@@ -24,7 +24,7 @@
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
 
-enum { LINE = 200, OWN = 17, ADMITTED_MOST = 2000 };
+enum { LINE = 200, OWN = 18, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=4",
@@ -32,7 +32,7 @@ static const char *const fixed[] = {
     "default.replication.factor=3",
     "journal.file.bytes=1048576", "journal.size.bytes=33554432",
     "log.segment.bytes=1048576", "group.initial.rebalance.delay.ms=0",
-    "share.coordinator.state.topic.num.partitions=2", "replica.lag.time.max.ms=1000",
+    "share.coordinator.state.topic.num.partitions=2",
     "ottla.fetch.tail.bytes=1048576", "checkpoint.interval.ms=5000",
     "log.cleaner.backoff.ms=300", "ottla.log.dir.rebuild.delay.ms=500",
     "ottla.log.dir.io.timeout.ms=5000",
@@ -131,6 +131,8 @@ void settings_make(struct sim_node *node)
              cluster.shares_groups ? MODEL_PARTITIONS : PLACEMENT_SEPARATE_MAX);
     snprintf(own[16], LINE, "broker.session.timeout.ms=%d",
              cluster.session_timeout_ms > 0 ? cluster.session_timeout_ms : METADATA_LAG_MS);
+    snprintf(own[17], LINE, "replica.lag.time.max.ms=%d",
+             cluster.replica_lag_ms > 0 ? cluster.replica_lag_ms : 1000);
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }

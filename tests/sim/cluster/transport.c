@@ -1,6 +1,7 @@
 /* A transport is one end of a wire and a receive buffer. Reads are sometimes short, so that frames
- * arrive in pieces. Writes never block. Connecting succeeds at once; a refused connection shows as
- * the end of the stream. Also the resolver, as addresses exist only for these transports. */
+ * arrive in pieces. Writes block when the wire's send buffer is full. Connecting succeeds at
+ * once; a refused connection shows as the end of the stream. Also the resolver, as addresses exist
+ * only for these transports. */
 #include "tests/sim/cluster/transport.h"
 
 #include <assert.h>
@@ -10,6 +11,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/net/shard.h"
 #include "broker/peer/resolver.h"
 #include "tests/sim/cluster/node.h"
@@ -20,12 +22,14 @@ enum { SHORT_READ_ONCE_IN = 16 };
 struct transport {
     struct wire *wire; /* null: the stream ends after `in` */
     int side;
+    int place;
     struct evbuffer *in;
     struct shard *shard; /* null while detached */
     const struct transport_callbacks *callbacks;
     void *owner;
     bool is_reading;
     bool is_woken;
+    bool awaits_room;
     struct shard_task read_task;
     struct shard_task write_task;
 };
@@ -72,10 +76,31 @@ static void received(void *owner, const uint8_t *bytes, size_t length)
     poll_input(transport);
 }
 
+/* As in Linux, a third of the send buffer must be free. */
+static bool is_writable(const struct transport *transport)
+{
+    return transport->wire == NULL ||
+           wire_room(transport->wire, transport->side) > network.socket_bytes / 3;
+}
+
+static void drained(void *owner)
+{
+    struct transport *transport = owner;
+    if (transport->awaits_room && is_writable(transport)) {
+        transport->awaits_room = false;
+        node_enter_place(transport->place);
+        shard_background(transport->shard, &transport->write_task);
+        node_leave_place(transport->place);
+    }
+}
+
 static void broke(void *owner)
 {
     struct transport *transport = owner;
     transport->wire = NULL;
+    if (transport->awaits_room) {
+        transport_await_writable(transport);
+    }
     poll_input(transport);
 }
 
@@ -83,10 +108,11 @@ static struct transport *transport_new(int place, int side, struct wire_end *end
 {
     struct transport *transport = memory_new_zero(1, sizeof *transport);
     transport->side = side;
+    transport->place = place;
     transport->in = evbuffer_new();
     transport->read_task.run = read_due;
     transport->write_task.run = write_due;
-    *end = (struct wire_end){place, transport, received, broke};
+    *end = (struct wire_end){place, transport, received, broke, drained};
     return transport;
 }
 
@@ -153,6 +179,7 @@ void transport_detach(struct transport *transport)
     cancel(&transport->write_task);
     transport->is_reading = false;
     transport->is_woken = false;
+    transport->awaits_room = false;
     transport->shard = NULL;
 }
 
@@ -182,7 +209,10 @@ void transport_wake_reader(struct transport *transport)
 
 void transport_await_writable(struct transport *transport)
 {
-    shard_background(transport->shard, &transport->write_task);
+    transport->awaits_room = !is_writable(transport);
+    if (!transport->awaits_room) {
+        shard_background(transport->shard, &transport->write_task);
+    }
 }
 
 ssize_t transport_read(struct transport *transport, const struct iovec *parts, int count)
@@ -226,9 +256,24 @@ int transport_write(struct transport *transport, struct evbuffer *out, bool has_
         return -1;
     }
     size_t length = evbuffer_get_length(out);
-    wire_send(transport->wire, transport->side, evbuffer_pullup(out, -1), length);
+    length = min_u64(length, wire_room(transport->wire, transport->side));
+    if (length == 0) {
+        errno = EAGAIN;
+        return -1;
+    }
+    wire_send(transport->wire, transport->side, evbuffer_pullup(out, (ev_ssize_t)length), length);
     evbuffer_drain(out, length);
     return (int)length;
+}
+
+size_t transport_undelivered(const struct transport *transport)
+{
+    return transport->wire != NULL ? wire_undelivered(transport->wire, transport->side) : 0;
+}
+
+unsigned transport_round_trip_ms(const struct transport *transport)
+{
+    return transport->wire != NULL ? wire_round_trip_ms(transport->wire) : 0;
 }
 
 /* A wire has no segments, acknowledgements or probes to tune. */
