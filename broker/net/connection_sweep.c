@@ -65,7 +65,7 @@ static void log_memory_wait(struct connections *connections, const struct connec
         connections->next_wait_log_ms = now_ms + WAIT_LOG_EVERY_MS;
         log_warn("memory",
                  "%zu connections of shard %d wait for memory that %s hold; the first is from %s. "
-                 "Check the disks and the clients, or raise ottla.memory.bytes.",
+                 "Check the disks, links and clients, or raise ottla.memory.bytes.",
                  connections_waiting_for_memory(connections), oldest->shard->number, holder,
                  oldest->address);
     }

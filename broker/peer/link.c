@@ -15,6 +15,7 @@
 #include "broker/net/connection.h"
 #include "broker/node.h"
 #include "broker/peer/data_link.h"
+#include "broker/peer/express.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/link_dial.h"
 #include "broker/peer/link_login.h"
@@ -40,6 +41,7 @@ enum {
     READS_PER_TURN = 8,
     SAY_AGAIN_MS = 30000,
     TELL_DROPPED_MS = 10000,
+    STALLS_TO_TELL = 2,
 };
 
 static void relay_answered(struct peer_link *link, struct view frame);
@@ -56,7 +58,8 @@ static void say(struct peer_link *link, const char *why)
     if (places_is_meeting(&link->places)) {
         return; /* others are met there, as a rule */
     }
-    if (link->purpose != NULL || link->detour.is_taken || reverse_is_awaited(link)) {
+    if (link->purpose != NULL || link->detour.is_taken || link->is_express ||
+        reverse_is_awaited(link)) {
         log_debug("peer", "A route to node %d failed: %s.", link->node, why);
         return;
     }
@@ -80,6 +83,23 @@ static void say(struct peer_link *link, const char *why)
            "No connection to the inter-broker listener of node %d at %s:%u: %s. Partitions cannot "
            "replicate to that node; check its advertised.listeners and the network. Retrying.",
            link->node, link->place.host, link->place.port, why);
+}
+
+/* Each PeerHello succeeds on a path that drops only large packets, and resets the backoff. */
+static void count_stall(struct peer_link *link)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    bool was_short = now_ms - link->changed_ms < SAY_AGAIN_MS;
+    link->stalls = link_flow_is_stalled(&link->flow) ? 1 + link->stalls * was_short : 0;
+    if (link->stalls < STALLS_TO_TELL || link->is_express ||
+        (link->stalls > STALLS_TO_TELL && now_ms - link->stalls_told_ms < SAY_AGAIN_MS)) {
+        return;
+    }
+    link->stalls_told_ms = now_ms;
+    log_warn("peer", "The link to node %d at %s:%u keeps timing out: it has connected %u times in "
+             "a row, and then delivered nothing. Check the path for packet loss, and for an MTU "
+             "below that of the two hosts.", link->node, link->place.host, link->place.port,
+             link->stalls);
 }
 
 static void forget_answer(struct peer_link *link)
@@ -121,6 +141,7 @@ static void disconnect(struct peer_link *link)
         link_retire(container_of(list_first(&link->auxiliaries), struct peer_link, link));
     }
     raft_outbox_free(&link->outbox);
+    link_flow_reset(link);
     link->leader_count = 0;
     link->leaders_are_all = false;
     if (link->job != NULL) {
@@ -134,6 +155,9 @@ static void disconnect(struct peer_link *link)
 static void broken_for(struct peer_link *link, const char *why, uint64_t wait_ms)
 {
     bool was_up = link->state == LINK_UP;
+    if (was_up) {
+        count_stall(link);
+    }
     disconnect(link);
     if (link->main != NULL && wait_ms == BACKOFF_REFUSED_MS) {
         link->backoff_ms = LINK_BACKOFF_MAX_MS;
@@ -178,6 +202,7 @@ static void write_out(struct peer_link *link)
     while (evbuffer_get_length(link->out) > 0) {
         int sent = transport_write(link->transport, link->out, false);
         if (sent <= 0 && (errno == EAGAIN || errno == EINTR)) {
+            link->flow.is_blocked = true;
             transport_await_writable(link->transport);
             return;
         }
@@ -186,7 +211,9 @@ static void write_out(struct peer_link *link)
                                   : "the write made no progress");
             return;
         }
+        link->flow.written_bytes += (uint64_t)sent;
     }
+    link_flow_drained(link);
 }
 
 static int32_t write_request(struct peer_link *link, int16_t api_key, int16_t api_version,
@@ -303,6 +330,8 @@ static void come_up(struct peer_link *link, const struct peer_hello_response *he
     shard_timer_stop(&link->timer);
     if (link->detour.is_taken) {
         detour_begin(link);
+    } else if (link->is_express) {
+        log_debug("peer", "Connected an express link to node %d.", link->node);
     } else if (link->is_reversed) {
         log_at(link->shard->number == 0 ? LOG_INFO : LOG_DEBUG, "peer",
                "Connected to node %d over a connection that it opened.", link->node);
@@ -313,6 +342,7 @@ static void come_up(struct peer_link *link, const struct peer_hello_response *he
                link->place.host, link->place.port);
     }
     peers_link_up(link);
+    express_update(link);
     if (link->main == NULL) {
         data_link_update(link, hello);
         reverse_offer(link, hello->reverse_links);
@@ -428,6 +458,7 @@ static bool read_once(struct peer_link *link)
                              : "the node closed the connection");
         return false;
     }
+    link->flow.has_received = true;
     unsigned life = link->life;
     size_t into_answer = (size_t)got < direct ? (size_t)got : direct;
     answer->have += into_answer;
@@ -594,6 +625,7 @@ void link_moved(struct peer_link *link)
 
 void link_free(struct peer_link *link)
 {
+    link_flow_free(link);
     disconnect(link);
     assert(list_is_empty(&link->calls));
     list_unlink(&link->due);
@@ -669,9 +701,10 @@ void link_flush(struct peer_link *link)
 
 void link_beat(struct peer_link *link)
 {
-    if (link->state == LINK_UP && !link->sent) {
-        raft_outbox_write(&link->outbox, 0, link->out);
-        write_out(link);
+    struct peer_link *route = express_route(link);
+    if (route->state == LINK_UP && !route->sent) {
+        raft_outbox_write(&route->outbox, 0, route->out);
+        write_out(route);
     }
-    link->sent = false;
+    route->sent = false;
 }

@@ -19,6 +19,7 @@
 #include "base/view.h"
 #include "broker/net/transport.h"
 #include "broker/peer/frames.h"
+#include "broker/peer/link_flow.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/places.h"
 #include "broker/peer/resolver.h"
@@ -63,7 +64,9 @@ struct peer_link {
     struct shard *shard;
     int32_t node;
     struct peer_link *data;      /* of a main link: its data link, or null (data_link.h) */
-    struct peer_link *main;      /* of a data link; null: this is a main link */
+    struct peer_link *express;   /* of a main or data link: its express link, or null (express.h) */
+    struct peer_link *main;      /* of a data or express link: its owner; null for a main link */
+    bool is_express;
     const struct link_purpose *purpose; /* of an auxiliary link; else null */
     void *owner;                 /* likewise */
     struct list auxiliaries;     /* retired when this link's connection ends */
@@ -91,6 +94,9 @@ struct peer_link {
     uint64_t down_ms;            /* when it ceased to be up; 0: never was */
     struct evbuffer *out;
     struct raft_outbox outbox;
+    struct link_flow flow;
+    unsigned stalls;             /* the latest connections that have ended without progress */
+    uint64_t stalls_told_ms;
     struct peer_leaders_request_leader *leaders;
     size_t leader_count;
     size_t leader_capacity;

@@ -27,6 +27,7 @@ struct peer_listener {
     void (*node_lost)(struct shard *shard, int32_t node);
     void (*node_back)(struct shard *shard, int32_t node);
     void (*shard_lost)(struct shard *shard, const struct silent_shard *lost); /* shard_beats.h */
+    void (*group_ready)(struct shard *shard, uint64_t group, int32_t node);   /* link_flow.h */
 };
 
 enum {

@@ -5,6 +5,7 @@
 #include "base/list_each.h"
 #include "base/log.h"
 #include "broker/peer/data_link.h"
+#include "broker/peer/express.h"
 #include "broker/peer/peer_table.h"
 #include "io/clock.h"
 #include "messages/header.h"
@@ -20,6 +21,9 @@ void peers_call(struct shard *shard, struct peer_call *call, struct view body)
 {
     struct peer_link *link = peers_link(shard, call->node);
     link = call->is_metadata ? link : data_link_of(link);
+    if (link != NULL && !call->is_bulk) {
+        link = express_route_call(link, body.length);
+    }
     assert(call->done != NULL && call->node != RAFT_NO_NODE);
     assert(call->timeout_ms > 0);
     call->link = (struct list_link){0};
@@ -33,6 +37,7 @@ void peers_call(struct shard *shard, struct peer_call *call, struct view body)
     call->sent = true;
     list_push_back(&link->calls, &call->link);
     call->correlation_id = link_request(link, call->api_key, call->api_version, body);
+    call->position = link_flow_position(link);
 }
 
 static bool is_older(const struct peer_link *link, int16_t version)
@@ -109,6 +114,15 @@ void peer_calls_fail(struct peers *peers)
     list_append_all(&now, &peers->failed);
     while ((at = list_first(&now)) != NULL) {
         end(container_of(at, struct peer_call, link), STATUS_CLOSED, (struct slice){0});
+    }
+}
+
+void peer_calls_extend(struct peer_link *link, uint64_t position, bool receives, uint64_t now_ms)
+{
+    LIST_EACH(struct peer_call, call, &link->calls, link) {
+        if (call->position > position || (receives && call->is_bulk)) {
+            call->deadline_ms = now_ms + call->timeout_ms;
+        }
     }
 }
 

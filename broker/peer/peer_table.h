@@ -19,6 +19,7 @@ struct peers {
     struct list leaving;         /* links of dropped nodes: freed at the end of the turn */
     struct list relays;          /* routes/relay.h */
     int relay_count;
+    size_t waiter_count;         /* groups that wait for its links (link_flow.h) */
     struct list failed;          /* struct peer_call that could not be sent */
     struct shard_task flush;     /* at the end of the turn */
     struct shard_timer beat;     /* on shard 0, when there are others */
@@ -35,7 +36,7 @@ struct peer_link *peers_link(const struct shard *shard, int32_t node);
 /* Adds the main link to a node that has none. */
 struct peer_link *peers_add(struct shard *shard, int32_t node, const struct places *places);
 
-/* Ends the link's calls, and frees it and its data link at the end of this turn. */
+/* Ends the link's calls, and frees it and the links that it owns at the end of this turn. */
 void peers_leave(struct peer_link *link);
 
 /* The link has something to send, or has to be looked at, at the end of this turn. */
@@ -56,7 +57,7 @@ void peers_link_broken(struct peer_link *link);
 void peers_met(const struct peer_link *link, int32_t node, struct view cluster_id);
 
 /* Whether the link has nothing to look for now: it is one that meets others, and who leads the
- * metadata is known. A data link rests while its main link is down. */
+ * metadata is known. A data or express link rests while its owner is down. */
 bool peers_rests(const struct peer_link *link);
 
 /* Where the link may meet any controller; null: nowhere. One link a node looks for it there. */
@@ -70,6 +71,10 @@ void peer_calls_closed(struct peer_link *link);
 
 /* Ends calls that could not be sent. */
 void peer_calls_fail(struct peers *peers);
+
+/* The link has made progress: restarts the timeouts of the calls whose requests end behind this
+ * position, and with `receives` also of those that wait for a large response. */
+void peer_calls_extend(struct peer_link *link, uint64_t position, bool receives, uint64_t now_ms);
 
 /* Ends calls whose time is over. */
 void peer_calls_tick(struct peers *peers, uint64_t now_ms);

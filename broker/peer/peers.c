@@ -11,6 +11,7 @@
 #include "broker/node.h"
 #include "broker/peer/data_link.h"
 #include "broker/peer/directory.h"
+#include "broker/peer/express.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
 #include "broker/peer/routes/reach.h"
@@ -65,7 +66,9 @@ static void flush(struct shard_task *task)
     struct list_link *at;
     peer_calls_fail(peers);
     while ((at = list_pop_front(&peers->due)) != NULL) {
-        link_flush(container_of(at, struct peer_link, due));
+        struct peer_link *link = container_of(at, struct peer_link, due);
+        link_flush(link);
+        link_flow_give_turns(link);
     }
     free_leaving(peers);
 }
@@ -182,6 +185,10 @@ bool peers_rests(const struct peer_link *link)
 
 static void leave(struct peers *peers, struct peer_link *link)
 {
+    if (link->express != NULL) {
+        leave(peers, link->express);
+        link->express = NULL;
+    }
     peer_calls_closed(link);
     list_remove(&link->link);
     *hint_of(peers, link->node) = NULL;
@@ -192,6 +199,7 @@ static void leave(struct peers *peers, struct peer_link *link)
 void peers_leave(struct peer_link *link)
 {
     struct peers *peers = link->shard->peers;
+    assert(!link->is_express);
     if (link->data != NULL) {
         leave(peers, link->data); /* first, so that it is freed first */
         link->data = NULL;
@@ -239,6 +247,38 @@ void peers_close(struct shard *shard)
     free(peers);
 }
 
+/* The link for the group's messages to the node, or null. */
+static struct peer_link *link_for(const struct shard *shard, uint64_t group, int32_t node)
+{
+    struct peer_link *link = shard->peers != NULL ? peers_link(shard, node) : NULL;
+    return group == METADATA_GROUP_ID ? link : data_link_of(link);
+}
+
+bool peers_has_room(struct shard *shard, uint64_t group, int32_t node, uint64_t bytes,
+                    bool is_first)
+{
+    struct peer_link *link = link_for(shard, group, node);
+    return link == NULL || link->state != LINK_UP || (is_first && express_has_room(link, bytes)) ||
+           link_flow_take_room(link, group, bytes);
+}
+
+bool peers_are_full(const struct shard *shard)
+{
+    return shard->peers != NULL && shard->peers->waiter_count > 0;
+}
+
+bool peers_is_congested(const struct shard *shard, int32_t node)
+{
+    const struct peer_link *link = link_for(shard, METADATA_GROUP_ID + 1, node);
+    return link != NULL && link->flow.is_late && !link_flow_is_stalled(&link->flow);
+}
+
+unsigned peers_round_trip_ms(const struct shard *shard, int32_t node)
+{
+    const struct peer_link *link = link_for(shard, METADATA_GROUP_ID + 1, node);
+    return link != NULL ? link->flow.round_trip_ms : 0;
+}
+
 void peers_send(struct shard *shard, uint64_t group, const struct raft_message *message,
                 struct payload_place place)
 {
@@ -249,8 +289,11 @@ void peers_send(struct shard *shard, uint64_t group, const struct raft_message *
         if (message->kind == RAFT_HEARTBEAT && message->sleep) {
             shard_beats_extend(link);
         }
-        link_send_raft(group == METADATA_GROUP_ID ? link : data_link_of(link), group, message,
-                       place);
+        if (group != METADATA_GROUP_ID) {
+            link = data_link_of(link);
+            express_open(link);
+        }
+        link_send_raft(express_route_raft(link, message), group, message, place);
         if (detail_counters_of(shard) != NULL && group != METADATA_GROUP_ID) {
             detail_counters_of(shard)->replication_bytes_out += raft_payload_bytes(message);
         }
@@ -401,6 +444,9 @@ static void send_all_leaderships(struct peer_link *link)
 void peers_link_up(struct peer_link *link)
 {
     assert(link->state == LINK_UP);
+    if (link->is_express) {
+        return;
+    }
     if (link->main != NULL) { /* partition groups may have given up on the node meanwhile */
         link->shard->broker->peer_listener->node_back(link->shard, link->node);
         return;
@@ -456,6 +502,9 @@ bool peers_any(const struct broker *broker)
 
 void peers_tick(struct shard *shard, uint64_t now_ms)
 {
+    LIST_EACH(struct peer_link, link, &shard->peers->links, link) {
+        link_flow_tick(link, now_ms);
+    }
     peer_calls_tick(shard->peers, now_ms);
     detours_tick(shard->peers, now_ms);
     shard_beats_tick(shard->peers, now_ms);

@@ -60,19 +60,35 @@ void peers_forget(struct shard *shard, int32_t node);
 void peers_send(struct shard *shard, uint64_t group, const struct raft_message *message,
                 struct payload_place place);
 
+/* Whether the group may send so many bytes of entries to the node now. If not, it gets the
+ * listener's group_ready at its turn (link_flow.h). `is_first` is that of the message. */
+bool peers_has_room(struct shard *shard, uint64_t group, int32_t node, uint64_t bytes,
+                    bool is_first);
+
+/* Whether a group waits for its turn on a link of this shard. */
+bool peers_are_full(const struct shard *shard);
+
+/* Whether the link for partition traffic to the node has a backlog, and makes progress. */
+bool peers_is_congested(const struct shard *shard, int32_t node);
+
+/* The round trip of that link without queues; 0 if it is down. */
+unsigned peers_round_trip_ms(const struct shard *shard, int32_t node);
+
 /* A request to another node that gets an answer. */
 struct peer_call {
     struct list_link link;       /* the link's */
     int32_t node;
     int16_t api_key;
     int16_t api_version;
-    uint64_t timeout_ms;
+    uint64_t timeout_ms;         /* counts from the last progress of the transfers ahead of it */
+    bool is_bulk;                /* it moves records, and stays in order with other such calls */
     bool is_metadata;            /* not partition traffic: it takes the main link (data_link.h) */
     /* Once, on the shard, never inside peers_call. `body` is what follows the answer's header;
      * its block may be referenced to keep it. Status: STATUS_CLOSED no link, or it broke,
      * STATUS_TIMEOUT; then it is not known whether the request had an effect. */
     void (*done)(struct peer_call *call, enum status status, struct slice body);
     uint64_t deadline_ms;        /* the link's */
+    uint64_t position;           /* the link's: where the request ends in its stream */
     bool sent;                   /* the other node may have got the request */
     int32_t correlation_id;      /* the link's */
 };

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "broker/node.h"
 #include "broker/peer/data_link.h"
+#include "broker/peer/express.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
@@ -47,7 +48,8 @@ static void send_beat(struct peer_link *main)
                                       .sleep = main->beats_left == 0};
     struct peer_link *link = data_link_of(main);
     if (link->version >= HELLO_VERSION_SHARD_BEATS) {
-        link_send_raft(link, (uint64_t)shard->number, &beat, (struct payload_place){0});
+        link_send_raft(express_route_raft(link, &beat), (uint64_t)shard->number, &beat,
+                       (struct payload_place){0});
     }
 }
 

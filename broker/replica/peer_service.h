@@ -30,6 +30,9 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
 void replicas_peer_lost(struct replicas *replicas, int32_t node);
 void replicas_peer_back(struct replicas *replicas, int32_t node);
 
+/* It is the group's turn on the full link to the node. */
+void replicas_peer_ready(struct replicas *replicas, uint64_t group_id, int32_t node);
+
 /* One shard of a reachable node has stopped its heartbeats (peer/shard_beats.h). */
 void replicas_shard_lost(struct replicas *replicas, const struct silent_shard *lost);
 

@@ -38,7 +38,15 @@ static void shard_lost(struct shard *shard, const struct silent_shard *lost)
     }
 }
 
-static const struct peer_listener replica_listener = {node_lost, node_back, shard_lost};
+static void group_ready(struct shard *shard, uint64_t group, int32_t node)
+{
+    if (shard->replicas != NULL) {
+        replicas_peer_ready(shard->replicas, group, node);
+    }
+}
+
+static const struct peer_listener replica_listener = {node_lost, node_back, shard_lost,
+                                                      group_ready};
 
 /* The coordinators of the internal topics. */
 static const struct coordinator_type *const coordinator_types[] = {

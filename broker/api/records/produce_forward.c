@@ -151,6 +151,7 @@ static void send_to(struct produce_forward *forward, int32_t leader)
         .node = leader,
         .api_key = API_PEER_FORWARD,
         .timeout_ms = PATIENCE_MS,
+        .is_bulk = true,
         .done = answered,
     };
     encode(forward, &body);

@@ -163,7 +163,7 @@ void detour_begin(struct peer_link *link)
     probe->owner = link;
     schedule_probe(probe, 0);
     publish(link, true);
-    log_at(link->shard->number == 0 ? LOG_WARN : LOG_DEBUG, "peer",
+    log_at(link->shard->number == 0 && !link->is_express ? LOG_WARN : LOG_DEBUG, "peer",
            "No direct connection to node %d at %s:%u; node %d relays the traffic. Check the "
            "network between the two nodes.",
            link->node, link->place.host, link->place.port, link->detour.relay);

@@ -3,6 +3,7 @@
 
 #include "broker/peer/data_link.h"
 #include "broker/peer/directory.h"
+#include "broker/peer/express.h"
 #include "broker/peer/hello.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
@@ -81,7 +82,7 @@ void reach_send(struct peer_link *link, uint64_t now_ms)
             send_leaderships(link, other->node);
         }
     }
-    link_send(link, API_PEER_CLOCK, 0, &request);
+    link_send(express_route(link), API_PEER_CLOCK, 0, &request);
     link->clock_due_ms = now_ms + REACH_INTERVAL_MS;
 }
 

@@ -7,6 +7,8 @@
 
 #include "base/list_each.h"
 #include "broker/node.h"
+#include "broker/peer/express.h"
+#include "broker/peer/peers.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/memory/replay_limit.h"
 #include "broker/replica/core/partition.h"
@@ -33,6 +35,9 @@ static bool is_full(const struct group *group)
     }
     if (!group_is_replicated(group)) {
         return false;
+    }
+    if (peers_are_full(group->shard) && raft_has_unsent(group->raft, EXPRESS_BYTES / 2)) {
+        return true;
     }
     uint64_t usual = broker->admission->usual_bytes;
     uint64_t all = atomic_load_explicit(&broker->admission->bytes, memory_order_relaxed) +

@@ -8,6 +8,9 @@
  * requests (queued.max.request.bytes) covers; acks=0 and acks=1 wait like acks=all, as otherwise
  * they would be ahead of the majority without end.
  *
+ * On a full link, a group also admits nothing while its entries wait to be sent to a majority. Its
+ * producers then go at the speed of the link, and little is acknowledged but uncommitted.
+ *
  * Only groups with peers: what a node commits alone it has written. But appends of every group wait
  * while the log writer is behind, because unwritten batches cannot leave memory, and while the
  * checkpoints are (memory/replay_limit.h).

@@ -206,7 +206,7 @@ static void carry_out(struct group *group, const struct raft_action *action)
         apply_up_to(group, action->commit.last);
         break;
     case RAFT_ACTION_ROLE:
-        group_role_changed(group, action->role.role);
+        group_role_changed(group, action->role.role, action->role.step_down);
         break;
     case RAFT_ACTION_SLEEP:
     case RAFT_ACTION_WAKE:
@@ -226,6 +226,12 @@ static void carry_out(struct group *group, const struct raft_action *action)
     }
 }
 
+static bool link_has_room(void *context, int32_t node, uint64_t bytes, bool is_first)
+{
+    struct group *group = context;
+    return peers_has_room(group->shard, group->id, node, bytes, is_first);
+}
+
 static enum raft_result step(struct group *group, const struct raft_event *event,
                              uint64_t *proposed_index)
 {
@@ -234,6 +240,8 @@ static enum raft_result step(struct group *group, const struct raft_event *event
     struct raft_actions *actions = &replicas->actions[replicas->depth++];
     group->steps++;
     raft_actions_clear(actions);
+    actions->has_room = link_has_room;
+    actions->context = group;
     enum raft_result result = raft_step(group->raft, event, actions);
     for (size_t i = 0; i < actions->count; i++) {
         struct raft_action *action = &actions->list[i];
@@ -314,7 +322,7 @@ void group_fail(struct group *group, enum status status)
     linger_leave(group);
     write_cache_drain(group);
     write_cache_stop(group);
-    group_stop_leading(group);
+    group_stop_leading(group, RAFT_WITHDRAWN);
     install_end_pause(group);
     offline_begin_failing(group);
     for (int32_t i = 0; i < group->partition_count; i++) {

@@ -51,7 +51,7 @@ void group_close(struct group *group, bool deleted)
 {
     assert(!group_is_closed(group));
     group_started(group);
-    group_stop_leading(group);
+    group_stop_leading(group, RAFT_WITHDRAWN);
     group_move_end(group);
     unassigned_end(group);
     dir_move_group_closed(group);

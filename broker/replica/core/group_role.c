@@ -58,14 +58,23 @@ static bool may_log_leader_change(const struct group *group)
     return group_is_replicated(group) ? log_event_admit(LOG_EVENT_LEADER) : log_enabled(LOG_DEBUG);
 }
 
-static void log_leader_change(const struct group *group)
+static const char *const step_down_texts[] = {
+    [RAFT_STAYS] = "",
+    [RAFT_TRANSFERRED] = " It has transferred the leadership.",
+    [RAFT_LATER_TERM] = " Another replica has begun a later epoch.",
+    [RAFT_WITHDRAWN] = " Its replica is offline or closed.",
+    [RAFT_REMOVED] = " It is no longer a voter.",
+    [RAFT_NO_QUORUM] = " No majority has responded within the election timeout.",
+};
+
+static void log_leader_change(const struct group *group, enum raft_step_down step_down)
 {
     enum log_level level = group_is_replicated(group) ? LOG_INFO : LOG_DEBUG;
     uint64_t epoch = raft_term(group->raft);
     if (group->topic == NULL) {
         log_at(level, "cluster", "This node is %s the active controller (leader of "
-               "__cluster_metadata) in epoch %" PRIu64 ".", group->leads ? "now" : "no longer",
-               epoch);
+               "__cluster_metadata) in epoch %" PRIu64 ".%s", group->leads ? "now" : "no longer",
+               epoch, step_down_texts[step_down]);
     } else if (!may_log_leader_change(group)) {
         return;
     } else if (group->leads) {
@@ -73,7 +82,7 @@ static void log_leader_change(const struct group *group)
                   "%" PRIu64 ", with ISR %s.", GROUP_LABEL(group), epoch, in_sync_text(group).text);
     } else {
         log_write(level, "replica", "This broker is no longer the leader of %s; the leader epoch "
-                  "is %" PRIu64 ".", GROUP_LABEL(group), epoch);
+                  "is %" PRIu64 ".%s", GROUP_LABEL(group), epoch, step_down_texts[step_down]);
     }
 }
 
@@ -108,7 +117,7 @@ static void begin_leading(struct group *group)
     preference_note(group);
     group_tell_role(group);
     in_sync_begin(group);
-    log_leader_change(group);
+    log_leader_change(group, RAFT_STAYS);
     peers_tell_leader(group->shard, group->id, (int32_t)raft_term(group->raft),
                       in_sync_lag(group));
     if (group->machine != NULL) {
@@ -138,7 +147,7 @@ static void tell_end(const struct group *group)
     }
 }
 
-void group_stop_leading(struct group *group)
+void group_stop_leading(struct group *group, enum raft_step_down step_down)
 {
     bool led = group->leads;
     tell_end(group);
@@ -148,7 +157,7 @@ void group_stop_leading(struct group *group)
         return;
     }
     atomic_fetch_sub(&group->shard->health.led_groups, group->topic != NULL ? 1 : 0);
-    log_leader_change(group);
+    log_leader_change(group, step_down);
     in_sync_end(group);
     preference_note(group);
     remote_shard_stop_leading(group);
@@ -172,7 +181,7 @@ void group_stop_leading(struct group *group)
     confirms_end(group);
 }
 
-void group_role_changed(struct group *group, enum raft_role role)
+void group_role_changed(struct group *group, enum raft_role role, enum raft_step_down step_down)
 {
     int32_t leader = raft_leader(group->raft);
     if (group->topic == NULL && role != RAFT_LEADER && leader != RAFT_NO_NODE) {
@@ -192,7 +201,7 @@ void group_role_changed(struct group *group, enum raft_role role)
         group_tell_role(group); /* nobody leads yet, until all that came before is applied */
         return;
     }
-    group_stop_leading(group);
+    group_stop_leading(group, step_down);
     install_cancel(group);
     if (raft_leader(group->raft) != RAFT_NO_NODE) {
         group_started(group);

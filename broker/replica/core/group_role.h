@@ -17,13 +17,13 @@ struct group_role {
 };
 
 /* Raft said that its role, term or leader changed. */
-void group_role_changed(struct group *group, enum raft_role role);
+void group_role_changed(struct group *group, enum raft_role role, enum raft_step_down step_down);
 
 /* After each step: leads from now on, if it was elected and has applied all that came before. */
 void group_lead_when_ready(struct group *group);
 
 /* Ends leading, if it led; who waits for a proposal is told. */
-void group_stop_leading(struct group *group);
+void group_stop_leading(struct group *group, enum raft_step_down step_down);
 
 /* Writes into the directory who leads. */
 void group_tell_role(struct group *group);

@@ -26,7 +26,7 @@ struct replica_sync {
     bool is_awaited;             /* keeps up by the word of the leader before, not shown yet */
     bool is_absent;              /* it has sent PeerConfirm, and no Raft response since */
     uint64_t goal;               /* index that it has to reach */
-    uint64_t had_ms;             /* when it had everything; of those that keep up */
+    uint64_t had_ms;             /* when it had everything, or if it lags, when the goal was set */
 };
 
 struct in_sync {
@@ -184,8 +184,11 @@ static void look_at_lagging(const struct group *group, struct replica_sync *repl
         replica->lags = false;
         replica->goal = raft_last_index(group->raft);
         replica->had_ms = now_ms;
-    } else {
+    } else if (now_ms - replica->had_ms >=
+               2 * (uint64_t)peers_round_trip_ms(group->shard, replica->node)) {
+        /* A distant follower of a busy leader never has what was committed only a tick ago. */
         replica->goal = raft_commit_index(group->raft);
+        replica->had_ms = now_ms;
     }
 }
 

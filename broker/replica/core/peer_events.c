@@ -177,6 +177,15 @@ void replicas_peer_back(struct replicas *replicas, int32_t node)
     }
 }
 
+void replicas_peer_ready(struct replicas *replicas, uint64_t group_id, int32_t node)
+{
+    struct group *group = replicas_group(replicas, group_id);
+    if (group != NULL) {
+        group_step(group, &(struct raft_event){.kind = RAFT_EVENT_PEER_READY, .node = node});
+        admission_wake(replicas);
+    }
+}
+
 void replicas_hand_over(struct replicas *replicas)
 {
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {

@@ -98,6 +98,21 @@ bool grants_begin_leaving(struct group *group)
     return !was_leaving;
 }
 
+/* A follower that only waits for a full link is not stalled. */
+static bool awaits_link(const struct group *group)
+{
+    size_t count;
+    const struct raft_member *members = raft_members(group->raft, &count);
+    for (size_t i = 0; i < count; i++) {
+        struct raft_peer_info peer;
+        if (raft_peer_info(group->raft, members[i].id, &peer) && peer.awaits_entries &&
+            peers_is_congested(group->shard, peer.id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void grants_tick(struct group *group, uint64_t now_ms)
 {
     const struct raft *raft = group->raft;
@@ -105,7 +120,7 @@ void grants_tick(struct group *group, uint64_t now_ms)
     uint64_t commit = raft_commit_index(raft);
     bool waits = raft_role(raft) == RAFT_LEADER ? commit < raft_durable_index(raft)
                                                 : raft_leader(raft) == RAFT_NO_NODE;
-    if (!waits) {
+    if (!waits || (state->stalled_since_ms != 0 && awaits_link(group))) {
         state->stalled_since_ms = 0;
     } else if (state->stalled_since_ms == 0 || commit != state->commit_index) {
         state->stalled_since_ms = now_ms;

@@ -11,6 +11,7 @@
 #include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/node.h"
 #include "broker/replica/caching/write_cache.h"
 #include "broker/replica/core/shard_replicas.h"
@@ -27,6 +28,7 @@
 #include "broker/replica/space/full_disk.h"
 #include "broker/replica/core/topic_logs.h"
 #include "broker/peer/peers.h"
+#include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "protocol/api_table.h"
@@ -38,6 +40,8 @@
 
 enum {
     READ_BYTES = 1024 * 1024,
+    READ_BYTES_MAX = 8 * 1024 * 1024, /* as much as a group's appends in flight */
+    READ_ROUND_TRIPS = 8,
     READ_MS = 10 * 1000,
     BACKLOG_PAUSE_MS = 20,
     UNWRITTEN_BYTES_MAX = 16 * 1024 * 1024, /* read ahead of the log writer */
@@ -55,6 +59,8 @@ struct install {
     const char *groups_path;
     size_t at;                   /* the partition under way */
     size_t unwritten_bytes;
+    size_t read_bytes;           /* the size of the current or next read */
+    uint64_t read_start_ms;
     unsigned flushes;            /* under way */
     enum status status;          /* of the flushes */
     uint32_t unclean_term;       /* of the grant that both sides knew at the start */
@@ -371,6 +377,15 @@ static void take_response(struct install *install, struct partition *partition,
     }
 }
 
+/* A read should take many round trips, so that the link is seldom idle between two. */
+static void size_next_read(struct install *install, size_t received_bytes)
+{
+    uint64_t took_ms = max_u64(clock_monotonic_ms() - install->read_start_ms, 1);
+    uint64_t round_trip_ms = peers_round_trip_ms(install->group->shard, install->order->leader);
+    uint64_t bytes = received_bytes * READ_ROUND_TRIPS * round_trip_ms / took_ms;
+    install->read_bytes = max_u64(READ_BYTES, min_u64(bytes, READ_BYTES_MAX));
+}
+
 static void read_done(struct peer_call *call, enum status status, struct slice body)
 {
     struct install *install = container_of(call, struct install, call);
@@ -378,7 +393,7 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
     const struct install_partition *wanted = &install->order->partitions[install->at];
     struct partition *partition = group_log(group, wanted->number, false);
     struct peer_read_response response;
-    memory_usage_add(&group->dir->backlog, -READ_BYTES);
+    memory_usage_add(&group->dir->backlog, -(int64_t)install->read_bytes);
     int16_t error = KAFKA_NETWORK_EXCEPTION;
     if (status == STATUS_OK &&
         message_decode_flat_whole(&peer_read_response_type, call->api_version, slice_view(body),
@@ -397,6 +412,7 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
         pause_for(install, wait_ms < THROTTLE_WAIT_MS_MAX ? wait_ms : THROTTLE_WAIT_MS_MAX);
         return;
     }
+    size_next_read(install, response.batches.length);
     throttle_count(group, wanted->number, THROTTLE_FOLLOWER, response.batches.length);
     struct slice batches = {body.block, response.batches.data, response.batches.length};
     take_response(install, partition, batches, response.allowed_offset);
@@ -421,7 +437,7 @@ static void read_more(struct install *install, const struct partition *partition
     int64_t end_offset = partition_log_end(partition->log);
     struct buffer body = {0};
     size_t most =
-        throttle_bytes(install->group, partition->number, THROTTLE_FOLLOWER, READ_BYTES);
+        throttle_bytes(install->group, partition->number, THROTTLE_FOLLOWER, install->read_bytes);
     struct peer_read_request request = {
         .group = (int64_t)install->group->id,
         .partition_index = partition->number,
@@ -435,9 +451,11 @@ static void read_more(struct install *install, const struct partition *partition
                                        .api_key = API_PEER_READ,
                                        .api_version = version,
                                        .timeout_ms = READ_MS,
+                                       .is_bulk = true,
                                        .done = read_done};
     install->call.is_metadata = install->group->id == METADATA_GROUP_ID;
-    memory_usage_add(&install->group->dir->backlog, READ_BYTES);
+    memory_usage_add(&install->group->dir->backlog, (int64_t)install->read_bytes);
+    install->read_start_ms = clock_monotonic_ms();
     peers_call(install->group->shard, &install->call, buffer_view(&body));
     buffer_free(&body);
 }
@@ -540,6 +558,7 @@ void install_take(struct group *group, struct install_order *order)
     struct install *install = memory_new_zero(1, sizeof *install);
     install->group = group;
     install->order = order;
+    install->read_bytes = READ_BYTES;
     install->unclean_term = (uint32_t)raft_unclean_term(group->raft);
     claims_take(&group->claims, CLAIM_CATCH_UP);
     group_io_begin(group);

@@ -54,6 +54,7 @@ void peer_read_start(struct peer_read *read)
                                     .api_key = API_PEER_READ,
                                     .api_version = version,
                                     .timeout_ms = TIMEOUT_MS,
+                                    .is_bulk = true,
                                     .done = responded};
     read->call.is_metadata = read->group == METADATA_GROUP_ID;
     peers_call(read->shard, &read->call, buffer_view(&body));

@@ -17,7 +17,8 @@
 #include "broker/replica/core/group.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/producers/past_producers.h"
-#include "broker/peer/peers.h"
+#include "broker/peer/data_link.h"
+#include "broker/peer/peer_table.h"
 #include "broker/server/broker.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
@@ -127,8 +128,15 @@ static void check_proposal(const struct group *group, struct view payload)
                   " to a batch behind %" PRId64, group->id, offset, end);
 }
 
+static bool awaits_turn(const struct group *group, int32_t node)
+{
+    struct peer_link *link = peers_link(group->shard, node);
+    link = group->id == METADATA_GROUP_ID ? link : data_link_of(link);
+    return link != NULL && link->flow.waiters != NULL;
+}
+
 /* A peer that has nothing to do gets what it lacks at once, or by a timer that runs. If that has
- * committed, the next tick will do. */
+ * committed, the next tick will do. On a full link, the group must be waiting for its turn. */
 static void check_lingering(const struct group *group)
 {
     size_t count;
@@ -140,7 +148,8 @@ static void check_lingering(const struct group *group)
         struct raft_peer_info peer;
         bool is_idle = raft_peer_info(group->raft, members[i].id, &peer) &&
                        peer.state == RAFT_PEER_REPLICATE && peer.next_index == peer.match_index + 1;
-        world_require(!is_idle || peer.match_index == raft_last_index(group->raft),
+        world_require(!is_idle || peer.match_index == raft_last_index(group->raft) ||
+                          awaits_turn(group, members[i].id),
                       "group %" PRIu64 ": entries wait for node %d, and no timer runs", group->id,
                       members[i].id);
     }

@@ -1,0 +1,154 @@
+/* The kernel's count of unacknowledged bytes shows the progress, so the other node sends nothing
+ * for it, and may be of any release. */
+#include "broker/peer/link_flow.h"
+
+#include <uthash.h>
+
+#include "base/memory.h"
+#include "base/min_max.h"
+#include "broker/node.h"
+#include "broker/peer/liveness.h"
+#include "broker/peer/peer_table.h"
+
+enum {
+    /* The entries that a link collects at once. The receiver acts only on whole frames. */
+    QUEUE_BYTES = 1024 * 1024,
+    LATE_QUEUE_BYTES = 64 * 1024,
+    MAX_ROUND_TRIP_MS = 100, /* beyond it a link counts as late, which does no harm */
+    MEASURE_EVERY_MS = 1000,
+};
+
+struct link_waiter {
+    uint64_t group;
+    UT_hash_handle hh;
+};
+
+static struct link_waiter *pop_waiter(struct peer_link *link)
+{
+    struct link_waiter *first = link->flow.waiters;
+    HASH_DEL(link->flow.waiters, first);
+    link->shard->peers->waiter_count--;
+    return first;
+}
+
+void link_flow_reset(struct peer_link *link)
+{
+    link->flow = (struct link_flow){.waiters = link->flow.waiters};
+    link_flow_drained(link);
+}
+
+void link_flow_free(struct peer_link *link)
+{
+    while (link->flow.waiters != NULL) {
+        memory_free(pop_waiter(link));
+    }
+}
+
+uint64_t link_flow_position(const struct peer_link *link)
+{
+    return link->flow.written_bytes + evbuffer_get_length(link->out) + link->outbox.bytes;
+}
+
+/* A mark that is delivered by the next tick has no delay. */
+static void time_mark(struct peer_link *link, uint64_t now_ms)
+{
+    struct link_flow *flow = &link->flow;
+    uint64_t usual_ms = min_u64(flow->round_trip_ms, MAX_ROUND_TRIP_MS);
+    if (flow->delivered_bytes < flow->mark) {
+        flow->delay_ms = now_ms - flow->mark_ms;
+        flow->is_late = flow->is_late || flow->delay_ms > usual_ms;
+        return;
+    }
+    flow->mark = link_flow_position(link);
+    flow->mark_ms = now_ms;
+    flow->is_late = flow->mark > flow->delivered_bytes && flow->delay_ms > usual_ms;
+    flow->delay_ms = 0;
+}
+
+void link_flow_tick(struct peer_link *link, uint64_t now_ms)
+{
+    struct link_flow *flow = &link->flow;
+    uint64_t before = flow->delivered_bytes;
+    if (link->state != LINK_UP) {
+        return;
+    }
+    if (before < flow->written_bytes) {
+        flow->delivered_bytes =
+            flow->written_bytes -
+            min_u64(transport_undelivered(link->transport), flow->written_bytes - before);
+    }
+    bool has_delivered = flow->delivered_bytes > before;
+    if (has_delivered || flow->delivered_bytes >= flow->mark) {
+        flow->progress_ms = now_ms;
+    }
+    if (has_delivered && now_ms >= flow->measure_ms) {
+        flow->round_trip_ms = transport_round_trip_ms(link->transport);
+        flow->measure_ms = now_ms + MEASURE_EVERY_MS;
+    }
+    flow->stalled_ms = now_ms - flow->progress_ms;
+    time_mark(link, now_ms);
+    flow->is_receiving = link->answer.block != NULL;
+    bool sends = flow->is_late && has_delivered;
+    bool receives = flow->is_receiving && flow->has_received;
+    if (sends || receives) {
+        peer_calls_extend(link, sends ? before : UINT64_MAX, receives, now_ms);
+    }
+    flow->has_received = false;
+    if (flow->delivered_bytes >= flow->payload_end) {
+        flow->payload_bytes = 0;
+    }
+}
+
+/* TCP's first two retransmissions of a packet take 600 ms. */
+bool link_flow_is_stalled(const struct link_flow *flow)
+{
+    return flow->stalled_ms >= LINK_UNACKNOWLEDGED_MS / 2;
+}
+
+static bool has_room(const struct link_flow *flow)
+{
+    return !flow->is_blocked &&
+           flow->queued_bytes < (flow->is_late ? LATE_QUEUE_BYTES : QUEUE_BYTES);
+}
+
+bool link_flow_take_room(struct peer_link *link, uint64_t group, uint64_t bytes)
+{
+    struct link_flow *flow = &link->flow;
+    bool has_turn = flow->turn != NULL && flow->turn->group == group;
+    if (has_turn || (flow->waiters == NULL && has_room(flow))) {
+        flow->turn = has_turn ? NULL : flow->turn;
+        flow->queued_bytes += bytes;
+        peers_due(link); /* also if the caller drops the message, so that the count ends */
+        return true;
+    }
+    struct link_waiter *waiter;
+    HASH_FIND(hh, flow->waiters, &group, sizeof group, waiter);
+    if (waiter == NULL) {
+        waiter = memory_new_zero(1, sizeof *waiter);
+        waiter->group = group;
+        HASH_ADD(hh, flow->waiters, group, sizeof group, waiter);
+        link->shard->peers->waiter_count++;
+    }
+    return false;
+}
+
+void link_flow_drained(struct peer_link *link)
+{
+    link->flow.is_blocked = false;
+    link->flow.queued_bytes = 0;
+    if (link->flow.waiters != NULL) {
+        peers_due(link);
+    }
+}
+
+void link_flow_give_turns(struct peer_link *link)
+{
+    struct link_flow *flow = &link->flow;
+    while (flow->waiters != NULL && has_room(flow)) {
+        struct link_waiter *waiter = pop_waiter(link);
+        flow->turn = waiter;
+        link->shard->broker->peer_listener->group_ready(link->shard, waiter->group, link->node);
+        flow->turn = NULL;
+        memory_free(waiter);
+    }
+}
