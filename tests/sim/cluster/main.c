@@ -4,6 +4,7 @@
  *   sim_cluster [--jobs N] [--tiers] [--balance] [--pairs] [--caching] [--plant BUG]
  *               [SEED [COUNT [tell]]]
  *   sim_cluster --links [SEED [COUNT [tell]]]     only the scenario of links/broken_link.h
+ *   sim_cluster --full-links [SEED [COUNT [tell]]]  only that of links/full_links.h
  *   sim_cluster --lost-tails [SEED [COUNT [tell]]]  only that of rollback/lost_tails.h
  *   sim_cluster --moves [SEED [COUNT [tell]]]     only that of reassignment/stale_leader.h
  *   sim_cluster --late [SEED [COUNT [tell]]]      only that of late/late_node.h
@@ -45,6 +46,7 @@
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/late/late_node.h"
 #include "tests/sim/cluster/links/broken_link.h"
+#include "tests/sim/cluster/links/full_links.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/reassignment/stale_leader.h"
 #include "tests/sim/cluster/remote/sim_store.h"
@@ -264,6 +266,7 @@ struct features {
 static struct features forced;
 static bool has_only_lost_tails;
 static bool has_only_links;
+static bool has_only_full_links;
 static bool has_only_moves;
 static bool has_only_late;
 static int large_node_count; /* 0 without --nodes */
@@ -387,6 +390,27 @@ static void plant(const char *name)
 
 static int workers; /* 0: as many as there are processors */
 
+/* The variable that an option without a value sets, or null. */
+static bool *flag_of(const char *option)
+{
+    static const struct {
+        const char *name;
+        bool *flag;
+    } flags[] = {
+        {"--tiers", &forced.has_tiers},     {"--balance", &forced.has_balance},
+        {"--caching", &forced.has_caching}, {"--pairs", &forced.has_pairs},
+        {"--links", &has_only_links},       {"--full-links", &has_only_full_links},
+        {"--moves", &has_only_moves},       {"--lost-tails", &has_only_lost_tails},
+        {"--late", &has_only_late},
+    };
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
+        if (strcmp(option, flags[i].name) == 0) {
+            return flags[i].flag;
+        }
+    }
+    return NULL;
+}
+
 /* Takes the options off the front; how many arguments they were. */
 static int take_options(int count, char **arguments)
 {
@@ -398,43 +422,9 @@ static int take_options(int count, char **arguments)
             list_bugs();
             exit(0);
         }
-        if (strcmp(option, "--tiers") == 0) {
-            forced.has_tiers = true;
-            taken++;
-            continue;
-        }
-        if (strcmp(option, "--balance") == 0) {
-            forced.has_balance = true;
-            taken++;
-            continue;
-        }
-        if (strcmp(option, "--links") == 0) {
-            has_only_links = true;
-            taken++;
-            continue;
-        }
-        if (strcmp(option, "--lost-tails") == 0) {
-            has_only_lost_tails = true;
-            taken++;
-            continue;
-        }
-        if (strcmp(option, "--moves") == 0) {
-            has_only_moves = true;
-            taken++;
-            continue;
-        }
-        if (strcmp(option, "--late") == 0) {
-            has_only_late = true;
-            taken++;
-            continue;
-        }
-        if (strcmp(option, "--caching") == 0) {
-            forced.has_caching = true;
-            taken++;
-            continue;
-        }
-        if (strcmp(option, "--pairs") == 0) {
-            forced.has_pairs = true;
+        bool *flag = flag_of(option);
+        if (flag != NULL) {
+            *flag = true;
             taken++;
             continue;
         }
@@ -481,6 +471,11 @@ static void run_one(uint64_t number, struct tally *tally)
     uint64_t seed = first_seed + number;
     if (large_node_count > 0) {
         tally->acked += large_cluster_run(seed, large_node_count, tells);
+        tally->virtual_ns += world.now_ns;
+        return;
+    }
+    if (has_only_full_links) {
+        tally->acked += full_links_run(seed, tells);
         tally->virtual_ns += world.now_ns;
         return;
     }

@@ -10,7 +10,7 @@ sim_cluster = executable('sim_cluster',
   'delay/delay_model.c', 'delay/delay_writer.c',
   'caching/caching.c', 'caching/power_cut.c',
   'checks/check_removals.c', 'reassignment/stale_leader.c',
-  'balance/operator.c', 'links/broken_link.c', 'links/cards.c',
+  'balance/operator.c', 'links/broken_link.c', 'links/cards.c', 'links/full_links.c',
   'checks/check_records.c', 'copies/importer.c', 'copies/restorer.c', 'corruption/bit_flips.c',
   'checks/check_histories.c', 'checks/check_metadata.c', 'checks/check_runs.c',
   'checks/check_reads.c', 'checks/check_recovery.c', 'remote/check_remote.c', 'remote/sim_store.c',
@@ -56,5 +56,7 @@ test('sim_cluster_moves', sim_cluster, args: ['--moves', '1', '500'], suite: ['s
   timeout: 900)
 test('sim_cluster_late', sim_cluster, args: ['--late', '1', '2000'], suite: ['sim', 'cluster'],
   timeout: 900)
+test('sim_cluster_full_links', sim_cluster, args: ['--full-links', '1', '2000'],
+  suite: ['sim', 'cluster'], timeout: 1800)
 test('sim_cluster_large', sim_cluster, args: ['--nodes', '200', '1', '2'],
   suite: ['sim', 'cluster'], timeout: 1800)
