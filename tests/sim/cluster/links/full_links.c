@@ -272,15 +272,14 @@ static void return_late(struct sim_node *node)
     }
     note_terms();
     uint64_t acknowledged_before = state.acknowledged_bytes;
-    uint64_t missed_bytes = 0;
-    for (state.floods = true; missed_bytes < 2000000;) {
+    while (state.acknowledged_bytes - acknowledged_before < 2000000) {
+        state.floods = true;
         step();
         state.floods = false;
         pass(200);
-        missed_bytes = state.acknowledged_bytes - acknowledged_before;
-        state.floods = missed_bytes < 2000000;
     }
     pass(9000);
+    uint64_t missed_bytes = state.acknowledged_bytes - acknowledged_before;
     shape_network();
     uint64_t start_ns = world.now_ns;
     uint64_t sent_before = cards_sent_bytes();
