@@ -36,7 +36,8 @@ static bool is_up(const struct peer_link *link)
 
 struct peer_link *express_route(struct peer_link *link)
 {
-    return is_up(link->express) && (link->flow.is_late || !is_up(link)) ? link->express : link;
+    return is_up(link->express) && (link_flow_has_backlog(link) || !is_up(link)) ? link->express
+                                                                                 : link;
 }
 
 static bool fits(const struct peer_link *express, uint64_t bytes)
@@ -54,7 +55,7 @@ static struct peer_link *charge(struct peer_link *express, uint64_t bytes)
 /* A leader whose link delivers nothing, as on a path that drops large packets, must be deposed. */
 static bool may_lead_by_express(const struct peer_link *link)
 {
-    return link->flow.is_late && !link_flow_is_stalled(&link->flow);
+    return link_flow_has_backlog(link) && !link_flow_is_stalled(&link->flow);
 }
 
 bool express_has_room(const struct peer_link *link, uint64_t bytes)
@@ -75,6 +76,6 @@ struct peer_link *express_route_raft(struct peer_link *link, const struct raft_m
 
 struct peer_link *express_route_call(struct peer_link *link, uint64_t bytes)
 {
-    bool would_wait = link->flow.is_late || link->flow.is_receiving;
+    bool would_wait = link_flow_has_backlog(link) || link->flow.is_receiving;
     return would_wait && fits(link->express, bytes) ? charge(link->express, bytes) : link;
 }

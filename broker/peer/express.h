@@ -1,8 +1,9 @@
 /* Express links, on which small messages pass the records that fill a link.
  *
  * A link that carries partition groups owns a second connection to the same listener. It is idle
- * unless its owner is late (link_flow.h) or down. It then takes votes, heartbeats and responses.
- * Within EXPRESS_BYTES in flight it also takes calls, and appends that overtake no other append.
+ * unless its owner has a backlog (link_flow.h) or is down. It then takes votes, heartbeats and
+ * responses. Within EXPRESS_BYTES in flight it also takes calls, and appends that overtake no
+ * other append.
  * The other node sees one more ordinary link.
  */
 #ifndef OTTLA_BROKER_PEER_EXPRESS_H

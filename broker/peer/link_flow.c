@@ -16,6 +16,7 @@ enum {
     LATE_QUEUE_BYTES = 64 * 1024,
     MAX_ROUND_TRIP_MS = 100, /* beyond it a link counts as late, which does no harm */
     MEASURE_EVERY_MS = 1000,
+    BURST_FACTOR = 4,
 };
 
 struct link_waiter {
@@ -77,7 +78,8 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms)
             flow->written_bytes -
             min_u64(transport_undelivered(link->transport), flow->written_bytes - before);
     }
-    bool has_delivered = flow->delivered_bytes > before;
+    flow->tick_bytes = flow->delivered_bytes - before;
+    bool has_delivered = flow->tick_bytes > 0;
     if (has_delivered || flow->delivered_bytes >= flow->mark) {
         flow->progress_ms = now_ms;
     }
@@ -97,6 +99,14 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms)
     if (flow->delivered_bytes >= flow->payload_end) {
         flow->payload_bytes = 0;
     }
+}
+
+/* A burst shows as late only after a tick or two, and what follows it meanwhile waits behind it. */
+bool link_flow_has_backlog(const struct peer_link *link)
+{
+    const struct link_flow *flow = &link->flow;
+    return flow->is_late || link_flow_position(link) - flow->delivered_bytes >
+                                LATE_QUEUE_BYTES + BURST_FACTOR * flow->tick_bytes;
 }
 
 /* TCP's first two retransmissions of a packet take 600 ms. */

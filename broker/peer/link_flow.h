@@ -18,6 +18,7 @@ struct peer_link;
 struct link_flow {
     uint64_t written_bytes;
     uint64_t delivered_bytes;
+    uint64_t tick_bytes;  /* delivered between the last two ticks */
     uint64_t mark;        /* the position whose delivery is being timed */
     uint64_t mark_ms;     /* when it was queued */
     uint64_t delay_ms;    /* the age of a mark at the latest tick before its delivery */
@@ -47,6 +48,9 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms);
 
 /* The position behind all that the link has collected. */
 uint64_t link_flow_position(const struct peer_link *link);
+
+/* Whether the link is late, or has collected far more than it has lately delivered in a tick. */
+bool link_flow_has_backlog(const struct peer_link *link);
 
 /* Whether the link has delivered nothing for so long that a full path does not explain it. */
 bool link_flow_is_stalled(const struct link_flow *flow);

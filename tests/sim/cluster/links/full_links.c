@@ -146,7 +146,7 @@ static void step(void)
     for (int i = 0; i < scenario.partition_count; i++) {
         struct writer *writer = &state.writers[i];
         int max_calls = i > 0 && state.floods ? CALLS_MOST : 0;
-        if (i == 0 && state.trickles && world_chance(4)) {
+        if (i == 0 && state.trickles && !world_chance(4)) {
             max_calls = 1;
         }
         while (writer->caller.call_count < max_calls && writer->sent < MAX_RECORDS) {

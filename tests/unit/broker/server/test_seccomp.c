@@ -1,12 +1,12 @@
 /* The seccomp allow-list, installed in the process that Check forks for each test. */
 #include <dlfcn.h>
 #include <errno.h>
+#include <linux/sockios.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <pwd.h>
 #include <stdbool.h>
 #include <sys/ptrace.h>
-#include <linux/sockios.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
