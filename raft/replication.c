@@ -52,6 +52,17 @@ void raft_count_released(struct raft *raft, uint64_t to)
     }
 }
 
+/* The index after which the entries in flight begin. */
+static uint64_t flight_start(const struct raft_peer *peer)
+{
+    return peer->state == RAFT_PEER_PROBE && peer->probe > peer->match ? peer->probe : peer->match;
+}
+
+static bool has_in_flight(const struct raft_peer *peer)
+{
+    return peer->next - 1 > flight_start(peer);
+}
+
 static void emit_append(struct raft *raft, struct raft_peer *peer, uint64_t end)
 {
     uint64_t before = peer->next - 1;
@@ -60,12 +71,11 @@ static void emit_append(struct raft *raft, struct raft_peer *peer, uint64_t end)
     bool known = raft_window_term(&raft->window, before, &message->log_term);
     assert(known);
     message->commit = raft->commit;
-    message->is_first = peer->max_sent <= peer->match;
+    message->is_first = !has_in_flight(peer);
     peer->told_commit = raft->commit;
     peer->round_sent = raft->round;
     if (end > before) {
         raft_emit_entries(raft, before + 1, end);
-        peer->max_sent = end > peer->max_sent ? end : peer->max_sent;
     }
 }
 
@@ -75,7 +85,7 @@ static bool link_has_room(const struct raft *raft, const struct raft_peer *peer,
     return out->has_room == NULL ||
            out->has_room(out->context, peer->id,
                          raft_window_bytes(&raft->window, peer->next - 1, end),
-                         peer->max_sent <= peer->match);
+                         !has_in_flight(peer));
 }
 
 /* The index after which the peer can get entries. */
@@ -386,13 +396,12 @@ static void find_loss(struct raft *raft, struct raft_peer *peer,
     if (!probes && (peer->state != RAFT_PEER_REPLICATE || message->index + 1 >= peer->next)) {
         return;
     }
-    uint64_t index = probes && peer->probe > peer->match ? peer->probe : peer->match;
-    if (peer->next > index + 1 && peer->next > window_start(raft, peer)) {
+    if (has_in_flight(peer) && peer->next > window_start(raft, peer)) {
         raft_reason(raft, "an append may be lost");
         emit_append(raft, peer, peer->next - 1);
         peer->round_sent += CHECK_AGAIN_ROUNDS;
     } else {
-        raft_begin_probe(raft, peer, index, false);
+        raft_begin_probe(raft, peer, flight_start(peer), false);
     }
 }
 

@@ -42,7 +42,6 @@ struct raft_peer {
     uint64_t start;       /* entries up to here count as released for it: see learner_bytes */
     uint64_t match;
     uint64_t next;        /* the first entry that was not sent */
-    uint64_t max_sent;    /* the last entry that it was sent in this term, whatever `next` is */
     uint64_t probe;       /* PROBE: the index that the latest probe asks about */
     uint64_t round_sent;  /* the heartbeat round at the latest APPEND */
     uint64_t round_acked; /* the latest heartbeat round it answered */

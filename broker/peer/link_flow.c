@@ -14,7 +14,7 @@ enum {
     /* The entries that a link collects at once. The receiver acts only on whole frames. */
     QUEUE_BYTES = 1024 * 1024,
     LATE_QUEUE_BYTES = 64 * 1024,
-    MAX_ROUND_TRIP_MS = 100, /* beyond it a link counts as late, which does no harm */
+    MAX_ROUND_TRIP_MS = 250, /* heartbeats cannot wait longer, whatever the distance */
     MEASURE_EVERY_MS = 1000,
     BURST_FACTOR = 4,
 };

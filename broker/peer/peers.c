@@ -258,8 +258,12 @@ bool peers_has_room(struct shard *shard, uint64_t group, int32_t node, uint64_t 
                     bool is_first)
 {
     struct peer_link *link = link_for(shard, group, node);
-    return link == NULL || link->state != LINK_UP || (is_first && express_has_room(link, bytes)) ||
-           link_flow_take_room(link, group, bytes);
+    if (link == NULL || link->state != LINK_UP) {
+        return true;
+    }
+    /* A small append waits for the reply to its predecessor, and is then the first. Behind the
+     * backlog, it would keep all later ones of its group from being first. */
+    return express_has_room(link, bytes) ? is_first : link_flow_take_room(link, group, bytes);
 }
 
 bool peers_are_full(const struct shard *shard)

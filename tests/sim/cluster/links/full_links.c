@@ -31,7 +31,7 @@ struct writer {
     int16_t acks;
     size_t batch_bytes;
     uint64_t sent;
-    uint64_t sent_ns; /* of the latest request */
+    uint64_t sent_ns[CALLS_MOST]; /* of the requests in flight, by their number */
     uint64_t responded;
     struct contents acknowledged;
 };
@@ -65,7 +65,7 @@ static void produced(void *owner, const void *message)
         response->responses[0].partition_responses;
     world_require(part->error_code == KAFKA_NONE, "partition %d: a write fails with %s",
                   writer->partition, kafka_error_name(part->error_code));
-    uint64_t took_ms = (world.now_ns - writer->sent_ns) / MS_NS;
+    uint64_t took_ms = (world.now_ns - writer->sent_ns[writer->responded % CALLS_MOST]) / MS_NS;
     world_require(writer->partition != 0 || took_ms <= QUIET_MAX_MS,
                   "a write to the quiet partition takes %" PRIu64 " ms", took_ms);
     writer->acknowledged.serials[part->base_offset] = ++writer->responded;
@@ -78,8 +78,7 @@ static void produce(struct writer *writer)
     static uint8_t value[MAX_BATCH_BYTES];
     struct batch_builder builder;
     struct buffer bytes = {0};
-    writer->sent++;
-    writer->sent_ns = world.now_ns;
+    writer->sent_ns[writer->sent++ % CALLS_MOST] = world.now_ns;
     memcpy(value, &writer->sent, sizeof writer->sent);
     batch_builder_start(&builder);
     batch_builder_add(&builder, client_time_ms(), VIEW_NULL,
@@ -146,8 +145,8 @@ static void step(void)
     for (int i = 0; i < scenario.partition_count; i++) {
         struct writer *writer = &state.writers[i];
         int max_calls = i > 0 && state.floods ? CALLS_MOST : 0;
-        if (i == 0 && state.trickles && !world_chance(4)) {
-            max_calls = 1;
+        if (i == 0 && state.trickles && writer->caller.call_count < CALLS_MOST) {
+            max_calls = writer->caller.call_count + 1;
         }
         while (writer->caller.call_count < max_calls && writer->sent < MAX_RECORDS) {
             produce(writer);
@@ -264,6 +263,8 @@ static void flood(void)
 /* The leaders release their entries while the broker is down, so it needs catch-ups. */
 static void return_late(struct sim_node *node)
 {
+    node_press(node); /* a checkpoint, so that it lacks only what it misses from now on */
+    pass(500);
     node->is_away = true;
     node_kill(node, false);
     network_heal();
