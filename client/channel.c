@@ -484,6 +484,21 @@ static int32_t find_self(const struct client_proxy *proxy, struct addresses addr
     return -1;
 }
 
+static bool shake_hands(struct channel *channel, uint64_t deadline)
+{
+    const struct client_config *config = channel->config;
+    if (config->tls != NULL &&
+        !client_socket_secure(&channel->socket, config->tls, &channel->address, deadline,
+                              config->interrupt_fd, &channel->failure)) {
+        return false;
+    }
+    /* PeerActAs goes as early as it can, because it lifts the limits on connections. */
+    return (config->sasl == NULL ||
+            (negotiate(channel, deadline) && login_run(channel, deadline))) &&
+           (!is_in_broker(config->proxy) || act_as(channel, deadline)) &&
+           (config->sasl != NULL || negotiate(channel, deadline));
+}
+
 bool channel_connect(struct channel *channel, struct addresses addresses, uint64_t deadline)
 {
     const struct client_config *config = channel->config;
@@ -513,14 +528,9 @@ bool channel_connect(struct channel *channel, struct addresses addresses, uint64
     if (is_local) {
         return negotiate(channel, deadline);
     }
-    if (config->tls != NULL &&
-        !client_socket_secure(&channel->socket, config->tls, &channel->address, deadline,
-                              config->interrupt_fd, &channel->failure)) {
-        return false;
+    bool is_open = shake_hands(channel, deadline);
+    if (!is_open) {
+        resolver_demote(channel->address.host, channel->socket.peer);
     }
-    /* PeerActAs goes as early as it can, because it lifts the limits on connections. */
-    return (config->sasl == NULL ||
-            (negotiate(channel, deadline) && login_run(channel, deadline))) &&
-           (!is_in_broker(config->proxy) || act_as(channel, deadline)) &&
-           (config->sasl != NULL || negotiate(channel, deadline));
+    return is_open;
 }

@@ -52,7 +52,8 @@ struct channel {
 void channel_init(struct channel *channel, const struct client_config *config);
 void channel_free(struct channel *channel);
 
-/* Connects to one of the addresses, exchanges ApiVersions and logs in. */
+/* Connects to one of the addresses, exchanges ApiVersions and logs in. If a server accepts the
+ * connection and then fails, the next call tries the other addresses of its name first. */
 MUST_USE bool channel_connect(struct channel *channel, struct addresses addresses,
                               uint64_t deadline);
 

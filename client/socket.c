@@ -3,10 +3,8 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -20,12 +18,15 @@ enum { MAX_ATTEMPTS = 32, ATTEMPT_DELAY_MS = 250 };
 struct dialer {
     struct addresses addresses;
     int32_t next_address;
-    struct addrinfo *resolved; /* of the address before next_address */
-    struct addrinfo *next;
+    struct resolution resolved; /* of the address before next_address */
+    int next;
     bool has_resolved_any;
     struct pollfd attempts[MAX_ATTEMPTS + 1];
     int32_t address_of[MAX_ATTEMPTS];
+    union ip_address targets[MAX_ATTEMPTS];
     int attempt_count;
+    uint64_t deadline;
+    int interrupt_fd;
     struct last_failure *failure;
 };
 
@@ -59,38 +60,61 @@ static void note_error(struct dialer *dialer, int32_t index, int code, const cha
                 address->host, address->port, reason);
 }
 
-static bool resolve_next(struct dialer *dialer)
+/* False at the deadline and after an interrupt. */
+static bool await_lookup(struct dialer *dialer, int32_t index)
 {
-    while (dialer->next == NULL && dialer->next_address < dialer->addresses.count) {
-        int32_t index = dialer->next_address++;
-        const struct address *address = &dialer->addresses.items[index];
-        const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-        char port[16];
-        snprintf(port, sizeof port, "%d", address->port);
-        if (dialer->resolved != NULL) {
-            freeaddrinfo(dialer->resolved);
-            dialer->resolved = NULL;
+    const struct address *address = &dialer->addresses.items[index];
+    uint64_t start_ms = clock_monotonic_ms();
+    uint32_t wait_ms;
+    while ((wait_ms = resolver_poll(address->host, (uint16_t)address->port, start_ms,
+                                    &dialer->resolved)) > 0) {
+        struct last_failure wait = {0};
+        struct pollfd interrupt;
+        uint64_t now_ms = clock_monotonic_ms();
+        client_socket_poll(&interrupt, 0, now_ms + wait_ms, dialer->interrupt_fd, &wait);
+        if (wait.code == FAILURE_INTERRUPTED) {
+            *dialer->failure = wait;
+            return false;
         }
-        int error = getaddrinfo(address->host, port, &hints, &dialer->resolved);
-        if (error == 0) {
-            dialer->next = dialer->resolved;
-            dialer->has_resolved_any = true;
-        } else if (!dialer->has_resolved_any) {
-            note_error(dialer, index, FAILURE_UNRESOLVED, gai_strerror(error));
+        if (now_ms > dialer->deadline) {
+            note_error(dialer, index, KAFKA_NETWORK_EXCEPTION, "the lookup of the name timed out");
+            return false;
         }
     }
-    return dialer->next != NULL;
+    return true;
+}
+
+/* The last addresses of a name that was removed are not used. They may be another cluster's by now,
+ * and a client cannot check that before it logs in. */
+static bool resolve_next(struct dialer *dialer)
+{
+    struct ip_addresses *found = &dialer->resolved.addresses;
+    while (dialer->next == found->count && dialer->next_address < dialer->addresses.count) {
+        int32_t index = dialer->next_address++;
+        dialer->next = 0;
+        if (!await_lookup(dialer, index)) {
+            found->count = 0;
+            dialer->next_address = dialer->addresses.count;
+        } else if (found->count > 0 && !dialer->resolved.is_unknown) {
+            dialer->has_resolved_any = true;
+        } else {
+            found->count = 0;
+            if (!dialer->has_resolved_any) {
+                note_error(dialer, index, FAILURE_UNRESOLVED, dialer->resolved.error);
+            }
+        }
+    }
+    return dialer->next < found->count;
 }
 
 /* False when no address is left to try. */
 static bool start_attempt(struct dialer *dialer)
 {
     while (dialer->attempt_count < MAX_ATTEMPTS && resolve_next(dialer)) {
-        const struct addrinfo *target = dialer->next;
-        dialer->next = target->ai_next;
-        int fd = socket(target->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        if (fd >= 0 &&
-            (connect(fd, target->ai_addr, target->ai_addrlen) == 0 || errno == EINPROGRESS)) {
+        const union ip_address *target = &dialer->resolved.addresses.list[dialer->next++];
+        int fd = socket(target->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        if (fd >= 0 && (connect(fd, &target->any, sizeof *target) == 0 || errno == EINPROGRESS)) {
+            dialer->targets[dialer->attempt_count] = *target;
             dialer->address_of[dialer->attempt_count] = dialer->next_address - 1;
             dialer->attempts[dialer->attempt_count++] = (struct pollfd){fd, POLLOUT, 0};
             return true;
@@ -104,7 +128,7 @@ static bool start_attempt(struct dialer *dialer)
 }
 
 /* Removes finished attempts. Returns the descriptor of one that connected, or -1. */
-static int finish_attempts(struct dialer *dialer, int32_t *chosen)
+static int finish_attempts(struct dialer *dialer, int32_t *chosen, union ip_address *peer)
 {
     assert(dialer->attempt_count <= MAX_ATTEMPTS);
     for (int i = dialer->attempt_count - 1; i >= 0; i--) {
@@ -115,7 +139,9 @@ static int finish_attempts(struct dialer *dialer, int32_t *chosen)
         int error = 0;
         socklen_t size = sizeof error;
         *chosen = dialer->address_of[i];
+        *peer = dialer->targets[i];
         dialer->attempt_count--;
+        dialer->targets[i] = dialer->targets[dialer->attempt_count];
         dialer->attempts[i] = dialer->attempts[dialer->attempt_count];
         dialer->address_of[i] = dialer->address_of[dialer->attempt_count];
         if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0) {
@@ -127,15 +153,16 @@ static int finish_attempts(struct dialer *dialer, int32_t *chosen)
     return -1;
 }
 
-static int dial(struct dialer *dialer, uint64_t deadline, int interrupt_fd, int32_t *chosen)
+static int dial(struct dialer *dialer, int32_t *chosen, union ip_address *peer)
 {
+    uint64_t deadline = dialer->deadline;
     int fd = -1;
     while (fd < 0 && (start_attempt(dialer) || dialer->attempt_count > 0)) {
         struct last_failure wait;
         uint64_t next = clock_monotonic_ms() + ATTEMPT_DELAY_MS;
         if (client_socket_poll(dialer->attempts, dialer->attempt_count,
-                               next < deadline ? next : deadline, interrupt_fd, &wait)) {
-            fd = finish_attempts(dialer, chosen);
+                               next < deadline ? next : deadline, dialer->interrupt_fd, &wait)) {
+            fd = finish_attempts(dialer, chosen, peer);
         } else if (wait.code == FAILURE_INTERRUPTED) {
             *dialer->failure = wait;
             break;
@@ -152,13 +179,13 @@ bool client_socket_connect(struct client_socket *socket, struct addresses addres
                            struct last_failure *failure)
 {
     assert(socket->fd < 0 && addresses.count > 0);
-    struct dialer dialer = {.addresses = addresses, .failure = failure};
-    socket->fd = dial(&dialer, deadline, interrupt_fd, chosen);
+    struct dialer dialer = {.addresses = addresses,
+                            .deadline = deadline,
+                            .interrupt_fd = interrupt_fd,
+                            .failure = failure};
+    socket->fd = dial(&dialer, chosen, &socket->peer);
     for (int i = 0; i < dialer.attempt_count; i++) {
         close(dialer.attempts[i].fd);
-    }
-    if (dialer.resolved != NULL) {
-        freeaddrinfo(dialer.resolved);
     }
     if (socket->fd >= 0) {
         setsockopt(socket->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));

@@ -8,15 +8,18 @@
 
 #include "client/config.h"
 #include "client/failure.h"
+#include "io/resolver.h"
 
 struct client_socket {
     int fd;                 /* -1 when closed */
     struct tls_stream *tls; /* null: plain */
+    union ip_address peer;  /* of the most recent connection */
 };
 
 /* Connects to the first of the addresses that accepts, trying every IPv4 and IPv6 address of each
  * name. The next attempt starts when one fails or after 250 ms (RFC 8305). `*chosen` is the index
- * of the address. FAILURE_UNRESOLVED when no name resolves. */
+ * of the address. While the name server fails, a name has its last known addresses.
+ * FAILURE_UNRESOLVED when no name has any. */
 MUST_USE bool client_socket_connect(struct client_socket *socket, struct addresses addresses,
                                     uint64_t deadline, int interrupt_fd, int32_t *chosen,
                                     struct last_failure *failure);

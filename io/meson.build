@@ -6,5 +6,5 @@ io_pure_lib = static_library('io_pure', 'config_file.c', 'file_copy.c', 'file_wh
   dependencies: base_dep)
 io_pure_dep = declare_dependency(link_with: io_pure_lib, dependencies: base_dep)
 io_lib = static_library('io', 'clock.c', 'file.c', 'file_watch.c', 'process.c', 'random.c',
-  include_directories: root, dependencies: base_dep)
+  'resolver.c', include_directories: root, dependencies: base_dep)
 io_dep = declare_dependency(link_with: [io_lib, io_pure_lib], dependencies: base_dep)
