@@ -90,7 +90,6 @@ struct broker {
 
     /* peer/ */
     struct liveness *liveness;
-    struct resolver *resolver;             /* null in single-node mode */
     struct place *own_place;               /* port 0: not advertised in PeerHello */
     struct meeting_places *meeting_places; /* the bootstrap servers */
     struct only_voter *only_voter;

@@ -144,10 +144,6 @@ static void disconnect(struct peer_link *link)
     link_flow_reset(link);
     link->leader_count = 0;
     link->leaders_are_all = false;
-    if (link->job != NULL) {
-        link->job->owner = NULL;
-        link->job = NULL;
-    }
     link->state = LINK_WAITING;
     peer_calls_closed(link);
 }
@@ -159,6 +155,9 @@ static void broken_for(struct peer_link *link, const char *why, uint64_t wait_ms
         count_stall(link);
     }
     disconnect(link);
+    if (!was_up && link_dial_goes_on(link, &why, &wait_ms)) {
+        return;
+    }
     if (link->main != NULL && wait_ms == BACKOFF_REFUSED_MS) {
         link->backoff_ms = LINK_BACKOFF_MAX_MS;
     }
@@ -366,7 +365,9 @@ static void hello_answered(struct peer_link *link, struct slice frame)
     } else if (hello_objection(link->shard->broker, link->node, &hello, text, sizeof text) !=
                NULL) {
         peers_met(link, hello.node_id, hello.cluster_id);
-        if (hello_may_change(link, &hello) || link->detour.is_taken) {
+        if (link_dial_is_astray(link, &hello)) {
+            link_dial_next(link, 0);
+        } else if (hello_may_change(link, &hello) || link->detour.is_taken) {
             broken(link, text);
         } else {
             broken_for(link, text, BACKOFF_REFUSED_MS);
@@ -545,6 +546,9 @@ static void timer_due(struct shard_timer *timer)
     case LINK_WAITING:
         link_dial(link);
         break;
+    case LINK_RESOLVING:
+        link_dial_resolve(link);
+        break;
     case LINK_CONNECTING:
         link_dial_next(link, ETIMEDOUT);
         break;
@@ -555,7 +559,6 @@ static void timer_due(struct shard_timer *timer)
         }
         broken(link, link->login != NULL ? "the SASL login timed out" : "PeerHello timed out");
         break;
-    case LINK_RESOLVING:
     case LINK_UP:
         assert(false && "no timer in this state");
     }

@@ -19,10 +19,10 @@
 #include "base/view.h"
 #include "broker/net/transport.h"
 #include "broker/peer/frames.h"
+#include "broker/peer/link_dial.h"
 #include "broker/peer/link_flow.h"
 #include "broker/peer/peers.h"
 #include "broker/peer/places.h"
-#include "broker/peer/resolver.h"
 #include "broker/peer/routes/detour.h"
 
 enum {
@@ -84,9 +84,9 @@ struct peer_link {
     struct transport *transport; /* null: none */
     unsigned life;               /* counts connections that ended */
     struct shard_timer timer;    /* next try, or the end of patience */
-    struct resolve_job *job;     /* while resolving */
+    struct link_dial dial;
     struct link_login *login;    /* while greeting, before PeerHello */
-    struct peer_addresses addresses;
+    struct ip_addresses addresses;
     int address;                 /* the one being tried */
     bool is_pinned;              /* `addresses` is fixed: the host is not resolved */
     uint32_t backoff_ms;

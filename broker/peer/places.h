@@ -13,9 +13,8 @@
 #include <stdint.h>
 
 #include "base/view.h"
-#include "broker/peer/resolver.h"
 
-enum { MEETING_PLACES_MOST = 16 };
+enum { MEETING_PLACES_MOST = 16, PEER_HOST_BYTES = 256 };
 
 struct place {
     char host[PEER_HOST_BYTES];

@@ -11,6 +11,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/peer/peers.h"
+#include "broker/quorum/early_question.h"
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/history.h"
 #include "broker/quorum/quorum_search.h"
@@ -77,8 +78,6 @@ static const char *check_roles(const struct broker *broker)
     }
     return NULL;
 }
-
-enum { WARN_FIRST = 10, WARN_EVERY = 100 }; /* tries */
 
 bool cluster_asks_others(const struct config *config, const struct listeners *listeners)
 {
@@ -157,16 +156,20 @@ bool cluster_is_told_to_stop(void)
 /* Until somebody knows, or the process is told to stop. */
 static enum status search(struct broker *broker, struct quorum_list *found)
 {
-    enum status status = quorum_search(broker, found);
+    struct buffer failures = {0};
+    uint64_t warning_ms = 0;
+    enum status status = quorum_search(broker, found, &failures);
     assert(broker->changes_voters);
-    for (unsigned tries = 0; status == STATUS_NOT_FOUND && !cluster_is_told_to_stop(); tries++) {
-        if (tries % WARN_EVERY == WARN_FIRST) {
+    while (status == STATUS_NOT_FOUND && !cluster_is_told_to_stop()) {
+        if (early_question_is_warning_due(&warning_ms)) {
             log_warn("cluster", "No server in controller.quorum.bootstrap.servers knows the voters "
                      "of the controller quorum; retrying. Check that the first controller is "
-                     "running and was formatted with --standalone.");
+                     "running and was formatted with --standalone. Asked: %.*s.",
+                     VIEW_PRINT(buffer_view(&failures)));
         }
-        status = quorum_search(broker, found);
+        status = quorum_search(broker, found, &failures);
     }
+    buffer_free(&failures);
     return status;
 }
 
@@ -323,7 +326,6 @@ static struct meeting_places meeting_places(const struct broker *broker)
 
 void cluster_open_links(struct broker *broker)
 {
-    assert(broker->resolver == NULL);
     assert(broker->cluster_id != NULL);
     *broker->own_place = own_place(broker);
     *broker->meeting_places = meeting_places(broker);
@@ -334,7 +336,6 @@ void cluster_open_links(struct broker *broker)
         log_info("cluster", "The controller quorum has two voters and needs both. If one fails, "
                  "partitions with two replicas cannot fail over. Run three controllers.");
     }
-    broker->resolver = broker->in_cluster ? resolver_new() : NULL;
     for (int i = 0; i < broker->shard_count; i++) {
         struct shard *shard = &broker->shards[i];
         peers_open(shard);
@@ -355,8 +356,6 @@ void cluster_open_links(struct broker *broker)
 void cluster_close_links(struct broker *broker)
 {
     for (int i = 0; i < broker->shard_count; i++) {
-        peers_close(&broker->shards[i]); /* links give up what they asked the resolver first */
+        peers_close(&broker->shards[i]);
     }
-    resolver_close(broker->resolver);
-    broker->resolver = NULL;
 }

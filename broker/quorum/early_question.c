@@ -5,8 +5,10 @@
 #include <assert.h>
 #include <errno.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -16,6 +18,8 @@
 #include "broker/peer/frames.h"
 #include "broker/peer/node_login.h"
 #include "broker/security/node_security.h"
+#include "io/clock.h"
+#include "io/resolver.h"
 #include "messages/api_keys.h"
 #include "messages/describe_cluster.h"
 #include "security/tls_stream.h"
@@ -24,43 +28,63 @@ enum {
     ANSWER_MOST_BYTES = 1024 * 1024,
     ANSWER_HEADER_BYTES = 5, /* correlation id, no tags */
     WAIT_S = 2,
+    WARN_FIRST_MS = 1000,
+    WARN_AGAIN_MS = 10000,
     ENDPOINT_CONTROLLERS = 2
 };
 
-static int open_to(const struct addrinfo *address)
+static int open_to(const union ip_address *address)
 {
     struct timeval wait = {.tv_sec = WAIT_S};
     assert(address != NULL);
-    int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return -1;
     }
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof wait);
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof wait);
-    if (connect(fd, address->ai_addr, address->ai_addrlen) != 0) {
+    if (connect(fd, &address->any, sizeof *address) != 0) {
+        int error = errno == EINPROGRESS ? ETIMEDOUT : errno;
         close(fd);
+        errno = error;
         return -1;
     }
     return fd;
 }
 
-static int connect_to(struct view host, uint16_t port)
+/* `address` is null if the host has none. */
+static void note_failure(const struct early_target *target, const union ip_address *address,
+                         const char *why)
 {
-    char name[NI_MAXHOST];
-    char service[8];
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    snprintf(name, sizeof name, "%.*s", VIEW_PRINT(host));
-    snprintf(service, sizeof service, "%u", port);
-    if (getaddrinfo(name, service, &hints, &found) != 0) {
-        return -1;
+    char number[NI_MAXHOST] = "";
+    char text[2 * NI_MAXHOST];
+    if (target->failures == NULL) {
+        return;
     }
-    int fd = -1;
-    for (const struct addrinfo *at = found; at != NULL && fd < 0; at = at->ai_next) {
-        fd = open_to(at);
+    if (address != NULL) {
+        getnameinfo(&address->any, sizeof *address, number, sizeof number, NULL, 0, NI_NUMERICHOST);
     }
-    freeaddrinfo(found);
-    return fd;
+    bool is_name = address != NULL && !view_is(target->host, number);
+    snprintf(text, sizeof text, "%s%.*s:%u%s%.64s: %s", target->failures->length > 0 ? "; " : "",
+             VIEW_PRINT(target->host), target->port, is_name ? " at " : "", is_name ? number : "",
+             why);
+    buffer_append_text(target->failures, text);
+}
+
+static struct ip_addresses resolve(const struct early_target *target)
+{
+    char *host = view_copy_text(target->host);
+    uint64_t start_ms = clock_monotonic_ms();
+    struct resolution found;
+    uint32_t wait_ms;
+    while ((wait_ms = resolver_poll(host, target->port, start_ms, &found)) > 0) {
+        poll(NULL, 0, (int)wait_ms);
+    }
+    if (found.addresses.count == 0) {
+        note_failure(target, NULL, found.error);
+    }
+    free(host);
+    return found.addresses;
 }
 
 struct channel {
@@ -156,18 +180,21 @@ static bool log_in(const struct channel *channel, const struct early_target *tar
 
 bool early_question_connects(const struct early_target *target)
 {
-    int fd = connect_to(target->host, target->port);
+    const struct ip_addresses addresses = resolve(target);
+    int fd = -1;
+    for (int i = 0; i < addresses.count && fd < 0; i++) {
+        fd = open_to(&addresses.list[i]);
+    }
     return fd >= 0 && close(fd) == 0;
 }
 
-bool early_question_ask(const struct early_question *question, const struct early_target *target,
-                        struct buffer *answer, struct view *body)
+/* Null with a response; else why there is none. */
+static const char *ask_at(const union ip_address *address, const struct early_question *question,
+                          const struct early_target *target, struct buffer *answer)
 {
-    assert(answer->length == 0);
-    bool can_dial = target->dial == NULL || target->dial->failure == NULL;
-    struct channel channel = {can_dial ? connect_to(target->host, target->port) : -1, NULL};
+    struct channel channel = {open_to(address), NULL};
     if (channel.fd < 0) {
-        return false;
+        return strerror(errno);
     }
     if (target->dial != NULL && target->dial->tls != NULL) {
         char *host = target->is_this_node ? NULL : view_copy_text(target->host);
@@ -183,11 +210,32 @@ bool early_question_ask(const struct early_question *question, const struct earl
     }
     tls_stream_free(channel.tls);
     close(channel.fd);
-    if (is_answered) {
-        *body = view_slice(buffer_view(answer), ANSWER_HEADER_BYTES,
-                           answer->length - ANSWER_HEADER_BYTES);
+    return is_answered ? NULL : "no response";
+}
+
+bool early_question_ask(const struct early_question *question, const struct early_target *target,
+                        struct buffer *answer, struct view *body)
+{
+    assert(answer->length == 0);
+    if (target->dial != NULL && target->dial->failure != NULL) {
+        note_failure(target, NULL, target->dial->failure);
+        return false;
     }
-    return is_answered;
+    const struct ip_addresses addresses = resolve(target);
+    for (int i = 0; i < addresses.count; i++) {
+        answer->length = 0;
+        const char *why = ask_at(&addresses.list[i], question, target, answer);
+        if (why == NULL) {
+            *body = view_slice(buffer_view(answer), ANSWER_HEADER_BYTES,
+                               answer->length - ANSWER_HEADER_BYTES);
+            if (target->accepts == NULL || target->accepts(target->context, *body)) {
+                return true;
+            }
+            why = "it does not know";
+        }
+        note_failure(target, &addresses.list[i], why);
+    }
+    return false;
 }
 
 bool early_question_cluster(const struct early_target *target, struct buffer *answer,
@@ -198,4 +246,14 @@ bool early_question_cluster(const struct early_target *target, struct buffer *an
     const struct early_question question = {API_DESCRIBE_CLUSTER, EARLY_CLUSTER_VERSION,
                                             &describe_cluster_request_type, &request};
     return early_question_ask(&question, target, answer, body);
+}
+
+bool early_question_is_warning_due(uint64_t *due_ms)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    bool is_due = *due_ms != 0 && now_ms >= *due_ms;
+    if (is_due || *due_ms == 0) {
+        *due_ms = now_ms + (is_due ? WARN_AGAIN_MS : WARN_FIRST_MS);
+    }
+    return is_due;
 }

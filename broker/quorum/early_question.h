@@ -24,10 +24,15 @@ struct early_target {
     uint16_t port;
     const struct dial_security *dial; /* null: PLAINTEXT */
     bool is_this_node;                /* its certificate need not name the host */
+    /* Whether a response is of use; if not, the next address is asked. Null: any is. */
+    bool (*accepts)(void *context, struct view body);
+    void *context;
+    struct buffer *failures; /* if not null, gets a text with each address that failed, and why */
 };
 
-/* Asks whoever is reached there. True with an answer: *body is the message, in the bytes of
- * *answer, which was empty and is to be freed in any case. Blocks, some seconds at most. */
+/* Asks each address of the host in turn. True with a response: *body is the message, in the bytes
+ * of *answer, which was empty and is to be freed in any case. Blocks for the lookup, and for some
+ * seconds at each address. */
 MUST_USE bool early_question_ask(const struct early_question *question,
                                  const struct early_target *target, struct buffer *answer,
                                  struct view *body);
@@ -40,5 +45,9 @@ MUST_USE bool early_question_cluster(const struct early_target *target, struct b
 
 /* Whether a TCP connection can be made there. */
 bool early_question_connects(const struct early_target *target);
+
+/* Whether a node that still waits is to log that now: after 1 s, and then every 10 s. `*due_ms` is
+ * 0 before the first call. */
+bool early_question_is_warning_due(uint64_t *due_ms);
 
 #endif

@@ -91,26 +91,40 @@ struct question {
     void (*read)(struct view body, struct arena *arena, struct quorum_list *found);
 };
 
-static enum status ask(struct broker *broker, struct view server, const struct question *question,
-                       struct quorum_list *found)
+struct reading {
+    const struct question *question;
+    struct arena *arena;
+    struct quorum_list *found;
+};
+
+static bool names_voters(void *context, struct view body)
 {
-    struct early_target target = {.dial = node_security_dial_controller(broker->security)};
+    const struct reading *reading = context;
+    reading->question->read(body, reading->arena, reading->found);
+    return reading->found->count > 0;
+}
+
+static enum status ask(struct broker *broker, struct view server, const struct question *question,
+                       struct quorum_list *found, struct buffer *failures)
+{
+    struct reading reading = {question, &broker->arena, found};
+    struct early_target target = {.dial = node_security_dial_controller(broker->security),
+                                  .accepts = names_voters,
+                                  .context = &reading,
+                                  .failures = failures};
     struct view body;
     struct buffer bytes = {0};
     found->count = 0;
     if (host_port_parse(server, &target.host, &target.port) &&
         question->ask(&target, &bytes, &body)) {
-        question->read(body, &broker->arena, found);
-    }
-    buffer_free(&bytes);
-    if (found->count > 0) {
         log_info("cluster", "Bootstrap server %.*s reports a controller quorum of %d voters.",
                  VIEW_PRINT(server), found->count);
     }
+    buffer_free(&bytes);
     return found->count > 0 ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
-enum status quorum_search(struct broker *broker, struct quorum_list *found)
+enum status quorum_search(struct broker *broker, struct quorum_list *found, struct buffer *failures)
 {
     uint32_t count;
     const struct view *servers =
@@ -119,9 +133,10 @@ enum status quorum_search(struct broker *broker, struct quorum_list *found)
                                                 {early_question_cluster, read_cluster}};
     assert(count > 0 && found != NULL);
     for (size_t k = 0; k < sizeof questions / sizeof *questions; k++) {
+        failures->length = 0;
         for (uint32_t i = 0; i < count; i++) {
             if (!listeners_have(&broker->listeners, servers[i]) &&
-                ask(broker, servers[i], &questions[k], found) == STATUS_OK) {
+                ask(broker, servers[i], &questions[k], found, failures) == STATUS_OK) {
                 return STATUS_OK;
             }
         }

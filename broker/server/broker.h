@@ -22,7 +22,6 @@
 #include "broker/peer/node_level.h"
 #include "broker/peer/only_voter.h"
 #include "broker/peer/places.h"
-#include "broker/peer/resolver.h"
 #include "broker/server/memory_budget.h"
 #include "storage/journal/journal.h"
 #include "storage/log_dir.h"

@@ -13,68 +13,76 @@
 #include "messages/errors.h"
 #include "storage/log_dir.h"
 
-enum { WARN_FIRST = 10, WARN_EVERY = 100 };
+struct search {
+    struct broker *broker;
+    const char *id;         /* null until a controller has reported it */
+    struct buffer failures; /* of the last round */
+};
 
-/* Null when there is no answer, or none that makes sense. */
-static const char *read_id(struct broker *broker, struct view body)
+static bool read_id(void *context, struct view body)
 {
+    struct search *search = context;
     struct describe_cluster_response answer = describe_cluster_response_default;
     struct arena arena;
-    const char *id = NULL;
     arena_init(&arena, SIZE_MAX / 2);
     enum status status = message_decode(&describe_cluster_response_type, EARLY_CLUSTER_VERSION,
                                         &body, &arena, &answer);
     if (status == STATUS_OK && answer.error_code == KAFKA_NONE && answer.cluster_id.length > 0 &&
         answer.cluster_id.length <= LOG_DIR_CLUSTER_ID_MAX) {
-        id = (const char *)arena_format(&broker->arena, "%.*s", VIEW_PRINT(answer.cluster_id)).data;
+        struct arena *kept = &search->broker->arena;
+        search->id = (const char *)arena_format(kept, "%.*s", VIEW_PRINT(answer.cluster_id)).data;
     }
     arena_free(&arena);
-    return id;
+    return search->id != NULL;
 }
 
-static const char *ask(struct broker *broker, struct view host, uint16_t port)
+static bool ask(struct search *search, struct view host, uint16_t port)
 {
     struct buffer bytes = {0};
     struct view body;
-    const char *id = NULL;
     const struct early_target target = {host, port,
-                                        node_security_dial_controller(broker->security)};
-    if (early_question_cluster(&target, &bytes, &body)) {
-        id = read_id(broker, body);
-    }
+                                        node_security_dial_controller(search->broker->security),
+                                        .accepts = read_id, .context = search,
+                                        .failures = &search->failures};
+    bool is_found = early_question_cluster(&target, &bytes, &body);
     buffer_free(&bytes);
-    return id;
+    return is_found;
 }
 
 /* Asks each of them once. */
-static const char *ask_all(struct broker *broker)
+static bool ask_all(struct search *search)
 {
+    const struct broker *broker = search->broker;
     uint32_t count;
     const struct view *servers =
         config_list(broker->config, CONFIG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS, &count);
-    const char *id = NULL;
+    bool is_found = false;
     assert(broker->in_cluster);
-    for (int i = 0; i < broker->voter_count && id == NULL; i++) {
-        id = ask(broker, broker->voters[i].host, broker->voters[i].port);
+    search->failures.length = 0;
+    for (int i = 0; i < broker->voter_count && !is_found; i++) {
+        is_found = ask(search, broker->voters[i].host, broker->voters[i].port);
     }
-    for (uint32_t i = 0; i < count && id == NULL && broker->changes_voters; i++) {
+    for (uint32_t i = 0; i < count && !is_found && broker->changes_voters; i++) {
         struct view host;
         uint16_t port;
-        id = host_port_parse(servers[i], &host, &port) ? ask(broker, host, port) : NULL;
+        is_found = host_port_parse(servers[i], &host, &port) && ask(search, host, port);
     }
-    return id;
+    return is_found;
 }
 
 static enum status learn(struct broker *broker, const char **id)
 {
-    *id = ask_all(broker);
-    for (unsigned tries = 0; *id == NULL && !cluster_is_told_to_stop(); tries++) {
-        if (tries % WARN_EVERY == WARN_FIRST) {
+    struct search search = {.broker = broker};
+    uint64_t warning_ms = 0;
+    while (!ask_all(&search) && !cluster_is_told_to_stop()) {
+        if (early_question_is_warning_due(&warning_ms)) {
             log_warn("cluster", "cluster.id is not set, and no controller has reported it yet; "
-                     "retrying. Check that the controllers are running.");
+                     "retrying. Check that the controllers are running. Asked: %.*s.",
+                     VIEW_PRINT(buffer_view(&search.failures)));
         }
-        *id = ask_all(broker);
     }
+    buffer_free(&search.failures);
+    *id = search.id;
     if (*id != NULL) {
         log_info("cluster", "Joining cluster %s, as reported by the controllers.", *id);
     }

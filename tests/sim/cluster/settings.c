@@ -214,8 +214,9 @@ static void copy_voters(struct broker *broker, const struct sim_node *from,
 }
 
 /* In place of the broker's own: whoever leads is asked first, then anybody. */
-enum status quorum_search(struct broker *broker, struct quorum_list *found)
+enum status quorum_search(struct broker *broker, struct quorum_list *found, struct buffer *failures)
 {
+    (void)failures;
     const struct sim_node *asker = node_current();
     int first = (int)world_random((uint64_t)cluster.count);
     assert(asker != NULL && found != NULL);

@@ -13,7 +13,7 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "broker/net/shard.h"
-#include "broker/peer/resolver.h"
+#include "io/resolver.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -307,30 +307,16 @@ void transport_detect_dead_host(struct transport *transport, unsigned unacknowle
 
 /* Hosts are called node1, node2 and so on, and the number is the address. */
 
-bool resolver_numeric(const char *host, uint16_t port, struct peer_addresses *addresses)
+uint32_t resolver_poll(const char *host, uint16_t port, uint64_t start_ms,
+                       struct resolution *result)
 {
+    (void)start_ms;
     world_require(strncmp(host, "node", strlen("node")) == 0, "unknown host %s", host);
-    struct sockaddr_in *in = (struct sockaddr_in *)&addresses->list[0];
+    *result = (struct resolution){.addresses.count = 1};
+    struct sockaddr_in *in = &result->addresses.list[0].v4;
     *in = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = port};
     in->sin_addr.s_addr = (in_addr_t)strtol(host + strlen("node"), NULL, 10);
-    addresses->count = 1;
-    return true;
-}
-
-struct resolver *resolver_new(void)
-{
-    return NULL;
-}
-
-void resolver_ask(struct resolver *resolver, struct resolve_job *job)
-{
-    (void)resolver;
-    world_fail("a lookup of %s, though every host is an address", job->host);
-}
-
-void resolver_close(struct resolver *resolver)
-{
-    (void)resolver;
+    return 0;
 }
 
 /* Only mirrors and the HTTP API open local sockets, and neither is simulated. */

@@ -66,7 +66,6 @@ static struct node *open_node(int32_t id, const char *cluster_id)
     broker->self.incarnation = random_uuid();
     connection_register_init(broker->connection_register, 1000, 1000);
     broker->connection_quota->rate = INT32_MAX;
-    broker->resolver = resolver_new();
     for (int i = 0; i < SHARDS; i++) {
         struct shard *shard = &broker->shards[i];
         ck_assert_int_eq(shard_open(shard, i, broker, tick), STATUS_OK);
@@ -122,7 +121,6 @@ static void stop_listening(struct node *node)
 static void stop_node(struct node *node)
 {
     atomic_store(&node->broker.stopping, true);
-    resolver_close(node->broker.resolver);
     stop_listening(node);
     for (int i = 0; i < SHARDS; i++) {
         peers_close(&node->broker.shards[i]);
