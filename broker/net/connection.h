@@ -116,6 +116,7 @@ struct connection {
     struct validation *validating; /* its last Produce request that is not validated yet */
     struct shard_timer mute;     /* while it is set, the connection is not read */
     uint64_t muted_until_ms;     /* monotonic */
+    uint64_t stranded_ms;        /* monotonic: its first error in isolation (request/isolation.h) */
     uint64_t active_ms;          /* monotonic: last byte read or written */
     char address[CONNECTION_ADDRESS_BYTES];
     char software_name[64];      /* from ApiVersions */

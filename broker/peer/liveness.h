@@ -60,7 +60,7 @@ struct liveness_node {
     atomic_bool is_foreign;      /* its metadata log has another history (histories.h) */
     atomic_bool back_told;       /* and the shards were told so */
     _Atomic uint32_t silent_ms;  /* nothing came for so long: it is lost */
-    uint64_t timed_out_ms;       /* when it was lost for that reason; only for liveness_check */
+    _Atomic uint64_t timed_out_ms; /* when it was lost for that reason; 0 once it is back */
     struct uuid incarnation;     /* of the process that said hello; guarded by the lock */
     struct uuid listening;       /* of the process that last responded at its address; likewise */
     struct uuid controller;      /* likewise: its data directory, if it is a controller; or zero */

@@ -14,6 +14,7 @@
 #include "broker/net/detail_counters.h"
 #include "broker/net/shared_body.h"
 #include "broker/request/accounting.h"
+#include "broker/request/isolation.h"
 #include "broker/request/request_header.h"
 #include "broker/request/request_quota.h"
 #include "io/clock.h"
@@ -248,6 +249,9 @@ static void arrive_home(struct shard *shard, struct mail *mail)
     struct connection *connection = request->connection;
     assert(shard == request->home);
     (void)shard;
+    if (connection != NULL && isolation_takes(request)) {
+        return;
+    }
     request->answered = true;
     if (connection == NULL) {
         request->came_home(request);
