@@ -11,7 +11,7 @@
 #include "io/clock.h"
 #include "security/tls_context.h"
 
-enum { WARNING_INTERVAL_MS = 5000, LANE_OF_ANY = -1 };
+enum { WARNING_INTERVAL_MS = 5000, LANE_OF_ANY = -1, HELD_MS = 1000 };
 
 struct client_channel {
     struct client_channel *next;
@@ -317,6 +317,19 @@ static void note_throttle(struct client *client, const struct message_struct *sh
     }
 }
 
+/* A broker that has held a request and then failed it may be cut off from the cluster. With a sole
+ * bootstrap server, the rotation would lead to it twice more. */
+static void ask_another_next(struct client *client)
+{
+    struct node_infos nodes = client->cluster.nodes;
+    for (int32_t i = 0; i < nodes.count && client->config.bootstrap.count == 1; i++) {
+        if (!is_same_address(nodes.items[i].address, client->any->address)) {
+            client->bootstrap_rotation = 1 + i;
+            return;
+        }
+    }
+}
+
 bool client_call_once(struct client *client, const struct call *call, uint64_t deadline)
 {
     assert(call->response != NULL && call->arena != NULL && !call->request.has_no_response);
@@ -326,9 +339,13 @@ bool client_call_once(struct client *client, const struct call *call, uint64_t d
     }
     assert(channel->in_flight == 0);
     deadline = earlier(deadline, (int64_t)client->config.request_timeout_ms + call->wait_ms);
+    uint64_t sent_ms = clock_monotonic_ms();
     if (!channel_send(channel, &call->request) ||
         !channel_receive(channel, deadline, call->arena, call->response)) {
         client->failure = channel->failure;
+        if (call->target.kind == TARGET_ANY && clock_monotonic_ms() >= sent_ms + HELD_MS) {
+            ask_another_next(client);
+        }
         client_forget(client, call->target);
         return false;
     }
