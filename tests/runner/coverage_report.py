@@ -41,6 +41,8 @@ def write(folder):
     command += ["--exclude", TESTS, "--exclude", BUILD, "--exclude", TOP / "bench"]
     command += ["--exclude-branches-by-pattern", r"\s*assert\(.*"]
     command += ["--gcov-suspicious-hits-threshold", "0"]  # the simulators pass 2**32
+    # Threads share the counters without a lock, so a derived count can be negative.
+    command += ["--gcov-ignore-parse-errors", "negative_hits.warn_once_per_file"]
     command += ["--json-summary", folder / "summary.json", "--txt", folder / "missing.txt"]
     subprocess.run([*command, "--html-nested", folder / "index.html"], cwd=BUILD, check=True)
     files = json.loads((folder / "summary.json").read_text())["files"]
