@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from admin_load import AdminLoad
 from client import wait_for
 from membership import VOTERS, broker_comes_and_goes, until, voters_change
+from shaped_network import can_delay
 
 TWO_AT_ONCE = 0.35
 HOUR_MS = 3600 * 1000
@@ -208,6 +209,19 @@ def flapping(chaos, node):
         yield chaos.chance.uniform(0.05, 0.5)
 
 
+def narrow_card(chaos, node):
+    """At the lowest rates, the load alone fills it."""
+    chaos.network.limit(node, chaos.chance.choice((1, 2, 5, 20)))
+    yield chaos.hold()
+    chaos.network.remove_limit(node)
+
+
+def distant(chaos, node):
+    chaos.network.delay(node, chaos.chance.choice((10, 80, 300)))
+    yield chaos.hold()
+    chaos.network.remove_delay(node)
+
+
 def cut(chaos, node, out, into):
     for other in others(chaos, node):
         if out:
@@ -233,6 +247,7 @@ def topics_come_and_go(chaos, _):
 class Kind:
     run: object
     network: bool = False   # needs one
+    taps: bool = False      # needs tap devices
     alone: bool = False     # no other fault at the same time
     node: int = 0           # done to this one; 0: to any
     beside: bool = False    # goes on beside everything else, one of these at a time
@@ -253,6 +268,7 @@ KINDS = [Kind(kill), Kind(pause), Kind(freeze_all, alone=True), Kind(restart),
          Kind(stalled_disk), Kind(slow_disk), Kind(clock_jumps), Kind(isolated, network=True),
          Kind(unplugged, network=True), Kind(mute, network=True), Kind(deaf, network=True),
          Kind(two_apart, network=True), Kind(flapping, network=True), Kind(topics_come_and_go),
+         Kind(narrow_card, network=True), Kind(distant, network=True, taps=True),
          Kind(broker_comes_and_goes, beside=True), Kind(voters_change, beside=True, voters=True)]
 
 
@@ -267,6 +283,7 @@ class Active:
 
 def kinds_for(chaos, only):
     return [kind for kind in KINDS if (chaos.network or not kind.network) and
+            (can_delay() or not kind.taps) and
             (chaos.voters_change or not kind.voters) and (only is None or kind.name in only)]
 
 

@@ -26,6 +26,7 @@ import register  # noqa: E402
 from chaos import NODES, Chaos  # noqa: E402
 from faults import KINDS, run_each, run_faults  # noqa: E402
 from pipeline import Pipeline  # noqa: E402
+from shaped_network import ShapedNetwork  # noqa: E402
 
 OPTIONS = None
 PLAYED = []  # (seed, operations on registers, their logs), for the judge
@@ -63,7 +64,7 @@ def play_for(seconds):
 
 def in_networks(what, run, kind=Chaos):
     try:
-        net = network.Network(NODES)
+        net = ShapedNetwork(NODES)
     except network.Unavailable as why:
         raise cases.Skip("no network namespaces: %s" % why)
     try:
