@@ -40,11 +40,11 @@ class Process:
 class KafkaNode:
     """One node; the cluster starts and ends it."""
 
-    def __init__(self, cluster, node, port):
+    def __init__(self, cluster, node, port, host, prefix):
         self.cluster, self.node, self.port, self.process = cluster, node, port, None
         self.home = os.path.join(cluster.home, "run-3", "node%d" % node)
         self.log_path, self.env = os.path.join(self.home, "server.log"), {}
-        self.host, self.bootstrap = "127.0.0.1", "127.0.0.1:%d" % port
+        self.host, self.prefix, self.bootstrap = host, prefix, "%s:%d" % (host, port)
 
     @property
     def pid(self):
@@ -70,12 +70,13 @@ class FaultyKafkaNode(Triggered, KafkaNode):
 
 
 class KafkaCluster(Cluster):
-    """Nodes 1 to 3."""
+    """Nodes 1 to 3; `place` is that of Cluster."""
 
-    def __init__(self, home, kind=KafkaNode):  # pylint: disable=super-init-not-called
+    def __init__(self, home, kind=KafkaNode, place=None):  # pylint: disable=super-init-not-called
         self.home, self.paused, self.first = home, set(), random.randrange(12000, 20000)
         free_port()  # makes sure that there is one at all
-        self.nodes = {n: kind(self, n, self.first + n - 1) for n in (1, 2, 3)}
+        place = place or dict.fromkeys((1, 2, 3), ("127.0.0.1", ()))
+        self.nodes = {n: kind(self, n, self.first + n - 1, *place[n]) for n in (1, 2, 3)}
 
     def install(self):
         """The jars are shared between runs."""
@@ -86,10 +87,10 @@ class KafkaCluster(Cluster):
             if entry.startswith(("lib-", "log4j2-", "kafka-tool")) and not os.path.lexists(link):
                 os.symlink(os.path.join(cache, entry), link)
 
-    def script(self, *words, env=None):
+    def script(self, *words, env=None, prefix=()):
         env = dict(os.environ, KAFKA_PEER_DIR=self.home, KAFKA_PORT_CLUSTER=str(self.first),
-                   **(env or {}))
-        done = subprocess.run([os.path.join(HERE, "setup-kafka.sh")] + list(words), env=env,
+                   KAFKA_HOSTS=" ".join(node.host for node in self.nodes.values()), **(env or {}))
+        done = subprocess.run([*prefix, os.path.join(HERE, "setup-kafka.sh"), *words], env=env,
                               stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                               stderr=subprocess.PIPE, text=True)
         if done.returncode != 0:
@@ -117,7 +118,8 @@ class KafkaCluster(Cluster):
         return self
 
     def start(self, node, wait=True):
-        self.script("start-node", "3", str(node), env=self.nodes[node].env)
+        self.script("start-node", "3", str(node), env=self.nodes[node].env,
+                    prefix=self.nodes[node].prefix)
         self.nodes[node].started()
         return self.nodes[node]
 

@@ -26,6 +26,9 @@ STARVED_BUSY = 0.9         # from this share of busy CPU time on, a broker lacks
 COLUMNS = ["date", "commit", "machine", "settings", "scenario", "metric", "pairs", "ottla", "kafka",
            "ratio_median", "ratio_min", "ratio_max"]
 
+# The scenarios of bench/links: (Mbit/s of each card, ms of a round trip between two brokers).
+LINKS = [(mbit, ms) for mbit in (30, 100, 1000) for ms in (1, 10, 80)]
+
 # The performance targets: (scenario, metric) -> ("ratio" or "value", bound). The bound is a
 # maximum, unless AT_LEAST follows it.
 AT_LEAST = "at least"
@@ -95,6 +98,10 @@ TARGETS = {
     ("readers-10", "consume_cpu_s_per_gb"): ("ratio", 0.5),
     ("cold-reader", "ack_p99_ms_vs_alone"): ("ratio", 1.5),
     ("cold-reader", "end_to_end_p99_ms_vs_alone"): ("ratio", 1.5),
+    **{("links-%dmbit-%dms" % link, metric): target for link in LINKS for metric, target in (
+        ("produce_mb_per_s", ("ratio", 1.0, AT_LEAST)), ("link_share", ("value", 0.9, AT_LEAST)),
+        ("peer_bytes_per_byte", ("value", 2.2)), ("elections", ("value", 0)),
+        ("quiet_p99_ms", ("ratio", 1.0)))},
     ("shards-gzip", "produce_records_per_s_vs_1_shard"): ("ratio", 1.0, AT_LEAST),
     ("shards-lz4", "produce_records_per_s_vs_1_shard"): ("ratio", 1.0, AT_LEAST),
     ("shards-small", "produce_records_per_s_vs_1_shard"): ("ratio", 1.0, AT_LEAST),

@@ -23,6 +23,7 @@ HEAP=${KAFKA_HEAP:-1g}                # Kafka's own default is -Xmx1G -Xms1G
 PORT1=${KAFKA_PORT_SINGLE:-18092}     # controller port = broker port + 10000
 PORT3=${KAFKA_PORT_CLUSTER:-19092}
 EXTRA=${KAFKA_EXTRA:-}                # more server.properties, ';'-separated: 'a=1;b=2'
+HOSTS=(${KAFKA_HOSTS:-127.0.0.1 127.0.0.1 127.0.0.1})   # the addresses of nodes 1 to 3
 START_TIMEOUT=${KAFKA_START_TIMEOUT:-120}
 LIB=$DIR/lib-$VERSION
 
@@ -77,16 +78,16 @@ alive() { [ -s "$1/pid" ] && grep -aqF "$1/server.properties" "/proc/$(cat "$1/p
 configure() { # PROFILE ID
   local n=$1 i=$2 d b k q= v=; d=$(ndir "$n" "$i"); b=$(base "$n"); mkdir -p "$d"
   for k in $(seq 1 "$n"); do
-    q+=,127.0.0.1:$((b + 10000 + k - 1))
-    v+=,$k@127.0.0.1:$((b + 10000 + k - 1)):$(dirid "$k")
+    q+=,${HOSTS[k - 1]}:$((b + 10000 + k - 1))
+    v+=,$k@${HOSTS[k - 1]}:$((b + 10000 + k - 1)):$(dirid "$k")
   done
   cat > "$d/server.properties" <<PROPS
 process.roles=broker,controller
 node.id=$i
 controller.quorum.bootstrap.servers=${q#,}
 controller.listener.names=CONTROLLER
-listeners=PLAINTEXT://127.0.0.1:$((b + i - 1)),CONTROLLER://127.0.0.1:$((b + 10000 + i - 1))
-advertised.listeners=PLAINTEXT://127.0.0.1:$((b + i - 1)),CONTROLLER://127.0.0.1:$((b + 10000 + i - 1))
+listeners=PLAINTEXT://${HOSTS[i - 1]}:$((b + i - 1)),CONTROLLER://${HOSTS[i - 1]}:$((b + 10000 + i - 1))
+advertised.listeners=PLAINTEXT://${HOSTS[i - 1]}:$((b + i - 1)),CONTROLLER://${HOSTS[i - 1]}:$((b + 10000 + i - 1))
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 inter.broker.listener.name=PLAINTEXT
 log.dirs=$d/data
