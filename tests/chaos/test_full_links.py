@@ -250,9 +250,8 @@ def burst(variant):
         cluster = run.cluster
         for topic in ("burst", "quiet"):
             run.create(topic, spread(PARTITIONS, run.brokers, variant.replicas))
-        if variant.replays:
-            run.create("old", spread(3, run.brokers))
-            run.fill("old", 3, 60)
+        run.create("old", spread(3, run.brokers))
+        run.fill("old", 3, 60)  # at full speed, which enlarges some links' send buffers
         commit(cluster, 0)
         run.wait_settled()
         epochs = leader_epochs(cluster)
@@ -273,9 +272,10 @@ def burst(variant):
             seconds = time.monotonic() - start
         run.stop_producers()
         run.net.heal()
-        waits["quiet write"] = max(ack.seconds for ack in quiet.acks if ack.done > start)
+        slowest = max((ack for ack in quiet.acks if ack.done > start), key=lambda ack: ack.seconds)
+        waits["quiet write"] = slowest.seconds
         note = f"{seconds:.1f} s; " + ", ".join(f"{k} {s:.2f} s" for k, s in waits.items())
-        print(note)
+        print(f"{note}; that was {slowest.label}, due after {slowest.due - start:.2f} s")
         faults = run.record_faults()
         if not variant.has_old_node:
             faults["elections"] = sum(elections_since(cluster, epochs).values())
