@@ -52,6 +52,7 @@ class Variant:
     # Only of bursts:
     replicas: int = 3
     properties: dict = field(default_factory=dict)
+    quiet_rate: int = 24  # records a second
     replays: int = 0  # consumers for each broker
 
     @property
@@ -73,6 +74,8 @@ BURSTS = {
     "with_16_shards": Variant(shards=16),
     "with_separate_controllers": Variant(controllers=3),
     "with_a_node_of_0_6_0": Variant(has_old_node=True, properties=IDEMPOTENT),
+    # Each quiet partition gets its next write before the last one is acknowledged.
+    "beside_steady_writes": Variant(quiet_rate=240, max_wait_s=1.5),
     "beside_replaying_consumers": Variant(mbit=60, replays=4),
 }
 CATCH_UPS = {
@@ -255,7 +258,8 @@ def burst(variant):
         commit(cluster, 0)
         run.wait_settled()
         epochs = leader_epochs(cluster)
-        quiet = run.produce("quiet", PARTITIONS, 100, rate=24, properties=IDEMPOTENT)
+        rate = variant.quiet_rate
+        quiet = run.produce("quiet", PARTITIONS, 100, rate=rate, properties=IDEMPOTENT)
         until("quiet writes", lambda: len(quiet.acks) >= PARTITIONS)
         start = time.monotonic()
         for node in cluster:
@@ -272,7 +276,7 @@ def burst(variant):
             seconds = time.monotonic() - start
         run.stop_producers()
         run.net.heal()
-        slowest = max((ack for ack in quiet.acks if ack.done > start), key=lambda ack: ack.seconds)
+        slowest = max((ack for ack in quiet.acks if ack.due > start), key=lambda ack: ack.seconds)
         waits["quiet write"] = slowest.seconds
         note = f"{seconds:.1f} s; " + ", ".join(f"{k} {s:.2f} s" for k, s in waits.items())
         print(f"{note}; that was {slowest.label}, due after {slowest.due - start:.2f} s")
