@@ -97,6 +97,23 @@ def test_both_topics_work_where_case_is_kept():
         check(cluster, {"orders": 50})
 
 
+def test_a_new_topic_removes_the_directory_that_an_interrupted_deletion_has_left():
+    with single() as cluster:
+        fill(cluster, BOTH)
+        cluster.restart(1)
+        folder = Path(cluster[1].data_dir, "orders-0")
+        files = {path.name: path.read_bytes() for path in folder.iterdir()}
+        delete(cluster, "orders")
+        until("the deletion", lambda: not folder.exists())
+        folder.mkdir()
+        for name, content in files.items():
+            (folder / name).write_bytes(content)
+        fill(cluster, {"orders": 10})
+        wait_log(cluster[1], f"Removing {folder}, which a deleted topic of that name has left")
+        cluster.restart(1)
+        check(cluster, {"orders": 10, "Orders": 30})
+
+
 def check_existing_topics(ends, owner, edit=lambda folder: None):
     """The topics are created in the order of `ends`, and only the owner may have records."""
     (other,) = ends.keys() - {owner}
