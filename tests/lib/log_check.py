@@ -1,6 +1,6 @@
 """Fails a test that injects no fault if one of its brokers logs an unexpected warning or error.
 
-Broker.kill9, Cluster.pause and Faulty.fault are faults, and so is a broker that exits with an error.
+Broker.kill9, Cluster.pause and Faulty.fault are faults, and so is an exit with an error.
 A line is expected if the test has waited for it with wait_log, or if tests/warnings.txt lists it.
 """
 

@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <pwd.h>
 #include <stdbool.h>
+#include <sys/ioctl.h>
 #include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
