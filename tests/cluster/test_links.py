@@ -78,11 +78,16 @@ class Nodes:
         """Moves their clock on until something came over each link, by three beats at most: one is
         left out when something else was sent just before. What takes longer is the machine."""
         pairs = [(node, other) for node in nodes for other in nodes if node != other]
-        before = self.arrived()
+
+        def listing():  # ss can miss a socket while others open and close
+            counts = self.arrived()
+            return all(pair in counts for pair in pairs) and counts
+
+        before = wait_for("a listing with all links", listing)
 
         def is_heard():
             now = self.arrived()
-            return all(now[pair] > before[pair] for pair in pairs)
+            return all(now.get(pair, 0) > before[pair] for pair in pairs)
 
         for _ in range(3):
             clock.move(BEAT_MS)

@@ -23,6 +23,7 @@ from ottla import TOP, free_ports
 
 BANNER = re.compile(r"--bootstrap-server (\S+\d)")
 HAS_CONSOLE = os.environ.get("OTTLA_CONSOLE") != "false"
+TAGS = {"*": "uninstrumented"}  # scripts/run starts the ordinary build
 TIMEOUT_S = 120  # scripts/run may have to build
 
 
