@@ -149,7 +149,9 @@ static void probe_greeted(struct peer_link *probe, const struct peer_hello_respo
 static void publish(const struct peer_link *link, bool is_relayed)
 {
     struct liveness_node *node = node_of(link);
-    atomic_fetch_add(&link->shard->broker->liveness->relayed_links, is_relayed ? 1 : -1);
+    if (!link->is_express) { /* counts as part of its owner */
+        atomic_fetch_add(&link->shard->broker->liveness->relayed_links, is_relayed ? 1 : -1);
+    }
     if (node != NULL && link->shard->number == 0 && link->main == NULL) {
         atomic_store(&node->is_relayed, is_relayed);
     }
