@@ -57,10 +57,15 @@ def new_problems():
     return found
 
 
+def collect():
+    """Reads the logs now, before one is removed."""
+    _lines.extend(new_problems())
+
+
 @contextlib.contextmanager
 def last_stops():
     """While a test's nodes stop in turn, the rest lose their majority. Only errors count."""
-    _lines.extend(new_problems())
+    collect()
     yield
     _lines.extend(line for line in new_problems() if "ERROR" in line)
 

@@ -252,6 +252,8 @@ class Broker:
             self.process.wait()
         self.process = None
         if not self.failed:
+            if self.log_path.startswith(self.own_dir):
+                log_check.collect()
             shutil.rmtree(self.own_dir, ignore_errors=True)
 
     # ---- failure

@@ -62,7 +62,7 @@ class Tree:
         self.append("tests/tiers.txt", "slow crash a:listed\nargs crash a --count 2\n")
         for name in ("tests", "targets"):
             self.append(f"build/meson-info/intro-{name}.json", "[]")
-        self.append("tests/warnings.txt", "crash a:listed\n  no.such.key\n")
+        self.append("tests/warnings.txt", "crash a:listed\n  num.partitons\n")
         self.append("build-sanitize/ottla", "")
         shutil.copy(BINARY, self.home / "build/ottla")
         self.env = {"PATH": os.environ["PATH"], "HOME": home, "OTTLA_RESULTS": "build/results"}
@@ -187,13 +187,13 @@ def test_a_sanitizers_report_fails_a_test_that_does_not_look():
 
 
 def test_an_unexpected_warning_fails_a_case_without_a_fault():
-    case = "def test_{}():\n with ottla.Broker({{'no.such.key': 1}}) as broker: {}\n"
-    steps = {"awaited": "client.wait_log(broker, 'no.such.key')", "killed": "broker.kill9()"}
+    case = "def test_{}():\n with ottla.Broker({{'num.partitons': 1}}) as broker: {}\n"
+    steps = {"awaited": "client.wait_log(broker, 'num.partitons')", "killed": "broker.kill9()"}
     steps |= {"listed": "pass", "other": "pass"}
     with tree_with(a="".join(case.format(*step) for step in steps.items())) as tree:
         tree.append("tests/warnings.txt", "* * finding\n")  # about this machine
         (failed,) = [row for row in tree.run("full", status=1) if row[1] != "PASS"]
-        assert failed[0] == "a:other" and "no.such.key is unknown" in failed[2]
+        assert failed[0] == "a:other" and "num.partitons is unknown" in failed[2]
 
 
 def test_a_script_that_dies_or_leaves_out_a_case_is_a_failure():
