@@ -18,7 +18,7 @@ struct shard;
 /* Versions of peer.schema that this program speaks with other nodes. Who changes that page raises
  * the last one, and goes on speaking the one before with nodes that know no better: so a cluster is
  * upgraded node by node. */
-enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 6 };
+enum { HELLO_VERSION_LEAST = 1, HELLO_VERSION_LAST = 7 };
 
 /* The protocol version that added format levels, and the message version of its PeerHello. */
 enum { HELLO_VERSION_FORMAT_LEVELS = 2, HELLO_BODY_FORMAT_LEVELS = 1 };
@@ -37,6 +37,9 @@ enum { HELLO_VERSION_REWIND = 5, HELLO_VERSION_SHARD_BEATS = 5 };
 
 /* The protocol version that added version 1 of PeerConfirm. */
 enum { HELLO_VERSION_REMOVAL = 6 };
+
+/* The protocol version that added version 2 of PeerRead. */
+enum { HELLO_VERSION_READ_AHEAD = 7 };
 
 /* The message version with a quorum recovery. It needs no protocol version, because a PeerHello may
  * be longer than its reader knows. */

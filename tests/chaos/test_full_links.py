@@ -22,6 +22,7 @@ import releases
 import toolchains
 from certificates import Authority
 from client import DEADLINE_S, NONE, read_batches, until, wait_for
+from cluster import log_bytes
 from link_load import Producer, elections_since, is_settled, leader_epochs, partitions_of, spread
 from separate_roles import SeparateRoles
 from shaped_network import MTU, ShapedNetwork, bytes_per_s
@@ -54,6 +55,9 @@ class Variant:
     properties: dict = field(default_factory=dict)
     quiet_rate: int = 24  # records a second
     replays: int = 0  # consumers for each broker
+    # Only of catch-ups:
+    partitions: int = 48
+    round_trip_ms: int = 0
 
     @property
     def records(self):
@@ -82,6 +86,9 @@ CATCH_UPS = {
     "over_a_narrow_link": Variant(megabytes=72),
     "with_tls_and_1_shard": Variant(mbit=12, megabytes=48, shards=1, has_tls=True),
     "with_16_shards": Variant(megabytes=72, shards=16),
+    # Two reads are in flight, but not from a leader that cannot read ahead.
+    "at_a_distance": Variant(megabytes=48, partitions=2, round_trip_ms=80),
+    "from_0_6_0": Variant(megabytes=48, partitions=2, round_trip_ms=80, has_old_node=True),
 }
 
 
@@ -98,7 +105,7 @@ class Run:
         if variant.has_tls:
             self.cluster.secure(Authority(stack.enter_context(tempfile.TemporaryDirectory())))
         if variant.has_old_node:
-            self.cluster[self.brokers[-1]].binary = releases.binary(RELEASE_0_6_0)
+            self.cluster[self.brokers[0]].binary = releases.binary(RELEASE_0_6_0)
         stack.enter_context(self.cluster)
 
     def create(self, topic, assignment):
@@ -292,7 +299,7 @@ def burst(variant):
 def catch_up(variant):
     """Node 3 returns behind a narrow card. Each live write needs that card too."""
     with started(variant) as run:
-        cluster, partitions = run.cluster, 48
+        cluster, partitions = run.cluster, variant.partitions
         run.create("backlog", [[*pair, 3] for pair in spread(partitions, [1, 2], 2)])
         run.wait_settled()
         cluster.stop(3)
@@ -302,6 +309,8 @@ def catch_up(variant):
         until("all records", lambda: sum(run.ends("backlog").values()) == variant.records)
         has_caught_up = functools.partial(run.has_reached, 3, "backlog", run.ends("backlog"))
         epochs, fencings = leader_epochs(cluster), run.fencings()
+        if variant.round_trip_ms:
+            run.net.delay(3, variant.round_trip_ms)
         run.net.limit(3, variant.mbit)
         start, received = time.monotonic(), run.net.received_bytes(3)
         cluster.start(3)
@@ -321,6 +330,11 @@ def catch_up(variant):
         faults["fencings"] = run.fencings() - fencings
         assert_none(faults)
         assert ratio < 1.25 and wait_s < variant.max_wait_s
+        for node in cluster:
+            cluster.stop(node)
+        for partition in range(partitions):
+            logs = {log_bytes(cluster[node].data_dir, "backlog", partition) for node in cluster}
+            assert len(logs) == 1
         return note
 
 

@@ -1,4 +1,5 @@
 /* The requests of other replicas that need more than one part of this one. */
+#include "base/min_max.h"
 #include "broker/replica/core/awaited.h"
 #include "broker/replica/core/group.h"
 #include "broker/replica/core/partition.h"
@@ -9,6 +10,7 @@
 #include "messages/errors.h"
 #include "messages/peer.h"
 #include "messages/peer_install.h"
+#include "protocol/records.h"
 
 enum { READ_BYTES_MAX = 8 * 1024 * 1024, SYNC_WAIT_MS = 5 };
 
@@ -60,20 +62,49 @@ void replicas_install(struct replicas *replicas, uint64_t group_id, struct insta
     }
 }
 
-/* Reads at no more than the leader's rate; *wait_ms is above 0 when it is too early. */
-static int16_t read_held(struct group *group, const struct peer_read_request *wire, size_t most,
-                         int32_t *wait_ms, struct buffer *batches)
+static size_t read_size(const struct group *group, int32_t partition, int32_t max_bytes)
+{
+    size_t most = max_bytes < 1 ? 1 : min_u64((uint64_t)max_bytes, READ_BYTES_MAX);
+    return throttle_bytes(group, partition, THROTTLE_LEADER, most);
+}
+
+/* Moves *offset behind the batches that the sender's previous read gets. */
+static int16_t skip(struct group *group, const struct peer_read_request *wire, int64_t *offset)
+{
+    struct buffer skipped = {0};
+    size_t most = read_size(group, wire->partition_index, wire->skip_bytes);
+    int16_t error = install_read(group, wire->partition_index, *offset, most, &skipped);
+    struct view rest = buffer_view(&skipped);
+    struct view batch;
+    struct batch_header header;
+    while (batch_next(&rest, &batch, &header) == STATUS_OK) {
+        *offset = batch_last_offset(&header) + 1;
+    }
+    buffer_free(&skipped);
+    return error;
+}
+
+/* Reads at no more than the leader's rate; the wait is above 0 when it is too early. */
+static int16_t read_held(struct group *group, const struct peer_read_request *wire,
+                         struct peer_read_response *response, struct buffer *batches)
 {
     int32_t partition = wire->partition_index;
-    *wait_ms = (int32_t)throttle_wait_ms(group, partition, THROTTLE_LEADER);
-    if (*wait_ms == 0 && install_awaits_sync(group)) {
-        *wait_ms = SYNC_WAIT_MS;
+    response->wait_ms = (int32_t)throttle_wait_ms(group, partition, THROTTLE_LEADER);
+    if (response->wait_ms == 0 && install_awaits_sync(group)) {
+        response->wait_ms = SYNC_WAIT_MS;
     }
-    if (*wait_ms > 0) {
+    if (response->wait_ms > 0) {
         return KAFKA_NONE;
     }
-    most = throttle_bytes(group, partition, THROTTLE_LEADER, most);
-    int16_t error = install_read(group, partition, wire->offset, most, batches);
+    response->offset = wire->offset;
+    if (wire->skip_bytes > 0) {
+        int16_t error = skip(group, wire, &response->offset);
+        if (error != KAFKA_NONE || response->offset >= wire->end_offset) {
+            return error;
+        }
+    }
+    size_t most = read_size(group, partition, wire->max_bytes);
+    int16_t error = install_read(group, partition, response->offset, most, batches);
     throttle_count(group, partition, THROTTLE_LEADER, batches->length);
     return error;
 }
@@ -89,8 +120,6 @@ bool replicas_serve_read(struct replicas *replicas, struct served_read *read,
                          struct peer_read_response *response, struct buffer *batches)
 {
     struct group *group = replicas_group(replicas, (uint64_t)request->group);
-    size_t most = request->max_bytes < 1 ? 1 : (size_t)request->max_bytes;
-    most = most > READ_BYTES_MAX ? READ_BYTES_MAX : most;
     int64_t allowed_offset = allowed_offset_of(group, request->partition_index);
     const struct shard_dir *dir = group != NULL ? group->dir : &replicas->dirs[METADATA_DIR];
     log_prefetch_begin(&read->prefetch, dir->logs, read->retry);
@@ -101,7 +130,7 @@ bool replicas_serve_read(struct replicas *replicas, struct served_read *read,
         response->error_code = KAFKA_UNSUPPORTED_VERSION; /* it has yet to learn the format level */
     } else if (response->error_code == KAFKA_NONE) {
         response->allowed_offset = allowed_offset;
-        response->error_code = read_held(group, request, most, &response->wait_ms, batches);
+        response->error_code = read_held(group, request, response, batches);
     }
     response->batches = buffer_view(batches);
     return !log_prefetch_submit(&read->prefetch);

@@ -20,6 +20,7 @@
 #include "broker/replica/recovery/group_reopen.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/core/group_members.h"
+#include "broker/replica/reassignment/catch_up_reads.h"
 #include "broker/replica/reassignment/install.h"
 #include "broker/replica/memory/backlog.h"
 #include "broker/replica/core/partition.h"
@@ -27,30 +28,23 @@
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/replica/space/full_disk.h"
 #include "broker/replica/core/topic_logs.h"
-#include "broker/peer/peers.h"
-#include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
-#include "protocol/api_table.h"
-#include "protocol/codec.h"
 #include "protocol/records.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_dir.h"
 #include "storage/remote/adopted_producers.h"
 
 enum {
-    READ_BYTES = 1024 * 1024,
-    READ_BYTES_MAX = 8 * 1024 * 1024, /* as much as a group's appends in flight */
-    READ_ROUND_TRIPS = 8,
-    READ_MS = 10 * 1000,
     BACKLOG_PAUSE_MS = 20,
-    UNWRITTEN_BYTES_MAX = 16 * 1024 * 1024, /* read ahead of the log writer */
+    WRITER_PAUSE_MS = 2,
+    FLUSH_BYTES = 8 * 1024 * 1024, /* so many are synced while the next are read */
 };
 
 struct install {
-    struct peer_call call;
+    struct catch_up_reads reads;
     struct log_job job;
-    struct shard_timer pause;    /* for a throttle, or for room in the backlog */
+    struct shard_timer pause;    /* for a throttle, the log writer, or room in the backlog */
     struct list_link paused;     /* in the shard's installs that pause */
     struct group *group;
     struct install_order *order;
@@ -58,9 +52,8 @@ struct install {
     struct adopted_producers producers;
     const char *groups_path;
     size_t at;                   /* the partition under way */
-    size_t unwritten_bytes;
-    size_t read_bytes;           /* the size of the current or next read */
-    uint64_t read_start_ms;
+    size_t unwritten_bytes;      /* taken since the latest flush began */
+    int64_t flush_offset;        /* up to where that flush syncs the partition under way */
     unsigned flushes;            /* under way */
     enum status status;          /* of the flushes */
     uint32_t unclean_term;       /* of the grant that both sides knew at the start */
@@ -73,6 +66,7 @@ static void end(struct install *install, int16_t error)
     struct group *group = install->group;
     struct install_order *order = install->order;
     assert(claims_is_held(&group->claims, CLAIM_CATCH_UP) && install->flushes == 0);
+    catch_up_reads_cancel(&install->reads);
     claims_release(&group->claims, CLAIM_CATCH_UP);
     backlog_end_catch_up(group);
     checkpoint_free(&install->checkpoint);
@@ -236,19 +230,28 @@ static void flush_all(struct install *install)
     flushed(install, STATUS_OK, 0);
 }
 
-/* What was read is in the file: more may be read. */
+/* The catch-up may be over by now. It learns the result from the log's synced offset and status. */
 static void written(void *context, enum status status, int64_t synced_offset)
 {
-    struct install *install = context;
+    (void)context;
+    (void)status;
     (void)synced_offset;
-    assert(install->flushes == 1);
-    install->flushes = 0;
-    install->unwritten_bytes = 0;
-    if (status != STATUS_OK || group_is_closed(install->group)) {
-        end(install, KAFKA_KAFKA_STORAGE_ERROR);
-    } else {
-        advance(install);
+}
+
+/* Starts a flush when one is due. False if the previous one has to end first. */
+static bool keep_writing(struct install *install, struct partition_log *log)
+{
+    if (install->unwritten_bytes < FLUSH_BYTES) {
+        return true;
     }
+    if (partition_log_synced(log) < install->flush_offset &&
+        partition_log_status(log) == STATUS_OK) {
+        return false;
+    }
+    install->unwritten_bytes = 0;
+    install->flush_offset = partition_log_end(log);
+    partition_log_flush(log, written, NULL);
+    return true;
 }
 
 /* The log goes on where the leader's begins: with the whole batch, in whose middle that may be. In
@@ -369,37 +372,19 @@ static void take_response(struct install *install, struct partition *partition,
     log_cleaner_save_allowed(partition->log);
     if (!take_batches(install, partition, batches) || partition_log_end(partition->log) == before) {
         end(install, KAFKA_CORRUPT_MESSAGE);
-    } else if (install->unwritten_bytes >= UNWRITTEN_BYTES_MAX) {
-        install->flushes = 1;
-        partition_log_flush(partition->log, written, install);
     } else {
         advance(install);
     }
 }
 
-/* A read should take many round trips, so that the link is seldom idle between two. */
-static void size_next_read(struct install *install, size_t received_bytes)
+static void read_done(struct catch_up_reads *reads, const struct peer_read_response *response,
+                      struct block *block)
 {
-    uint64_t took_ms = max_u64(clock_monotonic_ms() - install->read_start_ms, 1);
-    uint64_t round_trip_ms = peers_round_trip_ms(install->group->shard, install->order->leader);
-    uint64_t bytes = received_bytes * READ_ROUND_TRIPS * round_trip_ms / took_ms;
-    install->read_bytes = max_u64(READ_BYTES, min_u64(bytes, READ_BYTES_MAX));
-}
-
-static void read_done(struct peer_call *call, enum status status, struct slice body)
-{
-    struct install *install = container_of(call, struct install, call);
+    struct install *install = container_of(reads, struct install, reads);
     struct group *group = install->group;
     const struct install_partition *wanted = &install->order->partitions[install->at];
     struct partition *partition = group_log(group, wanted->number, false);
-    struct peer_read_response response;
-    memory_usage_add(&group->dir->backlog, -(int64_t)install->read_bytes);
-    int16_t error = KAFKA_NETWORK_EXCEPTION;
-    if (status == STATUS_OK &&
-        message_decode_flat_whole(&peer_read_response_type, call->api_version, slice_view(body),
-                                  &response) == STATUS_OK) {
-        error = response.error_code;
-    }
+    int16_t error = response->error_code;
     if (error == KAFKA_NONE && (!group_is_online(group) || partition == NULL)) {
         error = KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     }
@@ -407,15 +392,13 @@ static void read_done(struct peer_call *call, enum status status, struct slice b
         end(install, error);
         return;
     }
-    if (response.wait_ms > 0) {
-        uint64_t wait_ms = (uint64_t)response.wait_ms;
-        pause_for(install, wait_ms < THROTTLE_WAIT_MS_MAX ? wait_ms : THROTTLE_WAIT_MS_MAX);
+    if (response->wait_ms > 0) {
+        pause_for(install, min_u64((uint64_t)response->wait_ms, THROTTLE_WAIT_MS_MAX));
         return;
     }
-    size_next_read(install, response.batches.length);
-    throttle_count(group, wanted->number, THROTTLE_FOLLOWER, response.batches.length);
-    struct slice batches = {body.block, response.batches.data, response.batches.length};
-    take_response(install, partition, batches, response.allowed_offset);
+    throttle_count(group, wanted->number, THROTTLE_FOLLOWER, response->batches.length);
+    struct slice batches = {block, response->batches.data, response->batches.length};
+    take_response(install, partition, batches, response->allowed_offset);
 }
 
 void install_end_pause(struct group *group)
@@ -431,33 +414,24 @@ void install_end_pause(struct group *group)
     }
 }
 
-static void read_more(struct install *install, const struct partition *partition)
+/* A pause begins only when no read is in flight. */
+static void read_more(struct install *install, struct partition *partition)
 {
-    int64_t log_start = install->order->partitions[install->at].log_start;
-    int64_t end_offset = partition_log_end(partition->log);
-    struct buffer body = {0};
-    size_t most =
-        throttle_bytes(install->group, partition->number, THROTTLE_FOLLOWER, install->read_bytes);
-    struct peer_read_request request = {
-        .group = (int64_t)install->group->id,
-        .partition_index = partition->number,
-        .offset = end_offset < log_start ? log_start : end_offset,
-        .max_bytes = (int32_t)most,
-    };
-    int16_t level = install->group->shard->metadata->cluster->format_level;
-    int16_t version = level >= FORMAT_LEVEL_TRANSACTIONS ? 1 : 0;
-    message_encode_valid(&peer_read_request_type, version, &request, &body);
-    install->call = (struct peer_call){.node = install->order->leader,
-                                       .api_key = API_PEER_READ,
-                                       .api_version = version,
-                                       .timeout_ms = READ_MS,
-                                       .is_bulk = true,
-                                       .done = read_done};
-    install->call.is_metadata = install->group->id == METADATA_GROUP_ID;
-    memory_usage_add(&install->group->dir->backlog, (int64_t)install->read_bytes);
-    install->read_start_ms = clock_monotonic_ms();
-    peers_call(install->group->shard, &install->call, buffer_view(&body));
-    buffer_free(&body);
+    const struct install_partition *wanted = &install->order->partitions[install->at];
+    int64_t offset = max_i64(partition_log_end(partition->log), wanted->log_start);
+    uint64_t wait_ms = throttle_wait_ms(install->group, partition->number, THROTTLE_FOLLOWER);
+    if (wait_ms == 0 && !keep_writing(install, partition->log)) {
+        wait_ms = WRITER_PAUSE_MS;
+    }
+    if (wait_ms == 0 && !backlog_admits_read(install->group)) {
+        wait_ms = BACKLOG_PAUSE_MS;
+    }
+    catch_up_reads_aim(&install->reads, partition->number, offset, wanted->end_offset);
+    if (wait_ms == 0) {
+        catch_up_reads_send(&install->reads);
+    } else if (install->reads.count == 0) {
+        pause_for(install, wait_ms);
+    }
 }
 
 static void advance(struct install *install)
@@ -481,17 +455,11 @@ static void advance(struct install *install)
             return;
         }
         if (partition_log_end(partition->log) < wanted->end_offset) {
-            uint64_t wait_ms =
-                throttle_wait_ms(install->group, partition->number, THROTTLE_FOLLOWER);
-            if (wait_ms > 0) {
-                pause_for(install, wait_ms);
-            } else if (!backlog_admits_read(install->group)) {
-                pause_for(install, BACKLOG_PAUSE_MS);
-            } else {
-                read_more(install, partition);
-            }
+            read_more(install, partition);
             return;
         }
+        catch_up_reads_cancel(&install->reads);
+        install->flush_offset = 0;
         enum status status = partition_log_delete_records(partition->log, wanted->log_start);
         assert(status == STATUS_OK);
         (void)status;
@@ -558,7 +526,7 @@ void install_take(struct group *group, struct install_order *order)
     struct install *install = memory_new_zero(1, sizeof *install);
     install->group = group;
     install->order = order;
-    install->read_bytes = READ_BYTES;
+    catch_up_reads_init(&install->reads, group, order->leader, read_done);
     install->unclean_term = (uint32_t)raft_unclean_term(group->raft);
     claims_take(&group->claims, CLAIM_CATCH_UP);
     group_io_begin(group);
