@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/arena.h"
@@ -49,6 +50,8 @@ static json_t *partition_json(const struct checkpoint_partition *partition)
         (json_int_t)partition->log_start);
     add_bytes(json, "checksums", &partition->checksums);
     add_bytes(json, "past_producers", &partition->past_producers);
+    add_bytes(json, "index_end", &partition->index_end);
+    add_bytes(json, "producers", &partition->producers);
     return json;
 }
 
@@ -77,7 +80,8 @@ static json_int_t check_of(const json_t *root)
     return crc;
 }
 
-char *checkpoint_text(const struct checkpoint *checkpoint)
+/* Without the crc. */
+static json_t *checkpoint_json(const struct checkpoint *checkpoint)
 {
     json_t *partitions = json_array();
     for (size_t i = 0; i < checkpoint->partition_count; i++) {
@@ -99,7 +103,28 @@ char *checkpoint_text(const struct checkpoint *checkpoint)
     if (checkpoint->move_epoch > 0) {
         failed |= json_object_set_new(root, "move_epoch", json_integer(checkpoint->move_epoch));
     }
-    failed |= json_object_set_new(root, "crc", json_integer(check_of(root)));
+    assert(failed == 0);
+    return root;
+}
+
+void checkpoint_append_line(const struct checkpoint *checkpoint, struct buffer *lines)
+{
+    char end[sizeof ",\"crc\":4294967295}\n"];
+    json_t *root = checkpoint_json(checkpoint);
+    char *text = json_dumps(root, JSON_COMPACT | JSON_SORT_KEYS);
+    assert(text != NULL);
+    struct view fields = view_text(text);
+    buffer_append(lines, fields.data, fields.length - 1);
+    snprintf(end, sizeof end, ",\"crc\":%" PRIu32 "}\n", crc32c(fields));
+    buffer_append_text(lines, end);
+    free(text);
+    json_decref(root);
+}
+
+char *checkpoint_text(const struct checkpoint *checkpoint)
+{
+    json_t *root = checkpoint_json(checkpoint);
+    int failed = json_object_set_new(root, "crc", json_integer(check_of(root)));
     assert(failed == 0);
     char *text = json_dumps(root, JSON_INDENT(1));
     assert(text != NULL);
@@ -154,7 +179,9 @@ static bool read_partition(const json_t *json, struct checkpoint_partition *part
     return uuid_parse(view_text(topic_id), &partition->topic_id) == STATUS_OK && number >= 0
         && number <= INT32_MAX && log_start >= 0 && next_offset >= log_start
         && read_bytes(json, "checksums", &partition->checksums)
-        && read_bytes(json, "past_producers", &partition->past_producers);
+        && read_bytes(json, "past_producers", &partition->past_producers)
+        && read_bytes(json, "index_end", &partition->index_end)
+        && read_bytes(json, "producers", &partition->producers);
 }
 
 /* Old files, and those of groups with one member, have none. */
@@ -236,6 +263,34 @@ static enum status read_fields(json_t *root, struct checkpoint *checkpoint)
     return STATUS_OK;
 }
 
+static enum status report(const char *path, enum status status)
+{
+    if (status == STATUS_UNSUPPORTED) {
+        log_error("checkpoint", "%s has a version that is not supported; this build reads version "
+            "%d.", path, CHECKPOINT_VERSION);
+    } else if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+        log_warn("checkpoint", "Cannot read the checkpoint %s: %s.", path, status_text(status));
+    }
+    return status;
+}
+
+enum status checkpoint_parse(struct view text, uint64_t group, const char *path,
+    struct checkpoint *checkpoint)
+{
+    json_error_t error;
+    *checkpoint = (struct checkpoint){0};
+    json_t *root = json_loadb((const char *)text.data, text.length, JSON_REJECT_DUPLICATES, &error);
+    enum status status = root == NULL ? STATUS_CORRUPT : read_fields(root, checkpoint);
+    json_decref(root);
+    if (status == STATUS_OK && checkpoint->group != group) {
+        status = STATUS_CORRUPT;
+    }
+    if (status != STATUS_OK) {
+        checkpoint_free(checkpoint);
+    }
+    return report(path, status);
+}
+
 enum status checkpoint_read(const char *groups_directory, uint64_t group,
     struct checkpoint *checkpoint)
 {
@@ -244,29 +299,8 @@ enum status checkpoint_read(const char *groups_directory, uint64_t group,
     *checkpoint = (struct checkpoint){0};
     checkpoint_path(groups_directory, group, "/checkpoint", path);
     enum status status = file_read_whole(path, CHECKPOINT_BYTES_MAX, &text);
-    if (status == STATUS_OK) {
-        json_error_t error;
-        struct view view = buffer_view(&text);
-        json_t *root = json_loadb((const char *)view.data, view.length, JSON_REJECT_DUPLICATES,
-            &error);
-        status = root == NULL ? STATUS_CORRUPT : read_fields(root, checkpoint);
-        json_decref(root);
-    }
-    if (status == STATUS_OK && checkpoint->group != group) {
-        status = STATUS_CORRUPT;
-    }
-    if (status == STATUS_LIMIT) {
-        status = STATUS_CORRUPT;
-    }
-    if (status != STATUS_OK) {
-        checkpoint_free(checkpoint);
-    }
-    if (status == STATUS_UNSUPPORTED) {
-        log_error("checkpoint", "%s has a version that is not supported; this build reads version "
-            "%d.", path, CHECKPOINT_VERSION);
-    } else if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        log_warn("checkpoint", "Cannot read the checkpoint %s: %s.", path, status_text(status));
-    }
+    status = status == STATUS_OK ? checkpoint_parse(buffer_view(&text), group, path, checkpoint)
+                                 : report(path, status == STATUS_LIMIT ? STATUS_CORRUPT : status);
     buffer_free(&text);
     return status;
 }
@@ -297,6 +331,8 @@ void checkpoint_free(struct checkpoint *checkpoint)
     for (size_t i = 0; i < checkpoint->partition_count; i++) {
         buffer_free(&checkpoint->partitions[i].checksums);
         buffer_free(&checkpoint->partitions[i].past_producers);
+        buffer_free(&checkpoint->partitions[i].index_end);
+        buffer_free(&checkpoint->partitions[i].producers);
     }
     buffer_free(&checkpoint->lost_tail);
     free(checkpoint->partitions);

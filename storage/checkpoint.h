@@ -1,5 +1,6 @@
 /* A group's checkpoint: up to which Raft index its partition logs are synced, and how far each log
- * reaches. A small JSON file, replaced atomically.
+ * reaches. It is JSON: a line in checkpoint_store.h's shared file, or a file of its own that is
+ * replaced atomically. The functions here that touch files know only the latter.
  *
  * It is written after the sync that it vouches for, and before journal_mark tells the journal that
  * the entries are not needed. What it says of the logs can be found by scanning them, when it is
@@ -25,6 +26,8 @@ struct checkpoint_partition {
     int64_t log_start;   /* first offset that may be read */
     struct buffer checksums; /* of storage/verify/log_checksums.h; checkpoint_free frees them */
     struct buffer past_producers; /* opaque, and freed likewise; empty if they are unknown */
+    struct buffer index_end;      /* this and the next are of storage/flush/unsaved.h; likewise */
+    struct buffer producers;
 };
 
 /* A member of the group; ids and flags are the caller's business. */
@@ -54,6 +57,13 @@ void checkpoint_path(const char *groups_directory, uint64_t group, const char *n
 
 /* The content of the checkpoint's file. The caller frees it. */
 char *checkpoint_text(const struct checkpoint *checkpoint);
+
+/* The same on one line, which starts with the group. */
+void checkpoint_append_line(const struct checkpoint *checkpoint, struct buffer *lines);
+
+/* Parses either, with the results of checkpoint_read. The path is for log lines. */
+MUST_USE enum status checkpoint_parse(struct view text, uint64_t group, const char *path,
+    struct checkpoint *checkpoint);
 
 /* Replaces <groups_directory>/<group>/checkpoint, making the directory when needed, synced with
  * its directory before it returns. Blocks: run it as a job of the log writer. */

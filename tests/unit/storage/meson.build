@@ -26,6 +26,9 @@ test('io_errors', executable('test_io_errors', 'test_io_errors.c',
 test('power_cuts', executable('test_power_cuts', 'test_power_cuts.c', '../../sim/log_oracle.c',
   dependencies: [sim_io_dep, storage_dep, check]),
   suite: ['unit', 'storage'], protocol: 'tap', timeout: 120, env: one_leak_check)
+test('checkpoint_store', executable('test_checkpoint_store', 'test_checkpoint_store.c',
+  dependencies: [sim_io_dep, storage_dep, check]),
+  suite: ['unit', 'storage'], protocol: 'tap', timeout: 120, env: one_leak_check)
 test('write_pacer', executable('test_write_pacer', 'test_write_pacer.c',
   dependencies: [sim_io_dep, storage_dep, check], link_args: ['-Wl,--wrap=file_write_back']),
   suite: ['unit', 'storage'], protocol: 'tap')
