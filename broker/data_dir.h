@@ -70,6 +70,7 @@ struct data_dir {
     atomic_int detached_shards;
     struct log_writer *writer;
     struct write_pacer pacer;
+    _Atomic uint64_t rounds; /* replica/dirs/rounds.h */
     struct diverged_copies diverged;
     _Atomic uint64_t mean_backlog_bytes; /* replica/bypass/run_queue.h */
     struct boot *boot;                   /* the journal's records at startup */

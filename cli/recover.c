@@ -25,7 +25,7 @@
 #include "io/file.h"
 #include "io/file_whole.h"
 #include "io/random.h"
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/dirs/journal_loss.h"
 
@@ -116,16 +116,20 @@ static enum status open_journal(struct recovery *recovery, struct journal_settin
     return status == STATUS_OK ? journal_open(settings, &handler, &recovery->journal) : status;
 }
 
-/* Gives a partition group that has only a checkpoint its part. */
-static bool add_part(void *context, const char *name, bool is_directory)
+/* Gives each partition group that has only a checkpoint its part. */
+static enum status add_parts(struct recovery *recovery)
 {
-    struct boot *boot = context;
-    const struct journal_record vote = {
-        .kind = JOURNAL_VOTE, .group = strtoull(name, NULL, 10), .voted_for = RAFT_NO_NODE};
-    if (is_directory && boot_find(boot, vote.group) == NULL) {
-        boot_replay(boot, &vote);
+    struct buffer groups = {0};
+    enum status status = checkpoint_store_list(log_dir_checkpoints(recovery->dir), &groups);
+    for (size_t at = 0; at < groups.length; at += sizeof(uint64_t)) {
+        struct journal_record vote = {.kind = JOURNAL_VOTE, .voted_for = RAFT_NO_NODE};
+        memcpy(&vote.group, groups.data + at, sizeof vote.group);
+        if (boot_find(&recovery->boot, vote.group) == NULL) {
+            boot_replay(&recovery->boot, &vote);
+        }
     }
-    return true;
+    buffer_free(&groups);
+    return status;
 }
 
 /* Takes from the data directory what it has in place of a lost journal. */
@@ -142,10 +146,7 @@ static enum status restore_lost(struct recovery *recovery)
     if (recovery->settings->accepts_loss && recovery->settings->from == NULL) {
         status = journal_loss_mark(recovery->dir);
     }
-    if (status == STATUS_OK) {
-        status =
-            file_list_if_present(log_dir_groups_path(recovery->dir), add_part, &recovery->boot);
-    }
+    status = status == STATUS_OK ? add_parts(recovery) : status;
     return status == STATUS_OK && recovery->dir_index == METADATA_DIR
                ? recover_log_restore(recovery->dir, &recovery->boot) : status;
 }
@@ -182,7 +183,8 @@ bool recovery_find_end(struct recovery *recovery, struct journal_boot *part,
         .id = self.id, .voted_for = RAFT_NO_NODE, .members = &self, .member_count = 1};
     const char *groups_path = log_dir_groups_path(recovery->dir);
     enum status kept = boot_read_kept(part, groups_path);
-    enum status status = checkpoint_read(groups_path, part->group, &checkpoint);
+    enum status status =
+        checkpoint_store_read(log_dir_checkpoints(recovery->dir), part->group, &checkpoint);
     bool is_usable = status == STATUS_OK || boot_is_whole(part) ||
                      (status == STATUS_NOT_FOUND && !boot_lacks_entries(part));
     if (kept != STATUS_OK || part->damaged || !is_usable) {

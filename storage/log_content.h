@@ -35,6 +35,7 @@ struct log_segment {
     uint64_t written_bytes;    /* in the file */
     uint64_t synced_bytes;     /* on the disk */
     uint64_t placed_unsynced;  /* past synced_bytes, but durable since they were placed */
+    uint64_t dirty_bytes;      /* at the file's end, whose writeback has not been started */
     uint64_t unverified_bytes; /* the bytes after these were written by this process */
     struct segment_check *check; /* storage/verify/segment_check.h; null until it is needed */
     struct aborted_checksum aborted_checksum;
@@ -124,6 +125,8 @@ struct log_content {
     int64_t snapshot_due_bytes; /* of appends until a large table is saved again */
     struct buffer roll_snapshot; /* producers as they were when a segment was begun */
     int64_t roll_snapshot_offset; /* -1: none waits */
+    struct buffer unsaved_snapshot; /* the latest, if it has no file (flush/unsaved.h) */
+    int64_t unsaved_offset;
     int64_t snapshots[LOG_SNAPSHOTS_KEPT]; /* offsets of those on the disk, newest first; -1 none */
     struct cleaner_state *cleaner; /* null until the log is cleaned */
     struct log_places *places; /* null until a batch is placed */

@@ -15,6 +15,7 @@
 #include "io/file.h"
 #include "io/file_whole.h"
 #include "io/random.h"
+#include "storage/checkpoint_store.h"
 #include "storage/verify/sealed_text.h"
 
 enum { PROPERTIES_MAX = 1024 * 1024, TOPIC_NAME_MAX = 249, PROBE_BYTES = 4096 };
@@ -30,6 +31,7 @@ struct log_dir {
     char *path;
     char *journal_path;
     char *groups_path;
+    struct checkpoint_store *checkpoints;
     struct file *lock;
     struct log_dir_identity identity;
     pthread_mutex_t names_lock;
@@ -332,6 +334,7 @@ enum status log_dir_open(const struct log_dir_settings *settings, struct log_dir
     dir->journal_path = inside_copy(
         dir->path, settings->is_secondary ? LOG_DIR_SECONDARY_JOURNAL_NAME : LOG_DIR_JOURNAL_NAME);
     dir->groups_path = inside_copy(dir->path, "groups");
+    dir->checkpoints = checkpoint_store_new(dir->groups_path);
     pthread_mutex_init(&dir->names_lock, NULL);
     enum status status = file_make_path(dir->path);
     if (status != STATUS_OK) {
@@ -409,6 +412,7 @@ void log_dir_close(struct log_dir *dir)
     pthread_mutex_destroy(&dir->names_lock);
     free(dir->path);
     free(dir->journal_path);
+    checkpoint_store_free(dir->checkpoints);
     free(dir->groups_path);
     free(dir);
 }
@@ -421,6 +425,11 @@ const char *log_dir_path(const struct log_dir *dir)
 const char *log_dir_journal_home(const struct log_dir *dir)
 {
     return dir->journal_path;
+}
+
+struct checkpoint_store *log_dir_checkpoints(const struct log_dir *dir)
+{
+    return dir->checkpoints;
 }
 
 const char *log_dir_groups_path(const struct log_dir *dir)

@@ -8,7 +8,7 @@
  *   replica-journal/               its name in a secondary directory; releases up to 0.2.0 take the
  *                                  one directory with journal/ for the node's
  *   metadata.directory             in a secondary directory: the id of the metadata directory
- *   groups/GROUP/checkpoint        see storage/checkpoint.h
+ *   groups/                        see storage/checkpoint_store.h
  *   TOPIC-PARTITION/               see storage/partition_log.h
  *   TOPIC-PARTITION.ID-delete/     a deleted partition, on its way out; removed at the next start
  *                                  when a crash came between
@@ -29,6 +29,7 @@
 
 enum { LOG_DIR_CLUSTER_ID_MAX = 64 };
 
+struct checkpoint_store;
 struct file;
 struct log_dir;
 
@@ -92,6 +93,9 @@ const char *log_dir_path(const struct log_dir *dir);
 const char *log_dir_journal_home(const struct log_dir *dir);
 const char *log_dir_groups_path(const struct log_dir *dir);
 const struct log_dir_identity *log_dir_identity(const struct log_dir *dir);
+
+/* Its checkpoints; owned by the directory. */
+struct checkpoint_store *log_dir_checkpoints(const struct log_dir *dir);
 
 /* Whether the directory was empty at open (a first start). */
 bool log_dir_is_new(const struct log_dir *dir);

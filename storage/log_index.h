@@ -3,7 +3,7 @@
  * Offset index: int32 offset relative to the segment's base, int32 position; the offset is the last
  * one of the batch that starts at the position. Time index: int64 timestamp, int32 relative offset:
  * no record up to that offset has a larger timestamp. Entries rise strictly. They are appended in
- * memory, and written by the log writer with the batches.
+ * memory, and written by a job of the log writer that syncs.
  */
 #ifndef OTTLA_STORAGE_LOG_INDEX_H
 #define OTTLA_STORAGE_LOG_INDEX_H

@@ -16,6 +16,7 @@
 #include "storage/compaction/cleaned_segment.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_cleaner.h"
+#include "storage/flush/unsaved.h"
 #include "storage/log_content.h"
 #include "storage/log_dir.h"
 #include "storage/log_recover.h"
@@ -179,18 +180,37 @@ static enum status load_snapshot_at(struct partition_log *log, const struct list
     return status;
 }
 
+/* Whether the checkpoint's snapshot would be loaded if it were a file. */
+static bool is_newest_unsaved(const struct partition_log *log, const struct listing *listing,
+    const struct log_recovery *given)
+{
+    int64_t offset = unsaved_producers_offset(given);
+    bool is_newest = offset >= listing->segments.values[0] && offset <= given->next_offset
+        && offset >= log_cleaner_clean_offset(log);
+    for (size_t i = 0; i < listing->snapshots.count; i++) {
+        int64_t other = listing->snapshots.values[i];
+        is_newest = is_newest && (other < offset || other > given->next_offset);
+    }
+    return is_newest;
+}
+
 /* Loads the newest good snapshot at or below the recovery point; where all are above it (the log
  * rolled since the checkpoint), the lowest of those: it knows what was before it, and all that it
  * knows is committed. `*found`: its offset; -1: none. */
 static enum status load_snapshot(struct partition_log *log, const struct listing *listing,
-    int64_t recovery_point, bool *broken, int64_t *found)
+    const struct log_recovery *given, bool *broken, int64_t *found)
 {
+    int64_t recovery_point = given->next_offset;
     const struct offsets *snapshots = &listing->snapshots;
     enum status status = STATUS_NOT_FOUND;
     size_t oldest = 0;
     *found = -1;
     if (listing->rebuilds_producers) {
         *broken = true;
+        return STATUS_OK;
+    }
+    if (is_newest_unsaved(log, listing, given) && unsaved_load_producers(log, given) == STATUS_OK) {
+        *found = unsaved_producers_offset(given);
         return STATUS_OK;
     }
     /* A replay from below the clean offset could miss a marker that was purged. */
@@ -420,7 +440,7 @@ static enum status plan(struct log_recover *recover, struct listing *listing)
     int64_t snapshot = -1;
     enum status status = leader_epochs_load(log, listing->directory, recover->given, &epochs);
     if (status == STATUS_OK) {
-        status = load_snapshot(log, listing, recover->recovery_point, &broken, &snapshot);
+        status = load_snapshot(log, listing, recover->given, &broken, &snapshot);
     }
     if (status != STATUS_OK) {
         return status;
@@ -508,13 +528,18 @@ static void settle_empty(struct log_recover *recover, const struct log_recovery 
     report_damage(log);
 }
 
-/* Whether there is something the writer should do soon: what was read may not be on the disk, and
- * index entries that were made again are not. */
-static bool has_to_write(const struct log_content *content)
+/* What was read may not be on the disk. Index entries that were made again need a sync, unless a
+ * checkpoint will ask for one. */
+static void plan_write(const struct log_recover *recover)
 {
+    struct log_content *content = recover->log->content;
     const struct log_segment *active = log_active(content);
-    return content->synced_offset < content->log->next_offset
-        || (active != NULL && active->offsets.pending.length + active->times.pending.length > 0);
+    bool is_synced = content->synced_offset == recover->log->next_offset;
+    content->sync_wanted = is_synced
+        && active->offsets.pending.length + active->times.pending.length > recover->adopted_bytes;
+    if (!is_synced || content->sync_wanted) {
+        log_mark_dirty(recover->log, recover->log->shard->now_ms);
+    }
 }
 
 /* Takes the place of the snapshots that were of no use, before they are removed. */
@@ -619,8 +644,8 @@ static enum status load(struct partition_log *log, const struct log_recovery *gi
     if (status == STATUS_OK) {
         status = keep_snapshots(log, listing);
     }
-    if (status == STATUS_OK && has_to_write(log->content)) {
-        log_mark_dirty(log, log->shard->now_ms);
+    if (status == STATUS_OK) {
+        plan_write(&recover);
     }
     return status;
 }

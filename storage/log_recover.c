@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "protocol/crc32c.h"
+#include "storage/flush/unsaved.h"
 #include "storage/log_aborted.h"
 #include "storage/bypass/log_places.h"
 #include "storage/verify/gap_entries.h"
@@ -153,11 +154,15 @@ static enum status load_indexes(struct log_recover *recover, struct log_segment 
     if (status == STATUS_OK) {
         status = read_index(recover, segment, LOG_FILE_TIME_INDEX, &times);
     }
+    struct saved_indexes saved = {offsets.length, times.length};
     if (status == STATUS_OK && segment == log_active(recover->log->content)) {
         status = raise_committed(recover, segment, &offsets);
+        saved = unsaved_complete_indexes(recover->given, segment->base_offset, &offsets, &times);
     }
     size_t good = status == STATUS_OK ? good_offset_entries(recover, segment, &offsets) : 0;
     load_times(segment, &offsets, &times, &good);
+    unsaved_adopt_indexes(segment, saved, &offsets, &times);
+    recover->adopted_bytes = segment->offsets.pending.length + segment->times.pending.length;
     size_t first = good;
     while (first > 0
         && segment->base_offset + offset_entry(&offsets, first - 1).offset > recover->scan_from) {
@@ -169,7 +174,7 @@ static enum status load_indexes(struct log_recover *recover, struct log_segment 
     if (status == STATUS_OK && fits && first > 0 && first < good) {
         status = open_check_entry(recover->log, segment, offset_entry(&offsets, first - 1), &fits);
     }
-    if (status == STATUS_OK && fits) {
+    if (status == STATUS_OK && fits && segment->times.pending.length == 0) { /* else it had a CRC */
         status = open_check_max_timestamp(recover->log, segment, &fits);
     }
     if (status == STATUS_OK && !fits) {
@@ -391,7 +396,9 @@ static enum status cut_tail(struct log_recover *recover, struct log_segment *seg
         log_places_of(recover->log)->has_kept_tail = true; /* until log_place_restored */
         return STATUS_OK;
     }
-    log_warn("log", "Truncated a torn write in the log of %s-%d: %020" PRId64 ".log from "
+    /* The batches from `committed` on may well be valid. The journal has those that count. */
+    log_at(recover->expected >= recover->committed ? LOG_INFO : LOG_WARN, "log",
+             "Truncated a torn write in the log of %s-%d: %020" PRId64 ".log from "
              "%" PRIu64 " to %" PRIu64 " bytes. The log end offset is %" PRId64 ". This is normal "
              "after a crash.", recover->log->identity.topic, (int)recover->log->identity.partition,
              segment->base_offset, segment->size_bytes, position, recover->expected);

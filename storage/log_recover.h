@@ -32,6 +32,7 @@ struct log_recover {
     bool has_true_epochs;   /* they match the checkpoint's checksum */
     struct log_epochs listed_epochs; /* all of leader-epoch-checkpoint, also above R */
     uint64_t unknown_from;  /* of the segment: where corruption of unknown extent starts */
+    size_t adopted_bytes;   /* of index entries from the checkpoint (flush/unsaved.h) */
     const struct log_recovery *given;
 };
 

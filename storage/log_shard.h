@@ -22,6 +22,9 @@ struct log_shard {
     pthread_mutex_t lock;      /* guards `finished` */
     struct list finished;
     size_t job_count;          /* submitted and not done, without delayed ones */
+    struct list collected;     /* of those, not with the lane yet */
+    bool collects;
+    size_t unsaved_min_jobs;   /* storage/flush/unsaved.h */
     struct list open_handles;  /* least recently used first */
     size_t open_count;
     struct list dirty;         /* log_content.dirty, longest waiting first */

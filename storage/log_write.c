@@ -2,9 +2,9 @@
  *
  * A job belongs to one segment. It carries references to the batches' blocks and copies of
  * everything else, so that the log may go away while it runs. The writer makes directory and files
- * when they are missing, writes batches and index entries, replaces the small files, and syncs when
- * the job says so: at the end of a segment, when enough is not synced, and for a flush. Back on the
- * shard, the batches may leave memory and the next job is made. A failed job takes the writer
+ * when they are missing, writes batches, and syncs when the job says so: at the end of a segment,
+ * when enough is not synced, and for a flush. Then it also writes indexes and small files. Back on
+ * the shard, the batches may leave memory and the next job is made. A failed job takes the writer
  * offline, and with it every log of the directory.
  */
 #include <assert.h>
@@ -16,9 +16,11 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "storage/cache/log_cache.h"
 #include "storage/log_content.h"
 #include "storage/flush/log_write_job.h"
+#include "storage/flush/unsaved.h"
 #include "storage/flush/write_pacer.h"
 #include "storage/bypass/log_places.h"
 
@@ -37,8 +39,6 @@ static void free_write(struct log_write *write)
         block_unref(write->blocks[i]);
     }
     file_unref(write->log_file);
-    file_unref(write->offsets_file);
-    file_unref(write->times_file);
     buffer_free(&write->offsets);
     buffer_free(&write->times);
     buffer_free(&write->aborted);
@@ -88,11 +88,8 @@ static void note_segment_written(struct partition_log *log, struct log_segment *
     struct log_write *write)
 {
     log_handle_put(log->shard, &segment->log, write->log_file);
-    log_handle_put(log->shard, &segment->offsets.handle, write->offsets_file);
-    log_handle_put(log->shard, &segment->times.handle, write->times_file);
     write->log_file = NULL;
-    write->offsets_file = NULL;
-    write->times_file = NULL;
+    segment->dirty_bytes = log_write_job_dirty_bytes(write);
     segment->on_disk = true;
     segment->written_bytes = write->position + write->bytes;
     assert(segment->written_bytes <= segment->size_bytes);
@@ -136,8 +133,17 @@ static bool has_snapshot(const struct log_content *content, int64_t offset)
     return place < LOG_SNAPSHOTS_KEPT && content->snapshots[place] == offset;
 }
 
-static void note_snapshot(struct log_content *content, const struct log_write *write)
+static void note_snapshot(struct log_content *content, struct log_write *write)
 {
+    if (write->snapshot.length > 0 && write->sync
+        && write->snapshot_offset >= content->unsaved_offset) {
+        buffer_free(&content->unsaved_snapshot);
+    }
+    if (write->keeps_snapshot) {
+        content->unsaved_snapshot = write->snapshot;
+        content->unsaved_offset = write->snapshot_offset;
+        write->snapshot = (struct buffer){0};
+    }
     if (write->snapshot.length == 0 || has_snapshot(content, write->snapshot_offset)) {
         return;
     }
@@ -192,7 +198,7 @@ static size_t patience(const struct partition_log *log)
     return log_has_readers(log) ? 1 : UNREAD_PATIENCE;
 }
 
-/* Placed batches need only their index entries, and cannot leave memory before. */
+/* Placed batches are in the file already, but leave memory only after a job. */
 static bool is_enough(const struct partition_log *log)
 {
     const struct log_tail *tail = &log->content->tail;
@@ -386,6 +392,10 @@ static void add_snapshot(struct partition_log *log, struct log_write *write)
         write->snapshot_offset = write->end_offset;
         content->producers_changed = !whole;
         content->snapshot_due_bytes = (int64_t)count * SNAPSHOT_SPACING_BYTES;
+        /* A reader without the checkpoint needs one file, and replays at most this segment. */
+        write->keeps_snapshot = unsaved_is_allowed(log) && count < LARGE_TABLE_PRODUCERS
+            && !write->finishes && content->snapshots[0] >= write->base_offset
+            && content->snapshots[0] < write->end_offset;
     } else if (content->roll_snapshot_offset >= 0
         && content->roll_snapshot_offset <= write->end_offset) {
         write->snapshot = content->roll_snapshot;
@@ -396,8 +406,9 @@ static void add_snapshot(struct partition_log *log, struct log_write *write)
     if (log->producers != NULL) {
         producer_state_release_history(log->producers, write->end_offset);
     }
-    if (write->snapshot.length == 0 || has_snapshot(content, write->snapshot_offset)) {
-        return; /* the same again */
+    if (write->snapshot.length == 0 || write->keeps_snapshot
+        || has_snapshot(content, write->snapshot_offset)) {
+        return; /* no file is added */
     }
     if (snapshot_place(content, write->snapshot_offset) == LOG_SNAPSHOTS_KEPT) {
         buffer_free(&write->snapshot); /* newer ones are there */
@@ -459,7 +470,9 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
     write->topic_id = log->identity.topic_id;
     write->is_nested = log->identity.subdirectory != NULL;
     write->base_offset = segment->base_offset;
+    write->is_new = !segment->on_disk;
     write->position = segment->written_bytes;
+    write->dirty_bytes = min_u64(segment->dirty_bytes, write->position);
     write->end_offset = log->content->written_offset;
     if (log->content->resync_segment == segment->base_offset) {
         write->resync = log->content->resync;
@@ -469,8 +482,6 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
         return write; /* a queued job would keep the files open */
     }
     write->log_file = ref_or_null(&segment->log);
-    write->offsets_file = ref_or_null(&segment->offsets.handle);
-    write->times_file = ref_or_null(&segment->times.handle);
     return write;
 }
 
@@ -515,8 +526,10 @@ void log_write_submit(struct partition_log *log)
         || (write->sync && !content->metadata_durable);
     write->sync_names = write->sync && content->names_unsynced;
     write->job.sync = write->sync ? log_write_job_sync : NULL;
-    launch_offsets(content, &segment->offsets, write);
-    launch_index(&segment->times, &write->times, &write->times_position);
+    if (write->sync && !(is_active && unsaved_keeps_indexes(log))) {
+        launch_offsets(content, &segment->offsets, write);
+        launch_index(&segment->times, &write->times, &write->times_position);
+    }
     if (content->epochs_changed && write->sync) {
         log_epochs_save(&content->epochs, &write->epochs);
         content->epochs_changed = false;

@@ -121,7 +121,8 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
     own->group_min = settings->group_min == 0 ? DEFAULT_GROUP_MIN : settings->group_min;
     own->group_max = settings->group_max == 0 ? DEFAULT_GROUP_MAX : settings->group_max;
     assert(own->group_max >= 1);
-    assert(own->group_min > 0 && own->group_min <= WRITER_LANE_LOOKAHEAD);
+    assert(own->group_min > 0);
+    shared_sync_init(&writer->shared.sync);
     writer->deletions = pending_deletions_new();
     if (settings->threaded) {
         writer->readers = thread_pool_new(
@@ -159,6 +160,7 @@ void log_writer_free(struct log_writer *writer)
     if (writer->background != NULL) {
         writer_lane_free(writer->background);
     }
+    shared_sync_destroy(&writer->shared.sync);
     pthread_mutex_destroy(&writer->lock);
     thread_pool_free(writer->readers);
     thread_pool_free(writer->placers);
@@ -202,8 +204,27 @@ void log_writer_submit(struct log_writer *writer, struct log_shard *shard, struc
     }
     job->shard = shard;
     shard->job_count += job->not_before_ms == 0 ? 1 : 0;
-    writer_lane_submit(job->is_background ? take_background_lane(writer, shard) : shard->lane,
-        job);
+    if (job->is_background) {
+        writer_lane_submit(take_background_lane(writer, shard), job);
+    } else if (shard->collects) {
+        list_push_back(&shard->collected, &job->link);
+    } else {
+        writer_lane_submit(shard->lane, job);
+    }
+}
+
+void log_shard_collect_jobs(struct log_shard *shard)
+{
+    assert(!shard->collects);
+    shard->collects = true;
+}
+
+void log_shard_submit_jobs(struct log_shard *shard)
+{
+    shard->collects = false;
+    if (!list_is_empty(&shard->collected)) {
+        writer_lane_submit_all(shard->lane, &shard->collected);
+    }
 }
 
 size_t log_writer_pool_threads(struct log_writer *writer)
@@ -301,6 +322,7 @@ struct log_shard *log_shard_new(struct log_writer *writer,
     shard->writer = writer;
     atomic_fetch_add(&writer->shard_count, 1);
     shard->settings = *settings;
+    shard->unsaved_min_jobs = SIZE_MAX;
     struct log_shard_settings *own = &shard->settings;
     own->tail_budget_bytes = or_default(own->tail_budget_bytes, DEFAULT_TAIL_BYTES);
     own->open_file_limit = or_default(own->open_file_limit, DEFAULT_OPEN_FILES);
@@ -313,6 +335,7 @@ struct log_shard *log_shard_new(struct log_writer *writer,
     int error = pthread_mutex_init(&shard->lock, NULL);
     assert(error == 0);
     list_init(&shard->finished);
+    list_init(&shard->collected);
     list_init(&shard->open_handles);
     list_init(&shard->dirty);
     list_init(&shard->gathering);
@@ -361,8 +384,10 @@ size_t log_shard_drain(struct log_shard *shard)
         link = list_pop_front(&shard->finished);
         pthread_mutex_unlock(&shard->lock);
     }
-    if (atomic_load(&shard->writer->shared.stop_deadline_ms) != 0) {
+    if (atomic_load(&shard->writer->shared.stop_deadline_ms) != 0
+        && !list_is_empty(&shard->space.waiting)) {
         log_space_end(shard);
+        count += log_shard_drain(shard); /* their owners may have submitted the next jobs */
     }
     return count;
 }
@@ -383,6 +408,12 @@ static void close_surplus(struct log_shard *shard)
     }
 }
 
+void log_shard_limit_files(struct log_shard *shard, size_t limit)
+{
+    shard->settings.open_file_limit = limit;
+    close_surplus(shard);
+}
+
 void log_shard_tick(struct log_shard *shard, int64_t now_ms)
 {
     while (shard->open_count > 0 && atomic_load(&shard->writer->shared.lanes_out_of_files) > 0) {
@@ -393,8 +424,10 @@ void log_shard_tick(struct log_shard *shard, int64_t now_ms)
         write_pacer_hurry(shard->writer->shared.settings.pacer);
     }
     log_space_tick(shard);
+    log_shard_collect_jobs(shard);
     partition_log_write_due(shard);
     partition_log_trim(shard);
+    log_shard_submit_jobs(shard);
     cleaner_state_resume(shard);
 }
 

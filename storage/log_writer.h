@@ -90,6 +90,11 @@ void log_writer_free(struct log_writer *writer);
 /* Adds a job. From the thread of `shard`. */
 void log_writer_submit(struct log_writer *writer, struct log_shard *shard, struct log_job *job);
 
+/* Between these calls the shard collects its jobs. The writer gets them at once, and so sees how
+ * many sync. */
+void log_shard_collect_jobs(struct log_shard *shard);
+void log_shard_submit_jobs(struct log_shard *shard);
+
 /* Adds a job that only reads. It runs on a reader thread, in no order with other jobs; with
  * threaded = false, as any other job. From the thread of `shard`. */
 void log_writer_submit_read(struct log_writer *writer, struct log_shard *shard,
@@ -171,6 +176,9 @@ size_t log_shard_drain(struct log_shard *shard);
 
 /* Hands dirty logs that are due to the writer and trims memory. Call it every 50 ms or so. */
 void log_shard_tick(struct log_shard *shard, int64_t now_ms);
+
+/* Changes open_file_limit. */
+void log_shard_limit_files(struct log_shard *shard, size_t limit);
 
 /* The producer state of the shard's logs (storage/producer_state.h). */
 struct producer_pool *log_shard_producers(struct log_shard *shard);

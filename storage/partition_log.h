@@ -89,6 +89,8 @@ struct log_recovery {
     bool is_only_copy;     /* every valid batch is taken, also a placed one of unknown fate */
     bool is_sole_replica;  /* no other replica can repair a corrupt range */
     const struct log_epochs *journal_epochs; /* of its batches from next_offset on; may be null */
+    struct view index_end;                   /* both from unsaved_save; they may be empty */
+    struct view producers;
 };
 
 struct log_damage {

@@ -24,7 +24,7 @@ struct address_count;
 struct connection_register {
     pthread_mutex_t lock;
     struct address_count *by_address;
-    uint32_t count;
+    _Atomic uint32_t count;      /* also read without the lock */
     uint32_t limit;              /* max.connections */
     uint32_t limit_per_address;  /* max.connections.per.ip */
     uint64_t refused_logged_ms;

@@ -11,8 +11,10 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/net/acceptor.h"
 #include "broker/node.h"
 #include "broker/replica/caching/write_cache.h"
 #include "broker/replica/core/awaited.h"
@@ -47,9 +49,9 @@
 #include "storage/space/disk_space.h"
 
 enum { ADMITTED_PART = 16 }; /* of the journal (core/admission.h) */
-enum { CHECKPOINTS_PER_TICK = 64, AHEAD_AT_ONCE = 4 };
 enum { HEARTBEAT_TICKS = 2, HIBERNATE_TICKS = 40, BUSY_COMMITS = 4 };
-enum { MAX_UNCACHED_FILES = 2048, FULL_DISK_RETENTION_MS = 1000 };
+enum { MIN_CACHED_FILES = 1024, MAX_CACHED_FILES = 32768, MAX_UNCACHED_FILES = 2048 };
+enum { FULL_DISK_RETENTION_MS = 1000 };
 
 /* On the writer's thread: some of the shard's jobs have ended. */
 struct drain_mail {
@@ -108,7 +110,10 @@ static struct raft_limits metadata_limits(const struct config *config)
 /* As many as are asked for, if that leaves enough for connections and the rest. */
 static size_t open_files(const struct broker *broker)
 {
-    size_t wanted = (size_t)config_int(broker->config, CONFIG_OTTLA_LOG_OPEN_FILES);
+    bool is_set =
+        config_origin(broker->config, CONFIG_OTTLA_LOG_OPEN_FILES) != CONFIG_ORIGIN_DEFAULT;
+    size_t wanted = is_set ? (size_t)config_int(broker->config, CONFIG_OTTLA_LOG_OPEN_FILES)
+                           : MAX_CACHED_FILES;
     long allowed = sysconf(_SC_OPEN_MAX);
     bool are_few = broker->threaded && allowed > 0 && (size_t)allowed / 4 < wanted;
     return are_few ? (size_t)allowed / 4 : wanted;
@@ -121,21 +126,30 @@ size_t replicas_max_open_files(const struct broker *broker)
     return open_files(broker) + (are_few ? (size_t)allowed / 8 : MAX_UNCACHED_FILES);
 }
 
-static void checkpoint_dir(struct shard_dir *dir)
+/* Connections may take all but a few thousand descriptors (net/acceptor.c), so the logs yield. */
+static void limit_open_files(struct replicas *replicas)
 {
-    struct list_link *link;
-    while ((link = list_first(&dir->dirty)) != NULL) {
-        group_checkpoint(container_of(link, struct group, checkpoint.dirty));
+    const struct broker *broker = replicas->shard->broker;
+    size_t wanted = open_files(broker);
+    if (wanted <= MIN_CACHED_FILES || !broker->threaded ||
+        config_origin(broker->config, CONFIG_OTTLA_LOG_OPEN_FILES) != CONFIG_ORIGIN_DEFAULT) {
+        return;
+    }
+    int64_t left = sysconf(_SC_OPEN_MAX) - (int64_t)broker->connection_register->count -
+                   MAX_UNCACHED_FILES - MIN_CACHED_FILES;
+    size_t files = min_u64(wanted, (uint64_t)max_i64(left, MIN_CACHED_FILES));
+    for (int i = 0; i < replicas->dir_count; i++) {
+        log_shard_limit_files(replicas->dirs[i].logs,
+                              files / (size_t)(broker->shard_count * broker->dir_count) + 1);
     }
 }
 
-/* The checkpoints start together, so that the log writer can group their syncs. */
 static void shorten_replay(struct shard_task *task)
 {
     struct replicas *replicas = container_of(task, struct replicas, shorten_replay);
     for (int i = 0; i < replicas->dir_count; i++) {
         if (replicas->dirs[i].journal != NULL && replay_limit_is_near(&replicas->dirs[i])) {
-            checkpoint_dir(&replicas->dirs[i]);
+            rounds_start(replicas, &replicas->dirs[i]);
         }
     }
 }
@@ -178,6 +192,7 @@ static void open_dirs(struct replicas *replicas, const struct replicas_parts *pa
         cache_queue_init(&dir->cache, replicas->shard, max_cached_bytes(&settings));
         list_init(&dir->writes);
         list_init(&dir->dirty);
+        list_init(&dir->flushed);
         list_init(&dir->catch_ups);
     }
 }
@@ -563,58 +578,13 @@ static void run_retention(struct replicas *replicas, uint64_t now_ms)
     replicas->last_retention_ms = now_ms;
     for (int i = 0; i < replicas->dir_count && is_urgent; i++) {
         if (is_full(&replicas->dirs[i])) {
-            checkpoint_dir(&replicas->dirs[i]);
+            rounds_start(replicas, &replicas->dirs[i]);
         }
     }
     const struct config *config = replicas->shard->broker->config;
     int64_t every_ms = config_long(config, CONFIG_LOG_RETENTION_CHECK_INTERVAL_MS);
     replicas->next_retention_ms = now_ms + (uint64_t)every_ms;
     group_pass_start(replicas, PASS_RETENTION, apply_retention, NULL);
-}
-
-/* While the journal fills, the groups that were dirty for longest are checkpointed a few at a time,
- * so that it does not run full and all of them are due at once. */
-static void checkpoint_ahead(struct replicas *replicas, struct shard_dir *dir)
-{
-    struct journal_stats stats;
-    struct list_link *link;
-    if (list_is_empty(&dir->dirty) || dir->journal == NULL) {
-        return;
-    }
-    journal_read_stats(dir->journal, &stats);
-    if (dir->data->link != NULL) {
-        /* No response waits behind their syncs, and each costs seeks: so they are rare. */
-        uint64_t half = stats.limit_bytes / 2;
-        if (stats.used_bytes >= half && stats.written_bytes - dir->round_bytes >= half) {
-            dir->round_bytes = stats.written_bytes;
-            checkpoint_dir(dir);
-        }
-        return;
-    }
-    if (stats.used_bytes < stats.limit_bytes / 4) {
-        return;
-    }
-    unsigned most = stats.used_bytes < stats.limit_bytes / 2 ? AHEAD_AT_ONCE : AHEAD_AT_ONCE * 4;
-    most *= (unsigned)replicas->dir_count;
-    while (replicas->checkpoints_pending < most &&
-           (link = list_first(&dir->dirty)) != NULL) {
-        group_checkpoint(container_of(link, struct group, checkpoint.dirty));
-    }
-}
-
-static void checkpoint_due(struct replicas *replicas, struct shard_dir *dir, uint64_t now_ms)
-{
-    for (int i = 0; i < CHECKPOINTS_PER_TICK; i++) {
-        struct list_link *link = list_first(&dir->dirty);
-        if (link == NULL) {
-            return;
-        }
-        struct group *group = container_of(link, struct group, checkpoint.dirty);
-        if (now_ms - group->checkpoint.dirty_since_ms < replicas->checkpoint_interval_ms) {
-            return;
-        }
-        group_checkpoint(group);
-    }
 }
 
 void replicas_read_log_stats(const struct replicas *replicas, struct log_shard_stats *stats)
@@ -668,11 +638,11 @@ void replicas_tick(struct replicas *replicas, uint64_t now_ms)
     leadership_tick(replicas, now_ms);
     group_balance_tick(replicas, now_ms);
     group_leave_tick(replicas, now_ms);
+    limit_open_files(replicas);
     for (int i = 0; i < replicas->dir_count; i++) {
         log_shard_tick(replicas->dirs[i].logs, clock_wall_ms());
         run_queue_tick(&replicas->dirs[i]);
-        checkpoint_due(replicas, &replicas->dirs[i], now_ms);
-        checkpoint_ahead(replicas, &replicas->dirs[i]);
+        rounds_tick(replicas, &replicas->dirs[i], now_ms);
     }
     shorten_replay(&replicas->shorten_replay); /* other shards may have filled the share */
     producer_memory_tick(replicas, now_ms);
@@ -696,7 +666,7 @@ void replicas_checkpoint_all(struct replicas *replicas)
         write_cache_stop(group);
     }
     for (int i = 0; i < replicas->dir_count; i++) {
-        checkpoint_dir(&replicas->dirs[i]);
+        rounds_checkpoint_all(&replicas->dirs[i]);
     }
 }
 

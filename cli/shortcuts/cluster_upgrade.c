@@ -18,6 +18,7 @@ static const struct {
     {8, "mirrors with --keep-identity, ottla.journal.dirs, groups from tokens"},
     {9, "reassignment ids and lost tails in the partitions' logs, a switch of transactional ids, "
         "ottla user import, preferred racks, demoted brokers, ordered and filtered queues"},
+    {10, "fewer disk operations with many partitions"},
 };
 
 struct level_survey {

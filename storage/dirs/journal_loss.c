@@ -2,20 +2,13 @@
 #include "storage/dirs/journal_loss.h"
 
 #include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 
 #include "io/file.h"
 #include "io/file_whole.h"
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
 
 #define MARK_NAME "lost"
-
-struct search {
-    const char *groups_path;
-    bool has_checkpoints;
-    bool is_found;
-    enum status status;
-};
 
 static const char *mark_path(const struct log_dir *dir, char path[FILE_PATH_MAX])
 {
@@ -37,38 +30,41 @@ enum status journal_loss_clear(const struct log_dir *dir)
 }
 
 /* A takeover writes checkpoints at index 1, without an unclean term, and no journal. */
-static bool visit_group(void *context, const char *name, bool is_directory)
+static enum status find_used_group(struct checkpoint_store *store, struct view groups,
+                                   bool *is_found)
 {
-    struct search *search = context;
-    struct checkpoint checkpoint;
-    if (!is_directory) {
-        return true;
+    enum status status = STATUS_OK;
+    for (size_t at = 0; at < groups.length && !*is_found; at += sizeof(uint64_t)) {
+        struct checkpoint checkpoint;
+        uint64_t group;
+        memcpy(&group, groups.data + at, sizeof group);
+        status = checkpoint_store_read(store, group, &checkpoint);
+        *is_found = status != STATUS_OK || checkpoint.index != 1 || checkpoint.has_unclean_term;
+        checkpoint_free(&checkpoint);
     }
-    enum status status =
-        checkpoint_read(search->groups_path, strtoull(name, NULL, 10), &checkpoint);
-    search->is_found = status != STATUS_OK || checkpoint.index != 1 || checkpoint.has_unclean_term;
-    search->status = status == STATUS_IO || status == STATUS_NO_FILES ? status : STATUS_OK;
-    search->has_checkpoints = true;
-    checkpoint_free(&checkpoint);
-    return !search->is_found;
+    return status == STATUS_IO || status == STATUS_NO_FILES ? status : STATUS_OK;
 }
 
 static void visit_log(void *context, const struct log_dir_partition *partition)
 {
-    struct search *search = context;
-    search->is_found = search->is_found || !partition->is_empty;
+    bool *is_found = context;
+    *is_found = *is_found || !partition->is_empty;
 }
 
 enum status journal_loss_find(struct log_dir *dir, bool is_empty, bool *is_lost)
 {
-    struct search search = {.groups_path = log_dir_groups_path(dir)};
-    enum status status = file_exists_in(log_dir_journal_home(dir), MARK_NAME, &search.is_found);
-    if (status == STATUS_OK && !search.is_found && is_empty) {
-        status = file_list_if_present(search.groups_path, visit_group, &search);
-        if (status == STATUS_OK && !search.has_checkpoints) {
-            status = log_dir_each_partition(dir, visit_log, &search);
-        }
+    *is_lost = false;
+    enum status status = file_exists_in(log_dir_journal_home(dir), MARK_NAME, is_lost);
+    if (status != STATUS_OK || *is_lost || !is_empty) {
+        return status;
     }
-    *is_lost = search.is_found;
-    return status == STATUS_OK ? search.status : status;
+    struct buffer groups = {0};
+    status = checkpoint_store_list(log_dir_checkpoints(dir), &groups);
+    if (status == STATUS_OK) {
+        status = groups.length > 0
+                     ? find_used_group(log_dir_checkpoints(dir), buffer_view(&groups), is_lost)
+                     : log_dir_each_partition(dir, visit_log, is_lost);
+    }
+    buffer_free(&groups);
+    return status;
 }

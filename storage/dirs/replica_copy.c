@@ -14,6 +14,7 @@
 #include "io/file_copy.h"
 #include "io/file_whole.h"
 #include "storage/cache/log_cache.h"
+#include "storage/checkpoint_store.h"
 #include "storage/dirs/partition_dir.h"
 #include "storage/log_content.h"
 
@@ -40,6 +41,8 @@ struct folder {
 struct replica_copy {
     const char *source;
     const char *target;
+    struct checkpoint_store *source_checkpoints;
+    struct checkpoint_store *target_checkpoints;
     uint64_t group;
     struct uuid topic_id;
     bool is_final;
@@ -66,13 +69,16 @@ static void join(const char *directory, const char *name, char path[FILE_PATH_MA
     }
 }
 
-struct replica_copy *replica_copy_new(const char *source, const char *target, uint64_t group)
+struct replica_copy *replica_copy_new(struct replica_copy_dir source,
+                                      struct replica_copy_dir target, uint64_t group)
 {
     struct replica_copy *copy = memory_new_zero(1, sizeof *copy);
-    copy->source = source;
-    copy->target = target;
+    copy->source = source.path;
+    copy->target = target.path;
+    copy->source_checkpoints = source.checkpoints;
+    copy->target_checkpoints = target.checkpoints;
     copy->group = group;
-    file_path_format(copy->staging, "%s/" STAGING_NAME "/%" PRIu64, target, group);
+    file_path_format(copy->staging, "%s/" STAGING_NAME "/%" PRIu64, target.path, group);
     return copy;
 }
 
@@ -304,6 +310,19 @@ static enum status copy_file(struct replica_copy *copy, size_t *budget)
     return status;
 }
 
+/* In the target it starts as a file of its own, which can be renamed into place. */
+static enum status copy_checkpoint(struct replica_copy *copy)
+{
+    char groups[FILE_PATH_MAX];
+    struct checkpoint checkpoint;
+    enum status status = checkpoint_store_read(copy->source_checkpoints, copy->group, &checkpoint);
+    join(copy->staging, GROUPS_NAME, groups);
+    copy->folders[0].is_absent = status == STATUS_NOT_FOUND;
+    status = status == STATUS_OK ? checkpoint_write(groups, &checkpoint) : status;
+    checkpoint_free(&checkpoint);
+    return copy->folders[0].is_absent ? STATUS_OK : status;
+}
+
 static enum status check_file(const char *path, uint64_t min_bytes)
 {
     struct file *file = NULL;
@@ -346,7 +365,10 @@ enum status replica_copy_step(struct replica_copy *copy, size_t max_bytes, size_
     for (int i = 0;
          i < STEP_MAX_FILES && status == STATUS_OK && budget > 0 && !replica_copy_is_done(copy);
          i++) {
-        if (!copy->is_listed) {
+        if (copy->folder == 0) {
+            status = copy->is_final ? copy_checkpoint(copy) : STATUS_OK;
+            copy->folder++;
+        } else if (!copy->is_listed) {
             status = list_folder(copy);
         } else if (copy->name_position < copy->names.length) {
             status = copy_file(copy, &budget);
@@ -401,7 +423,8 @@ enum status replica_copy_install(const struct replica_copy *copy)
     char groups[FILE_PATH_MAX];
     assert(copy->is_final && replica_copy_is_done(copy));
     join(copy->target, GROUPS_NAME, groups);
-    enum status status = file_make_directory(groups);
+    enum status status = checkpoint_store_remove(copy->target_checkpoints, &copy->group, 1);
+    status = status == STATUS_OK ? file_make_directory(groups) : status;
     for (size_t i = 1; i < copy->folder_count && status == STATUS_OK; i++) {
         status = copy->folders[i].is_nested ? STATUS_OK : install_folder(copy, &copy->folders[i]);
     }

@@ -15,10 +15,18 @@
 #include "base/status.h"
 #include "storage/partition_log.h"
 
+struct checkpoint_store;
 struct replica_copy;
 
-/* The paths are those of the data directories, and are borrowed. */
-struct replica_copy *replica_copy_new(const char *source, const char *target, uint64_t group);
+/* A data directory. Both are borrowed. */
+struct replica_copy_dir {
+    const char *path;
+    struct checkpoint_store *checkpoints;
+};
+
+/* Touches no file yet. */
+struct replica_copy *replica_copy_new(struct replica_copy_dir source,
+                                      struct replica_copy_dir target, uint64_t group);
 
 /* Releases the memory; the files stay. */
 void replica_copy_free(struct replica_copy *copy);

@@ -51,23 +51,18 @@ enum status log_note_gaps(const char *directory)
     return create_empty(directory, LOG_GAPS_NAME);
 }
 
-static enum status open_missing(struct log_write *write)
+static enum status open_segment(struct log_write *write)
 {
-    struct file **files[] = {&write->log_file, &write->offsets_file, &write->times_file};
-    enum log_file_kind kinds[] = {LOG_FILE_LOG, LOG_FILE_INDEX, LOG_FILE_TIME_INDEX};
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        char path[FILE_PATH_MAX];
-        if (*files[i] != NULL) {
-            continue;
-        }
-        log_file_path(write->directory, write->base_offset, kinds[i], path);
-        enum status status = file_open(path, FILE_WRITE | FILE_CREATE, files[i]);
-        if (status != STATUS_OK) {
-            return status;
-        }
-        log_writer_count_file(write->job.shard->writer, *files[i]);
+    char path[FILE_PATH_MAX];
+    if (write->log_file != NULL) {
+        return STATUS_OK;
     }
-    return STATUS_OK;
+    log_file_path(write->directory, write->base_offset, LOG_FILE_LOG, path);
+    enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &write->log_file);
+    if (status == STATUS_OK) {
+        log_writer_count_file(write->job.shard->writer, write->log_file);
+    }
+    return status;
 }
 
 static enum status write_buffer(struct file *file, uint64_t position, const struct buffer *bytes)
@@ -79,6 +74,37 @@ static enum status write_buffer(struct file *file, uint64_t position, const stru
     return file_write(file, position, &part, 1);
 }
 
+uint64_t log_write_job_dirty_bytes(const struct log_write *write)
+{
+    uint64_t bytes = write->dirty_bytes + write->bytes;
+    if (write->sync) {
+        return 0;
+    }
+    return bytes < WRITE_PACER_SOLID_PIECE_BYTES
+               ? bytes
+               : (write->position + write->bytes) % WRITE_PACER_UNIT_BYTES;
+}
+
+/* A slow log waits for its round, so that it costs the disk one write. There it leaves nothing to
+ * the shared sync, which nothing paces. */
+static enum status write_paced(struct log_write *write)
+{
+    struct write_pacer *pacer = log_writer_pacer(write->job.shard->writer);
+    uint64_t end = write->position + write->bytes;
+    enum status status =
+        file_write(write->log_file, write->position, write->parts, write->part_count);
+    if (status != STATUS_OK || write_pacer_has_own_disk(pacer)) {
+        return status == STATUS_OK
+                   ? write_pacer_write_back(pacer, write->log_file, write->position, end)
+                   : status;
+    }
+    if (sync_each(write) && write->dirty_bytes + write->bytes < WRITE_PACER_SOLID_PIECE_BYTES) {
+        return STATUS_OK;
+    }
+    return write_pacer_write_range(pacer, write->log_file, write->position - write->dirty_bytes,
+                                   end - log_write_job_dirty_bytes(write));
+}
+
 static enum status write_batches(struct log_write *write)
 {
     char path[FILE_PATH_MAX];
@@ -87,34 +113,57 @@ static enum status write_batches(struct log_write *write)
                                        write->part_count);
     }
     if (!write->job.wants_pages) {
-        return write_pacer_write(log_writer_pacer(write->job.shard->writer), write->log_file,
-                                 write->position, write->parts, write->part_count);
+        return write_paced(write);
     }
     log_file_path(write->directory, write->base_offset, LOG_FILE_LOG, path);
     return log_direct_write(path, write->log_file, write->position, write->parts, write->part_count,
                             write->job.pages);
 }
 
-/* Aborts are rare, so the file is opened for each job that needs it. */
-static enum status write_aborted(struct log_write *write)
+/* Indexes are written rarely, so the file is opened for each job that needs it. */
+static enum status write_index(const struct log_write *write, enum log_file_kind kind,
+                               uint64_t position, const struct buffer *entries, bool syncs)
 {
     char path[FILE_PATH_MAX];
     struct file *file;
-    if (write->aborted.length == 0 && !write->sync_aborted) {
-        return STATUS_OK;
-    }
-    log_file_path(write->directory, write->base_offset, LOG_FILE_TXN_INDEX, path);
+    log_file_path(write->directory, write->base_offset, kind, path);
     enum status status = file_open(path, FILE_WRITE | FILE_CREATE, &file);
     if (status != STATUS_OK) {
         return status;
     }
-    status = write_buffer(file, write->aborted_position, &write->aborted);
-    if (status == STATUS_OK && write->sync_aborted) {
+    status = write_buffer(file, position, entries);
+    if (status == STATUS_OK && syncs) {
         status = file_sync(file);
     }
     file_unref(file);
-    return status == STATUS_OK && write->sync_aborted ? file_sync_directory(write->directory)
-                                                      : status;
+    return status;
+}
+
+static enum status write_sparse_index(const struct log_write *write, enum log_file_kind kind,
+                                      uint64_t position, const struct buffer *entries)
+{
+    bool has_changed = entries->length > 0 || write->finishes; /* recovery may have written it */
+    if (!has_changed && !write->is_new) {
+        return STATUS_OK;
+    }
+    return write_index(write, kind, position, entries, has_changed && sync_each(write));
+}
+
+static bool has_snapshot_file(const struct log_write *write)
+{
+    return write->snapshot.length > 0 && !write->keeps_snapshot;
+}
+
+/* A shared sync serves it, unless a snapshot's file could reach the disk first. */
+static enum status write_aborted(const struct log_write *write)
+{
+    bool syncs = write->sync_aborted && (sync_each(write) || has_snapshot_file(write));
+    if (write->aborted.length == 0 && !syncs) {
+        return STATUS_OK;
+    }
+    enum status status =
+        write_index(write, LOG_FILE_TXN_INDEX, write->aborted_position, &write->aborted, syncs);
+    return status == STATUS_OK && syncs ? file_sync_directory(write->directory) : status;
 }
 
 static enum status resync_segment(const struct log_write *write)
@@ -133,10 +182,12 @@ static enum status write_files(struct log_write *write)
     }
     status = status == STATUS_OK ? write_batches(write) : status;
     if (status == STATUS_OK) {
-        status = write_buffer(write->offsets_file, write->offsets_position, &write->offsets);
+        status =
+            write_sparse_index(write, LOG_FILE_INDEX, write->offsets_position, &write->offsets);
     }
     if (status == STATUS_OK) {
-        status = write_buffer(write->times_file, write->times_position, &write->times);
+        status =
+            write_sparse_index(write, LOG_FILE_TIME_INDEX, write->times_position, &write->times);
     }
     return status == STATUS_OK ? write_aborted(write) : status;
 }
@@ -149,7 +200,7 @@ static enum status write_small_files(struct log_write *write)
         file_path_format(path, "%s/leader-epoch-checkpoint", write->directory);
         status = file_replace(path, buffer_view(&write->epochs), sync_each(write));
     }
-    if (status == STATUS_OK && write->snapshot.length > 0) {
+    if (status == STATUS_OK && has_snapshot_file(write)) {
         log_file_path(write->directory, write->snapshot_offset, LOG_FILE_SNAPSHOT, path);
         status = file_replace(path, buffer_view(&write->snapshot), sync_each(write));
     }
@@ -163,15 +214,8 @@ static enum status write_small_files(struct log_write *write)
 
 static enum status sync_files(struct log_write *write)
 {
-    struct file *files[] = {write->log_file, write->offsets_file, write->times_file};
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        enum status status = planted(PLANT_LOG_SYNC_SKIPPED) ? STATUS_OK : file_sync(files[i]);
-        if (status != STATUS_OK) {
-            return status;
-        }
-    }
-    enum status status = STATUS_OK;
-    if (write->sync_names) {
+    enum status status = planted(PLANT_LOG_SYNC_SKIPPED) ? STATUS_OK : file_sync(write->log_file);
+    if (status == STATUS_OK && write->sync_names) {
         status = file_sync_directory(write->directory);
     }
     if (status == STATUS_OK && write->sync_names && write->is_nested) {
@@ -183,17 +227,13 @@ static enum status sync_files(struct log_write *write)
     return status;
 }
 
-/* Finished jobs pile up while their shard is busy, as in recovery, so they take their files to the
+/* Finished jobs pile up while their shard is busy, as in recovery, so they take their file to the
  * shard's cache only while descriptors are plentiful. */
-static void close_files_if_short(struct log_write *write)
+static void close_file_if_short(struct log_write *write)
 {
-    struct file **files[] = {&write->log_file, &write->offsets_file, &write->times_file};
-    if (!log_writer_is_short_of_files(write->job.shard->writer)) {
-        return;
-    }
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        file_unref(*files[i]);
-        *files[i] = NULL;
+    if (log_writer_is_short_of_files(write->job.shard->writer)) {
+        file_unref(write->log_file);
+        write->log_file = NULL;
     }
 }
 
@@ -202,7 +242,7 @@ enum status log_write_job_sync(struct log_job *job)
     struct log_write *write = container_of(job, struct log_write, job);
     assert(!job->grouped && write->log_file != NULL);
     enum status status = sync_files(write);
-    close_files_if_short(write);
+    close_file_if_short(write);
     return status;
 }
 
@@ -225,7 +265,7 @@ enum status log_write_job_run(struct log_job *job)
         status = create_empty(write->directory, LOG_PLACED_NAME);
     }
     if (status == STATUS_OK) {
-        status = open_missing(write);
+        status = open_segment(write);
     }
     if (status == STATUS_OK) {
         status = write_files(write);
@@ -234,7 +274,7 @@ enum status log_write_job_run(struct log_job *job)
         status = write_small_files(write);
     }
     if (!sync_each(write)) {
-        close_files_if_short(write);
+        close_file_if_short(write);
     }
     return status;
 }

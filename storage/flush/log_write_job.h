@@ -22,11 +22,11 @@ struct log_write {
     bool note_gaps;        /* make LOG_GAPS_NAME */
     bool note_placed;      /* make LOG_PLACED_NAME */
     struct file *log_file; /* null: to be opened; results stay here */
-    struct file *offsets_file;
-    struct file *times_file;
-    struct resync resync; /* done before anything else is written */
+    bool is_new;           /* the segment has no files yet */
+    struct resync resync;  /* done before anything else is written */
     uint64_t position;
     uint64_t bytes;
+    uint64_t dirty_bytes; /* before `position`, whose writeback has not been started */
     struct iovec *parts;
     int part_count;
     uint32_t *skips; /* for each part, the placed bytes after it; null: there are none */
@@ -44,9 +44,13 @@ struct log_write {
     bool sync_aborted;    /* the aborted-transaction index, before the snapshot is written */
     struct buffer epochs; /* empty: nothing to replace */
     struct buffer snapshot;
+    bool keeps_snapshot; /* in memory, for the checkpoint */
     int64_t snapshot_offset;
     int64_t old_snapshot; /* to be removed; -1 for none */
 };
+
+/* Of the segment's bytes up to the end of the job, those whose writeback it leaves for later. */
+uint64_t log_write_job_dirty_bytes(const struct log_write *write);
 
 /* The job's `run`: writes the files. */
 MUST_USE enum status log_write_job_run(struct log_job *job);

@@ -52,15 +52,19 @@ bool write_pacer_is_pacing(struct write_pacer *pacer)
            now_ms >= atomic_load(&pacer->hurry_until_ms);
 }
 
-static enum status write_back(struct write_pacer *pacer, struct file *file, uint64_t from,
-                              uint64_t to)
+enum status write_pacer_write_range(struct write_pacer *pacer, struct file *file, uint64_t from,
+                                    uint64_t to)
 {
+    if (from >= to || !write_pacer_is_pacing(pacer)) {
+        return STATUS_OK;
+    }
     size_t step = pacer->step_bytes + (-pacer->step_bytes % WRITE_PACER_UNIT_BYTES);
     enum status status = STATUS_OK;
-    assert(from <= to && step >= WRITE_PACER_UNIT_BYTES);
+    assert(step >= WRITE_PACER_UNIT_BYTES);
     while (from < to && status == STATUS_OK && write_pacer_is_pacing(pacer)) {
         size_t length = to - from < step ? (size_t)(to - from) : step;
-        bool waits = atomic_fetch_add(&pacer->started_bytes, length) + length >= step;
+        size_t cost = length > WRITE_PACER_OPERATION_BYTES ? length : WRITE_PACER_OPERATION_BYTES;
+        bool waits = atomic_fetch_add(&pacer->started_bytes, cost) + cost >= step;
         if (waits) {
             atomic_store(&pacer->started_bytes, 0);
         }
@@ -92,8 +96,6 @@ enum status write_pacer_write_back(struct write_pacer *pacer, struct file *file,
         to -= to % piece;
         return from < to ? file_write_back(file, from, (size_t)(to - from), false) : STATUS_OK;
     }
-    return write_pacer_is_pacing(pacer)
-               ? write_back(pacer, file, from - from % WRITE_PACER_UNIT_BYTES,
-                            to - to % WRITE_PACER_UNIT_BYTES)
-               : STATUS_OK;
+    return write_pacer_write_range(pacer, file, from - from % WRITE_PACER_UNIT_BYTES,
+                                   to - to % WRITE_PACER_UNIT_BYTES);
 }

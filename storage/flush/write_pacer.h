@@ -37,6 +37,7 @@ enum {
     WRITE_PACER_UNIT_BYTES = 64 * 1024, /* a log's last, incomplete unit is left to its sync */
     WRITE_PACER_PIECE_BYTES = 8 * 1024 * 1024, /* takes a hard disk seven times as long as a seek */
     WRITE_PACER_SOLID_PIECE_BYTES = 256 * 1024, /* one operation of a cloud volume */
+    WRITE_PACER_OPERATION_BYTES = 32 * 1024,    /* the least that a write counts as */
     WRITE_PACER_JOURNAL_MS = 1000,
     WRITE_PACER_HURRY_MS = 200,
 };
@@ -67,7 +68,11 @@ MUST_USE enum status write_pacer_write(struct write_pacer *pacer, struct file *f
                                        uint64_t position, const struct iovec *parts,
                                        int part_count);
 
-/* The same writeback, for a range that is in the page cache already. */
+/* Exactly this range, while background work yields. */
+MUST_USE enum status write_pacer_write_range(struct write_pacer *pacer, struct file *file,
+                                             uint64_t from, uint64_t to);
+
+/* write_pacer_write's writeback, for a range that is in the page cache already. */
 MUST_USE enum status write_pacer_write_back(struct write_pacer *pacer, struct file *file,
                                             uint64_t from, uint64_t to);
 

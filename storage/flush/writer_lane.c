@@ -27,11 +27,12 @@ struct writer_lane {
     pthread_mutex_t lock;
     pthread_cond_t wake;
     struct list jobs;
+    int syncing_jobs;    /* of those */
     struct list delayed; /* by rising not_before_ms */
     bool is_stopping;
 
     /* Only the lane's thread uses the rest. */
-    struct file *file_system; /* null: jobs sync one by one */
+    bool syncs_file_system; /* else jobs sync one by one */
     bool has_probed_file_system;
     uint8_t *pages; /* null until a job wants them */
     int turns;      /* of delayed jobs */
@@ -106,24 +107,25 @@ static void run_job(struct writer_lane *lane, struct log_job *job)
 /* Whether so many jobs that sync wait behind this one that one syncfs is cheaper. */
 static bool is_worth_a_group(struct writer_lane *lane, const struct log_job *first)
 {
-    int missing = lane->context->settings.group_min;
-    if (first->sync == NULL || lane->file_system == NULL) {
-        return false;
-    }
     pthread_mutex_lock(&lane->lock);
-    struct list_link *link = list_first(&lane->jobs);
-    for (int i = 0; link != NULL && i < WRITER_LANE_LOOKAHEAD && missing > 0; i++) {
-        missing -= job_of(link)->sync != NULL;
-        link = list_next(&lane->jobs, link);
-    }
+    bool are_many = lane->syncing_jobs >= lane->context->settings.group_min;
     pthread_mutex_unlock(&lane->lock);
-    return missing == 0;
+    return are_many && first->sync != NULL && lane->syncs_file_system;
 }
 
-static struct log_job *take_waiting(struct writer_lane *lane)
+/* With the lock. */
+static struct list_link *pop_job(struct writer_lane *lane)
+{
+    struct list_link *link = list_pop_front(&lane->jobs);
+    lane->syncing_jobs -= link != NULL && job_of(link)->sync != NULL;
+    return link;
+}
+
+/* Null once no waiting job syncs. */
+static struct log_job *take_for_group(struct writer_lane *lane)
 {
     pthread_mutex_lock(&lane->lock);
-    struct list_link *link = list_pop_front(&lane->jobs);
+    struct list_link *link = lane->syncing_jobs > 0 ? pop_job(lane) : NULL;
     pthread_mutex_unlock(&lane->lock);
     return job_of(link);
 }
@@ -133,7 +135,7 @@ static void run_group(struct writer_lane *lane, struct log_job *job)
 {
     struct list unsynced;
     list_init(&unsynced);
-    assert(lane->file_system != NULL);
+    shared_sync_begin(&lane->context->sync);
     for (int left = lane->context->settings.group_max; job != NULL; left--) {
         enum status status = start_job(lane, job, true);
         if (status == STATUS_OK && job->sync != NULL) {
@@ -141,9 +143,9 @@ static void run_group(struct writer_lane *lane, struct log_job *job)
         } else {
             lane->context->finish(job, status);
         }
-        job = left > 1 ? take_waiting(lane) : NULL;
+        job = left > 1 ? take_for_group(lane) : NULL;
     }
-    enum status status = list_is_empty(&unsynced) ? STATUS_OK : file_sync_all(lane->file_system);
+    enum status status = shared_sync_end(&lane->context->sync, !list_is_empty(&unsynced));
     while ((job = job_of(list_pop_front(&unsynced))) != NULL) {
         note_failure(lane, job, status);
         lane->context->finish(job, status);
@@ -158,7 +160,7 @@ static struct log_job *take_due(struct writer_lane *lane, int64_t now_ms)
     bool is_due = delayed != NULL && (delayed->not_before_ms <= now_ms ||
                                       disk_space_is_full(lane->context->settings.space));
     bool has_turn = is_due && lane->turns > 0;
-    struct list_link *link = has_turn ? NULL : list_pop_front(&lane->jobs);
+    struct list_link *link = has_turn ? NULL : pop_job(lane);
     if (link == NULL && is_due) {
         lane->turns -= has_turn;
         link = list_pop_front(&lane->delayed);
@@ -167,13 +169,11 @@ static struct log_job *take_due(struct writer_lane *lane, int64_t now_ms)
     return job_of(link);
 }
 
-/* Before the first write: syncfs reports only the failures since its descriptor was opened. */
 static void probe_file_system(struct writer_lane *lane, const struct log_job *job)
 {
     if (job->sync_path != NULL && !lane->has_probed_file_system) {
         lane->has_probed_file_system = true;
-        enum status status = file_open_file_system(job->sync_path, &lane->file_system);
-        assert((status == STATUS_OK) == (lane->file_system != NULL));
+        lane->syncs_file_system = shared_sync_probe(&lane->context->sync, job->sync_path);
     }
 }
 
@@ -302,7 +302,6 @@ void writer_lane_free(struct writer_lane *lane)
     assert(!lane->has_thread);
     pthread_cond_destroy(&lane->wake);
     pthread_mutex_destroy(&lane->lock);
-    file_unref(lane->file_system);
     free(lane->pages);
     free(lane);
 }
@@ -321,20 +320,31 @@ static void insert_delayed(struct writer_lane *lane, struct log_job *job)
     before->next = &job->link;
 }
 
-void writer_lane_submit(struct writer_lane *lane, struct log_job *job)
+void writer_lane_submit_all(struct writer_lane *lane, struct list *jobs)
 {
-    assert(job->run != NULL && job->done != NULL);
-    assert(!list_contains(&job->link));
+    struct log_job *job;
     pthread_mutex_lock(&lane->lock);
-    bool is_stopping = lane->is_stopping;
-    if (!is_stopping && job->not_before_ms != 0) {
-        insert_delayed(lane, job);
-    } else if (!is_stopping) {
-        list_push_back(&lane->jobs, &job->link);
+    while (!lane->is_stopping && (job = job_of(list_pop_front(jobs))) != NULL) {
+        assert(job->run != NULL && job->done != NULL);
+        if (job->not_before_ms != 0) {
+            insert_delayed(lane, job);
+        } else {
+            list_push_back(&lane->jobs, &job->link);
+            lane->syncing_jobs += job->sync != NULL;
+        }
     }
     pthread_mutex_unlock(&lane->lock);
     pthread_cond_signal(&lane->wake);
-    if (is_stopping) {
+    while ((job = job_of(list_pop_front(jobs))) != NULL) {
         lane->context->finish(job, STATUS_CLOSED);
     }
+}
+
+void writer_lane_submit(struct writer_lane *lane, struct log_job *job)
+{
+    struct list jobs;
+    assert(!list_contains(&job->link));
+    list_init(&jobs);
+    list_push_back(&jobs, &job->link);
+    writer_lane_submit_all(lane, &jobs);
 }

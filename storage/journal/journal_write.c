@@ -208,7 +208,7 @@ static void update_pacer(const struct journal *journal)
     if (journal->settings.pacer != NULL && journal->settings.threaded) {
         atomic_store(&journal->settings.pacer->sync_bytes, journal->stats.sync_bytes);
     }
-    if ((ring->generation - ring->oldest) * ring->file_bytes * 2 >= ring->limit_bytes) {
+    if ((ring->generation - ring->oldest) * ring->file_bytes * 8 >= ring->limit_bytes * 5) {
         write_pacer_hurry(journal->settings.pacer); /* only checkpoints free the ring */
     }
 }

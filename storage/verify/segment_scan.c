@@ -20,6 +20,7 @@ struct segment_scan {
     int64_t interval_bytes;
     uint64_t offsets_bytes; /* of the files when the scan began */
     uint64_t times_bytes;
+    int64_t unsaved_from;
     bool is_incomplete; /* corrupt batches were left out */
     char directory[FILE_PATH_MAX];
 };
@@ -42,6 +43,29 @@ static void end_scan(struct segment_scan *scan)
     log_segment_free(NULL, scan->rebuilt);
     log_epochs_free(&scan->batches.epochs);
     free(scan);
+}
+
+/* The relative offset of the first entry that is not in the file. */
+static int64_t first_unsaved(const struct log_index *offsets)
+{
+    const struct buffer *first = offsets->flying.length > 0 ? &offsets->flying : &offsets->pending;
+    return first->length > 0 ? log_index_load_offset(first->data).offset : INT64_MAX;
+}
+
+/* The entries in memory must continue those in the files. */
+static void drop_unsaved(struct log_segment *rebuilt, int64_t from)
+{
+    struct buffer *offsets = &rebuilt->offsets.pending;
+    struct buffer *times = &rebuilt->times.pending;
+    while (offsets->length > 0 &&
+           log_index_load_offset(offsets->data + offsets->length - LOG_OFFSET_ENTRY_BYTES).offset >=
+               from) {
+        offsets->length -= LOG_OFFSET_ENTRY_BYTES;
+    }
+    while (times->length > 0 &&
+           log_index_load_time(times->data + times->length - LOG_TIME_ENTRY_BYTES).offset >= from) {
+        times->length -= LOG_TIME_ENTRY_BYTES;
+    }
 }
 
 /* Any subset of an index is valid, and so is a repeated entry. The last one always stays, because
@@ -155,6 +179,7 @@ static void step_done(struct log_job *job, enum status status)
     } else if (goes_on && !scan->is_incomplete && segment->check->has_bad_index) {
         segment->check->has_rebuilt_indexes = true;
         log_segment_end_times(scan->rebuilt);
+        drop_unsaved(scan->rebuilt, scan->unsaved_from);
         fit_entries(&scan->rebuilt->offsets, scan->offsets_bytes);
         fit_entries(&scan->rebuilt->times, scan->times_bytes);
         *job = (struct log_job){.run = write_indexes, .done = indexes_written};
@@ -183,6 +208,7 @@ static void start_scan(struct partition_log *log, struct log_segment *segment)
     scan->interval_bytes = log->settings->index_interval_bytes;
     scan->offsets_bytes = segment->offsets.written_bytes;
     scan->times_bytes = segment->times.written_bytes;
+    scan->unsaved_from = first_unsaved(&segment->offsets);
     scan->job = (struct log_job){.run = run_step, .done = step_done};
     log_writer_submit_read(log->shard->writer, log->shard, &scan->job);
 }

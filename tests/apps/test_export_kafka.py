@@ -15,6 +15,7 @@ import test_streams as streams
 from takeover_load import call
 
 import cases
+import checkpoint_files
 import log_dirs
 import mounts
 import registry
@@ -75,8 +76,8 @@ def checkpointed(node):
     paths = [Path(one) for one in node.overrides.get("log.dirs", node.data_dir).split(",")]
     (named,) = (file for path in paths for file in path.glob("orders-0/partition.metadata"))
     topic_id = re.search(r"topic_id: (\S+)", named.read_text())[1]
-    files = (file for path in paths for file in path.glob("groups/[1-9]*/checkpoint"))
-    parts = (part for one in files for part in json.loads(one.read_text())["partitions"])
+    found = (one for path in paths for one in checkpoint_files.read(path).values())
+    parts = (part for one in found for part in one["partitions"])
     return sum(part["next_offset"] for part in parts if part["topic_id"] == topic_id)
 
 

@@ -20,6 +20,7 @@ sys.path[:0] = [os.path.join(HERE, "..", "lib"), HERE]
 import client_table  # noqa: E402
 import kafka_peer  # noqa: E402
 import legacy_clients  # noqa: E402
+import log_check  # noqa: E402
 import tiers  # noqa: E402
 import toolchains  # noqa: E402
 from jobs import Job, run_jobs  # noqa: E402
@@ -123,8 +124,9 @@ def run(names):
         jobs += [job(client, command, broker, "committed_write", "-".join((run_id, client)))
                  for client, command in savers.items()]
         run_jobs(LAYER, in_tier(jobs), parallel=3)
-        broker.kill9()
-        broker.start()
+        with log_check.checked(LAYER, "run"):  # the start may report the crash
+            broker.kill9()
+            broker.start()
         jobs = [job(client, command, broker, "committed_read", "-".join((run_id, client)))
                 for client, command in savers.items()]
         run_jobs(LAYER, in_tier(jobs), parallel=3)

@@ -11,6 +11,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases  # noqa: E402
+import checkpoint_files
 from client import batch, wait_for  # noqa: E402
 from cluster import Cluster  # noqa: E402
 
@@ -152,15 +153,9 @@ def test_a_replica_that_is_brought_up_is_not_in_sync():
         assert cluster.produce("t", 0, batch([b"x"])) == 60
 
 
-def checkpoints(broker):
-    groups = os.path.join(broker.data_dir, "groups")
-    paths = [os.path.join(groups, group, "checkpoint") for group in os.listdir(groups)]
-    return [path for path in paths if os.path.exists(path)]
-
-
 def damage(broker):
     """One byte of each checkpoint, in its middle, is another one; how many there are."""
-    paths = checkpoints(broker)
+    paths = checkpoint_files.split(broker.data_dir).values()
     for path in paths:
         with open(path, "r+b") as data:
             data.seek(os.path.getsize(path) // 2)
@@ -185,7 +180,8 @@ def test_a_replica_whose_checkpoints_are_damaged():
         for node in cluster:
             wait_complete(cluster, node)
         # A shutdown on a slow disk ends before its checkpoints are written.
-        wait_for("a checkpoint of each group", lambda: len(checkpoints(cluster[1])) >= 4)
+        data_dir = cluster[1].data_dir
+        wait_for("a checkpoint of each group", lambda: len(checkpoint_files.read(data_dir)) >= 4)
         cluster.stop(1)
         damaged = damage(cluster[1])
         assert damaged >= 4

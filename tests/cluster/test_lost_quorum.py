@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import acls
 import cases
+import checkpoint_files
 from client import NONE, batch, read_batches, wait_for
 from cluster import NO_LEADER, Cluster, log_bytes, new_cluster_id
 from faulty import Triggered
@@ -156,7 +157,7 @@ def producer_id(cluster):
 
 
 def group_ids(cluster, node):
-    return {int(name) for name in os.listdir(os.path.join(cluster[node].data_dir, "groups"))}
+    return set(checkpoint_files.read(cluster[node].data_dir))
 
 
 def wait_newer(broker):

@@ -9,6 +9,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 import delayed
 import tiering
 from client import NONE, batch, read_batches, wait_for, wait_log
@@ -115,7 +116,7 @@ def test_a_lost_checkpoint():
         write_and_expire(cluster, expired)
         cluster.restart(1)
         cluster.stop(1)
-        Path(cluster[1].data_dir, "groups/1/checkpoint").unlink()
+        checkpoint_files.split(cluster[1].data_dir)[1].unlink()
         cluster.start(1)
         cluster.wait_leader("t")
         check(cluster, expired, new_producers(cluster, 2))

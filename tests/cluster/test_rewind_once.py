@@ -11,6 +11,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 import share
 import stale_metadata
 import volumes
@@ -165,8 +166,8 @@ def test_a_coordinator_that_was_down_needs_no_report():
         place_coordinators(cluster)
         elect_without_the_coordinators(cluster, {"queue": 15})
         cluster.stop(4)
-        checkpoints = Path(cluster[4].data_dir).glob("groups/*/checkpoint")
-        assert sum("lost_tail" in json.loads(path.read_text()) for path in checkpoints) == 1
+        checkpoints = checkpoint_files.read(cluster[4].data_dir).values()
+        assert sum("lost_tail" in one for one in checkpoints) == 1
         cluster.start(3)
         assert [offset_of(cluster, group) for group in ("ahead", "behind")] == [5, 4]
         assert share.Queue(cluster, "t", "queue").summary()["startOffset"] == 5

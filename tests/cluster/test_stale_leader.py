@@ -10,6 +10,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 import stale_metadata as stale
 from client import NONE, wait_for, wait_log
 from cluster import log_bytes
@@ -67,15 +68,10 @@ def test_a_replica_that_missed_its_removal_waits_for_a_leader():
 def set_epoch(broker, epoch):
     """Changes the checkpoints that have a reassignment epoch; returns their number."""
     changed = 0
-    for path in glob.glob(os.path.join(broker.data_dir, "**", "checkpoint"), recursive=True):
-        with open(path) as file:
-            checkpoint = json.load(file)
+    for path in checkpoint_files.split(broker.data_dir).values():
+        checkpoint = json.loads(path.read_text())
         if "move_epoch" in checkpoint:
-            del checkpoint["crc"]
-            checkpoint["move_epoch"] = epoch
-            text = json.dumps(checkpoint, sort_keys=True, separators=(",", ":"))
-            with open(path, "w") as file:
-                json.dump(checkpoint | {"crc": crc32c(text.encode())}, file)
+            checkpoint_files.write(path, checkpoint | {"move_epoch": epoch})
             changed += 1
     return changed
 

@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases  # noqa: E402
 import journal_dump  # noqa: E402
 from account import Account, log_says  # noqa: E402
+import checkpoint_files
 from client import STORAGE_ERROR, Client, batch  # noqa: E402
 from ottla import Broker  # noqa: E402
 
@@ -139,7 +140,7 @@ def test_missing_checkpoints_are_made_up_by_a_scan():
         account = Account(broker.port)
         account.put_many(100)
         broker.stop()
-        removed = glob.glob(broker.data_dir + "/groups/*/checkpoint")
+        removed = checkpoint_files.split(broker.data_dir).values()
         assert removed, "no checkpoint was written"
         for path in removed:
             os.unlink(path)
@@ -164,7 +165,7 @@ def test_unreadable_checkpoint_is_made_up_by_a_scan():
         account = Account(broker.port)
         account.put_many(100)
         broker.stop()
-        for path in glob.glob(broker.data_dir + "/groups/*/checkpoint"):
+        for path in checkpoint_files.split(broker.data_dir).values():
             with open(path, "w") as file:
                 file.write("{\"version\": 1, \"gro")
         broker.start()
@@ -191,7 +192,7 @@ def test_flipped_byte_in_a_log():
             size = len(file.read())
         path = sorted(glob.glob(broker.data_dir + "/one-0/*.log"))[-1]
         flip(path, size // 2)
-        for file in glob.glob(broker.data_dir + "/groups/*/checkpoint"):
+        for file in checkpoint_files.split(broker.data_dir).values():
             os.unlink(file)  # so that the whole log is looked at
         broker.start()
         log_says(broker, "ERROR", os.path.basename(path), "corrupt")

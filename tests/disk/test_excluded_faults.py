@@ -17,6 +17,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "cluster")]
 
 import cases
+import checkpoint_files
 import histories
 import journal_dump
 import log_dirs
@@ -83,8 +84,8 @@ def segment(folder):
 
 
 def checkpoint(cluster, node):
-    groups = Path(cluster[node].data_dir, "groups")
-    (path,) = (one for one in groups.glob("*/checkpoint") if one.parent.name != "0")
+    paths = checkpoint_files.split(cluster[node].data_dir)
+    (path,) = (one for group, one in paths.items() if group != 0)
     return path
 
 

@@ -12,6 +12,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 from account import Account, log_says
 from client import Client, batch, wait_for
 from faulty import Faulty, HeldClock
@@ -22,14 +23,10 @@ PLACED = 300000
 SETTINGS = {"checkpoint.interval.ms": 2000, "ottla.journal.bypass.bytes": 131072}
 
 
-def checkpoints(broker):
-    """The contents of the checkpoints of all partition groups."""
-    found = []
-    for folder, _, names in os.walk(os.path.join(broker.data_dir, "groups")):
-        if "checkpoint" in names:
-            with open(os.path.join(folder, "checkpoint")) as file:
-                found.append(file.read())
-    return found
+def checkpointed(broker):
+    """The offsets up to which checkpoints cover the logs."""
+    found = checkpoint_files.read(broker.data_dir).values()
+    return [log["next_offset"] for one in found for log in one["partitions"]]
 
 
 def fail_writeback(kind, sizes_before=(100,), kills=False):
@@ -41,7 +38,7 @@ def fail_writeback(kind, sizes_before=(100,), kills=False):
     ):
         account = Account(broker.port, partitions=1)
         account.put_many(1)
-        wait_for("a checkpoint", lambda: any('"next_offset": 1' in c for c in checkpoints(broker)))
+        wait_for("a checkpoint", lambda: 1 in checkpointed(broker))
         clock.hold()  # the next checkpoint fails, so it must come after the records
         for size in sizes_before:
             account.put_many(1, size)
@@ -95,7 +92,7 @@ def test_an_unknown_file_system_gets_a_sync_for_each_log():
                 assert client.produce("t", partition, batch([b"x"]))[0] == 0
         broker.stop()
         assert " ERROR " not in broker.log_tail(1000), broker.log_tail(5)
-        assert sum(text.count('"next_offset": 1,') for text in checkpoints(broker)) >= 200
+        assert checkpointed(broker).count(1) >= 200
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "cluster")]
 
 import cases
+import checkpoint_files
 import exporting
 import kafka_files
 import log_dirs
@@ -161,6 +162,8 @@ def test_a_data_directory_that_is_behind_a_mark_does_not_serve_a_short_log():
         broker.start()
         produce(broker, b"two")
         broker.stop()
+        for copy in (broker.data_dir, broker.data_dir + ".old"):
+            checkpoint_files.split(copy)
         for name in ("t-0", "groups/1"):
             swap(f"{broker.data_dir}/{name}", f"{broker.data_dir}.old/{name}")
         broker.start()
@@ -205,7 +208,7 @@ def write_to_the_logs(broker):
 def check_the_next_crash(broker):
     broker.start()
     produce(broker, b"new", "orders")
-    until("a checkpoint", Path(broker.data_dir, "groups/1/checkpoint").exists)
+    until("a checkpoint", lambda: 1 in checkpoint_files.read(broker.data_dir))
     broker.kill9()
     broker.start()
     assert values(broker, "orders") == [b"kept", b"new"]

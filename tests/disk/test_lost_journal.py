@@ -14,6 +14,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "cluster")]
 
 import cases
+import checkpoint_files
 import log_dirs
 from client import LOST as DISCONNECTS
 from client import NONE, Client, batch, until, wait_log
@@ -169,7 +170,7 @@ def test_journals_that_are_found_empty_stay_lost_across_a_crash():
         epoch = write_beyond_the_checkpoints(first)
         for path in first.disks.glob("*/*journal/*"):
             path.unlink()
-        with Node(first.disks, Fault("rename", "b/groups/*/checkpoint.tmp", 1, KILL)) as node:
+        with Node(first.disks, Fault("rename", "b/groups/checkpoints.*.tmp", 1, KILL)) as node:
             acknowledged = start_with_faults(node)
             assert node.hit.exists() and "b" in marks(node)
             check_loss_is_applied(node, acknowledged, epoch)
@@ -192,7 +193,7 @@ def test_an_intact_journal_gives_its_records_to_no_later_topic():
         assert "diverged/" in doctor.stdout
         until("the removal of the marks", lambda: not marks(node))
         node.restart()
-        assert max(int(path.name) for path in node.disks.glob("*/groups/*")) > 1 << 20
+        assert max(max(checkpoint_files.read(one), default=0) for one in node.dirs) > 1 << 20
         assert [values(node, "other", partition) for partition in PARTITIONS] == [[b"new"], []]
         assert producer_id(node) < 1 << 39
         node.kill9()
@@ -211,7 +212,7 @@ def test_a_sole_replica_without_a_checkpoint_ends_at_a_hole_of_a_power_cut():
         wait_written(log, b"last")
         node.kill9()
         log.write_bytes(log.read_bytes().replace(b"hole", bytes(4)))
-        assert not (node.disks / "a/groups/1").exists()
+        assert 1 not in checkpoint_files.read(node.disks / "a")
         shutil.rmtree(node.disks / "fast")
         declare_lost(node)
         node.start()

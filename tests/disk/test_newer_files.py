@@ -11,6 +11,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 from account import log_says
 from client import NONE, STORAGE_ERROR, Client, batch
 from ottla import Broker
@@ -35,6 +36,7 @@ def check_newer(pattern, change, error):
             client.create_topic("t")
             assert client.produce("t", 0, IDEMPOTENT) == (NONE, 0)
         broker.stop()
+        checkpoint_files.split(broker.data_dir)
         (path,) = glob.glob(os.path.join(broker.data_dir, pattern))
         original = read(path)
         write(path, change(original))

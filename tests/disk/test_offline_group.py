@@ -10,6 +10,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases  # noqa: E402
 from account import log_says  # noqa: E402
+import checkpoint_files
 from client import NONE, STORAGE_ERROR, Client, batch, read_batches, wait_for  # noqa: E402
 from cluster import Cluster, log_bytes  # noqa: E402
 from faulty import Faulty  # noqa: E402
@@ -21,19 +22,9 @@ LARGE = batch([b"x" * 100000])
 COVERED, UNCOVERED = 10, 3
 
 
-def checkpoints(data_dir):
-    """What they say of how far the logs of a reach."""
-    found = []
-    for group in os.listdir(data_dir + "/groups"):
-        path = "%s/groups/%s/checkpoint" % (data_dir, group)
-        if os.path.exists(path):
-            with open(path) as file:
-                found.append(file.read())
-    return found
-
-
 def is_covered(data_dir):
-    return any('"next_offset": %d,' % COVERED in text for text in checkpoints(data_dir))
+    groups = checkpoint_files.read(data_dir)
+    return any(COVERED in checkpoint_files.next_offsets(data_dir, group) for group in groups)
 
 
 def put(client, topic, first, count):

@@ -104,7 +104,7 @@ def test_a_log_that_finds_no_descriptor_is_opened_later():
             client.create_topic("t")
             assert client.produce("t", 0, batch([b"a"])) == (NONE, 0)
         broker.stop()
-        broker.fault("EMFILE open /groups/1/")
+        broker.fault("EMFILE open /groups/checkpoints")
         broker.start()
         with Client(broker.port) as client:
             assert client.fetch("t", 0, 0).error == STORAGE_ERROR

@@ -10,6 +10,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 from client import NONE, Client, batch, read_batches, until
 from disk_files import flip
 from log_dirs import SMALL
@@ -22,12 +23,10 @@ SETTINGS = {**SMALL, "checkpoint.interval.ms": 1000, "transaction.state.log.num.
 
 
 def wait_checkpoint(broker, offset):
-    def is_covered():
-        logs = json.loads(path.read_text())["partitions"]
-        return [one["next_offset"] for one in logs] == [offset]
-
-    path = Path(broker.data_dir, "groups", "1", "checkpoint")
-    until(f"a checkpoint at {offset}", lambda: path.exists() and is_covered())
+    until(
+        f"a checkpoint at {offset}",
+        lambda: checkpoint_files.next_offsets(broker.data_dir, 1) == [offset],
+    )
 
 
 def fill(broker, client):

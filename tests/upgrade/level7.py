@@ -10,6 +10,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import checkpoint_files
 import delayed
 import level6
 import mqtt
@@ -176,7 +177,8 @@ class PastProducers:
             expect(client.delete_records("t", 0, -1), (self.PAIRS, NONE))
         restart_all(cluster, Cluster.stop, cluster[1].binary)
         for broker in cluster.nodes.values():
-            assert b"past_producers" in content(files(broker, "groups/*/checkpoint")), broker.name
+            stored = [checkpoint_files.read(one.parent) for one in files(broker, "groups")]
+            assert "past_producers" in str(stored), broker.name
 
     def check(self):
         for _ in each_leader(self.cluster, "t"):

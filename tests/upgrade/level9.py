@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import level8
 import mqtt
+import checkpoint_files
 import share
 import volumes
 import wire
@@ -63,8 +64,8 @@ class MoveEpoch:
         self.check()
 
     def stored_epoch(self):
-        paths = files(self.cluster[self.node], "groups/*/checkpoint")
-        found = [json.loads(path.read_text()) for path in paths]
+        paths = files(self.cluster[self.node], "groups")
+        found = [one for path in paths for one in checkpoint_files.read(path.parent).values()]
         return max((one.get("move_epoch", 0) for one in found), default=0)
 
     def check(self):

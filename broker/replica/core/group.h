@@ -46,7 +46,7 @@
 #include "broker/replica/recovery/offline.h"
 #include "broker/replica/replicas.h"
 #include "raft/raft.h"
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
 #include "storage/partition_log.h"
 
 struct group_loss;

@@ -1,6 +1,7 @@
 /* Checkpoints: the logs of a group are flushed, then the file that vouches for them is replaced,
  * then the journal is told that it may forget. Each step waits for the one before; all of it runs
- * in the background. A failure takes the group offline; the journal still has everything.
+ * in the background, and the groups that are flushed together share the write. A failure takes the
+ * group offline; the journal still has everything.
  *
  * What is not applied no checkpoint covers. A group that has lost its majority, or whose logs are
  * brought up to date first, would keep the journal's oldest files with it: so that part is written
@@ -11,6 +12,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
@@ -28,17 +30,29 @@
 #include "broker/replica/startup.h"
 #include "io/clock.h"
 #include "io/work_watch.h"
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
 #include "storage/log_dir.h"
 
 struct checkpoint_run {
-    struct log_job job;
+    struct list_link link; /* in the directory's `flushed`, then in a recording */
     struct group *group;
-    const char *groups_path;
     struct checkpoint checkpoint;
     int64_t replay_bytes;
     unsigned waiting;
     enum status status;
+};
+
+enum { RECORDING_MAX = 4096 };
+
+/* The job that writes the checkpoints of some runs. */
+struct recording {
+    struct log_job job;
+    struct shard_dir *dir;
+    struct checkpoint_store *store;
+    bool shares;
+    struct list runs;
+    const struct checkpoint **checkpoints; /* of the runs whose group is open */
+    size_t count;
 };
 
 void group_mark_dirty(struct group *group)
@@ -103,24 +117,75 @@ static void run_ended(struct checkpoint_run *run)
     group_io_done(group);
 }
 
+bool group_checkpoint_is_shared(const struct group *group)
+{
+    return group->topic != NULL &&
+           group->shard->metadata->cluster->format_level >= FORMAT_LEVEL_ROUNDS;
+}
+
 /* On the log writer's thread. */
-static enum status write_file(struct log_job *job)
+static enum status write_checkpoints(struct log_job *job)
 {
-    work_watch_name("writing a checkpoint");
-    struct checkpoint_run *run = container_of(job, struct checkpoint_run, job);
-    return checkpoint_write(run->groups_path, &run->checkpoint);
+    work_watch_name("writing checkpoints");
+    const struct recording *recording = container_of(job, struct recording, job);
+    return checkpoint_store_write(recording->store, recording->checkpoints, recording->count,
+                                  recording->shares);
 }
 
-static void file_written(struct log_job *job, enum status status)
+/* Before each submit. The removal of a closed group's checkpoint may be queued already. */
+static bool list_open_groups(struct log_job *job)
 {
-    struct checkpoint_run *run = container_of(job, struct checkpoint_run, job);
-    run->status = status;
-    run_ended(run);
+    struct recording *recording = container_of(job, struct recording, job);
+    recording->count = 0;
+    LIST_EACH(struct checkpoint_run, run, &recording->runs, link) {
+        if (!group_is_closed(run->group)) {
+            recording->checkpoints[recording->count++] = &run->checkpoint;
+        }
+    }
+    return recording->count > 0;
 }
 
-static bool is_still_needed(struct log_job *job)
+static void record_flushed(struct shard_dir *dir);
+
+static void recorded(struct log_job *job, enum status status)
 {
-    return !group_is_closed(container_of(job, struct checkpoint_run, job)->group);
+    struct recording *recording = container_of(job, struct recording, job);
+    LIST_DRAIN(struct checkpoint_run, run, &recording->runs, link) {
+        run->status = status;
+        run_ended(run);
+    }
+    recording->dir->recording_jobs -= recording->shares ? 1 : 0;
+    record_flushed(recording->dir);
+    free(recording->checkpoints);
+    free(recording);
+}
+
+/* Takes up to `max` runs from the list. */
+static void record(struct shard_dir *dir, struct list *runs, size_t max, bool shares)
+{
+    struct recording *recording = memory_new_zero(1, sizeof *recording);
+    recording->job = (struct log_job){.run = write_checkpoints, .done = recorded,
+                                      .waits_for_space = list_open_groups, .fatal = true};
+    recording->dir = dir;
+    recording->store = log_dir_checkpoints(dir->data->log_dir);
+    recording->shares = shares;
+    list_init(&recording->runs);
+    size_t count = 0;
+    for (; count < max && !list_is_empty(runs); count++) {
+        list_push_back(&recording->runs, list_pop_front(runs));
+    }
+    recording->checkpoints = memory_new(count * sizeof(struct checkpoint *));
+    dir->recording_jobs += shares ? 1 : 0;
+    (void)list_open_groups(&recording->job); /* an empty job writes nothing */
+    log_writer_submit(dir->writer, dir->logs, &recording->job);
+}
+
+/* One job at a time, so that the next takes all that were flushed meanwhile. */
+static void record_flushed(struct shard_dir *dir)
+{
+    if (dir->recording_jobs == 0 && !list_is_empty(&dir->flushed)) {
+        record(dir, &dir->flushed, RECORDING_MAX, true);
+    }
 }
 
 static void all_flushed(struct checkpoint_run *run)
@@ -132,9 +197,15 @@ static void all_flushed(struct checkpoint_run *run)
     }
     run->checkpoint.partition_count =
         topic_log_checkpoint_partitions(group, &run->checkpoint.partitions);
-    run->job = (struct log_job){.run = write_file, .done = file_written,
-                                .waits_for_space = is_still_needed, .fatal = true};
-    log_writer_submit(group->dir->writer, group->dir->logs, &run->job);
+    if (group_checkpoint_is_shared(group)) {
+        list_push_back(&group->dir->flushed, &run->link);
+        record_flushed(group->dir);
+    } else {
+        struct list alone;
+        list_init(&alone);
+        list_push_back(&alone, &run->link);
+        record(group->dir, &alone, 1, false);
+    }
 }
 
 static void flushed(void *context, enum status status, int64_t synced_offset)
@@ -171,7 +242,6 @@ void group_checkpoint(struct group *group)
     run->group = group;
     run->replay_bytes = replay_limit_cover(group);
     assert(group->applied_index >= group->checkpoint.marked_index);
-    run->groups_path = log_dir_groups_path(group->dir->data->log_dir);
     run->checkpoint.group = group->id;
     run->checkpoint.index = held_batches_stable(group).index;
     if (planted(PLANT_CHECKPOINT_AHEAD)) {

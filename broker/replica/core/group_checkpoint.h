@@ -28,6 +28,9 @@ void group_mark_clean(struct group *group);
 /* Writes a checkpoint in the background: the logs are synced, then the journal is told. */
 void group_checkpoint(struct group *group);
 
+/* Whether the format level lets the checkpoint go into its directory's shared file. */
+bool group_checkpoint_is_shared(const struct group *group);
+
 /* The journal waits for the replica. Writes a checkpoint, or writes the uncommitted entries again
  * if the journal keeps nothing else of it. */
 void group_make_room(struct group *group);

@@ -147,13 +147,13 @@ static enum status create_raft(struct group *group, const struct group_start *st
 static enum status read_checkpoint(struct group *group, const struct group_start *start,
                                    struct checkpoint *checkpoint)
 {
-    const char *groups_path = log_dir_groups_path(group->dir->data->log_dir);
+    struct checkpoint_store *store = log_dir_checkpoints(group->dir->data->log_dir);
     bool existed = start->existed || start->topic == NULL;
-    enum status status = checkpoint_read(groups_path, group->id, checkpoint);
+    enum status status = checkpoint_store_read(store, group->id, checkpoint);
     if (!existed && (status == STATUS_OK || status == STATUS_CORRUPT)) {
         /* Of an earlier stay of the group on this node, whose end was cut off by a crash. */
         checkpoint_free(checkpoint);
-        status = checkpoint_remove(groups_path, group->id);
+        status = checkpoint_store_remove(store, &group->id, 1);
         status = status == STATUS_OK ? STATUS_NOT_FOUND : status;
     }
     if (status != STATUS_OK) {

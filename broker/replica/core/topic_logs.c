@@ -18,6 +18,7 @@
 #include "protocol/records.h"
 #include "storage/bypass/log_place.h"
 #include "storage/log_content.h"
+#include "storage/flush/unsaved.h"
 #include "storage/log_dir.h"
 #include "storage/log_epochs.h"
 #include "storage/verify/log_checksums.h"
@@ -189,6 +190,8 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         .next_offset = known == NULL ? unlisted : known->next_offset,
         .log_start = known == NULL ? unlisted : known->log_start,
         .checksums = known == NULL ? VIEW_EMPTY : buffer_view(&known->checksums),
+        .index_end = known == NULL ? VIEW_EMPTY : buffer_view(&known->index_end),
+        .producers = known == NULL ? VIEW_EMPTY : buffer_view(&known->producers),
         .is_sole_replica = place != NULL && place->replica_count == 1 && group->members.count == 0,
     };
     struct log_epochs epochs = journal_epochs(boot, partition->number, recovery.next_offset);
@@ -263,6 +266,7 @@ static struct checkpoint_partition checkpoint_of(const struct partition *partiti
         .log_start = start < synced ? start : synced,
     };
     log_checksums_save(partition->log, made.log_start, synced, &made.checksums);
+    unsaved_save(partition->log, synced, &made.index_end, &made.producers);
     id_ranges_encode(&partition->past_producers, &made.past_producers);
     return made;
 }

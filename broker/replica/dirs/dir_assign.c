@@ -95,6 +95,12 @@ static bool may_have_data(const struct data_dir *dir, const struct topic_image *
     checkpoint_path(log_dir_groups_path(dir->log_dir), group, "", path);
     bool found = boot_find(dir->boot, group) != NULL;
     enum status status = found ? STATUS_OK : file_exists(path, &found);
+    if (!found && status == STATUS_OK) {
+        struct checkpoint checkpoint;
+        found = checkpoint_store_read(log_dir_checkpoints(dir->log_dir), group, &checkpoint) !=
+                STATUS_NOT_FOUND;
+        checkpoint_free(&checkpoint);
+    }
     for (int32_t i = 0; i < topic->partition_count && !found && status == STATUS_OK; i++) {
         if (topic_image_group(topic, i)->id == group) {
             snprintf(path, sizeof path, "%s/%.*s-%d", dir->path, VIEW_PRINT(topic->name), (int)i);

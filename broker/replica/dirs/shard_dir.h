@@ -7,6 +7,7 @@
 #include "broker/replica/bypass/run_queue.h"
 #include "broker/replica/caching/cache_queue.h"
 #include "broker/replica/dirs/journal_watch.h"
+#include "broker/replica/dirs/rounds.h"
 #include "broker/replica/leadership/write_latency.h"
 #include "broker/replica/memory/usage.h"
 
@@ -18,12 +19,15 @@ struct shard_dir {
     struct run_queue runs;
     struct cache_queue cache;
     struct write_latency latency;
-    struct list writes;   /* of this turn, not yet submitted to the journal */
-    struct list dirty;    /* partition groups that need a checkpoint, oldest first */
-    uint64_t written_ms;  /* when a journal write of a replicated partition group last completed */
-    uint64_t offline_ms;  /* when the shard learned of its failure */
-    uint64_t round_bytes; /* that the journal had written when all groups were last checkpointed */
-    bool is_detached;     /* an offline secondary directory: its replicas are placeholders */
+    struct list writes;  /* of this turn, not yet submitted to the journal */
+    struct list dirty;   /* partition groups that need a checkpoint, oldest first */
+    uint64_t written_ms; /* when a journal write of a replicated partition group last completed */
+    uint64_t offline_ms; /* when the shard learned of its failure */
+    bool is_detached;    /* an offline secondary directory: its replicas are placeholders */
+
+    struct round_part round;
+    struct list flushed;     /* checkpoints that wait for the job before theirs */
+    unsigned recording_jobs; /* that write checkpoints */
 
     struct journal_watch watch;
     uint64_t loss_check_ms; /* of lost_journal_tick; UINT64_MAX: its hold is released */

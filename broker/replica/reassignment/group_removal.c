@@ -21,7 +21,7 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "io/clock.h"
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
 #include "storage/log_dir.h"
 #include "storage/pending_deletions.h"
 
@@ -57,10 +57,10 @@ static void steps_ended(struct steps *steps, enum status status)
 static enum status remove_checkpoints(struct log_job *job)
 {
     struct steps *steps = container_of(job, struct steps, job);
-    const char *groups_path = log_dir_groups_path(steps->dir->data->log_dir);
-    enum status status = STATUS_OK;
-    for (size_t i = 0; i < steps->count && status == STATUS_OK; i++) {
-        status = checkpoint_remove(groups_path, steps->ids[i]);
+    enum status status = checkpoint_store_remove(log_dir_checkpoints(steps->dir->data->log_dir),
+                                                 steps->ids, steps->count);
+    if (status == STATUS_NO_SPACE) {
+        return STATUS_OK; /* only the removal of the logs can free some */
     }
     job->fatal = status != STATUS_OK && log_dir_probe(steps->dir->data->log_dir, 0) != STATUS_OK;
     return status;

@@ -50,7 +50,8 @@ struct install {
     struct install_order *order;
     struct checkpoint checkpoint;
     struct adopted_producers producers;
-    const char *groups_path;
+    struct checkpoint_store *checkpoints;
+    bool shares_checkpoint;
     size_t at;                   /* the partition under way */
     size_t unwritten_bytes;      /* taken since the latest flush began */
     int64_t flush_offset;        /* up to where that flush syncs the partition under way */
@@ -115,8 +116,9 @@ static enum status write_checkpoint(struct log_job *job)
 {
     struct install *install = container_of(job, struct install, job);
     enum status status = adopted_producers_write(&install->producers);
-    return status == STATUS_OK ? checkpoint_write(install->groups_path, &install->checkpoint)
-                               : status;
+    const struct checkpoint *checkpoint = &install->checkpoint;
+    return status != STATUS_OK ? status
+        : checkpoint_store_write(install->checkpoints, &checkpoint, 1, install->shares_checkpoint);
 }
 
 static void checkpoint_written(struct log_job *job, enum status status)
@@ -199,7 +201,8 @@ static void all_flushed(struct install *install)
     }
     group_checkpoint_lock(group);
     fill_checkpoint(install);
-    install->groups_path = log_dir_groups_path(group->dir->data->log_dir);
+    install->checkpoints = log_dir_checkpoints(group->dir->data->log_dir);
+    install->shares_checkpoint = group_checkpoint_is_shared(group);
     install->job = (struct log_job){.run = write_checkpoint, .done = checkpoint_written,
                                     .waits_for_space = is_checkpoint_needed, .fatal = true};
     log_writer_submit(group->dir->writer, group->dir->logs, &install->job);
@@ -234,7 +237,7 @@ static void flush_all(struct install *install)
 static void written(void *context, enum status status, int64_t synced_offset)
 {
     (void)context;
-    (void)status;
+    (void)status; /* the log keeps it */
     (void)synced_offset;
 }
 

@@ -20,7 +20,7 @@
 struct discard {
     struct log_job job;
     struct replicas *replicas;
-    const char *groups_path;
+    struct checkpoint_store *checkpoints;
     char *folder;
     int32_t *partitions; /* the number of each log */
     struct group_start start;
@@ -92,8 +92,13 @@ static enum status move_logs(const struct discard *discard)
 static enum status remove_checkpoint(struct log_job *job)
 {
     const struct discard *discard = container_of(job, struct discard, job);
-    enum status status = checkpoint_remove(discard->groups_path, discard->start.id);
+    enum status status = checkpoint_store_remove(discard->checkpoints, &discard->start.id, 1);
     return status == STATUS_OK && discard->folder != NULL ? move_logs(discard) : status;
+}
+
+static bool is_needed(struct log_job *job)
+{
+    return !container_of(job, struct discard, job)->replicas->is_closing;
 }
 
 static void checkpoint_removed(struct log_job *job, enum status status)
@@ -117,10 +122,12 @@ static void discard_files(struct group *group, const struct group_start *start, 
     assert(count > 0 && start->dir == group->dir);
     struct discard *discard =
         memory_new_zero(1, sizeof *discard + count * sizeof(struct log_deletion *));
-    discard->job =
-        (struct log_job){.run = remove_checkpoint, .done = checkpoint_removed, .fatal = true};
+    discard->job = (struct log_job){.run = remove_checkpoint,
+                                    .done = checkpoint_removed,
+                                    .waits_for_space = is_needed,
+                                    .fatal = true};
     discard->replicas = replicas;
-    discard->groups_path = log_dir_groups_path(group->dir->data->log_dir);
+    discard->checkpoints = log_dir_checkpoints(group->dir->data->log_dir);
     discard->start = *start;
     topic_image_ref(start->topic);
     discard->folder = folder != NULL ? memory_copy_text(folder) : NULL;

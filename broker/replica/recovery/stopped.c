@@ -61,10 +61,10 @@ static enum status truncate_torn(const struct journal_boot *part, struct raft *r
     return STATUS_OK;
 }
 
-static enum status read_checkpoint(const char *groups_path, const struct journal_boot *part,
+static enum status read_checkpoint(const struct log_dir *dir, const struct journal_boot *part,
                                    uint64_t group, struct checkpoint *checkpoint)
 {
-    enum status status = checkpoint_read(groups_path, group, checkpoint);
+    enum status status = checkpoint_store_read(log_dir_checkpoints(dir), group, checkpoint);
     if (status == STATUS_OK) {
         return part != NULL && part->mark > checkpoint->index ? STATUS_CORRUPT : STATUS_OK;
     }
@@ -86,7 +86,7 @@ enum status stopped_replica_open(const struct log_dir *dir, const struct boot *b
         status = STATUS_CORRUPT;
     }
     if (status == STATUS_OK) {
-        status = read_checkpoint(groups_path, part, group, &replica->checkpoint);
+        status = read_checkpoint(dir, part, group, &replica->checkpoint);
     }
     if (status != STATUS_OK) {
         return status;

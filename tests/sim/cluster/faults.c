@@ -625,8 +625,10 @@ void faults_start(void)
 
 typedef void partition_visitor(void *context, const struct log_dir_partition *partition);
 
-enum status __real_checkpoint_remove(const char *groups_directory, uint64_t group);
-enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t group);
+enum status __real_checkpoint_store_remove(struct checkpoint_store *store, const uint64_t *groups,
+                                           size_t count);
+enum status __wrap_checkpoint_store_remove(struct checkpoint_store *store, const uint64_t *groups,
+                                           size_t count);
 enum status __real_log_dir_each_partition(struct log_dir *dir, partition_visitor *each,
                                           void *context);
 enum status __wrap_log_dir_each_partition(struct log_dir *dir, partition_visitor *each,
@@ -644,9 +646,10 @@ static enum status note_strays(enum status status)
     return status;
 }
 
-enum status __wrap_checkpoint_remove(const char *groups_directory, uint64_t group)
+enum status __wrap_checkpoint_store_remove(struct checkpoint_store *store, const uint64_t *groups,
+                                           size_t count)
 {
-    return note_strays(__real_checkpoint_remove(groups_directory, group));
+    return note_strays(__real_checkpoint_store_remove(store, groups, count));
 }
 
 enum status __wrap_log_dir_each_partition(struct log_dir *dir, partition_visitor *each,

@@ -632,11 +632,25 @@ bool node_is_whole(struct sim_node *node)
     return true;
 }
 
+void __real_unsaved_allow(struct log_shard *shard, size_t min_jobs);
+void __wrap_unsaved_allow(struct log_shard *shard, size_t min_jobs);
+
+/* The logs are too few for a large round, so in two of three runs every sync counts as one. */
+void __wrap_unsaved_allow(struct log_shard *shard, size_t min_jobs)
+{
+    __real_unsaved_allow(shard, min_jobs != SIZE_MAX && world.seed % 3 != 0 ? 0 : min_jobs);
+}
+
 static bool is_checkpoint(const char *path)
 {
-    static const char ending[] = "/checkpoint";
-    size_t length = strlen(path);
-    return length >= sizeof ending && strcmp(path + length + 1 - sizeof ending, ending) == 0;
+    const char *name = strrchr(path, '/') + 1;
+    return strcmp(name, "checkpoint") == 0 || strcmp(name, CHECKPOINT_STORE_NAME) == 0;
+}
+
+static void rot(const char *path)
+{
+    uint64_t size = sim_disk_file_size(path);
+    sim_disk_flip(path, size / 2 + world_random(size / 2 + 1), (unsigned)world_random(8));
 }
 
 /* In its second half, where it does not turn into one of a later version. */
@@ -653,10 +667,15 @@ void node_rot_checkpoint(struct sim_node *node)
     chosen = world_chance(3) ? 0 : chosen;           /* the first one is the metadata's */
     for (size_t i = 0; (path = sim_disk_file_name(i)) != NULL; i++) {
         if (is_checkpoint(path) && chosen-- == 0) {
-            uint64_t size = sim_disk_file_size(path);
+            char copy[FILE_PATH_MAX];
+            const char *name = strrchr(path, '/') + 1;
+            file_path_format(copy, "%.*s" CHECKPOINT_STORE_COPY_NAME, (int)(name - path), path);
             world_say("node %d: %s rots", node->id, path);
             node->lost_disk = true;
-            sim_disk_flip(path, size / 2 + world_random(size / 2 + 1), (unsigned)world_random(8));
+            rot(path);
+            if (strcmp(name, CHECKPOINT_STORE_NAME) == 0 && !world_chance(4)) {
+                rot(copy);
+            }
             break;
         }
     }

@@ -362,7 +362,9 @@ static bool open_log(struct world *world, unsigned number, unsigned i,
         (int32_t)i);
     struct log_damage damage;
     if (found != NULL) {
-        recovery = (struct log_recovery){found->next_offset, found->log_start};
+        recovery = (struct log_recovery){found->next_offset, found->log_start,
+            .index_end = buffer_view(&found->index_end),
+            .producers = buffer_view(&found->producers)};
     }
     enum status status = partition_log_open(world->shard, &identity, &world->log_settings,
         &recovery, &partition->log, &damage);
@@ -425,7 +427,8 @@ static bool open_group(struct world *world, unsigned number)
 {
     struct model_group *group = &world->groups[number];
     struct checkpoint checkpoint;
-    enum status status = checkpoint_read(log_dir_groups_path(world->dir), number + 1, &checkpoint);
+    enum status status = checkpoint_store_read(log_dir_checkpoints(world->dir), number + 1,
+        &checkpoint);
     if (status == STATUS_IO) {
         return false;
     }
@@ -461,6 +464,7 @@ static void open_shard(struct world *world)
         .direct_from_bytes = 3000, .read_lately_ms = 1};
     world->writer = log_writer_new(&writer);
     world->shard = log_shard_new(world->writer, &shard);
+    unsaved_allow(world->shard, world_random(world, 4));
 }
 
 bool world_open(struct world *world)

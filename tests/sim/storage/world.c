@@ -288,10 +288,19 @@ static void write_checkpoint(struct world *world, unsigned number, uint64_t inde
         if (partitions[i].log_start > partitions[i].next_offset) {
             partitions[i].log_start = partitions[i].next_offset;
         }
+        unsaved_save(log, partitions[i].next_offset, &partitions[i].index_end,
+            &partitions[i].producers);
     }
     struct checkpoint checkpoint = {.group = number + 1, .index = index, .term = 1,
         .partitions = partitions, .partition_count = PARTITIONS};
-    if (checkpoint_write(log_dir_groups_path(world->dir), &checkpoint) == STATUS_OK) {
+    const struct checkpoint *one = &checkpoint;
+    enum status status = checkpoint_store_write(log_dir_checkpoints(world->dir), &one, 1,
+        world_random(world, 2) == 0);
+    for (unsigned i = 0; i < PARTITIONS; i++) {
+        buffer_free(&partitions[i].index_end);
+        buffer_free(&partitions[i].producers);
+    }
+    if (status == STATUS_OK) {
         journal_mark(world->journal, number + 1, index);
         group->marked = index > group->marked ? index : group->marked;
     }

@@ -13,7 +13,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
+#include "storage/flush/unsaved.h"
 #include "storage/journal/journal.h"
 #include "storage/log_dir.h"
 #include "storage/log_writer.h"

@@ -2,7 +2,7 @@
  * checkpoint, a deletion, a move and a backup. An operation either reports the error or has the
  * right result, also after a power cut. tests/disk/test_io_errors.py does that to a broker. */
 #include "base/log.h"
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
 #include "storage/dirs/replica_copy.h"
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
@@ -206,7 +206,9 @@ static bool run_start_after_lost_tail(struct sim_log *f, uint64_t call)
 
 static enum status move(const struct sim_log *f)
 {
-    struct replica_copy *copy = replica_copy_new("/data", "/other", GROUP);
+    const struct replica_copy_dir source = {"/data", checkpoint_store_new("/data/groups")};
+    const struct replica_copy_dir target = {"/other", checkpoint_store_new("/other/groups")};
+    struct replica_copy *copy = replica_copy_new(source, target, GROUP);
     enum status status = STATUS_OK;
     for (int pass = 0; pass < 2 && status == STATUS_OK; pass++) {
         replica_copy_begin_pass(copy, pass == 1);
@@ -217,6 +219,8 @@ static enum status move(const struct sim_log *f)
     }
     status = status == STATUS_OK ? replica_copy_install(copy) : status;
     replica_copy_free(copy);
+    checkpoint_store_free(source.checkpoints);
+    checkpoint_store_free(target.checkpoints);
     return status;
 }
 

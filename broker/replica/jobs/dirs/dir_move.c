@@ -425,6 +425,11 @@ static void advance(struct move *move)
     }
 }
 
+static struct replica_copy_dir copy_dir(const struct shard_dir *dir)
+{
+    return (struct replica_copy_dir){dir->data->path, log_dir_checkpoints(dir->data->log_dir)};
+}
+
 static void start(struct group *group, struct shard_dir *target)
 {
     struct move *move = memory_new_zero(1, sizeof *move);
@@ -435,7 +440,7 @@ static void start(struct group *group, struct shard_dir *target)
     move->target = target;
     move->claim = CLAIM_STABLE;
     claims_take(&group->claims, CLAIM_STABLE);
-    move->copy = replica_copy_new(group->dir->data->path, target->data->path, group->id);
+    move->copy = replica_copy_new(copy_dir(group->dir), copy_dir(target), group->id);
     move->replicas->mover->move = move;
     log_info("replica", "Moving the replica of %s from %s to %s.", GROUP_LABEL(group),
              group->dir->data->path, target->data->path);

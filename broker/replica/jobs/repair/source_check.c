@@ -208,9 +208,9 @@ static void want(struct source_check *check, struct wanted_log log)
 static void list_logs(struct source_check *check, const struct group *group, bool keeps_logs)
 {
     struct checkpoint checkpoint;
-    const char *groups_path = log_dir_groups_path(group->dir->data->log_dir);
+    struct checkpoint_store *store = log_dir_checkpoints(group->dir->data->log_dir);
     enum status status = !group_is_online(group)
-                             ? checkpoint_read(groups_path, group->id, &checkpoint)
+                             ? checkpoint_store_read(store, group->id, &checkpoint)
                              : STATUS_NOT_FOUND;
     if (status == STATUS_IO || status == STATUS_NO_FILES) {
         check->voter_count = 0; /* the offsets are unknown, so no voter can show that it has them */

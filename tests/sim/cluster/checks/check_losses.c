@@ -299,8 +299,8 @@ bool __wrap_group_loss_is_over(struct group *group);
 static void check_checkpoint(const struct group *group)
 {
     struct checkpoint checkpoint;
-    const char *path = log_dir_groups_path(group->dir->data->log_dir);
-    enum status status = checkpoint_read(path, group->id, &checkpoint);
+    struct checkpoint_store *store = log_dir_checkpoints(group->dir->data->log_dir);
+    enum status status = checkpoint_store_read(store, group->id, &checkpoint);
     checkpoint_free(&checkpoint);
     world_require(status != STATUS_CORRUPT, "group %" PRIu64 ": node %d votes again with a broken "
                   "checkpoint", group->id, node_current()->id);

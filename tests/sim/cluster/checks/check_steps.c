@@ -22,7 +22,7 @@
 #include "broker/server/broker.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
 #include "storage/journal/journal.h"
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
@@ -398,7 +398,7 @@ void __wrap_journal_mark(struct journal *journal, uint64_t group, uint64_t index
         return;
     }
     enum status status =
-        checkpoint_read(log_dir_groups_path(dir->log_dir), group, &checkpoint);
+        checkpoint_store_read(log_dir_checkpoints(dir->log_dir), group, &checkpoint);
     world_require(status != STATUS_OK || checkpoint.index >= index,
                   "group %" PRIu64 ": the journal of node %d forgets up to entry %" PRIu64
                   ", but the checkpoint is of entry %" PRIu64, group, node_current()->id, index,

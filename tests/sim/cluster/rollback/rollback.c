@@ -100,8 +100,8 @@ static int64_t committed_end(const struct sim_node *node, const struct partition
         return partition_log_synced(replica->log);
     }
     node_enter_place(node->id);
-    if (checkpoint_read(log_dir_groups_path(group->dir->data->log_dir), group->id, &checkpoint) ==
-        STATUS_OK) {
+    struct checkpoint_store *store = log_dir_checkpoints(group->dir->data->log_dir);
+    if (checkpoint_store_read(store, group->id, &checkpoint) == STATUS_OK) {
         const struct checkpoint_partition *known =
             checkpoint_find(&checkpoint, group->topic->id, replica->number);
         end = known != NULL ? known->next_offset : 0;
