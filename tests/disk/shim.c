@@ -17,7 +17,8 @@
  * seventh sync from now on. "HOLD history": the replacement of metadata.history waits.
  * "STALL on PART": only writes and syncs of paths with that part stall. "HOLD checkpoint": opening
  * a checkpoint waits, as a shard does for each new partition group. "SLOW checkpoint": it takes
- * 20 ms. "EMFILE list": as "EMFILE open", and listings fail too.
+ * 20 ms. "EMFILE list": as "EMFILE open", and listings fail too. "TRACE": nothing fails, and the
+ * file TRIGGER.trace gets a line with the kind and path of each open, write, writeback and sync.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -86,9 +87,23 @@ static int is_meant(const struct trigger *trigger, enum what what)
     return 0;
 }
 
+static void trace(const char *kind, const char *path)
+{
+    char name[4096];
+    snprintf(name, sizeof name, "%s.trace", getenv("DISK_FAULT"));
+    FILE *file = fopen(name, "a");
+    fprintf(file, "%s %s\n", kind, path);
+    fclose(file);
+}
+
 static int fault_of(enum what what, const char *path)
 {
     struct trigger trigger = read_trigger();
+    if (strcmp(trigger.name, "TRACE") == 0) {
+        static const char *const kinds[] = {"write", "sync", "read", "send", "writeback", "syncfs"};
+        trace(kinds[what], path);
+        return 0;
+    }
     int waits = what == WRITES || what == SYNCS;
     if (strcmp(trigger.name, "KILL") == 0) {
         static _Atomic int syncs;
@@ -246,7 +261,11 @@ int open64(const char *path, int flags, ...)
     va_start(rest, flags);
     mode_t mode = flags & (O_CREAT | O_TMPFILE) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
-    int fault = (flags & O_CREAT) != 0 && is_under(path) ? fault_of(WRITES, path) : 0;
+    int is_traced = is_under(path) && is_set("TRACE", NULL);
+    if (is_traced) {
+        trace("open", path);
+    }
+    int fault = (flags & O_CREAT) != 0 && is_under(path) && !is_traced ? fault_of(WRITES, path) : 0;
     if (is_under(path) && strstr(path, "/checkpoint") != NULL) {
         hold("checkpoint");
         if (is_set("SLOW", "checkpoint")) {

@@ -26,6 +26,9 @@ test('io_errors', executable('test_io_errors', 'test_io_errors.c',
 test('power_cuts', executable('test_power_cuts', 'test_power_cuts.c', '../../sim/log_oracle.c',
   dependencies: [sim_io_dep, storage_dep, check]),
   suite: ['unit', 'storage'], protocol: 'tap', timeout: 120, env: one_leak_check)
+test('rounds', executable('test_rounds', 'test_rounds.c',
+  dependencies: [sim_io_dep, storage_dep, check], link_args: ['-Wl,--wrap=file_read']),
+  suite: ['unit', 'storage'], protocol: 'tap', timeout: 120, env: one_leak_check)
 test('checkpoint_store', executable('test_checkpoint_store', 'test_checkpoint_store.c',
   dependencies: [sim_io_dep, storage_dep, check]),
   suite: ['unit', 'storage'], protocol: 'tap', timeout: 120, env: one_leak_check)
