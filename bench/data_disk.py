@@ -12,6 +12,7 @@ import time
 
 SECTOR_BYTES = 512
 READ_SECTORS, WRITTEN_SECTORS, DISCARDED_SECTORS = 2, 6, 13  # fields of the device's stat file
+WRITES, DISCARDS, FLUSHES = 4, 11, 15  # a flush counts as a write too
 PROBE_WRITE_BYTES, PROBE_S = 16 << 20, 1.0
 QUIET_S, QUIET_BYTES, SETTLE_LIMIT_S = 0.3, 1 << 20, 10.0
 
@@ -21,13 +22,21 @@ class DataDisk:
         self.directory = directory
         device = os.stat(directory).st_dev
         self.stat_path = f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat"
+        self.settled_operations = math.nan
 
-    def counter(self, field: int) -> float:
+    def field(self, number: int) -> float:
         try:
             with open(self.stat_path) as file:
-                return int(file.read().split()[field]) * SECTOR_BYTES
-        except FileNotFoundError:
+                return int(file.read().split()[number])
+        except (FileNotFoundError, IndexError):
             return math.nan
+
+    def counter(self, field: int) -> float:
+        return self.field(field) * SECTOR_BYTES
+
+    def operations(self) -> float:
+        """Writes and discards, which is what a cloud volume limits."""
+        return self.field(WRITES) - self.field(FLUSHES) + self.field(DISCARDS)
 
     def read_bytes(self) -> float:
         return self.counter(READ_SECTORS)
@@ -51,11 +60,18 @@ class DataDisk:
             time.sleep(QUIET_S)
             self.sync()
             if not self.changed_bytes() - before > QUIET_BYTES or time.monotonic() > deadline:
+                self.settled_operations = self.operations()
                 return self.written_bytes()
 
     def amplification(self, written_before: float, produced_bytes: float) -> dict[str, float]:
-        """The metric of bytes written for each byte produced, deferred writes included."""
-        return {"disk_bytes_per_byte": (self.settle() - written_before) / produced_bytes}
+        """What was written since the last settle(), deferred writes included."""
+        operations_before = self.settled_operations
+        written = self.settle() - written_before
+        operations = self.settled_operations - operations_before
+        return {
+            "disk_bytes_per_byte": written / produced_bytes,
+            "disk_operations_per_mb": operations / produced_bytes * 1e6,
+        }
 
     def synced_mb_per_s(self) -> float:
         """The rate of large sequential writes to a new file, with O_DIRECT and O_DSYNC."""
