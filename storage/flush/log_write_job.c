@@ -134,6 +134,9 @@ static enum status write_index(const struct log_write *write, enum log_file_kind
     status = write_buffer(file, position, entries);
     if (status == STATUS_OK && syncs) {
         status = file_sync(file);
+    } else if (status == STATUS_OK && write->sync) {
+        status = write_pacer_write_range(log_writer_pacer(write->job.shard->writer), file, position,
+                                         position + entries->length);
     }
     file_unref(file);
     return status;
