@@ -44,6 +44,8 @@ class Producer:
 
     def read_deliveries(self):
         for line in self.process.stdout:
+            if not line.endswith("\n"):
+                return  # the process was killed
             number, due, done, *error = line.split()
             self.errors += error
             if not error:
