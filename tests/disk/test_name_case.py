@@ -261,6 +261,8 @@ def test_a_reassignment_after_an_unclean_election_moves_nothing_aside():
     with mixed_cluster() as cluster:
         cluster.create_on("orders", [3])
         Log(cluster, "orders").fill(50)
+        # The exFAT driver aborts if a file is replaced while it is open under another spelling.
+        until("the first write", Path(cluster[3].data_dir, "orders-0", f"{0:020}.log").exists)
         cluster.create_on("Orders", [1, 2, 3])
         Log(cluster, "Orders").fill(30)
         cluster.kill(2)

@@ -2,6 +2,7 @@
  * snapshot. The first byte says which. Checksums are put right, or the fuzzer would never get
  * behind them. Whatever is there must open or be refused, and what opens must go on working. */
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +13,7 @@
 #include "protocol/crc32c.h"
 #include "protocol/records.h"
 #include "storage/cache/cache_file.h"
-#include "storage/checkpoint.h"
+#include "storage/checkpoint_store.h"
 #include "storage/compaction/cleaner_checkpoint.h"
 #include "storage/journal/journal.h"
 #include "storage/journal/journal_format.h"
@@ -44,6 +45,28 @@ static void make_directory(const char *path)
     assert(status == STATUS_OK);
 }
 
+static void try_checkpoint_lines(const uint8_t *data, size_t size)
+{
+    char last[32];
+    struct buffer text = {0};
+    buffer_append_text(&text, "{\"group\":");
+    buffer_append(&text, data, size);
+    buffer_append_text(&text, "\n");
+    snprintf(last, sizeof last, "{\"crc\":%u}\n", (unsigned)crc32c(buffer_view(&text)));
+    buffer_append_text(&text, last);
+    put_file("/g/" CHECKPOINT_STORE_NAME, text.data, text.length, text.length);
+    buffer_free(&text);
+    struct checkpoint_store *store = checkpoint_store_new("/g");
+    struct checkpoint checkpoint;
+    const uint64_t group = 7;
+    if (checkpoint_store_read(store, group, &checkpoint) == STATUS_OK) {
+        checkpoint_free(&checkpoint);
+    }
+    enum status status = checkpoint_store_remove(store, &group, 1);
+    assert(status == STATUS_OK);
+    checkpoint_store_free(store);
+}
+
 static void try_checkpoint(const uint8_t *data, size_t size)
 {
     struct checkpoint checkpoint;
@@ -55,6 +78,7 @@ static void try_checkpoint(const uint8_t *data, size_t size)
         assert(status == STATUS_OK);
         checkpoint_free(&checkpoint);
     }
+    try_checkpoint_lines(data, size);
 }
 
 /* Puts the checksums of a piece right; its extent, at least a step. */
@@ -198,6 +222,13 @@ static void try_log(const uint8_t *data, size_t size)
     uint8_t *bytes = memory_new(size + 1);
     memcpy(bytes, data, size);
     mend_batches(bytes, size);
+    uint8_t index_end[36] = {0};
+    if (size >= 64 && size % 3 == 0) { /* what a checkpoint has of flush/unsaved.h */
+        memcpy(index_end + 16, data + size - 20, 20);
+        index_end[11] = data[size - 21];
+        recovery.index_end = (struct view){index_end, size % 2 == 0 ? 24 : 36};
+        recovery.producers = (struct view){data + size - 64, 64};
+    }
     make_directory("/d");
     make_directory("/d/t-0");
     settings.compact = size % 2 == 0;
