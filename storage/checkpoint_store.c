@@ -66,7 +66,7 @@ static struct entry *find(const struct checkpoint_store *store, uint64_t group)
 static void drop(struct checkpoint_store *store, struct entry *entry)
 {
     store->live_bytes -= entry->length;
-    HASH_DEL(store->entries, entry);
+    HASH_DEL(store->entries, entry); // NOLINT(clang-analyzer-unix.Malloc): it is in the table
     free(entry);
 }
 

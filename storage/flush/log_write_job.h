@@ -9,20 +9,22 @@
 struct log_write {
     struct log_job job;
     struct partition_log *log; /* null: it was closed meanwhile; the shard's side only */
-    atomic_bool is_cancelled;  /* the partition is being deleted */
     char *directory;
     char *data_path;
     struct uuid topic_id;
     int64_t base_offset;
-    bool make_directory; /* and write partition.metadata */
-    bool is_nested;      /* `directory` is a subdirectory of the partition's */
+    atomic_bool is_cancelled; /* the partition is being deleted */
+    bool make_directory;      /* and write partition.metadata */
+    bool is_nested;           /* `directory` is a subdirectory of the partition's */
     bool sync;
     bool sync_names;
+    bool is_new;           /* the segment has no files yet */
+    bool keeps_snapshot;   /* in memory, for the checkpoint */
+    bool sync_aborted;     /* the aborted-transaction index, before the snapshot is written */
     bool finishes;         /* the segment takes no more */
     bool note_gaps;        /* make LOG_GAPS_NAME */
     bool note_placed;      /* make LOG_PLACED_NAME */
     struct file *log_file; /* null: to be opened; results stay here */
-    bool is_new;           /* the segment has no files yet */
     struct resync resync;  /* done before anything else is written */
     uint64_t position;
     uint64_t bytes;
@@ -41,10 +43,8 @@ struct log_write {
     struct buffer times;
     uint64_t aborted_position;
     struct buffer aborted;
-    bool sync_aborted;    /* the aborted-transaction index, before the snapshot is written */
     struct buffer epochs; /* empty: nothing to replace */
     struct buffer snapshot;
-    bool keeps_snapshot; /* in memory, for the checkpoint */
     int64_t snapshot_offset;
     int64_t old_snapshot; /* to be removed; -1 for none */
 };

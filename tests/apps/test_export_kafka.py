@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Apache Kafka starts on the directories of `ottla export-kafka`, at the same ports."""
 
-import json
 import os
 import re
 import signal

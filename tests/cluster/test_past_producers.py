@@ -4,7 +4,6 @@
 import os
 import sys
 from contextlib import contextmanager
-from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 

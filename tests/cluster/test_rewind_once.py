@@ -2,11 +2,9 @@
 """A lost tail is a durable event: late reports and late commits move a group once, and only if it
 stands in that tail."""
 
-import json
 import os
 import shutil
 import sys
-from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 

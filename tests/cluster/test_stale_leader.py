@@ -2,7 +2,6 @@
 """Reassignments with stale metadata: the partition group's log decides who is a member, and who may
 delete a replica."""
 
-import glob
 import json
 import os
 import sys
@@ -15,7 +14,6 @@ import stale_metadata as stale
 from client import NONE, wait_for, wait_log
 from cluster import log_bytes
 from stale_metadata import CONTROLLER, ORIGINAL, TARGET
-from wire import crc32c
 
 
 @cases.tag("ci")

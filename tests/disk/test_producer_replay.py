@@ -2,7 +2,6 @@
 """A sole replica with many producers has corrupt batches after its last producer snapshot. Only
 those batches fail. tests/unit/storage/test_replay_flips.c flips every bit."""
 
-import json
 import os
 import sys
 from pathlib import Path

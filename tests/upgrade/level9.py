@@ -4,7 +4,6 @@ As in level6.py, each constructor writes one kind, and `check` compares it with 
 and then adds to it.
 """
 
-import json
 import os
 import sys
 
