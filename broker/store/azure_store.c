@@ -64,9 +64,10 @@ static void add_query(struct http_client_call *call, const char *query, struct a
 static const char *set_url(const struct azure_store *azure, struct http_client_call *call,
                            const struct store_target *target, struct arena *arena)
 {
+    const char *count = ARENA_TEXT(arena, "%d", target->page_names);
     const char *const parameters[][2] = {
-        {"comp", "list"},       {"delimiter", "/"},         {"marker", target->token},
-        {"maxresults", "1000"}, {"prefix", target->folder}, {"restype", "container"},
+        {"comp", "list"},      {"delimiter", "/"},         {"marker", target->token},
+        {"maxresults", count}, {"prefix", target->folder}, {"restype", "container"},
     };
     const char *blob =
         target->name != NULL ? ARENA_TEXT(arena, "/%s%s", azure->store.prefix, target->name) : "";

@@ -15,6 +15,7 @@
 
 enum { MIN_BACKOFF_MS = 25, MAX_BACKOFF_MS = 3200, MAX_TIMEOUTS = 2 };
 enum { PAGE_BYTES = 8 * 1024 * 1024, MAX_PAGES = 10000 };
+enum { PAGE_NAMES = 1000, SHORT_PAGE_NAMES = 4 };
 enum { TOKEN_BYTES = 4096, ETAG_BYTES = 256 };
 
 struct page {
@@ -148,14 +149,14 @@ static void read_element(void *context, const char *path, const char *text)
 
 /* Replaces the continuation token; it is empty after the last page. */
 static enum status list_page(struct http_store *store, const char *folder,
-                             struct object_listing *listing, char token[TOKEN_BYTES],
-                             struct store_error *error)
+                             struct object_listing *listing, int page_names,
+                             char token[TOKEN_BYTES], struct store_error *error)
 {
     struct arena arena;
     struct buffer xml = {0};
     arena_init(&arena, SIZE_MAX / 2);
     struct page page = {store->dialect, ARENA_TEXT(&arena, "%s%s", store->prefix, folder), listing};
-    const struct store_target target = {NULL, page.prefix, token, listing->after};
+    const struct store_target target = {NULL, page.prefix, token, listing->after, page_names};
     const struct http_client_call call = {"GET", .max_bytes = PAGE_BYTES, .response = &xml};
     enum status status = request(store, call, target, error);
     token[0] = '\0';
@@ -179,7 +180,8 @@ static enum status list(struct object_store *base, const char *folder,
         memcpy(token, bookmark->data, bookmark->length);
     }
     for (int i = 0; i < MAX_PAGES; i++) {
-        enum status status = list_page(store_of(base), folder, listing, token, error);
+        int page_names = i == 0 && listing->is_tail ? SHORT_PAGE_NAMES : PAGE_NAMES;
+        enum status status = list_page(store_of(base), folder, listing, page_names, token, error);
         if (status != STATUS_OK || token[0] == '\0' ||
             listing->names->length > OBJECT_LISTING_MAX_BYTES) {
             return status;

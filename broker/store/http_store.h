@@ -20,6 +20,7 @@ struct store_target {
     const char *folder; /* of that listing, with the prefix */
     const char *token;  /* of the page; empty for the first one */
     const char *after;  /* names up to this one are not needed; may be null */
+    int page_names;     /* for a store that ignores `after` */
 };
 
 struct store_dialect {

@@ -29,13 +29,14 @@ struct object_range {
     bool is_whole; /* the whole object, which has at most `length` bytes */
 };
 
-/* A request for a folder's objects and subfolders, relative to it. Set the first five fields. */
+/* A request for a folder's objects and subfolders, relative to it. Set the first six fields. */
 struct object_listing {
     struct buffer *names; /* gets them in no order, each with a final zero byte */
     const char *after;    /* only names above this one; null: all */
     const char *before;   /* likewise, below */
     size_t max_names;     /* the lowest so many; 0: all. The buffer must be empty, and is sorted */
     struct buffer *bookmark; /* null, or the store's own, kept between parts with rising `after` */
+    bool is_tail; /* few names follow `after`, so short pages let the bookmark keep up with it */
 
     bool is_partial; /* there may be higher ones */
     size_t count;

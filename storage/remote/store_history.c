@@ -8,6 +8,7 @@
 #include "base/identity.h"
 
 enum { NUMBER_DIGITS = 18 };
+enum { OLDER_TOKENS = 2 }; /* that a listing covers, so a removal has a second try */
 
 struct object_name history_token_name(struct history_token token)
 {
@@ -43,9 +44,32 @@ enum store_state store_history_compare(const struct store_history *own, struct h
     return newest.number < own->previous.number ? STORE_OLDER : STORE_FORKED;
 }
 
-enum status store_history_sync(struct object_store *store, const char *folder,
-                               struct history_token added, struct history_token *newest,
+/* Lists the names from the cursor on, or all of them if no token is among those. */
+static enum status list_recent(struct object_store *store, const char *history,
+                               struct history_cursor *cursor, struct buffer *names,
                                struct store_error *error)
+{
+    if (cursor == NULL || cursor->number <= OLDER_TOKENS) {
+        return object_list(store, history, names, error);
+    }
+    const struct object_name first =
+        object_name("%0*" PRId64, NUMBER_DIGITS, cursor->number - OLDER_TOKENS);
+    struct object_listing listing = {names, first.text, .bookmark = &cursor->bookmark,
+                                     .is_tail = true};
+    enum status status = object_list_part(store, history, &listing, error);
+    EACH_OBJECT(name, names) {
+        if (status == STATUS_OK && history_token_parse(view_text(name)).number > 0) {
+            return STATUS_OK;
+        }
+    }
+    cursor->bookmark.length = 0; /* the store may have rejected it */
+    names->length = 0;
+    return status == STATUS_OK ? object_list(store, history, names, error) : status;
+}
+
+enum status store_history_sync(struct object_store *store, const char *folder,
+                               struct history_cursor *cursor, struct history_token added,
+                               struct history_token *newest, struct store_error *error)
 {
     const struct object_name history = object_name("%s" LAYOUT_HISTORY, folder);
     struct buffer names = {0};
@@ -55,7 +79,7 @@ enum status store_history_sync(struct object_store *store, const char *folder,
                             object_name("%s%s", history.text, history_token_name(added).text).text,
                             LAYOUT_NO_CONTENT, error);
     }
-    status = status == STATUS_OK ? object_list(store, history.text, &names, error) : status;
+    status = status == STATUS_OK ? list_recent(store, history.text, cursor, &names, error) : status;
     bool removes = status == STATUS_OK; /* old tokens do no harm, so a failure is no error */
     *newest = added;
     EACH_OBJECT(name, &names) {

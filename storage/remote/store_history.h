@@ -26,6 +26,13 @@ enum store_state {
     STORE_MISSING, /* the folder has no valid marker */
 };
 
+/* Where a periodic listing starts. A store with versions keeps each removed token in its index, so
+ * a listing of the whole folder gets slower with age. Start with zeros, and free the bookmark. */
+struct history_cursor {
+    int64_t number; /* of a token that the folder should have; it only rises */
+    struct buffer bookmark;
+};
+
 /* NUMBER.ID, the name of its object and its value in the metadata log. */
 struct object_name history_token_name(struct history_token token);
 
@@ -40,9 +47,9 @@ enum store_state store_history_compare(const struct store_history *own,
                                        struct history_token newest);
 
 /* Finds the newest token in a cluster's folder. Unless `added` is zero, it stores that one first,
- * and removes those before its predecessor. */
+ * and removes those before its predecessor. `cursor` may be null. */
 MUST_USE enum status store_history_sync(struct object_store *store, const char *folder,
-                                        struct history_token added, struct history_token *newest,
-                                        struct store_error *error);
+                                        struct history_cursor *cursor, struct history_token added,
+                                        struct history_token *newest, struct store_error *error);
 
 #endif

@@ -12,11 +12,12 @@ import sys
 import tempfile
 from contextlib import ExitStack
 from pathlib import Path
+from urllib.parse import unquote
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
-from client import STORAGE_ERROR, batch, until, wait_log
+from client import STORAGE_ERROR, batch, until, wait_for, wait_log
 from ottla import Broker
 from s3_server import BUCKET, KEY, SECRET, s3_server, serving
 from tiering import EARLIEST_LOCAL, NO_AWS, Log, list_offset, metric, new_cluster, numbered, ottla
@@ -173,6 +174,23 @@ def test_a_listing_has_several_pages():
         client.delete_topics(["t"])
         until("no object is left", lambda: not segments(s3, "pages"))
     assert any(re.search("continuation-token=|marker=", request[1]) for request in s3.requests)
+
+
+def test_a_listing_of_the_history_skips_the_names_that_stay_in_the_index():
+    """Here the removals are denied. With versioning, a removed name stays too."""
+    s3 = server()
+    s3.fault = lambda method, path: (403, b"") if method == "DELETE" else None
+
+    def numbers(method):
+        paths = [unquote(request[1]) for request in s3.requests if request[0] == method]
+        found = (re.search(r"history/(\d{18})", path) for path in paths if "history/" in path)
+        return [int(match[1]) if match else 0 for match in found]
+
+    with new_cluster(1, s3.settings("aging")) as cluster:
+        ottla(cluster, "backup", "create")
+        wait_for("20 tokens", lambda: max(numbers("PUT")) >= 20, 120)
+        assert min(numbers("GET")[-4:]) >= 10
+        assert metric(cluster, "ottla_remote_available") == 1
 
 
 def expect(text, settings, env=None):

@@ -242,6 +242,7 @@ void backups_free(struct broker *broker)
         round_clear(&backups->restores);
         publisher_free(&backups->publisher);
         free(backups->catalog.known.items);
+        buffer_free(&backups->check.cursor.bookmark);
         pthread_mutex_destroy(&backups->catalog.lock);
         free(backups);
     }

@@ -56,8 +56,8 @@ static enum status run_check(struct remote_job *job)
                           : object_list(job->node->store, LAYOUT_ROOT, &names, &job->error);
     buffer_free(&names);
     return status == STATUS_OK && check->has_marker
-               ? store_history_sync(job->node->store, job->node->folder.text, check->added,
-                                    &check->found, &job->error)
+               ? store_history_sync(job->node->store, job->node->folder.text, &check->cursor,
+                                    check->added, &check->found, &job->error)
                : status;
 }
 
@@ -197,6 +197,7 @@ static void submit(struct backups *backups, bool writes)
     backups->broker->remote->is_adopting = store_is_adopting(backups_image(backups));
     check->has_folder = backups->broker->remote->has_folder;
     check->own = store_history_of(backups_image(backups));
+    check->cursor.number = check->own.previous.number;
     check->added = writes ? check->own.current : (struct history_token){0};
     check->barrier = (struct metadata_barrier){0};
     check->job = (struct remote_job){REMOTE_CONTROL, run_check, checked};

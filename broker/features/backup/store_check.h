@@ -40,6 +40,7 @@ struct store_check {
     bool has_folder;
     bool has_marker;
     struct store_history own;
+    struct history_cursor cursor;
     struct history_token added;
     struct history_token found;
 };

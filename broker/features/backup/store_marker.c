@@ -136,7 +136,7 @@ static enum status prepare_adoption(struct remote_job *job)
     }
     free(all.items);
     return status == STATUS_OK
-               ? store_history_sync(job->node->store, job->node->folder.text,
+               ? store_history_sync(job->node->store, job->node->folder.text, NULL,
                                     (struct history_token){0}, &operation->token, &job->error)
                : status;
 }
@@ -161,7 +161,7 @@ static enum status write_adoption(struct remote_job *job)
     const struct operation *operation = container_of(job, struct operation, job);
     struct history_token newest;
     job->node->store->must_exist = false;
-    enum status status = store_history_sync(job->node->store, job->node->folder.text,
+    enum status status = store_history_sync(job->node->store, job->node->folder.text, NULL,
                                             operation->token, &newest, &job->error);
     return status == STATUS_OK ? write_marker(job) : status;
 }

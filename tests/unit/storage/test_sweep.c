@@ -151,7 +151,8 @@ static enum store_state state_of(const struct store_history *own, bool writes)
 {
     struct history_token newest;
     struct store_error error;
-    ck_assert_int_eq(store_history_sync(&memory, "c/",
+    struct history_cursor cursor = {own->previous.number};
+    ck_assert_int_eq(store_history_sync(&memory, "c/", &cursor,
                                         writes ? own->current : (struct history_token){0}, &newest,
                                         &error),
                      STATUS_OK);
@@ -177,6 +178,24 @@ START_TEST(only_the_writer_of_the_newest_token_has_the_history)
 }
 END_TEST
 
+START_TEST(a_listing_from_the_cursor_finds_a_newest_token_at_any_distance)
+{
+    const struct store_history own = {{100, {{1}}}, {99, {{2}}}};
+    const int64_t numbers[] = {1, 96, 97, 98, 101, 1000000};
+    const struct history_token stored = {numbers[_i], {{3}}};
+    struct history_cursor cursor = {own.previous.number};
+    struct history_token newest;
+    struct store_error error;
+    ck_assert_int_eq(store_history_sync(&memory, "c/", NULL, stored, &newest, &error), STATUS_OK);
+    put(&memory, "c/" LAYOUT_HISTORY "stray", LAYOUT_NO_CONTENT, &error);
+    ck_assert_int_eq(
+        store_history_sync(&memory, "c/", &cursor, (struct history_token){0}, &newest, &error),
+        STATUS_OK);
+    ck_assert(history_token_equal(newest, stored));
+    clear();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("sweep");
@@ -185,6 +204,8 @@ int main(void)
     tcase_add_loop_test(
         tests, a_segment_stays_while_used_and_for_the_grace_period_with_two_reads_a_sweep, 0, 10);
     tcase_add_test(tests, only_the_writer_of_the_newest_token_has_the_history);
+    tcase_add_loop_test(tests, a_listing_from_the_cursor_finds_a_newest_token_at_any_distance, 0,
+                        6);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
