@@ -30,7 +30,7 @@ if get_option('optimization') in ['2', '3'] and get_option('b_sanitize') == 'non
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
 add_project_link_arguments(cc.get_supported_link_arguments(
-  '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack'), language: 'c')
+  '-Wl,-z,relro', '-Wl,-z,now', '-Wl,-z,noexecstack', '-Wl,--build-id'), language: 'c')
 # A linker may know this format although the C library cannot load it.
 if cc.get_define('__GLIBC_MINOR__', prefix: '#include <features.h>').version_compare('>=36')
   add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,pack-relative-relocs'),

@@ -14,10 +14,12 @@
 #include "base/utf8.h"
 
 /* A byte of the message takes at most three in JSON, so a line stays within PIPE_BUF. */
-enum { MESSAGE_BYTES = 1024, PREFIX_BYTES = 128, LINE_BYTES = PREFIX_BYTES + 3 * MESSAGE_BYTES };
+enum { MESSAGE_BYTES = 1024, PREFIX_BYTES = 128 };
+_Static_assert(LOG_LINE_BYTES == PREFIX_BYTES + 3 * MESSAGE_BYTES, "the longest line fits");
 
 static atomic_int lowest_level = LOG_INFO;
 static atomic_bool is_json;
+static void (*_Atomic line_output)(const char *line, size_t length);
 static atomic_ulong event_counts[LOG_EVENTS]; /* in the current period */
 
 static const char *const names[] = {"DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
@@ -80,11 +82,28 @@ static char *write_json_message(char *to, const char *message, size_t length)
     return mempcpy(to, "\"}", 2);
 }
 
+size_t log_format(char line[LOG_LINE_BYTES], enum log_level level, const char *part,
+                  const char *message)
+{
+    size_t length = strlen(message);
+    bool as_json = atomic_load_explicit(&is_json, memory_order_relaxed);
+    char *end = line + write_prefix(line, level, part, as_json);
+    end = as_json ? write_json_message(end, message, length) : mempcpy(end, message, length);
+    assert(end < line + LOG_LINE_BYTES);
+    *end++ = '\n';
+    return (size_t)(end - line);
+}
+
+void log_set_output(void (*output)(const char *line, size_t length))
+{
+    atomic_store(&line_output, output);
+}
+
 void log_write(enum log_level level, const char *part, const char *format, ...)
 {
     assert(level < LOG_OFF);
     char message[MESSAGE_BYTES] = "";
-    char line[LINE_BYTES];
+    char line[LOG_LINE_BYTES];
     va_list list;
     va_start(list, format);
     int wanted = vsnprintf(message, sizeof message, format, list);
@@ -95,12 +114,14 @@ void log_write(enum log_level level, const char *part, const char *format, ...)
             message[i] = '?';
         }
     }
-    bool as_json = atomic_load_explicit(&is_json, memory_order_relaxed);
-    char *end = line + write_prefix(line, level, part, as_json);
-    end = as_json ? write_json_message(end, message, length) : mempcpy(end, message, length);
-    assert(end < line + sizeof line);
-    *end++ = '\n';
-    ssize_t written = write(STDERR_FILENO, line, (size_t)(end - line));
+    message[length] = '\0';
+    length = log_format(line, level, part, message);
+    void (*output)(const char *line, size_t length) = atomic_load(&line_output);
+    if (output != NULL) {
+        output(line, length);
+        return;
+    }
+    ssize_t written = write(STDERR_FILENO, line, length);
     (void)written;
 }
 

@@ -7,6 +7,7 @@
 #define OTTLA_BASE_LOG_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR, LOG_OFF };
 
@@ -29,6 +30,16 @@ bool log_enabled(enum log_level level);
 /* Writes a line; use the macros below, which skip the formatting when the level is off. */
 void log_write(enum log_level level, const char *part, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+enum { LOG_LINE_BYTES = 3200 };
+
+/* Makes a line in the current format, with its line break, and returns its length. The message has
+ * at most 1 kB, and no control characters. */
+size_t log_format(char line[LOG_LINE_BYTES], enum log_level level, const char *part,
+                  const char *message);
+
+/* From now on, lines go to this function instead of standard error. Null undoes that. */
+void log_set_output(void (*output)(const char *line, size_t length));
 
 /* Kinds of INFO lines that can come by the thousand. Each kind is rate-limited on its own. */
 enum log_event {

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdatomic.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -27,15 +28,63 @@ struct thread_pool {
     pthread_t threads[THREAD_POOL_MAX_THREADS];
 };
 
-enum { IDLE_PAGES_S = 2 };
+enum { IDLE_PAGES_S = 2, SIGNAL_STACK_BYTES = 64 * 1024 };
+
+struct thread_entry {
+    void *(*run)(void *);
+    void *argument;
+};
+
+static pthread_key_t signal_stack_key;
+
+static void free_signal_stack(void *pages)
+{
+    sigaltstack(&(stack_t){.ss_flags = SS_DISABLE}, NULL);
+    munmap(pages, SIGNAL_STACK_BYTES);
+}
+
+static void make_signal_stack_key(void)
+{
+    int error = pthread_key_create(&signal_stack_key, free_signal_stack);
+    assert(error == 0);
+}
+
+void thread_add_signal_stack(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    stack_t present; /* such as a sanitizer's */
+    if (sigaltstack(NULL, &present) != 0 || (present.ss_flags & SS_DISABLE) == 0) {
+        return;
+    }
+    void *pages =
+        mmap(NULL, SIGNAL_STACK_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (pages != MAP_FAILED) {
+        pthread_once(&once, make_signal_stack_key);
+        pthread_setspecific(signal_stack_key, pages);
+        sigaltstack(&(stack_t){.ss_sp = pages, .ss_size = SIGNAL_STACK_BYTES}, NULL);
+    }
+}
+
+static void *enter_thread(void *context)
+{
+    const struct thread_entry entry = *(struct thread_entry *)context;
+    free(context);
+    thread_add_signal_stack();
+    return entry.run(entry.argument);
+}
 
 bool thread_start(pthread_t *thread, size_t stack_bytes, void *(*run)(void *), void *argument)
 {
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
     pthread_attr_setstacksize(&attributes, stack_bytes);
-    int error = pthread_create(thread, &attributes, run, argument);
+    struct thread_entry *entry = memory_new(sizeof *entry);
+    *entry = (struct thread_entry){run, argument};
+    int error = pthread_create(thread, &attributes, enter_thread, entry);
     pthread_attr_destroy(&attributes);
+    if (error != 0) {
+        free(entry);
+    }
     return error == 0;
 }
 
@@ -68,6 +117,7 @@ static void *work(void *context)
     struct thread_pool *pool = context;
     uint8_t *pages = NULL;
     pthread_setname_np(pthread_self(), pool->settings.name);
+    thread_add_signal_stack();
     work_watch_start(pool->settings.name);
     if (pool->settings.niceness != 0) {
         id_t self = (id_t)gettid();

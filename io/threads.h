@@ -23,6 +23,10 @@ struct thread_pool_settings {
 /* Starts a joinable thread. False if the system has none left. */
 bool thread_start(pthread_t *thread, size_t stack_bytes, void *(*run)(void *), void *argument);
 
+/* Lets the calling thread handle a signal when its own stack has overflowed. Threads of this file
+ * have called it. */
+void thread_add_signal_stack(void);
+
 /* A pool without any thread yet. */
 struct thread_pool *thread_pool_new(struct thread_pool_settings settings);
 

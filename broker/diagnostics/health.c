@@ -23,6 +23,16 @@ static bool leads_partitions(const struct broker *broker)
     return false;
 }
 
+static bool has_stuck_loop(const struct broker *broker)
+{
+    for (int i = 0; i < broker->shard_count; i++) {
+        if (atomic_load(&broker->shards[i].health.stuck_ms) >= SHARD_STUCK_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_dir(const struct broker *broker, bool (*test)(const struct data_dir *dir))
 {
     for (int i = 0; i < broker->dir_count; i++) {
@@ -48,6 +58,9 @@ const char *health_unready_reason(const struct broker *broker)
     }
     if (!atomic_load(&broker->serving)) {
         return "starting: recovering the logs or waiting for the controller quorum";
+    }
+    if (has_stuck_loop(broker)) {
+        return "stuck: an event loop has not turned for 10 s";
     }
     if (atomic_load(&broker->is_provisioning)) {
         return "starting: applying ottla.init.file";

@@ -38,6 +38,7 @@
 #include "broker/node.h"
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
+#include "io/threads.h"
 
 enum { SIGN_ON = HTTP_SERVICE_NONE, GATEWAYS };
 enum { MAX_PORTS = 2 + 2 * HTTP_SERVICE_MAX_LISTENERS };
@@ -298,6 +299,7 @@ static void stop_requested(evutil_socket_t fd, short what, void *argument)
 static void *thread_main(void *argument)
 {
     struct http_server *server = argument;
+    thread_add_signal_stack();
     event_base_dispatch(server->base);
     return NULL;
 }

@@ -11,6 +11,7 @@
 #include "base/list_each.h"
 #include "base/log.h"
 #include "base/memory_cache.h"
+#include "io/threads.h"
 #include "io/work_watch.h"
 
 /* The messages that the calling thread holds back, by the number of their shard. */
@@ -182,8 +183,10 @@ static void *shard_main(void *argument)
     struct shard *shard = argument;
     memory_cache_start();
     shard_batch_begin();
+    thread_add_signal_stack();
     work_watch_start("shard");
     while (!shard->stopping) {
+        atomic_store_explicit(&shard->health.loop, LOOP_TURNED, memory_order_relaxed);
         work_watch_name("the network");
         wait_for_events(shard);
         run_mail(shard);
@@ -202,9 +205,21 @@ static void *shard_main(void *argument)
         }
         work_watch_end();
     }
+    atomic_store(&shard->health.loop, LOOP_STOPPED);
     shard_batch_end();
     memory_cache_stop();
     return NULL;
+}
+
+bool shard_has_turned(struct shard *shard)
+{
+    enum loop_state state = LOOP_TURNED;
+    if (atomic_compare_exchange_strong(&shard->health.loop, &state, LOOP_PROBED) ||
+        state == LOOP_STOPPED) {
+        return true;
+    }
+    wake(shard);
+    return false;
 }
 
 enum status shard_start(struct shard *shard)

@@ -100,6 +100,10 @@ MUST_USE enum status shard_open(struct shard *shard, int number, struct broker *
 /* Starts the thread. */
 MUST_USE enum status shard_start(struct shard *shard);
 
+/* Whether the loop has begun a turn since the last call, or does not run. If not, it is woken, so
+ * an idle one has by the next call. From one other thread. */
+bool shard_has_turned(struct shard *shard);
+
 /* Hands mail to the shard, from any thread; the shard owns it from now on. */
 void shard_post(struct shard *shard, struct mail *mail);
 

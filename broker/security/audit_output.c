@@ -19,6 +19,7 @@
 
 #include "base/buffer.h"
 #include "base/log.h"
+#include "io/log_output.h"
 
 enum {
     LINES_PER_SECOND = 1000, /* of each kind of event but admin changes */
@@ -96,24 +97,6 @@ static int open_file(void)
     return open(output.path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
-/* Writes whole lines, at most PIPE_BUF bytes at a time. Returns how many bytes were written. */
-static size_t write_lines(int fd, struct view lines)
-{
-    size_t done = 0;
-    while (done < lines.length) {
-        size_t left = lines.length - done;
-        const uint8_t *from = lines.data + done;
-        const uint8_t *last = memrchr(from, '\n', left < PIPE_BUF ? left : PIPE_BUF);
-        assert(last != NULL);
-        ssize_t written = write(fd, from, (size_t)(last + 1 - from));
-        if (written <= 0 && errno != EINTR) {
-            break;
-        }
-        done += written > 0 ? (size_t)written : 0;
-    }
-    return done;
-}
-
 /* Cuts off the line that a full disk has torn, so that the next one does not continue it. */
 static void drop_torn_line(int fd, struct view written)
 {
@@ -130,7 +113,7 @@ static uint64_t write_batch(struct view lines)
 {
     bool is_file = output.path[0] != '\0';
     int fd = is_file ? open_file() : STDERR_FILENO;
-    size_t done = fd >= 0 ? write_lines(fd, lines) : 0;
+    size_t done = fd >= 0 ? log_output_write_lines(fd, lines) : 0;
     if (is_file && done < lines.length && !output.is_failing) {
         log_error("audit", "Cannot write to %s: %s. Audit lines are dropped until it is writable.",
                   output.path, strerror(errno));
@@ -140,11 +123,7 @@ static uint64_t write_batch(struct view lines)
         drop_torn_line(fd, view_slice(lines, 0, done));
         close(fd);
     }
-    uint64_t lost = 0;
-    for (size_t at = done; at < lines.length; at++) {
-        lost += lines.data[at] == '\n';
-    }
-    return lost;
+    return log_output_count_lines(view_slice(lines, done, lines.length - done));
 }
 
 /* Writes the queue, and a line about `reported` dropped lines. It releases the lock meanwhile. */

@@ -12,7 +12,9 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/server/broker.h"
+#include "broker/server/loop_watch.h"
 #include "io/file_watch.h"
+#include "io/log_output.h"
 #include "io/threads.h"
 
 enum {
@@ -88,8 +90,11 @@ static void *watch(void *context)
                      "Exiting without closing %s, which hangs. The next start recovers "
                      "as after a crash.",
                      hung->path);
+            log_output_finish();
             _exit(atomic_load(&watchdog->exit_status));
         }
+        loop_watch_check(broker, DISK_WATCHDOG_INTERVAL_MS,
+                         (int64_t)shutdown_checks * DISK_WATCHDOG_INTERVAL_MS);
     } while (poll(&stop, 1, DISK_WATCHDOG_INTERVAL_MS) <= 0);
     return NULL;
 }

@@ -1,7 +1,8 @@
 /* Hung data directories. One whose I/O makes no progress for ottla.log.dir.io.timeout.ms fails, as
  * after a write error. A shutdown that waits for one ends the process instead.
  *
- * The watchdog has its own thread, because every other one may be blocked on the disk. */
+ * The watchdog has its own thread, because every other one may be blocked on the disk. That
+ * thread also watches the event loops (loop_watch.h). */
 #ifndef OTTLA_BROKER_SERVER_DISK_WATCHDOG_H
 #define OTTLA_BROKER_SERVER_DISK_WATCHDOG_H
 

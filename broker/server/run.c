@@ -29,6 +29,8 @@
 #include "broker/server/storage_watch.h"
 #include "broker/version.h"
 #include "io/clock.h"
+#include "io/crash_report.h"
+#include "io/log_output.h"
 #include "storage/dirs/previous_cluster.h"
 #include "storage/space/disk_space.h"
 
@@ -155,6 +157,7 @@ static int run_once(const struct config *config, const struct ready_listener *li
         status = broker_open(broker);
     }
     if (status == STATUS_OK) {
+        crash_report_use_directory(log_dir_path(broker->log_dir));
         status = disk_watchdog_start(broker, &server_of(broker)->watchdog);
     }
     int code = status == STATUS_CLOSED ? 0 : 1; /* told to stop while it looked for others */
@@ -217,6 +220,8 @@ int broker_run(const struct config *config, const struct ready_listener *listene
     raise_file_limit();
     block_signals(&signals);
     harden(config);
+    log_output_start();
+    crash_report_install(OTTLA_VERSION);
     if (listener != NULL && listener->starting != NULL) {
         listener->starting(listener->context);
     }
@@ -231,5 +236,6 @@ int broker_run(const struct config *config, const struct ready_listener *listene
         log_set_level(level);
         log_info("server", "Starting Ottla " OTTLA_VERSION ".");
     }
+    log_output_finish();
     return code;
 }

@@ -13,6 +13,7 @@
 #include "broker/quorum/recovery/recovery_file.h"
 #include "cli/takeover/kafka_dir.h"
 #include "cli/takeover/segments.h"
+#include "io/crash_report.h"
 #include "storage/space/pinned_bytes.h"
 
 static const char *const phase_files[PHASE_COUNT] = {
@@ -37,7 +38,8 @@ static const char *const broker_files[] = {
     "journal", "metadata.directory", "metadata.history", "moving", "quorum.voters",
     "replica-journal", "replica.dirs", "voter.directory", "zookeeper.roster", PINNED_BYTES_NAME,
     "scrub.checkpoint", "diverged", WORKSPACE_ORIGIN, RECOVERY_FILE, "changes.jsonl",
-    "changes.jsonl.1", "changes-of-clients.jsonl", "changes-of-clients.jsonl.1"};
+    "changes.jsonl.1", "changes-of-clients.jsonl", "changes-of-clients.jsonl.1", CRASH_FILE,
+    CRASH_FILE_LOGGED};
 
 struct contents {
     bool has_log_file;

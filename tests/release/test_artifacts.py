@@ -16,6 +16,7 @@ import dist  # puts the modules below on the path
 from dist import artifact
 
 import cases
+import crashes
 import metrics
 import seccomp_program
 from client import wait_for
@@ -66,6 +67,17 @@ def test_both_programs_serve_http_without_a_login():
     for architecture, prefix in (("amd64", []), ("arm64", emulator())):
         with released(Broker(metrics.listener()), architecture, prefix) as broker:
             assert metrics.Scrape(broker).samples, architecture
+
+
+def test_the_symbol_file_turns_a_crash_report_into_function_names():
+    symbols = artifact("ottla-*-linux-amd64.debug")
+    broker = released(Broker(), "amd64", []).start()
+    try:
+        crashes.crash(broker, "shard-0")
+        assert crashes.build_id(symbols) in broker.log()
+        assert "shard_main" in crashes.functions(symbols, broker.log())
+    finally:
+        broker.close()
 
 
 def test_a_missing_library_names_its_package():

@@ -28,6 +28,8 @@ DIRECT_LOOKUPS = {
     # An error only changes when a file is rotated or loaded again.
     "broker/security/audit_output.c": "fstat stat",
     "security/tls_context.c": "stat",
+    # An error only means that callers do not wait for their lines.
+    "io/log_output.c": "fstat",
     # They read /proc.
     "broker/http/metrics/render_process.c": "opendir readdir stat",
     "cli/tools/server_stop.c": "opendir readdir stat",

@@ -8,6 +8,8 @@
 
 #include "broker/diagnostics/health.h"
 #include "broker/version.h"
+#include "io/crash_report.h"
+#include "io/log_output.h"
 #include "io/process.h"
 #include "io/service_memory.h"
 
@@ -60,6 +62,10 @@ void render_process(struct exposition *out, int64_t started_wall_ms)
     metric_gauge(out, "process_max_fds", (double)files.rlim_cur, "The limit on open files.");
     metric_gauge(out, "process_start_time_seconds", (double)started_wall_ms / 1000,
                  "The start of the process, in seconds since 1970.");
+    metric_gauge(out, "ottla_last_crash_timestamp_seconds", (double)crash_report_last_time(),
+                 "When a fatal signal or an assert last ended this node; 0 if none has.");
+    metric_counter(out, "ottla_log_dropped_lines_total", (double)log_output_dropped(),
+                   "Log lines that standard error did not take in time, or failed to write.");
 }
 
 void render_readiness(struct exposition *out, const struct broker *broker)

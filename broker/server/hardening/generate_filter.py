@@ -32,8 +32,8 @@ ALLOWED = {
         recvmmsg recvmsg sendmmsg sendmsg sendto setsockopt shutdown""",
     "threads": """exit exit_group futex get_robust_list getcpu getpriority gettid rseq
         sched_getaffinity sched_yield set_robust_list set_tid_address setpriority""",
-    "signals": """restart_syscall rt_sigaction rt_sigpending rt_sigprocmask rt_sigreturn
-        rt_sigtimedwait sigaltstack tgkill""",
+    "signals": """alarm restart_syscall rt_sigaction rt_sigpending rt_sigprocmask rt_sigreturn
+        rt_sigtimedwait setitimer sigaltstack tgkill""",
     "time": "clock_getres clock_gettime clock_nanosleep gettimeofday nanosleep time",
     "process": """getegid geteuid getgid getgroups getpid getppid getrandom getresgid getresuid
         getrlimit getrusage getuid prlimit64 sysinfo uname""",

@@ -47,6 +47,10 @@ def build(release: Release, architecture: str) -> None:
     run(*install, cwd=folder, env=None if architecture == "amd64" else emulation)
     check_portable(chain, release.program(architecture))
 
+    symbols = release.output / f"{release.name(architecture)}.debug"
+    run(chain.tool("objcopy"), "--only-keep-debug", folder / "ottla", symbols)
+    symbols.chmod(0o644)
+
     notices = release.notices(architecture)
     console = notices.with_name("console-licenses.txt")
     notices.write_text(components.notices(chain, folder) + console.read_text())

@@ -250,6 +250,12 @@ void shard_stop(struct shard *shard)
     shard->stopping = true;
 }
 
+bool shard_has_turned(struct shard *shard)
+{
+    (void)shard;
+    return true; /* a simulated turn takes no time */
+}
+
 void shard_join(struct shard *shard)
 {
     assert(!shard->started);
