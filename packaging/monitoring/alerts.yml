@@ -25,6 +25,24 @@ groups:
             that a majority of the voters runs; a recovery of the logs ends by itself. For `fenced`
             and the reasons about storage, read the node's log and check its disks.
           runbook: docs/monitoring.md#health-checks
+      - alert: OttlaCrashed
+        expr: time() - ottla_last_crash_timestamp_seconds < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has crashed within the last hour."
+          remedy: >-
+            It runs again, and needs no repair. Report the crash with the file `crash.report.old` of
+            its data directory.
+          runbook: docs/failures.md#a-crash
+      - alert: OttlaNodeRestarting
+        expr: changes(process_start_time_seconds[30m]) >= 4 and on (job, instance) ottla_build_info
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has started {{ $value }} times in 30 minutes."
+          remedy: >-
+            Read the lines before each start in its log. If there is no crash report and no
+            shutdown, something has killed it, such as the limit on its container's memory.
+          runbook: docs/failures.md#a-crash
       - alert: OttlaNoActiveController
         expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
         for: 1m
@@ -337,14 +355,15 @@ groups:
           sum by (job, consumergroup, topic) (kafka_consumergroup_lag) > 1000
           and sum by (job, consumergroup, topic) (kafka_consumergroup_lag)
           > sum by (job, consumergroup, topic) (kafka_consumergroup_lag offset 10m)
+          unless on (job, consumergroup) max_over_time(kafka_consumergroup_members[10m]) == 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.consumergroup }} is {{ $value }} records behind in {{ $labels.topic }} and falls further behind."
           remedy: >-
-            Run `ottla group describe GROUP`. Start the consumers if there are none. If all
-            partitions lag, add consumers, up to one for each partition. If only one does, `ottla
-            doctor` shows a stuck consumer or a hot partition.
+            Run `ottla group describe GROUP`. If all partitions lag, add consumers, up to one for
+            each partition. If only one does, `ottla doctor` shows a stuck consumer or a hot
+            partition. A group that has had no member for 10 minutes raises no alert.
           runbook: docs/findings.md#group
       - alert: OttlaConsumerGroupLate
         expr: >-

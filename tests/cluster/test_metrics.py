@@ -313,16 +313,46 @@ def test_the_alert_on_lag_in_time_spares_stopped_consumer_groups():
     crashing['members{consumergroup="crashing"}'] = "1 0 0 0 0 1 0 0 0 0 1"
     series += [{"series": "kafka_consumergroup_" + k, "values": v} for k, v in crashing.items()]
     late = ("crashing", "jobs", "late")
+    check_firing("OttlaConsumerGroupLate", series, "7m", "group", late)
+
+
+def check_firing(alert, series, time, label, values):
     firing = {
-        "expr": 'count by (group) (ALERTS{alertname="OttlaConsumerGroupLate",alertstate="firing"})',
-        "eval_time": "7m",
-        "exp_samples": [{"labels": f'{{group="{one}"}}', "value": 1} for one in late],
+        "expr": f'count by ({label}) (ALERTS{{alertname="{alert}",alertstate="firing"}})',
+        "eval_time": time,
+        "exp_samples": [{"labels": f'{{{label}="{one}"}}', "value": 1} for one in values],
     }
     test = {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}
     with tempfile.NamedTemporaryFile("w") as file:
         yaml.safe_dump({"rule_files": [str(MONITORING / "alerts.yml")], "tests": [test]}, file)
         file.flush()
         run_promtool("test", "rules", file.name)
+
+
+def test_the_alert_on_growing_lag_spares_a_nightly_consumer():
+    series = [
+        {"series": f'kafka_consumergroup_{name}{{consumergroup="{group}"}}', "values": values}
+        for group, members in (("slow", 1), ("nightly", 0))
+        for name, values in (("lag", "5000+100x30"), ("members", f"{members}+0x30"))
+    ]
+    check_firing("OttlaConsumerLagGrowing", series, "25m", "consumergroup", ["slow"])
+
+
+def test_the_alerts_tell_a_recent_crash_and_repeated_starts():
+    """The clock of promtool starts at 0."""
+    nodes = {"sound": (0, "0+0x90"), "crashed": (4000, "0+0x70 4200+0x20")}
+    nodes["looping"] = (60, "0+60x90")
+    series = [
+        {"series": f'{name}{{instance="{node}"}}', "values": values}
+        for node, (crash, starts) in nodes.items()
+        for name, values in (
+            ("ottla_last_crash_timestamp_seconds", f"{crash}+0x90"),
+            ("process_start_time_seconds", starts),
+            ("ottla_build_info", "1+0x90"),
+        )
+    ]
+    check_firing("OttlaCrashed", series, "80m", "instance", ["crashed"])
+    check_firing("OttlaNodeRestarting", series, "80m", "instance", ["looping"])
 
 
 def test_the_dashboard_and_the_alerts_name_real_metrics():
