@@ -138,7 +138,8 @@ int rpk_cluster_info(struct rpk_call *call)
     }
     if (!client_describe_cluster_once(call->client, false, clock_monotonic_ms() + ATTEMPT_MS,
                                       call->arena, &cluster) ||
-        !rpk_list_topics(call, includes_internal || wanted_count == 0, &sections[2])) {
+        !rpk_list_topics(call, includes_internal || wanted_count == 0 || call->words.count > 0,
+                         &sections[2])) {
         return rpk_fail(call, "request metadata");
     }
     strings_add(call->arena, &sections[0], cluster.id != NULL ? cluster.id : "");

@@ -8,8 +8,7 @@
 #include "cli/redpanda/rpk_call.h"
 #include "cli/redpanda/rpk_offset.h"
 #include "cli/tools/tools.h"
-#include "client/admin/configs.h"
-#include "client/admin/topics.h"
+#include "client/admin/guards.h"
 #include "client/redpanda/properties.h"
 #include "client/util/pattern.h"
 
@@ -21,6 +20,7 @@ struct topic_change {
     struct strings deleted_keys;
     bool may_exist;
     bool has_patterns;
+    bool is_confirmed;
 };
 
 bool rpk_match_topics(struct rpk_call *call)
@@ -64,15 +64,17 @@ bool rpk_find_partitions(struct rpk_call *call, struct strings topics, struct st
 static int change_topics(struct rpk_call *call, const struct topic_change *change)
 {
     struct strings cells = text_split(call->arena, "TOPIC,STATUS", ',');
+    struct internal_topics internal = {0};
     int code = 0;
     if (!rpk_expect_words(call, true) || !rpk_connect(call)) {
         return 1;
     }
-    if (change->has_patterns && !rpk_match_topics(call)) {
+    if (change->has_patterns &&
+        (!rpk_match_topics(call) || !guards_read_internal(call->client, call->arena, &internal))) {
         return rpk_fail(call, "match the topics");
     }
     EACH(name, call->words) {
-        if (change->has_patterns && strcmp(*name, "_schemas") == 0) {
+        if (change->has_patterns && guards_is_internal(internal, *name)) {
             RPK_ROW(call, &cells, *name, "KEPT: delete the Schema Registry's topic by its name");
             continue;
         }
@@ -115,7 +117,7 @@ static bool create_one(struct rpk_call *call, const struct topic_change *change,
 {
     struct new_topic topic = change->topic;
     topic.name = name;
-    return admin_create_topic(call->client, call->arena, &topic);
+    return guarded_create(call->client, call->arena, &topic, CONSENT_BY_NAME);
 }
 
 int rpk_topic_create(struct rpk_call *call)
@@ -136,10 +138,11 @@ int rpk_topic_create(struct rpk_call *call)
     return change_topics(call, &change);
 }
 
+/* Redpanda's command has no flag and no question, so a topic's name confirms its deletion. */
 static bool delete_one(struct rpk_call *call, const struct topic_change *change, const char *name)
 {
-    (void)change;
-    return admin_delete_topics(call->client, call->arena, (struct strings){&name, 1});
+    return guarded_delete(call->client, call->arena, name,
+                          change->has_patterns ? CONSENT_NONE : CONSENT_CONFIRMED);
 }
 
 int rpk_topic_delete(struct rpk_call *call)
@@ -150,13 +153,15 @@ int rpk_topic_delete(struct rpk_call *call)
 
 static bool alter_one(struct rpk_call *call, const struct topic_change *change, const char *name)
 {
-    return admin_alter_config(call->client, call->arena, ADMIN_TOPIC, name, change->topic.configs,
-                              change->deleted_keys);
+    return guarded_alter(call->client, call->arena, name, change->topic.configs,
+                         change->deleted_keys,
+                         change->is_confirmed ? CONSENT_CONFIRMED : CONSENT_BY_NAME);
 }
 
 int rpk_topic_alter_config(struct rpk_call *call)
 {
-    struct topic_change change = {alter_one, .deleted_keys = rpk_values(call, "delete|d")};
+    struct topic_change change = {alter_one, .deleted_keys = rpk_values(call, "delete|d"),
+                                  .is_confirmed = rpk_switch(call, "no-confirm")};
     take_configs(call, "set|s", &change.topic.configs);
     return change_topics(call, &change);
 }
@@ -197,6 +202,10 @@ int rpk_topic_trim_prefix(struct rpk_call *call)
         !rpk_offsets_find(call, partitions, range.start, &offsets)) {
         return rpk_fail(call, "find the offsets");
     }
+    const char *topic = call->words.items[0];
+    if (!guards_check(call->client, arena, topic, GUARDED_TRUNCATION, CONSENT_CONFIRMED)) {
+        return rpk_fail(call, "trim the topic");
+    }
     EACH(offset, offsets) {
         RPK_ROW(call, &cells, offset->key.topic, text_number(arena, offset->key.partition),
                 text_number(arena, offset->offset));
@@ -205,8 +214,7 @@ int rpk_topic_trim_prefix(struct rpk_call *call)
     if (!rpk_confirm(call, "Delete all records before these offsets?")) {
         return 1;
     }
-    return admin_delete_records(call->client, arena, offsets) &&
-                   admin_check_offsets(call->client, offsets)
+    return guarded_truncate(call->client, arena, topic, offsets, CONSENT_CONFIRMED)
                ? 0
                : rpk_fail(call, "trim every partition");
 }
@@ -215,13 +223,16 @@ bool rpk_list_topics(struct rpk_call *call, bool includes_internal, struct strin
 {
     struct arena *arena = call->arena;
     struct topic_infos topics;
+    struct internal_topics internal;
     if (!client_fetch_topics(call->client, call->words.count > 0 ? &call->words : NULL, arena,
-                             &topics)) {
+                             &topics) ||
+        !guards_read_internal(call->client, arena, &internal)) {
         return false;
     }
     *cells = text_split(arena, LIST_COLUMNS, ',');
     EACH(topic, topics) {
-        if (topic->partitions.count > 0 && (includes_internal || !topic->is_internal)) {
+        if (topic->partitions.count > 0 &&
+            (includes_internal || !guards_is_internal(internal, topic->name))) {
             strings_add(arena, cells, topic->name);
             strings_add(arena, cells, text_number(arena, topic->partitions.count));
             strings_add(arena, cells,
@@ -235,7 +246,8 @@ int rpk_topic_list(struct rpk_call *call)
 {
     struct strings cells = text_split(call->arena, LIST_COLUMNS, ',');
     bool has_patterns = rpk_switch(call, "regex|r") && call->words.count > 0;
-    bool includes_internal = rpk_switch(call, "internal|i");
+    bool includes_internal =
+        rpk_switch(call, "internal|i") || (call->words.count > 0 && !has_patterns);
     if (!rpk_connect(call)) {
         return 1;
     }

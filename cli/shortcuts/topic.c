@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/admin/configs.h"
+#include "client/admin/guards.h"
 #include "client/admin/offsets.h"
 #include "client/admin/steering/clients.h"
 #include "client/admin/steering/topic_use.h"
@@ -30,7 +31,7 @@ static const struct option_spec options[] = {
     {"before", "position", "What to keep from: " POSITION_HELP ". The default is last.", 0,
      "truncate"},
     {"all|a", NULL, "Include internal topics, or settings at their defaults.", 0, "list|describe"},
-    OPTION_YES,
+    {"yes|y", NULL, "Do not ask on a terminal. A script needs it to harm an internal topic."},
     OPTION_JSON,
     OPTIONS_PEOPLE,
     {0},
@@ -55,18 +56,21 @@ static void select_topics(struct strings patterns, struct topic_infos *topics)
 static int list(struct command *command)
 {
     struct topic_infos topics;
+    struct internal_topics internal;
     struct strings patterns = command->options->words;
     if (!people_connect(command)) {
         return 1;
     }
-    if (!client_fetch_topics(command->client, NULL, command->arena, &topics)) {
+    if (!client_fetch_topics(command->client, NULL, command->arena, &topics) ||
+        !guards_read_internal(command->client, command->arena, &internal)) {
         return people_error(command, "list the topics");
     }
     select_topics(patterns, &topics);
     const int64_t *sizes = admin_topic_sizes(command->client, command->arena, topics);
     json_t *rows = json_array();
     EACH(topic, topics) {
-        if (topic->is_internal && !options_has(command->options, "all")) {
+        if (guards_is_internal(internal, topic->name) && !options_has(command->options, "all") &&
+            !strings_contain(patterns, topic->name)) {
             continue;
         }
         struct partition_counts counts = {0};
@@ -272,7 +276,7 @@ static int create(struct command *command)
         topic.name = *name;
         people_progress("Creating topic %d of %d", (int)(name - command->options->words.items) + 1,
                         command->options->words.count);
-        if (admin_create_topic(command->client, command->arena, &topic)) {
+        if (guarded_create(command->client, command->arena, &topic, CONSENT_BY_NAME)) {
             strings_add(command->arena, &created, *name);
         } else if (client_failure(command->client).code != KAFKA_TOPIC_ALREADY_EXISTS ||
                    !options_has(command->options, "if-not-exists")) {
@@ -284,6 +288,22 @@ static int create(struct command *command)
         report_names(command, "created", created);
     }
     return code;
+}
+
+/* For an internal topic, a script needs --yes, and a terminal has a question of its own. */
+static enum consent consent_to(struct command *command, const char *name,
+                               enum guarded_change change)
+{
+    if (!people_asks(command)) {
+        return options_has(command->options, "yes") ? CONSENT_CONFIRMED : CONSENT_BY_NAME;
+    }
+    bool needs_answer =
+        !guards_check(command->client, command->arena, name, change, CONSENT_BY_NAME) &&
+        client_failure(command->client).code == KAFKA_INVALID_TOPIC_EXCEPTION;
+    const char *question =
+        text_format(command->arena,
+                    "%s is an internal topic, and the cluster can lose its state. Go on?", name);
+    return needs_answer && people_ask(command, question) ? CONSENT_CONFIRMED : CONSENT_BY_NAME;
 }
 
 static int alter(struct command *command)
@@ -299,9 +319,10 @@ static int alter(struct command *command)
         return code;
     }
     const char *name = given->words.items[0];
+    struct strings unset = options_values(given, "unset");
     if (options_count(given, "config|unset") > 0 &&
-        !admin_alter_config(command->client, command->arena, ADMIN_TOPIC, name, settings,
-                            options_values(given, "unset"))) {
+        !guarded_alter(command->client, command->arena, name, settings, unset,
+                       consent_to(command, name, guards_config_change(name, settings, unset)))) {
         return people_error(command, "change the settings of topic %s", name);
     }
     if (options_has(given, "partitions") &&
@@ -362,7 +383,8 @@ static int delete_topics(struct command *command)
     }
     struct strings deleted = {0};
     EACH(name, names) {
-        if (admin_delete_topics(command->client, command->arena, (struct strings){name, 1})) {
+        if (guarded_delete(command->client, command->arena, *name,
+                           consent_to(command, *name, GUARDED_DELETION))) {
             strings_add(command->arena, &deleted, *name);
         } else {
             code = people_error(command, "delete topic %s", *name);
@@ -411,15 +433,15 @@ static int truncate_topic(struct command *command)
     if (led.count < topic->partitions.count) {
         return command_error("Cannot truncate topic %s: a partition has no leader.", topic->name);
     }
-    if (!admin_check_unprotected(command->client, command->arena, topic->name) ||
+    enum consent consent = consent_to(command, topic->name, GUARDED_TRUNCATION);
+    if (!guards_check(command->client, command->arena, topic->name, GUARDED_TRUNCATION, consent) ||
         !position_offsets(command, led, before, &offsets)) {
         return people_error(command, "truncate topic %s", topic->name);
     }
     if (!confirm_truncation(command, led, offsets)) {
         return 1;
     }
-    if (!admin_delete_records(command->client, command->arena, offsets) ||
-        !admin_check_offsets(command->client, offsets)) {
+    if (!guarded_truncate(command->client, command->arena, topic->name, offsets, consent)) {
         return people_error(command, "truncate topic %s", topic->name);
     }
     json_t *rows = json_array();

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "client/admin/configs.h"
+#include "client/admin/guards.h"
 #include "client/admin/topics.h"
 #include "client/provision/apply.h"
 
@@ -44,7 +45,7 @@ static bool create(struct apply *apply, const struct manifest_topic *topic)
 {
     const struct new_topic request = {topic->name, topic->partitions, topic->replication_factor,
                                       .configs = topic->config, .validates_only = apply->is_check};
-    bool is_done = admin_create_topic(apply->client, apply->arena, &request);
+    bool is_done = guarded_create(apply->client, apply->arena, &request, CONSENT_BY_NAME);
     return apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
                          "create topic %s%s", topic->name,
                          is_done ? describe(apply->arena, topic) : "");
@@ -66,6 +67,21 @@ static bool is_same_value(struct arena *arena, const char *declared, const char 
     return is_same_number || same_text(text_trim(arena, declared), described) ||
            (is_flag && strcasecmp(declared, described) == 0) ||
            same_text(strings_join(arena, text_split(arena, declared, ','), ","), described);
+}
+
+static bool change_config(struct apply *apply, enum admin_resource type, const char *name,
+                          struct props changes)
+{
+    const struct strings none = {0};
+    if (type == ADMIN_TOPIC &&
+        !guards_check(apply->client, apply->arena, name, guards_config_change(name, changes, none),
+                      CONSENT_BY_NAME)) {
+        return false;
+    }
+    if (apply->is_check) {
+        return admin_validate_config(apply->client, apply->arena, type, name, changes);
+    }
+    return admin_alter_config(apply->client, apply->arena, type, name, changes, none);
 }
 
 /* A group counts as missing while it has none of the declared settings. */
@@ -103,10 +119,7 @@ static void update_config(struct apply *apply, enum admin_resource type,
         apply_report(apply, APPLY_DIFFERENCE, topic->place, "%s %s is declared with %s", noun, name,
                      text);
     } else if (changes.count > 0) {
-        bool is_done = apply->is_check
-                           ? admin_validate_config(apply->client, arena, type, name, changes)
-                           : admin_alter_config(apply->client, arena, type, name, changes,
-                                                (struct strings){0});
+        bool is_done = change_config(apply, type, name, changes);
         apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
                       "give %s %s %s", noun, name, text);
     }

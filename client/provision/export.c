@@ -6,6 +6,7 @@
 #include <yaml.h>
 
 #include "client/admin/configs.h"
+#include "client/admin/guards.h"
 #include "client/admin/topics.h"
 #include "client/provision/manifest.h"
 #include "client/schemas/remote_registry.h"
@@ -103,13 +104,14 @@ static bool add_topic(struct exporter *out, int list, const struct topic_info *t
 static bool add_topics(struct exporter *out)
 {
     struct topic_infos topics;
-    if (!client_fetch_topics(out->client, NULL, out->arena, &topics)) {
+    struct internal_topics internal;
+    if (!client_fetch_topics(out->client, NULL, out->arena, &topics) ||
+        !guards_read_internal(out->client, out->arena, &internal)) {
         return false;
     }
     int list = set_list(out, ROOT, "topics");
     EACH(topic, topics) {
-        if (!topic->is_internal && !same_text(topic->name, "_schemas") &&
-            !add_topic(out, list, topic)) {
+        if (!guards_is_internal(internal, topic->name) && !add_topic(out, list, topic)) {
             return false;
         }
     }

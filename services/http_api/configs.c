@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/util/units.h"
+#include "client/admin/guards.h"
 #include "services/http_api/handlers.h"
 #include "client/util/text.h"
 
@@ -93,36 +94,20 @@ static json_t *get(struct exchange *exchange, enum admin_resource type)
     return json_pack("{so}", "items", items);
 }
 
-/* Whether the change could make retention delete a topic's records. */
-static bool changes_retention(struct props set, struct strings deleted)
-{
-    bool changes = false;
-    EACH(setting, set) {
-        changes |= strcmp(setting->key, "cleanup.policy") == 0
-                       ? strcmp(setting->value, "compact") != 0
-                       : strncmp(setting->key, "retention.", strlen("retention.")) == 0;
-    }
-    EACH(key, deleted) {
-        changes |= strcmp(*key, "cleanup.policy") == 0 ||
-                   strncmp(*key, "retention.", strlen("retention.")) == 0;
-    }
-    return changes;
-}
-
 static json_t *change(struct exchange *exchange, enum admin_resource type)
 {
     struct strings deleted = {0};
     struct props set = api_settings(
         exchange, api_member(exchange, exchange->body, "configs", JSON_OBJECT, true), &deleted);
     const char *name = api_ready(exchange) ? resource_of(exchange, type) : NULL;
-    if (name != NULL && type == ADMIN_TOPIC && changes_retention(set, deleted) &&
-        !api_check_not_internal(exchange, name, "given another retention or cleanup policy")) {
+    if (name == NULL) {
         return NULL;
     }
-    return name != NULL &&
-                   admin_alter_config(exchange->client, exchange->arena, type, name, set, deleted)
-               ? api_note_ignored(exchange, type, set, json_object())
-               : NULL;
+    bool is_done =
+        type == ADMIN_TOPIC
+            ? guarded_alter(exchange->client, exchange->arena, name, set, deleted, CONSENT_NONE)
+            : admin_alter_config(exchange->client, exchange->arena, type, name, set, deleted);
+    return is_done ? api_note_ignored(exchange, type, set, json_object()) : NULL;
 }
 
 json_t *api_get_topic_configs(struct exchange *exchange)

@@ -72,13 +72,8 @@ struct props api_settings(struct exchange *exchange, json_t *object, struct stri
 json_t *api_note_ignored(struct exchange *exchange, int resource_type, struct props settings,
                          json_t *result);
 
-/* topics.c: whether a coordinator or the Schema Registry relies on the topic's partition count and
- * records. */
+/* topics.c: guards_is_internal for this node, without a request. */
 bool api_is_internal(const struct exchange *exchange, const char *topic);
-
-/* topics.c: fails for such a topic. `change` completes "It cannot be". */
-MUST_USE bool api_check_not_internal(struct exchange *exchange, const char *topic,
-                                     const char *change);
 
 /* topics.c: the topic of the path, or null. */
 const struct topic_info *api_topic(struct exchange *exchange);

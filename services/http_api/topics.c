@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/admin/configs.h"
+#include "client/admin/guards.h"
 #include "client/admin/offsets.h"
 #include "client/admin/health.h"
 #include "client/admin/steering/topic_use.h"
@@ -12,7 +13,6 @@
 #include "services/http_api/handlers.h"
 #include "services/http_api/log_figures.h"
 #include "client/util/text.h"
-#include "protocol/consumption.h"
 #include "services/schema_registry/registry.h"
 
 static json_t *summary_of(const struct exchange *exchange, const struct topic_info *topic)
@@ -185,27 +185,10 @@ json_t *api_list_topics(struct exchange *exchange)
     return page_finish(&page);
 }
 
-/* By name, because a topic that does not exist yet has no metadata. */
 bool api_is_internal(const struct exchange *exchange, const char *topic)
 {
-    static const char *const names[] = {"__consumer_offsets", "__transaction_state",
-                                        "__share_group_state", CONSUMPTION_TOPIC, "__mqtt_state"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (strcmp(topic, names[i]) == 0) {
-            return true;
-        }
-    }
-    return strcmp(topic, registry_topic(exchange->call->service)) == 0;
-}
-
-bool api_check_not_internal(struct exchange *exchange, const char *topic, const char *change)
-{
-    if (api_is_internal(exchange, topic)) {
-        api_fail(exchange, KAFKA_INVALID_TOPIC_EXCEPTION,
-                 "%s is an internal topic. It cannot be %s through this API.", topic, change);
-        return false;
-    }
-    return true;
+    return guards_is_internal((struct internal_topics){registry_topic(exchange->call->service)},
+                              topic);
 }
 
 json_t *api_create_topic(struct exchange *exchange)
@@ -217,8 +200,8 @@ json_t *api_create_topic(struct exchange *exchange)
         (int16_t)api_number(exchange, body, "replication_factor", 1, INT16_MAX, -1);
     topic.configs =
         api_settings(exchange, api_member(exchange, body, "configs", JSON_OBJECT, false), NULL);
-    if (!api_ready(exchange) || !api_check_not_internal(exchange, topic.name, "created") ||
-        !admin_create_topic(exchange->client, exchange->arena, &topic)) {
+    if (!api_ready(exchange) ||
+        !guarded_create(exchange->client, exchange->arena, &topic, CONSENT_NONE)) {
         return NULL;
     }
     exchange->call->status = HTTP_CREATED;
@@ -301,9 +284,8 @@ json_t *api_get_topic(struct exchange *exchange)
 
 json_t *api_delete_topic(struct exchange *exchange)
 {
-    return api_ready(exchange) && api_check_not_internal(exchange, exchange->name, "deleted") &&
-                   admin_delete_topics(exchange->client, exchange->arena,
-                                       (struct strings){&exchange->name, 1})
+    return api_ready(exchange) &&
+                   guarded_delete(exchange->client, exchange->arena, exchange->name, CONSENT_NONE)
                ? json_object()
                : NULL;
 }
@@ -328,16 +310,19 @@ json_t *api_truncate_topic(struct exchange *exchange)
     if (before == INT64_MIN) {
         api_complain(exchange, "\"before\" is missing: an offset, or -1 for all records.");
     }
-    if (!api_check_not_internal(exchange, exchange->name, "truncated") ||
-        !api_topic_partitions(exchange, api_query(exchange, "partition"), &partitions) ||
-        !admin_check_unprotected(exchange->client, exchange->arena, exchange->name)) {
+    /* An internal topic is rejected as such, also before it exists. */
+    const char *list = api_query(exchange, "partition");
+    if (!api_ready(exchange) ||
+        !guards_check(exchange->client, exchange->arena, exchange->name, GUARDED_TRUNCATION,
+                      CONSENT_NONE) ||
+        !api_topic_partitions(exchange, list, &partitions)) {
         return NULL;
     }
     EACH(key, partitions) {
         *ARRAY_PUSH(exchange->arena, offsets) = (struct partition_offset){*key, before};
     }
-    if (!admin_delete_records(exchange->client, exchange->arena, offsets) ||
-        !admin_check_offsets(exchange->client, offsets)) {
+    if (!guarded_truncate(exchange->client, exchange->arena, exchange->name, offsets,
+                          CONSENT_NONE)) {
         return NULL;
     }
     json_t *items = json_array();

@@ -146,6 +146,13 @@ void rest_authorize(struct rest_exchange *exchange, enum acl_operation operation
     }
 }
 
+struct internal_topics rest_internal_topics(struct rest_exchange *exchange)
+{
+    struct internal_topics internal;
+    rest_check(exchange, guards_read_internal(exchange->client, exchange->arena, &internal));
+    return internal;
+}
+
 const struct topic_info *rest_topic(struct rest_exchange *exchange)
 {
     const char *name = exchange->parts[PART_TOPIC];

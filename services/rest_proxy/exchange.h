@@ -6,6 +6,7 @@
 #define OTTLA_SERVICES_REST_PROXY_EXCHANGE_H
 
 #include "broker/http/api/call.h"
+#include "client/admin/guards.h"
 #include "client/metadata.h"
 #include "services/rest_proxy/settings.h"
 
@@ -130,6 +131,9 @@ _Noreturn void rest_rethrow(struct task *task, int code, const char *context);
 /* Fails unless the broker's ACLs allow the caller that operation. */
 void rest_authorize(struct rest_exchange *exchange, enum acl_operation operation,
                     enum acl_resource resource, struct view name);
+
+/* For guards_is_internal. */
+struct internal_topics rest_internal_topics(struct rest_exchange *exchange);
 
 /* The topic of the path, and its partition. Both fail if there is none. */
 const struct topic_info *rest_topic(struct rest_exchange *exchange);

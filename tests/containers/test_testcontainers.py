@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Testcontainers' Kafka and Redpanda modules start the image in place of their own."""
+
 import os
 import subprocess
 import tempfile
@@ -17,9 +18,12 @@ MODULES = os.path.join(engine.HERE, "modules")
 IMAGE = "localhost/ottla:7.6.0"
 # The reaper and the start-up checks need images from a registry.
 # The engine is local even if this machine is itself a container.
-SETTINGS = {"TESTCONTAINERS_RYUK_DISABLED": "true", "TESTCONTAINERS_CHECKS_DISABLE": "true",
-            "TESTCONTAINERS_CONNECTION_MODE": "docker_host",
-            "TESTCONTAINERS_HOST_OVERRIDE": "localhost"}
+SETTINGS = {
+    "TESTCONTAINERS_RYUK_DISABLED": "true",
+    "TESTCONTAINERS_CHECKS_DISABLE": "true",
+    "TESTCONTAINERS_CONNECTION_MODE": "docker_host",
+    "TESTCONTAINERS_HOST_OVERRIDE": "localhost",
+}
 
 
 def java():
@@ -44,9 +48,13 @@ def check_kafka(bootstrap, mode, authority):
     settings = []
     if "sasl" in mode:
         protocol = "SASL_SSL" if "tls" in mode else "SASL_PLAINTEXT"
-        settings = [f"-Xsecurity.protocol={protocol}", f"-Xssl.ca.location={authority.certificate}",
-                    "-Xsasl.mechanism=SCRAM-SHA-256", "-Xsasl.username=admin",
-                    "-Xsasl.password=secret"]
+        settings = [
+            f"-Xsecurity.protocol={protocol}",
+            f"-Xssl.ca.location={authority.certificate}",
+            "-Xsasl.mechanism=SCRAM-SHA-256",
+            "-Xsasl.username=admin",
+            "-Xsasl.password=secret",
+        ]
     else:
         host, port = bootstrap.split(":")
         with Client(int(port), host=host) as client:  # no retry: the module said it is ready
@@ -67,7 +75,7 @@ def check_services(mode, context, registry, admin=None, proxy=None):
         assert send(registry + "/subjects", **options)[0] == 401
         options["login"] = "admin:secret"
     assert call(registry + "/subjects/s/versions", {"schema": '"int"'}, **options)["id"] == 1
-    assert proxy is None or "_schemas" in call(proxy + "/topics", **options)
+    assert proxy is None or call(proxy + "/topics/_schemas", **options)["name"] == "_schemas"
 
 
 def check(program, mode):
@@ -76,8 +84,16 @@ def check(program, mode):
     identity = authority.issue("broker")
     identity.pkcs12("secret")
     env = {**os.environ, **SETTINGS, "IDENTITY": identity.stem}
-    with subprocess.Popen([*program, mode, IMAGE], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          text=True, env=env) as module, engine.HealthTimer():
+    with (
+        subprocess.Popen(
+            [*program, mode, IMAGE],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            text=True,
+            env=env,
+        ) as module,
+        engine.HealthTimer(),
+    ):
         lines = (line for line in module.stdout if line.startswith("bootstrap "))
         bootstrap, *urls = next(lines, "bootstrap none").split()[1:]
         assert bootstrap != "none", "the module did not start the container"
@@ -119,10 +135,13 @@ MODES = {
     go: "kraft redpanda redpanda-sasl-basic redpanda-closed redpanda-sasl-tls-closed",
     node: "zookeeper kraft zookeeper-sasl-tls kraft-sasl-tls redpanda",
 }
-globals().update({
-    f"test_{program.__name__}_{mode.replace('-', '_')}": lambda p=program, m=mode: check(p(), m)
-    for program, modes in MODES.items() for mode in modes.split()
-})
+globals().update(
+    {
+        f"test_{program.__name__}_{mode.replace('-', '_')}": lambda p=program, m=mode: check(p(), m)
+        for program, modes in MODES.items()
+        for mode in modes.split()
+    }
+)
 
 
 def prepare():

@@ -123,6 +123,16 @@ def one_read(tree: Tree) -> Iterator[Violation]:
                     yield source.path, number, f"uses a partition's log: call {REPLICA}read.h"
 
 
+def one_guard(tree: Tree) -> Iterator[Violation]:
+    """Only Kafka's tools delete topics or records without client/admin/guards.h."""
+    for source in tree.values():
+        is_exempt = source.path.startswith(("client/admin/", "cli/tools/"))
+        if source.is_c and source.is_product and not is_exempt:
+            for number, line in enumerate(source.code.splitlines(), start=1):
+                if re.search(r"\badmin_delete_(topics|records)\(", line):
+                    yield source.path, number, "passes no guard: call client/admin/guards.h"
+
+
 def is_replica_interface(path: str) -> bool:
     return path.endswith(".h") and posixpath.dirname(path) + "/" == REPLICA
 

@@ -4,6 +4,7 @@ import re
 from file_errors import direct_file_lookups, folded_file_errors
 from ignored_results import ignored_results
 from layers import closed_jobs, closed_replica, layer_order, one_life_cycle, one_read, planted_bugs
+from layers import one_guard
 
 LONGEST_FILE = 800
 LONGEST_LINE = 100
@@ -318,4 +319,4 @@ RULES = [file_lengths, line_shape, function_lengths, function_length_spread, ope
          mutable_statics, marked_layouts, packed_structs, documented_headers, half_done,
          machine_paths, settings_that_count, layer_order, planted_bugs,
          one_read, closed_replica, closed_jobs, one_life_cycle, direct_file_lookups,
-         folded_file_errors, ignored_results]
+         folded_file_errors, ignored_results, one_guard]

@@ -143,6 +143,10 @@ CASES = {
          "broker/api/x.c": '#include "broker/replica/read.h"\nf(part->log_start);\n'},
         [{"broker/api/records/x.c": "f(partition->log);\n"}, {"broker/features/share/x.c": "f(at->log);\n"},
          {"broker/features/mqtt/x.c": "partition_log_end(log);\n"}]),
+    "one_guard": (
+        {"cli/tools/x.c": "admin_delete_topics(client);\n", "cli/x.c": "guarded_delete(client);\n"},
+        [{"cli/redpanda/x.c": "admin_delete_records(client);\n"},
+         {"services/rest_proxy/x.c": "admin_delete_topics(client);\n"}]),
     "closed_replica": (
         {"broker/api/x.c": '#include "broker/replica/read.h"\n',
          "broker/replica/x.c": '#include "broker/replica/core/group.h"\n',

@@ -163,7 +163,8 @@ def test_schemas_are_registered_and_used():
         assert rpk("topic consume t -n 1 -f %v{hex}") == "000000000102"
         assert rpk("topic consume t -n 1 -f %v --use-schema-registry=value") == '{"a":1}'
         rpk("topic delete -r .*")
-        assert rows(rpk("topic list")) == [["_schemas", "1", "1"]]
+        assert rows(rpk("topic list")) == []
+        assert rows(rpk("topic list _schemas")) == [["_schemas", "1", "1"]]
         rpk("registry subject delete t-value")
         assert api.get("/subjects") == []
 

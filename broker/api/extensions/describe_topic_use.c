@@ -109,6 +109,18 @@ static void add_topic(struct request *request, const struct topic_image *topic)
     }
 }
 
+static struct view schema_topic_for(struct request *request)
+{
+    const struct describe_topic_use_request *message = request->message;
+    struct view name =
+        config_text(request->home->broker->config, CONFIG_OTTLA_SCHEMA_REGISTRY_TOPIC);
+    bool is_known = request_may_quietly(request, request->home, ACL_DESCRIBE, ACL_TOPIC, name);
+    for (int32_t i = 0; i < message->names_count && !is_known; i++) {
+        is_known = view_equal(message->names[i], name);
+    }
+    return is_known ? name : VIEW_NULL;
+}
+
 void describe_topic_use_handle(struct request *request)
 {
     const struct describe_topic_use_request *message = request->message;
@@ -122,6 +134,7 @@ void describe_topic_use_handle(struct request *request)
         room = (size_t)message->names_count;
     }
     response->topics = request_take(request, room, sizeof *response->topics);
+    response->schema_topic = schema_topic_for(request);
     request->state = response;
     name_set_init(&seen, room, &request->arena);
     for (int32_t i = 0; i < message->names_count; i++) {

@@ -1,15 +1,10 @@
 /* DescribeTopicUse, and the sum of the brokers' responses. */
 #include "client/admin/steering/topic_use.h"
 
-#include <string.h>
-
 #include "client/admin/cluster.h"
-#include "client/admin/configs.h"
 #include "client/admin/extensions.h"
 #include "io/clock.h"
 #include "messages/steering.h"
-
-#define PROTECTION_KEY "ottla.deletion.protection.enable"
 
 static void add_hold(struct arena *arena, struct topic_use *use,
                      const struct describe_topic_use_response_hold *added)
@@ -84,25 +79,6 @@ struct topic_uses admin_topic_uses(struct client *client, struct arena *arena,
         }
     }
     return uses;
-}
-
-/* DescribeTopicUse needs no further ACL. DescribeConfigs follows if it fails, and has retries. */
-bool admin_check_unprotected(struct client *client, struct arena *arena, const char *topic)
-{
-    const struct strings names = {&topic, 1};
-    struct topic_uses uses = admin_topic_marks(client, arena, names);
-    bool is_protected = uses.count > 0 && (uses.items[0].marks & MARK_PROTECTED) != 0;
-    if (uses.count == 0) {
-        struct resource_configs configs;
-        if (!admin_describe_configs(client, arena, ADMIN_TOPIC, names, false, &configs)) {
-            return false;
-        }
-        const char *value = admin_config_value(&configs.items[0], PROTECTION_KEY);
-        is_protected = value != NULL && strcmp(value, "true") == 0;
-    }
-    return !is_protected ||
-           failure_set(client_last_failure(client), KAFKA_TOPIC_DELETION_DISABLED,
-                       "The topic is protected. Set " PROTECTION_KEY "=false first.");
 }
 
 json_t *topic_marks_json(const struct topic_use *use)

@@ -38,10 +38,6 @@ struct topic_uses admin_topic_marks(struct client *client, struct arena *arena,
 struct topic_uses admin_topic_uses(struct client *client, struct arena *arena,
                                    const struct strings *names);
 
-/* Fails with KAFKA_TOPIC_DELETION_DISABLED if the topic has deletion protection. */
-MUST_USE bool admin_check_unprotected(struct client *client, struct arena *arena,
-                                      const char *topic);
-
 /* An array of the marks' names, and one of the holds. */
 json_t *topic_marks_json(const struct topic_use *use);
 json_t *topic_holds_json(const struct topic_use *use);

@@ -24,10 +24,13 @@ void v2_brokers(struct rest_exchange *exchange)
 void v2_topics(struct rest_exchange *exchange)
 {
     struct strings names;
+    struct internal_topics internal = rest_internal_topics(exchange);
     rest_check(exchange, admin_list_topics(exchange->client, exchange->arena, false, &names));
     rest_put(exchange, "[");
     EACH(name, names) {
-        rest_put(exchange, ",%s", *name);
+        if (!guards_is_internal(internal, *name)) {
+            rest_put(exchange, ",%s", *name);
+        }
     }
     rest_put(exchange, "]");
 }

@@ -86,6 +86,11 @@ static void alter(struct rest_exchange *exchange, struct props set, struct strin
                   bool validates_only)
 {
     struct owner owner = owner_of(exchange);
+    if (owner.resource == ADMIN_TOPIC) {
+        enum guarded_change change = guards_config_change(owner.name, set, deleted);
+        rest_check(exchange, guards_check(exchange->client, exchange->arena, owner.name, change,
+                                          CONSENT_BY_NAME));
+    }
     rest_check(exchange, validates_only
                              ? admin_validate_config(exchange->client, exchange->arena,
                                                      owner.resource, owner.name, set)

@@ -1,4 +1,5 @@
 /* Topics, partitions and replicas in v3. */
+#include "client/admin/guards.h"
 #include "client/admin/replicas.h"
 #include "client/admin/topics.h"
 
@@ -20,25 +21,27 @@ static void put_figures(struct v3_place cluster, const char *name, bool is_inter
     rest_put(place.exchange, ",'authorized_operations':[]}");
 }
 
-static void put_topic(struct v3_place cluster, const struct topic_info *topic)
+static void put_topic(struct v3_place cluster, struct internal_topics internal,
+                      const struct topic_info *topic)
 {
-    put_figures(cluster, topic->name, topic->is_internal, admin_replication_factor(topic),
-                topic->partitions.count);
+    put_figures(cluster, topic->name, guards_is_internal(internal, topic->name),
+                admin_replication_factor(topic), topic->partitions.count);
 }
 
 void v3_topics(struct rest_exchange *exchange)
 {
     struct v3_place cluster = v3_open(exchange);
+    struct internal_topics internal = rest_internal_topics(exchange);
     struct topic_infos topics;
     if (exchange->parts[PART_TOPIC] != NULL) {
-        put_topic(cluster, rest_topic(exchange));
+        put_topic(cluster, internal, rest_topic(exchange));
         return;
     }
     rest_check(exchange, client_fetch_topics(exchange->client, NULL, exchange->arena, &topics));
     v3_begin_list(cluster, "KafkaTopic", "/topics");
     EACH(topic, topics) {
-        if (!topic->is_internal) {
-            put_topic(cluster, topic);
+        if (!guards_is_internal(internal, topic->name)) {
+            put_topic(cluster, internal, topic);
         }
     }
     rest_put(exchange, "]}");
@@ -100,14 +103,17 @@ void v3_create_topic(struct rest_exchange *exchange)
         *ARRAY_PUSH(exchange->arena, topic.configs) = (struct prop){
             rest_text(task, item, "name", true), rest_text(task, item, "value", true)};
     }
-    rest_check(exchange, admin_create_topic(exchange->client, exchange->arena, &topic));
+    struct internal_topics internal = rest_internal_topics(exchange);
+    rest_check(exchange,
+               guarded_create(exchange->client, exchange->arena, &topic, CONSENT_BY_NAME));
     /* The caller may have Create without Describe. */
     const struct topic_info *created =
         topic.validates_only ? NULL : client_topic(exchange->client, topic.name, exchange->end_ms);
     if (created != NULL) {
-        put_topic(cluster, created);
+        put_topic(cluster, internal, created);
     } else {
-        put_figures(cluster, topic.name, false, topic.replication_factor, topic.partitions);
+        put_figures(cluster, topic.name, guards_is_internal(internal, topic.name),
+                    topic.replication_factor, topic.partitions);
     }
     exchange->call->status = topic.validates_only ? REST_OK : REST_CREATED;
 }
@@ -117,17 +123,18 @@ void v3_grow_topic(struct rest_exchange *exchange)
     struct v3_place cluster = v3_open(exchange);
     int64_t count = rest_number(exchange->task, rest_body(exchange, "partitions_count"),
                                 "partitions_count", INT32_MAX, true);
+    struct internal_topics internal = rest_internal_topics(exchange);
     rest_check(exchange,
                admin_create_partitions(exchange->client, exchange->arena,
                                        exchange->parts[PART_TOPIC], (int32_t)count, NULL));
-    put_topic(cluster, rest_topic(exchange));
+    put_topic(cluster, internal, rest_topic(exchange));
 }
 
 void v3_delete_topic(struct rest_exchange *exchange)
 {
     v3_open(exchange);
-    rest_check(exchange, admin_delete_topics(exchange->client, exchange->arena,
-                                             (struct strings){&exchange->parts[PART_TOPIC], 1}));
+    rest_check(exchange, guarded_delete(exchange->client, exchange->arena,
+                                        exchange->parts[PART_TOPIC], CONSENT_BY_NAME));
 }
 
 static void put_partition(struct v3_place topic, const struct partition_info *partition)

@@ -1,0 +1,149 @@
+/* A topic is internal by its name, because one that does not exist yet has no metadata. */
+#include "client/admin/guards.h"
+
+#include <string.h>
+
+#include "client/admin/configs.h"
+#include "client/admin/steering/topic_use.h"
+#include "messages/steering.h"
+#include "protocol/consumption.h"
+
+#define POLICY_KEY "cleanup.policy"
+#define PROTECTION_KEY "ottla.deletion.protection.enable"
+
+static const struct {
+    enum consent needed;
+    const char *participle;
+} rules[] = {
+    [GUARDED_NOTHING] = {CONSENT_NONE, "changed"},
+    [GUARDED_CREATION] = {CONSENT_BY_NAME, "created"},
+    [GUARDED_RETENTION] = {CONSENT_BY_NAME, "given another retention"},
+    [GUARDED_POLICY] = {CONSENT_CONFIRMED, "given another cleanup policy"},
+    [GUARDED_TRUNCATION] = {CONSENT_CONFIRMED, "truncated"},
+    [GUARDED_DELETION] = {CONSENT_CONFIRMED, "deleted"},
+};
+
+/* A client that may not describe the registry's topic learns of it only by naming it. */
+static bool read_internal(struct client *client, struct arena *arena, struct strings names,
+                          struct internal_topics *internal)
+{
+    const struct describe_topic_use_request request = {text_views(arena, names), names.count};
+    struct describe_topic_use_response response;
+    *internal = (struct internal_topics){0};
+    if (!client_request(client, TO_ANY, API_DESCRIBE_TOPIC_USE, &request, arena, &response)) {
+        return client_failure(client).code == KAFKA_UNSUPPORTED_VERSION;
+    }
+    internal->schema_topic = text_or_null(arena, response.schema_topic);
+    return true;
+}
+
+bool guards_read_internal(struct client *client, struct arena *arena,
+                          struct internal_topics *internal)
+{
+    return read_internal(client, arena, (struct strings){0}, internal);
+}
+
+/* `_schemas` counts beside a configured name, because a registry process defaults to it. */
+bool guards_is_internal(struct internal_topics internal, const char *topic)
+{
+    static const char *const names[] = {"__consumer_offsets",  "__transaction_state",
+                                        "__share_group_state", "__mqtt_state",
+                                        CONSUMPTION_TOPIC,     "_schemas"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strcmp(topic, names[i]) == 0) {
+            return true;
+        }
+    }
+    return internal.schema_topic != NULL && strcmp(topic, internal.schema_topic) == 0;
+}
+
+/* A null value stands for the key's removal. */
+static enum guarded_change change_of_key(const char *topic, const char *key, const char *value)
+{
+    const char *own_policy = strcmp(topic, CONSUMPTION_TOPIC) == 0 ? "delete" : "compact";
+    if (strcmp(key, POLICY_KEY) == 0 && (value == NULL || strcmp(value, own_policy) != 0)) {
+        return GUARDED_POLICY;
+    }
+    return text_starts_with(key, "retention.") ? GUARDED_RETENTION : GUARDED_NOTHING;
+}
+
+enum guarded_change guards_config_change(const char *topic, struct props set,
+                                         struct strings deleted)
+{
+    enum guarded_change gravest = GUARDED_NOTHING;
+    EACH(setting, set) {
+        enum guarded_change change = change_of_key(topic, setting->key, setting->value);
+        gravest = change > gravest ? change : gravest;
+    }
+    EACH(key, deleted) {
+        enum guarded_change change = change_of_key(topic, *key, NULL);
+        gravest = change > gravest ? change : gravest;
+    }
+    return gravest;
+}
+
+/* DescribeTopicUse needs no further ACL. DescribeConfigs follows if it fails, and has retries. */
+static bool check_unprotected(struct client *client, struct arena *arena, const char *topic)
+{
+    const struct strings names = {&topic, 1};
+    struct topic_uses uses = admin_topic_marks(client, arena, names);
+    bool is_protected = uses.count > 0 && (uses.items[0].marks & MARK_PROTECTED) != 0;
+    if (uses.count == 0) {
+        struct resource_configs configs;
+        if (!admin_describe_configs(client, arena, ADMIN_TOPIC, names, false, &configs)) {
+            return false;
+        }
+        const char *value = admin_config_value(&configs.items[0], PROTECTION_KEY);
+        is_protected = value != NULL && strcmp(value, "true") == 0;
+    }
+    return !is_protected ||
+           failure_set(client_last_failure(client), KAFKA_TOPIC_DELETION_DISABLED,
+                       "The topic is protected. Set " PROTECTION_KEY "=false first.");
+}
+
+/* The controller protects a topic from deletion. Its DeleteRecords must work for Kafka Streams. */
+bool guards_check(struct client *client, struct arena *arena, const char *topic,
+                  enum guarded_change change, enum consent consent)
+{
+    struct internal_topics internal;
+    if (consent < rules[change].needed) {
+        if (!read_internal(client, arena, (struct strings){&topic, 1}, &internal)) {
+            return false;
+        }
+        if (guards_is_internal(internal, topic)) {
+            return failure_set(client_last_failure(client), KAFKA_INVALID_TOPIC_EXCEPTION,
+                               "%s is an internal topic. To have it %s, use `ottla topic`%s.",
+                               topic, rules[change].participle,
+                               rules[change].needed == CONSENT_CONFIRMED ? " with --yes" : "");
+        }
+    }
+    return change != GUARDED_TRUNCATION || check_unprotected(client, arena, topic);
+}
+
+bool guarded_create(struct client *client, struct arena *arena, const struct new_topic *topic,
+                    enum consent consent)
+{
+    return guards_check(client, arena, topic->name, GUARDED_CREATION, consent) &&
+           admin_create_topic(client, arena, topic);
+}
+
+bool guarded_alter(struct client *client, struct arena *arena, const char *topic, struct props set,
+                   struct strings deleted, enum consent consent)
+{
+    return guards_check(client, arena, topic, guards_config_change(topic, set, deleted), consent) &&
+           admin_alter_config(client, arena, ADMIN_TOPIC, topic, set, deleted);
+}
+
+bool guarded_truncate(struct client *client, struct arena *arena, const char *topic,
+                      struct partition_offsets offsets, enum consent consent)
+{
+    return guards_check(client, arena, topic, GUARDED_TRUNCATION, consent) &&
+           admin_delete_records(client, arena, offsets) && admin_check_offsets(client, offsets);
+}
+
+bool guarded_delete(struct client *client, struct arena *arena, const char *topic,
+                    enum consent consent)
+{
+    return guards_check(client, arena, topic, GUARDED_DELETION, consent) &&
+           admin_delete_topics(client, arena, (struct strings){&topic, 1});
+}
