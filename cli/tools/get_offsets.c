@@ -124,8 +124,8 @@ static const char *select_partitions(const struct command *command, struct rules
     }
     EACH(rule, rules) {
         struct strings matches;
-        const char *error =
-            pattern_select(arena, pattern_of_topic_filter(arena, rule->filter), names, &matches);
+        const char *error = pattern_select_java(arena, pattern_of_topic_filter(arena, rule->filter),
+                                                PATTERN_TOOL_STEPS, names, &matches);
         if (error != NULL) {
             return error;
         }

@@ -62,8 +62,8 @@ static bool select_topics(struct command *command, bool must_exist, struct strin
     if (filter == NULL) {
         return true;
     }
-    const char *error =
-        pattern_select(arena, pattern_of_topic_filter(arena, filter), *names, names);
+    const char *error = pattern_select_java(arena, pattern_of_topic_filter(arena, filter),
+                                            PATTERN_TOOL_STEPS, *names, names);
     if (error == NULL && names->count == 0 && filter[0] != '\0' && must_exist &&
         !options_has(command->options, "if-exists")) {
         error = text_format(arena, "Topic '%s' does not exist as expected", filter);

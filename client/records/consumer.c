@@ -193,7 +193,10 @@ static bool select_topics(struct consumer *consumer, struct arena *arena, struct
         }
     }
     *subscribed = names;
-    const char *error = pattern != NULL ? pattern_select(arena, pattern, names, subscribed) : NULL;
+    const char *error =
+        pattern != NULL
+            ? pattern_select_java(arena, pattern, PATTERN_SUBSCRIPTION_STEPS, names, subscribed)
+            : NULL;
     return error == NULL ||
            failure_set(client_last_failure(consumer->client), FAILURE_ARGUMENT, "%s", error);
 }

@@ -7,6 +7,10 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
+#include "security/java/regex.h"
+
+enum { JAVA_HEAP_KIB = 1024 };
+
 const char *pattern_of_topic_filter(struct arena *arena, const char *filter)
 {
     assert(filter != NULL);
@@ -84,5 +88,30 @@ const char *pattern_select(struct arena *arena, const char *expression, struct s
     }
     pcre2_match_data_free(data);
     pcre2_code_free(pattern);
+    return error;
+}
+
+const char *pattern_select_java(struct arena *arena, const char *expression, uint32_t max_steps,
+                                struct strings names, struct strings *matches)
+{
+    struct security_failure failure;
+    struct java_regex *regex = java_regex_new(view_text(expression), &failure);
+    *matches = (struct strings){0};
+    if (regex == NULL) {
+        return text_format(arena, "%s is an invalid regex: %s.", expression, failure.text);
+    }
+    java_regex_limit(regex, max_steps, JAVA_HEAP_KIB);
+    const char *error = NULL;
+    for (int32_t i = 0; i < names.count && error == NULL; i++) {
+        enum java_match result = java_regex_matches(regex, view_text(names.items[i]));
+        if (result == JAVA_MATCH) {
+            strings_add(arena, matches, names.items[i]);
+        } else if (result == JAVA_MATCH_FAILED) {
+            error =
+                text_format(arena, "The regex %s needs more than %u steps or %d KiB for a name.",
+                            expression, max_steps, JAVA_HEAP_KIB);
+        }
+    }
+    java_regex_free(regex);
     return error;
 }

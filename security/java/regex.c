@@ -41,8 +41,7 @@ struct java_regex *java_regex_new(struct view pattern, struct security_failure *
         java_regex_free(regex);
         return NULL;
     }
-    pcre2_set_match_limit(regex->limits, MATCH_LIMIT);
-    pcre2_set_heap_limit(regex->limits, HEAP_LIMIT_KIB);
+    java_regex_limit(regex, MATCH_LIMIT, HEAP_LIMIT_KIB);
     pcre2_pattern_info(regex->code, PCRE2_INFO_CAPTURECOUNT, &regex->group_count);
     return regex;
 }
@@ -54,6 +53,12 @@ void java_regex_free(struct java_regex *regex)
         pcre2_match_context_free(regex->limits);
         free(regex);
     }
+}
+
+void java_regex_limit(struct java_regex *regex, uint32_t steps, uint32_t heap_kib)
+{
+    pcre2_set_match_limit(regex->limits, steps);
+    pcre2_set_heap_limit(regex->limits, heap_kib);
 }
 
 uint32_t java_regex_group_count(const struct java_regex *regex)

@@ -19,6 +19,9 @@ struct java_regex *java_regex_new(struct view pattern, struct security_failure *
 /* Null is allowed. */
 void java_regex_free(struct java_regex *regex);
 
+/* Replaces the limits of each match, which are 1,000,000 steps and 16 MiB. */
+void java_regex_limit(struct java_regex *regex, uint32_t steps, uint32_t heap_kib);
+
 /* The number of capturing groups. */
 uint32_t java_regex_group_count(const struct java_regex *regex);
 

@@ -232,7 +232,7 @@ def test_idle_instances_rebalance_and_commit_at_shutdown():
         readers.pop().delete()
         proxy.call("DELETE", readers.pop().path + "/subscription")
         (reader,) = readers
-        reader.post("/subscription", topic_pattern="t|new.*")
+        reader.post("/subscription", topic_pattern=r"[s-u&&[^su]]|new\p{Digit}")
         proxy.produce("new1", 2)
         assert reader.values(1) == [2]
         assert proxy.get(reader.path + "/subscription") == {"topics": ["new1", "t"]}

@@ -28,6 +28,14 @@ def test_list_and_its_filters():
     assert topics("--list", "--topic", r"list-a\d").out == "list-a1\n"
     assert topics("--list", "--topic", "'list-b, list-a1'").out == "list-a1\nlist-b\n"
     assert topics("--list", "--topic", "list-(?!a).*", "--exclude-internal").out == "list-b\n"
+    for pattern, names in {
+        r"list-a\p{Digit}": "list-a1\n",
+        "list-[a-z&&[^a]]": "list-b\n",
+        r"list-[[:a:]]\p{javaDigit}+": "list-a1\nlist-a22\n",
+    }.items():
+        assert topics("--list", "--topic", pattern).out == names
+    offsets = same("kafka-get-offsets", *server(), "--topic", "list-[a-z&&[^a]]")
+    assert offsets.out == "list-b:0:0\n"
     fails("( is an invalid regex", "kafka-topics", *server(), "--list", "--topic", "(")
 
 

@@ -10,9 +10,6 @@
 #include "services/rest_proxy/json.h"
 #include "services/rest_proxy/routes.h"
 
-/* Bounds the backtracking for each name. The group keeps a pattern from raising the limits. */
-#define PATTERN_LIMITS "(*LIMIT_MATCH=50000)(*LIMIT_HEAP=1024)(?:)"
-
 enum { NAME_MAX_BYTES = 1024 };
 
 static const char *check_name(struct task *task, const char *name, const char *member)
@@ -170,12 +167,12 @@ void v2_subscribe(struct rest_exchange *exchange)
         task_fail(task, REST_ILLEGAL_STATE, "Give \"topics\" or \"topic_pattern\", not both.");
     }
     if (pattern != NULL) {
-        const char *error = pattern_select(
-            exchange->arena, check_name(task, pattern, "topic_pattern"), topics, &topics);
+        const char *error =
+            pattern_select_java(exchange->arena, check_name(task, pattern, "topic_pattern"),
+                                PATTERN_SUBSCRIPTION_STEPS, topics, &topics);
         if (error != NULL) {
             task_fail(task, REST_UNPROCESSABLE, "%s", error);
         }
-        pattern = task_format(task, PATTERN_LIMITS "%s", pattern);
     }
     rest_instance_take(exchange, true);
     v2_set_subscription(exchange, topics, pattern);
