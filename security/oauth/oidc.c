@@ -273,16 +273,17 @@ static bool takes_basic(const json_t *document)
     return takes;
 }
 
-/* Sends the form as this client to the endpoint of that name, and frees it. */
+/* Sends the form as this client to the endpoint of that name, and frees it. A secret goes into the
+ * form unless `uses_basic`. */
 static json_t *post(const struct oidc *oidc, const json_t *document, const char *name,
-                    struct buffer *form, struct oidc_call *call)
+                    bool uses_basic, struct buffer *form, struct oidc_call *call)
 {
     const char *url = document != NULL
                           ? oauth_discovered_url(&oidc->discovery, document, name, &call->failure)
                           : NULL;
     struct buffer login = {0};
     /* Okta takes a client id beside Basic for a second credential. */
-    if (oidc->secret != NULL && takes_basic(document)) {
+    if (oidc->secret != NULL && uses_basic) {
         oauth_append_encoded(&login, oidc->client_id);
         buffer_append(&login, ":", 1);
         oauth_append_encoded(&login, oidc->secret);
@@ -322,7 +323,7 @@ static json_t *get_tokens(const struct oidc *oidc, struct buffer *form, const ch
 {
     const char *name = oidc->uses_id_token ? "id_token" : "access_token";
     json_t *document = discover(oidc, call);
-    json_t *response = post(oidc, document, "token_endpoint", form, call);
+    json_t *response = post(oidc, document, "token_endpoint", takes_basic(document), form, call);
     json_t *tokens = NULL;
     if (response != NULL && text_in(response, name) == NULL) {
         security_fail(&call->failure, "the provider sent no %s", name);
@@ -347,12 +348,28 @@ json_t *oidc_redeem(const struct oidc *oidc, const struct oidc_code *code, struc
     return get_tokens(oidc, &form, code->nonce, call);
 }
 
-json_t *oidc_refresh(const struct oidc *oidc, const char *refresh_token, struct oidc_call *call)
+static json_t *refresh(const struct oidc *oidc, const char *refresh_token, bool has_scope,
+                       struct oidc_call *call)
 {
     struct buffer form = {0};
     oauth_append_field(&form, "grant_type", "refresh_token");
     oauth_append_field(&form, "refresh_token", refresh_token);
+    if (has_scope) {
+        oauth_append_field(&form, "scope", oidc->scopes);
+    }
     return get_tokens(oidc, &form, NULL, call);
+}
+
+/* Without `scope` a refresh keeps what was granted, which may be less than was asked for (RFC 6749,
+ * section 6). Entra ID rejects that form for an application's own scope, with AADSTS90009. */
+json_t *oidc_refresh(const struct oidc *oidc, const char *refresh_token, struct oidc_call *call)
+{
+    json_t *tokens = refresh(oidc, refresh_token, false, call);
+    if (tokens == NULL && !call->is_unavailable && call->error[0] != '\0') {
+        *call = (struct oidc_call){call->is_cancelled};
+        tokens = refresh(oidc, refresh_token, true, call);
+    }
+    return tokens;
 }
 
 static int64_t seconds_in(const json_t *response, const char *name, int64_t otherwise, int64_t max)
@@ -361,19 +378,35 @@ static int64_t seconds_in(const json_t *response, const char *name, int64_t othe
     return min_i64(seconds > 0 ? seconds : otherwise, max);
 }
 
+/* Returns the provider's response with the `verifier` added, or null. */
+static json_t *ask_for_device(const struct oidc *oidc, const json_t *document, bool uses_basic,
+                              struct oidc_call *call)
+{
+    struct buffer form = {0};
+    oauth_append_field(&form, "scope", oidc->scopes);
+    oauth_append_pairs(&form, oidc->parameters, NULL);
+    json_t *verifier = add_challenge(&form, call);
+    json_t *response = post(oidc, verifier != NULL ? document : NULL,
+                            "device_authorization_endpoint", uses_basic, &form, call);
+    json_object_set_new(response, "verifier", verifier);
+    return response;
+}
+
+/* Dex and Google read the client only from the form here, although they offer Basic, and Dex fails
+ * only when the person confirms. So the form comes first. */
 bool oidc_start_device(const struct oidc *oidc, struct oidc_device *device, struct oidc_call *call)
 {
     /* Google has a name of its own. */
     static const char *const urls[] = {"verification_uri_complete", "verification_uri",
                                        "verification_url"};
-    struct buffer form = {0};
-    oauth_append_field(&form, "scope", oidc->scopes);
-    oauth_append_pairs(&form, oidc->parameters, NULL);
-    json_t *verifier = add_challenge(&form, call);
-    json_t *document = verifier != NULL ? discover(oidc, call) : NULL;
-    json_t *response = post(oidc, document, "device_authorization_endpoint", &form, call);
+    json_t *document = discover(oidc, call);
+    json_t *response = ask_for_device(oidc, document, false, call);
+    bool is_rejected = document != NULL && response == NULL && !call->is_unavailable;
+    if (is_rejected && oidc->secret != NULL && takes_basic(document)) {
+        *call = (struct oidc_call){call->is_cancelled};
+        response = ask_for_device(oidc, document, true, call);
+    }
     json_decref(document);
-    json_object_set_new(response, "verifier", verifier);
     *device = (struct oidc_device){
         .user_code = text_in(response, "user_code"),
         .interval_ms =
@@ -431,7 +464,8 @@ bool oidc_revoke(const struct oidc *oidc, const char *refresh_token, struct oidc
         struct buffer form = {0};
         oauth_append_field(&form, "token", refresh_token);
         oauth_append_field(&form, "token_type_hint", "refresh_token");
-        json_t *response = post(oidc, document, "revocation_endpoint", &form, call);
+        json_t *response =
+            post(oidc, document, "revocation_endpoint", takes_basic(document), &form, call);
         is_done = response != NULL;
         json_decref(response);
     }

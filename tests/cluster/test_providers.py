@@ -103,6 +103,19 @@ def test_a_device_login_gives_a_profile_that_refreshes_its_token():
         assert list(provider.profiles.iterdir()) == []
 
 
+@cases.tag("ci")
+def test_a_client_with_a_secret_signs_in_and_refreshes_at_each_kind_of_provider():
+    with provided() as (provider, broker, run):
+        words = [CONFIDENTIAL if one == PUBLIC else one for one in first_login(provider, broker)]
+        words += ["--client-secret", SECRET, "--scopes", "openid offline_access api://app/kafka"]
+        for provider.habit in (None, "dex", "entra", "narrow"):
+            run(*words)
+            before = provider.refreshes
+            (provider.profiles / "work.token").write_text("")
+            run("topic", "list", "--profile", "work")
+            assert provider.refreshes == before + 1, provider.habit
+
+
 def test_a_browser_login_and_its_errors():
     with provided() as (provider, broker, run):
         assert "--issuer" in run("login", "work", "-b", address(broker), status=2).stderr
@@ -137,7 +150,9 @@ def test_an_application_sends_further_parameters():
 def test_the_console_signs_in_with_one_credential_and_further_parameters():
     settings = {"ottla.http.oidc.client.id": CONFIDENTIAL, "ottla.http.oidc.client.secret": SECRET}
     settings["ottla.http.oidc.parameters"] = PARAMETERS + ",prompt=consent"
+    settings["ottla.http.oidc.scopes"] = "openid api://app/kafka"
     with provided(settings) as (provider, broker, _):
+        provider.habit = "entra"
         api, page = Api(broker), "http://{}:{}/".format(*metrics.address(broker))
         start = api.post("/sign-on/start", redirect_uri=page, prompts=True)
         url = urllib.parse.urlsplit(start["url"])

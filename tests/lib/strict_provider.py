@@ -3,7 +3,13 @@
 It signs in one person without a page. A token request must have exactly one client credential,
 PKCE is required, a code or refresh token works once, and the device flow has a pending state.
 Like Auth0, it gives an opaque token without `audience`. Like Google, it gives a refresh token only
-for `access_type=offline`."""
+for `access_type=offline`.
+
+Its `habit` may be one more provider's rule:
+- "entra": a refresh must repeat the application's own scope.
+- "narrow": it grants only `openid`, and a refresh may ask for no more.
+- "dex": the device endpoint reads the client only from the form, and checks it at the confirmation.
+"""
 
 import base64
 import hashlib
@@ -44,6 +50,7 @@ class StrictProvider(http.server.ThreadingHTTPServer):
         self.key, self.lifetime_s = key, lifetime_s
         self.grants = {}  # the request behind each code and refresh token that is still valid
         self.refreshes = 0
+        self.habit = None
         self.lock = threading.Lock()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -73,6 +80,13 @@ class StrictProvider(http.server.ThreadingHTTPServer):
             result["refresh_token"] = self.grant(request)
         return result
 
+    def check_scopes(self, request, scopes):
+        if self.habit == "entra":
+            own = {one for one in request["scope"].split() if one.startswith("api://")}
+            require(own <= set(scopes), "invalid_request", "AADSTS90009")
+        if self.habit == "narrow":
+            require(set(scopes) <= {"openid"}, "invalid_scope", "It was not granted.")
+
     def redeem(self, client, form):
         kind = form["grant_type"]
         if kind == "client_credentials":
@@ -81,6 +95,8 @@ class StrictProvider(http.server.ThreadingHTTPServer):
         request = self.grants.get(code, {})
         require(request.get("client_id") == client, "invalid_grant", "The grant is not valid.")
         require(not request.pop("is_pending", False), "authorization_pending", "Not confirmed.")
+        if kind == "refresh_token":
+            self.check_scopes(request, form.get("scope", "").split())
         del self.grants[code]
         if kind == "refresh_token":
             self.refreshes += 1
@@ -118,6 +134,8 @@ class Request(http.server.BaseHTTPRequestHandler):
         basic = self.headers["Authorization"]
         is_single = (basic is None) == ("client_id" in form)
         require(is_single, "invalid_request", "Cannot supply multiple client credentials.")
+        if self.server.habit == "dex" and self.path == "/device":
+            return form.get("client_id") if form.get("client_secret") == SECRET else None
         if basic is None:
             require(form["client_id"] == PUBLIC, "invalid_client", "The client needs its secret.")
             return PUBLIC
