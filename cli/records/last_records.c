@@ -17,12 +17,15 @@ struct tail {
     int64_t counted; /* in this round */
     int64_t surplus; /* of the round before */
     bool is_found;
+    int64_t latest_offset; /* of the counted records */
+    int64_t latest_ms;
 };
 
 struct tails {
     struct tail *items;
     int32_t count;
     int32_t searching;
+    struct record_filter filter; /* zero: all records count */
 };
 
 static int64_t start_of(const void *context, const char *topic, int32_t partition)
@@ -31,6 +34,21 @@ static int64_t start_of(const void *context, const char *topic, int32_t partitio
     const struct topic_partition key = {topic, partition};
     const struct tail *tail = ADMIN_FIND(*tails, key);
     return tail == NULL ? -1 : tail->is_found && tails->searching > 0 ? tail->log_end : tail->start;
+}
+
+static void count_record(const struct tails *tails, const struct consumed *one)
+{
+    const struct topic_partition key = {one->topic, one->partition};
+    struct tail *tail = ADMIN_FIND(*tails, key);
+    if (tail == NULL || one->record.offset >= tail->log_end ||
+        (tails->filter.selects != NULL && !tails->filter.selects(tails->filter.context, one))) {
+        return;
+    }
+    tail->latest_offset = one->record.offset;
+    tail->latest_ms = one->record.timestamp;
+    if (tail->counted++ == tail->surplus && tail->surplus > 0) {
+        tail->start = one->record.offset;
+    }
 }
 
 static bool count_records(struct client *client, const struct consumer_settings *settings,
@@ -44,12 +62,7 @@ static bool count_records(struct client *client, const struct consumer_settings 
     while (status == STATUS_NOT_FOUND && !is_at_end && consumer_poll(consumer, UINT64_MAX)) {
         struct consumed one;
         while ((status = consumer_next(consumer, &one)) == STATUS_OK) {
-            const struct topic_partition key = {one.topic, one.partition};
-            struct tail *tail = ADMIN_FIND(*tails, key);
-            if (tail != NULL && one.record.offset < tail->log_end &&
-                tail->counted++ == tail->surplus && tail->surplus > 0) {
-                tail->start = one.record.offset;
-            }
+            count_record(tails, &one);
         }
         is_at_end = status == STATUS_NOT_FOUND && consumer_is_at_end(consumer);
     }
@@ -100,18 +113,19 @@ static bool list_tails(struct client *client, struct arena *arena,
         int64_t first = starts.items[i].offset > 0 ? starts.items[i].offset : 0;
         int64_t end = ends.items[i].offset > first ? ends.items[i].offset : first;
         bool is_short = end - first <= wanted;
+        bool is_found = is_short && tails->filter.selects == NULL;
         *ARRAY_PUSH(arena, *tails) = (struct tail){
-            chosen.items[i], first, end, is_short ? first : end - wanted, .is_found = is_short};
-        tails->searching += !is_short;
+            chosen.items[i],    first, end, is_short ? first : end - wanted, .is_found = is_found,
+            .latest_offset = -1};
+        tails->searching += !is_found;
     }
     return true;
 }
 
-bool last_records_seek(struct client *client, struct arena *arena,
-                       const struct consumer_settings *settings, int32_t count,
-                       struct subscription *subscription)
+static bool search(struct client *client, struct arena *arena,
+                   const struct consumer_settings *settings, int32_t count,
+                   struct subscription *subscription, struct tails *tails)
 {
-    struct tails *tails = ARRAY_NEW(arena, 1, struct tails);
     assert(count >= 0 && settings->group_id == NULL);
     subscription->start_of = start_of;
     subscription->context = tails;
@@ -128,6 +142,35 @@ bool last_records_seek(struct client *client, struct arena *arena,
                 tails->searching -= tail->is_found;
             }
         }
+    }
+    return true;
+}
+
+bool last_records_seek(struct client *client, struct arena *arena,
+                       const struct consumer_settings *settings, int32_t count,
+                       struct subscription *subscription)
+{
+    return search(client, arena, settings, count, subscription, ARRAY_NEW(arena, 1, struct tails));
+}
+
+bool last_records_seek_latest(struct client *client, struct arena *arena,
+                              const struct consumer_settings *settings, struct record_filter filter,
+                              struct subscription *subscription)
+{
+    struct tails *tails = ARRAY_NEW(arena, 1, struct tails);
+    struct tail *latest = NULL;
+    tails->filter = filter;
+    if (!search(client, arena, settings, 1, subscription, tails)) {
+        return false;
+    }
+    EACH(tail, *tails) {
+        tail->start = tail->log_end;
+        if (tail->latest_offset >= 0 && (latest == NULL || tail->latest_ms > latest->latest_ms)) {
+            latest = tail;
+        }
+    }
+    if (latest != NULL) {
+        latest->start = latest->latest_offset;
     }
     return true;
 }

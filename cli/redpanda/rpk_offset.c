@@ -15,6 +15,9 @@ bool rpk_time_parse(struct arena *arena, const char *text, int64_t origin_ms, in
 {
     size_t length = strlen(text);
     if (text_to_int64(text, 0, INT64_MAX, ms)) {
+        if (*text == '+' || *text == '-') {
+            return false; /* it looks like a shift, but would be a time in 1970 */
+        }
         *ms = length <= SECONDS_DIGITS ? *ms * 1000 : length == NS_DIGITS ? *ms / 1000000 : *ms;
         return length <= SECONDS_DIGITS || length == MS_DIGITS || length == NS_DIGITS;
     }

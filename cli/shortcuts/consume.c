@@ -26,6 +26,7 @@ static const struct option_spec options[] = {
     {"until", "position", "Exit before this position, or after the records that exist now.",
      OPTION_EXACT},
     {"key|k", "key", "Print only the records with this key.", OPTION_EXACT},
+    {"latest", NULL, "Print only the latest record of that key, and exit.", OPTION_EXACT},
     {"where", "condition", "Print only JSON values that meet it, such as 'total > 100'.",
      OPTION_EXACT},
     {"read-committed", NULL, "Leave out aborted transactions, and stop before open ones.",
@@ -96,6 +97,18 @@ static bool is_selected(const struct printer *printer, const struct record *reco
            (printer->where == NULL || where_matches(printer->where, record));
 }
 
+/* Without its registry any record is selected, so that printing it reports the error. */
+static bool selects(void *context, const struct consumed *consumed)
+{
+    struct printer *printer = context;
+    struct consumed decoded = *consumed;
+    if (printer->typed.decodes[1] && typed_records_decode(&printer->typed, &decoded) != NULL &&
+        typed_records_lacks_registry(&printer->typed)) {
+        return true;
+    }
+    return is_selected(printer, &decoded.record);
+}
+
 static bool print(void *context, const struct consumed *consumed)
 {
     struct printer *printer = context;
@@ -118,8 +131,18 @@ static bool print(void *context, const struct consumed *consumed)
 
 static const char *read_conditions(const struct command *command, struct printer *printer)
 {
-    const char *where = options_value(command->options, "where");
-    printer->key = view_text(options_value(command->options, "key"));
+    const struct options *given = command->options;
+    const char *where = options_value(given, "where");
+    if (options_has(given, "latest") &&
+        (!options_has(given, "key") || options_has(given, "from|until|last|count|where") ||
+         printer->run->settings.group_id != NULL)) {
+        return "--latest needs --key, and takes no --from, --until, --last, --count, --where or "
+               "group.";
+    }
+    if (options_has(given, "key") && options_has(given, "last")) {
+        command_error("--last counts the records of all keys. --latest gives a key's latest one.");
+    }
+    printer->key = view_text(options_value(given, "key"));
     return where != NULL ? where_parse(command->arena, where, false, &printer->where) : NULL;
 }
 
@@ -260,6 +283,21 @@ static int find_range(struct command *command, struct consume_records *run, stru
     return 0;
 }
 
+static int consume_latest(struct command *command, struct printer *printer)
+{
+    struct consume_records *run = printer->run;
+    struct consumer_settings searching = run->settings;
+    searching.returns_markers = false;
+    if (!last_records_seek_latest(command->client, command->arena, &searching,
+                                  (struct record_filter){selects, printer}, &run->subscription)) {
+        return people_error(command, "find the latest record");
+    }
+    run->subscription.stops_at_end = true;
+    run->max_records = 1;
+    int code = consume_records_run(command->client, run);
+    return code == 0 && run->count == 0 ? command_error("No record has this key.") : code;
+}
+
 static int consume(struct command *command, struct printer *printer, struct assignment *limits)
 {
     struct position end = {POSITION_LAST};
@@ -281,6 +319,9 @@ static int consume(struct command *command, struct printer *printer, struct assi
     }
     if (printer->typed.decodes[1]) {
         people_check_registry(command, &printer->typed.registry);
+    }
+    if (options_has(command->options, "latest")) {
+        return consume_latest(command, printer);
     }
     return consume_records_run(command->client, printer->run);
 }

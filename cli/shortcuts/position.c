@@ -22,6 +22,12 @@ const char *position_parse(struct arena *arena, const char *text, int64_t now_ms
                            struct position *position)
 {
     *position = (struct position){POSITION_TIME};
+    if (*text == '+' || *text == '-') {
+        return text_format(arena,
+                           "A position has no sign, but '%s' has. To move a group by a number of "
+                           "offsets, use --shift-by of kafka-consumer-groups.",
+                           text);
+    }
     if (strcmp(text, "first") == 0 || strcmp(text, "earliest") == 0) {
         position->kind = POSITION_FIRST;
     } else if (strcmp(text, "last") == 0 || strcmp(text, "latest") == 0) {

@@ -63,6 +63,22 @@ def test_an_offset_beyond_the_end_is_rejected():
     assert numbers("far", "-e") == []
 
 
+def test_a_position_with_a_sign_is_rejected():
+    filled("signed")
+    run("group", "seek", "signed", "-t", "signed", "--to", 6)
+    for position in ("+1", "-1", "-0", "+5m", " +1"):
+        for words in (
+            ("topic", "truncate", "signed", f"--before={position}"),
+            ("group", "seek", "signed", f"--to={position}"),
+            ("consume", "signed", "-e", f"--from={position}"),
+        ):
+            assert "position" in run(*words, code=2).err
+    assert "--shift-by" in run("group", "seek", "signed", "--to", "+1", code=2).err
+    run("rpk", "group", "seek", "signed", "--to", "+1", "--brokers", broker().bootstrap, code=1)
+    assert numbers("signed", "-e", "-g", "signed") == [6, 7, 8, 9]
+    assert len(numbers("signed", "-e")) == 10
+
+
 def test_only_an_empty_partition_may_lack_the_offset():
     run("topic", "create", "uneven", "-p3")
     run("produce", "uneven", "-p1", *"abcd")
@@ -102,6 +118,28 @@ def test_consume_selects_by_end_key_and_condition():
     assert numbers("some", "-e", "--key", "k1", "--where", "n > 3") == [5, 7, 9]
     assert numbers("some", "-n2", "-kk0") == [0, 2]
     assert '"where" needs' in run("consume", "some", "--where", "n >", code=2).err
+
+
+def test_consume_gives_the_latest_value_of_a_key():
+    def produce(partition, *records):
+        lines = [json.dumps({"key": k, "value": v, "timestamp": ms}) for k, v, ms in records]
+        run("produce", "state", "--json", "-p", partition, stdin="\n".join(lines).encode())
+
+    def latest(key, *words):
+        return run("consume", "state", "--key", key, "--latest", *words).out
+
+    run("topic", "create", "state", "-p3", "-c", "retention.ms=-1")
+    produce(0, ("a", "old", 9), ("a", "new", 2), ("moved", "second", 5), ("gone", "v", 1))
+    produce(0, ("gone", None, 2), *[("b", str(i), 3) for i in range(100)])
+    produce(1, ("moved", "first", 4), ("only", "one", 1))
+    assert [latest(key) for key in ("a", "b", "gone")] == ["new\n", "99\n", "null\n"]
+    assert latest("moved") == "second\n" and latest("moved", "-p1") == "first\n"
+    assert latest("only", "-F%p:%o") == "1:1"
+    assert "No record" in run("consume", "state", "-kabsent", "--latest", code=1).err
+    for words in ([], ["-ka", "--last", 1], ["-ka", "-gg"], ["-ka", "--from", 1]):
+        assert "--latest" in run("consume", "state", "--latest", *words, code=2).err
+    last = run("consume", "state", "--key", "a", "--last", 1, "-e")
+    assert last.out == "" and "--latest" in last.err
 
 
 def test_consume_warns_of_records_that_are_not_committed():
