@@ -177,6 +177,30 @@ def test_the_idle_time_of_connections_is_set():
                 assert connection.makefile("rb").read().startswith(b"HTTP/1.1 200")
 
 
+@cases.tag("ci")
+def test_a_linear_pattern_takes_a_text_of_any_allowed_size():
+    def send(pattern, text):
+        schema = json.dumps({"type": "string", "pattern": pattern})
+        body = {"value_schema": schema, "records": [{"value": text}]}
+        status, (result,) = proxy.send(
+            "POST", f"/topics/t{os.urandom(4).hex()}", body, "jsonschema"
+        )
+        return "limit" if "steps" in result.get("message", "") else status == 200
+
+    with in_broker() as (_, proxy):
+        for pattern, unit in {
+            r"^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$": "QUJD",
+            r"^(a|b|c|d|e|f|g|h|i|j)*$": "jjjj",
+            r"^(?:(?!!).)*$": "\xe9ab",
+            r"^(\w+,)*$": "abc,",
+        }.items():
+            for count in (10_000, 250_000):
+                assert send(pattern, unit * count) is True, pattern
+                assert send(pattern, unit * count + "!") is False, pattern
+        for pattern in (r"^(?:(?=.*x).)*$", r"^(?:(a)\1)*x$", r"^(?:(?>a|aa)a)*x$"):
+            assert send(pattern, "a" * 100_000 + "x") == "limit", pattern
+
+
 def test_json_schemas_take_javas_patterns_and_confluents_defaults():
     def passes(schema, value):
         body = {"value_schema": json.dumps(schema), "records": [{"value": value}] * 2000}
