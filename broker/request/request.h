@@ -70,6 +70,7 @@ struct request {
     void (*release)(struct request *request); /* lets go of what `state` holds; may be null */
     void (*cancel)(struct request *request);  /* the client is gone: stop waiting; may be null */
     void (*audit)(struct request *request);   /* at home, once it is answered; may be null */
+    int64_t **old_offsets; /* of a reset, by the message's topics and partitions; -1: none */
     bool begun;                               /* request_order.h */
     bool is_waiter;                           /* waiting.h */
     bool has_stale_names;                     /* broker/api/groups/topic_names.h */

@@ -12,11 +12,13 @@ import acls
 import cases
 import metrics
 import sasl
+import share
 import steering
-from client import NONE, Client, batch, until
+from client import NONE, Client, batch, error_codes, until
 from cluster import Cluster
 from commands import run_ottla
 from faulty import Faulty
+from group_members import Member
 from http_api import Api
 from steering import text
 from transactional import TransactionalProducer
@@ -63,6 +65,59 @@ def test_changes_of_all_brokers_outlast_a_restart():
         assert "\x1b" not in table and "secret" not in table and "carol" in table
         cluster.stop(3)
         assert "lacks changes of these brokers" in text(cluster, "cluster", "changes", status=1)
+
+
+def latest_reset(cluster, api, lines, key):
+    """{partition: (old offset, new offset)}"""
+    moves = {}
+    for change in listed(cluster, "cluster", "changes", "--search", api, "-n", lines):
+        request = change["request"]
+        for one in request.get("topics", [request])[0]["partitions"]:
+            index = one["partitionIndex"]
+            moves[index] = (request["oldOffsets"][str(index)], one[key])
+    return moves
+
+
+def test_a_reset_is_listed_with_its_old_offsets():
+    with share.started() as cluster, cluster.connect() as client:
+        client.create_topic("t", 20)
+        for partition in range(20):
+            client.wait_leader("t", partition)
+            client.produce("t", partition, batch([b"v"] * 30))
+        client.wait_commit("g", {("t", partition): partition + 2 for partition in range(19)})
+        text(cluster, "group", "seek", "g", "-t", "t", "--to", 1)
+        moves = latest_reset(cluster, "OffsetCommit", 3, "committedOffset")
+        assert moves == {partition: (partition + 2, 1) for partition in range(19)} | {19: (-1, 1)}
+
+        with cluster.connect() as other:
+            until("a member", Member(other, ["t"], "g").beat)
+            text(cluster, "group", "seek", "g", "--to", 7, "--force")
+        assert latest_reset(cluster, "SeekGroup", 3, "offset") == dict.fromkeys(range(20), (1, 7))
+
+        for old, new in ((-1, 4), (4, 9)):
+            text(cluster, "group", "seek", "queue", "--share", "-t", "t", "--to", new)
+            moves = latest_reset(cluster, "AlterShareGroupOffsets", 3, "startOffset")
+            assert moves == dict.fromkeys(range(20), (old, new))
+
+
+def test_a_reset_of_a_wide_topic_with_long_names_stays_within_its_lines():
+    with steering.started() as (cluster, client):
+        group, topic = "\x01" * 300, "t" * 249
+        client.create_topic(topic, 1030)
+        client.wait_coordinator(group)
+        partitions = [
+            {"partitionIndex": i, "committedOffset": 2**62, "committedMetadata": "\x02" * 300}
+            for i in range(1030)
+        ]
+        client.client_id = "admin"
+        for _ in range(2):
+            topics = [{"name": topic, "partitions": partitions}]
+            response = client.call("OffsetCommit", 2, groupId=group, topics=topics)
+            assert set(error_codes(response)) == {NONE}
+        old = {}
+        for change in listed(cluster, "cluster", "changes", "--search", "OffsetCommit", "-n", 129):
+            old |= change["request"].get("oldOffsets", {})
+        assert old == {str(i): 2**62 for i in range(1024)}
 
 
 def test_commits_do_not_push_out_the_changes_of_administrators():

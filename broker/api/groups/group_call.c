@@ -14,6 +14,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/api/groups/offsets_group.h"
+#include "broker/api/groups/old_offsets.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/request/accounting.h"
@@ -159,6 +160,10 @@ static void arrived(struct shard *shard, struct mail *mail)
     struct group_request *group = request->state;
     assert(shard == group->shard);
     assert(group->request == request);
+    if (request->audit != NULL &&
+        (request->api_key == API_OFFSET_COMMIT || request->api_key == API_SEEK_GROUP)) {
+        old_offsets_read_committed(request, shard);
+    }
     if (request->api_key == API_TXN_OFFSET_COMMIT) {
         verify_commit(
             group, replicas_partition(shard->replicas, group->partition_group, group->partition));

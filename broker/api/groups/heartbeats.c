@@ -3,6 +3,7 @@
 
 #include "broker/api/groups/group_call.h"
 #include "broker/api/groups/handlers.h"
+#include "broker/api/groups/old_offsets.h"
 #include "broker/api/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/format_level.h"
@@ -79,10 +80,17 @@ void streams_group_heartbeat_handle(struct request *request)
     call_if_allowed(request, message->group_id, NULL, 0);
 }
 
-void alter_share_group_offsets_handle(struct request *request)
+static void alter_share_group_offsets(struct request *request)
 {
     const struct alter_share_group_offsets_request *message = request->message;
-    call_if_allowed(request, message->group_id, NULL, 0);
+    group_call(request, message->group_id);
+}
+
+void alter_share_group_offsets_handle(struct request *request)
+{
+    if (group_call_is_enabled(request)) {
+        old_offsets_read_shared(request, alter_share_group_offsets);
+    }
 }
 
 void delete_share_group_offsets_handle(struct request *request)

@@ -23,12 +23,15 @@
 #include "protocol/api_table.h"
 
 enum { REPEAT_MS = 15 * 60000 };
+/* So many partitions of a reset fit into a line, and so many of a topic get their old offsets. */
+enum { RESET_LINE_PARTITIONS = 8, RESET_MAX_PARTITIONS = 1024 };
 enum { OUTCOME_PARTIAL = INT16_MAX }; /* besides Kafka's error codes */
 
 struct item {
     struct walked element;
     const struct message_field *field;
     struct view name;
+    int32_t index; /* in its array */
 };
 
 struct items {
@@ -104,7 +107,8 @@ static struct items list_items(struct request *request, struct walked message)
         const struct message_field *field = &message.type->fields[i];
         for (int32_t k = 0; k < walk_count(message, field); k++) {
             struct walked element = walk_element(message, field, k);
-            items.in_order[items.count++] = (struct item){element, field, name_of(element, field)};
+            items.in_order[items.count++] =
+                (struct item){element, field, name_of(element, field), k};
         }
     }
     assert(items.count == count);
@@ -191,6 +195,52 @@ bool change_is_reset(const struct request *request)
            (id.length > 0 && memmem(id.data, id.length, "admin", 5) != NULL);
 }
 
+static const char *outcome_name(int16_t outcome)
+{
+    return outcome == OUTCOME_PARTIAL ? "PARTIAL" : kafka_error_name(outcome);
+}
+
+static void print_old_offsets(struct walked topic, const int64_t *offsets, struct buffer *json)
+{
+    const struct message_field *field = walk_array(topic, "partitions");
+    buffer_append_text(json, "\"oldOffsets\":{");
+    for (int32_t i = 0; i < walk_count(topic, field); i++) {
+        char member[48];
+        const int32_t *partition =
+            walk_find(walk_element(topic, field, i), "partitionIndex", FIELD_INT32);
+        (void)snprintf(member, sizeof member, "%s\"%d\":%" PRId64, i > 0 ? "," : "", *partition,
+                       offsets[i]);
+        buffer_append_text(json, member);
+    }
+    buffer_append_text(json, "}");
+}
+
+/* A topic takes several lines, so that none is cut before its last offset. With `is_nested`, a line
+ * has the form of the whole request. */
+static void write_reset(struct request *request, struct walked message, const struct item *topic,
+                        bool is_nested, int16_t outcome)
+{
+    const struct message_field *field = walk_array(topic->element, "partitions");
+    int32_t total = walk_count(topic->element, field);
+    void *memory = request_take(request, 1, topic->element.type->size_bytes);
+    for (int32_t first = 0, count; first < total; first += count) {
+        bool has_old = first < RESET_MAX_PARTITIONS;
+        count = has_old ? (int32_t)min_i64(total - first, RESET_LINE_PARTITIONS) : total - first;
+        struct walked part = walk_slice(topic->element, field, first, count, memory);
+        struct buffer json = {0};
+        buffer_append_text(&json, "{");
+        if (has_old) {
+            print_old_offsets(part, request->old_offsets[topic->index] + first, &json);
+        }
+        walk_print(message, false, &json);
+        buffer_append_text(&json, is_nested ? ",\"topics\":[{" : "");
+        walk_print(part, true, &json);
+        buffer_append_text(&json, is_nested ? "}]}" : "}");
+        record(request, buffer_view(&json), outcome_name(outcome));
+        buffer_free(&json);
+    }
+}
+
 /* Without an item the line has the whole request. */
 static void write_line(const struct request *request, struct walked message,
                        const struct item *item, int16_t outcome)
@@ -203,8 +253,7 @@ static void write_line(const struct request *request, struct walked message,
         walk_print_element(item->element, item->field, &json);
     }
     buffer_append(&json, "}", 1);
-    record(request, buffer_view(&json),
-           outcome == OUTCOME_PARTIAL ? "PARTIAL" : kafka_error_name(outcome));
+    record(request, buffer_view(&json), outcome_name(outcome));
     buffer_free(&json);
 }
 
@@ -228,8 +277,14 @@ static void audit_results(struct request *request, struct walked message, struct
         const struct item *result = &results.in_order[i];
         assert(result->field->kind == FIELD_STRUCT);
         int16_t outcome = outcome_of(result->element);
-        if (may_have_changed(outcome)) {
-            write_line(request, message, find_asked(&asked, result, i), outcome);
+        if (!may_have_changed(outcome)) {
+            continue;
+        }
+        const struct item *item = find_asked(&asked, result, i);
+        if (request->old_offsets != NULL && item != result) {
+            write_reset(request, message, item, false, outcome);
+        } else {
+            write_line(request, message, item, outcome);
         }
     }
 }
@@ -251,6 +306,11 @@ void change_audit(struct request *request)
         write_line(request, message, NULL, KAFKA_UNKNOWN_SERVER_ERROR);
     } else if (own_error(response) == KAFKA_NONE && lists_results(response)) {
         audit_results(request, message, response);
+    } else if (may_have_changed(own_error(response)) && request->old_offsets != NULL) {
+        const struct items topics = list_items(request, message);
+        for (size_t i = 0; i < topics.count; i++) {
+            write_reset(request, message, &topics.in_order[i], true, own_error(response));
+        }
     } else if (may_have_changed(own_error(response))) {
         write_line(request, message, NULL, own_error(response));
     }

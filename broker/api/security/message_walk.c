@@ -43,6 +43,16 @@ const void *walk_find(struct walked at, const char *name, enum field_kind kind)
     return NULL;
 }
 
+const struct message_field *walk_array(struct walked at, const char *name)
+{
+    const struct message_field *field = at.type->fields;
+    while (strcmp(field->name, name) != 0) {
+        field++;
+        assert(field < at.type->fields + at.type->field_count);
+    }
+    return field;
+}
+
 static struct array array_of(struct walked at, const struct message_field *field)
 {
     struct array array = {0};
@@ -80,6 +90,18 @@ struct walked walk_element(struct walked at, const struct message_field *field, 
     assert((field->kind == FIELD_STRUCT) == (field->structure != NULL));
     size_t size = field->kind == FIELD_STRUCT ? field->structure->size_bytes : sizes[field->kind];
     return (struct walked){field->structure, array.elements + (size_t)index * size, at.version};
+}
+
+struct walked walk_slice(struct walked at, const struct message_field *field, int32_t first,
+                         int32_t count, void *memory)
+{
+    assert(count > 0 && count <= walk_count(at, field) - first);
+    const void *elements = walk_element(at, field, first).data;
+    char *address = (char *)memory + field->offset;
+    memcpy(memory, at.data, at.type->size_bytes);
+    memcpy(address, (const void *)&elements, sizeof elements);
+    memcpy(address + sizeof elements, &count, sizeof count);
+    return (struct walked){at.type, memory, at.version};
 }
 
 static void separate(struct buffer *json)

@@ -21,11 +21,19 @@ bool walk_has(struct walked at, const struct message_field *field);
 /* The address of the scalar field with that name and kind; null if the type has none. */
 const void *walk_find(struct walked at, const char *name, enum field_kind kind);
 
+/* The array field of that name, which the type must have. */
+const struct message_field *walk_array(struct walked at, const char *name);
+
 /* The number of elements of an array field; 0 for null and for any other field. */
 int32_t walk_count(struct walked at, const struct message_field *field);
 
 /* An element of an array field. `type` is null unless it is a struct. */
 struct walked walk_element(struct walked at, const struct message_field *field, int32_t index);
+
+/* A copy of the struct whose array has only `count` elements from `first` on. `memory` has the
+ * struct's size. */
+struct walked walk_slice(struct walked at, const struct message_field *field, int32_t first,
+                         int32_t count, void *memory);
 
 /* Appends the struct's fields as JSON members to an open object, without bytes fields, secret
  * configuration values and error fields; `with_arrays` false leaves out the arrays too. It stops at
