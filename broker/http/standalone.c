@@ -60,6 +60,7 @@ static void dispatch(void *context, struct evhttp_request *request)
     struct evkeyvalq *output = evhttp_request_get_output_headers(request);
     struct http_origin from = http_request_origin(port->connections, request);
     const char *origin = evhttp_find_header(input, "Origin");
+    const char *host = evhttp_find_header(input, "Host");
     const char *objection = NULL;
     struct principal principal = {VIEW_LITERAL("ANONYMOUS"), view_text(from.address)};
     assert(port->gateway != NULL);
@@ -68,7 +69,10 @@ static void dispatch(void *context, struct evhttp_request *request)
         evhttp_add_header(output, "Access-Control-Allow-Origin", origin);
         evhttp_add_header(output, "Access-Control-Allow-Methods", port->settings->methods);
         evhttp_add_header(output, "Access-Control-Allow-Headers", port->settings->headers);
-    } else if (evhttp_find_header(input, "Host") != NULL) {
+    } else if (host != NULL && origin != NULL &&
+               exposure_may_be_rebound(NULL, principal.address, view_text(host))) {
+        objection = "The web page's origin is not in access.control.allow.origin.";
+    } else if (host != NULL) {
         objection = exposure_check_origin(request);
     }
     if (port->has_tls && from.tls == NULL) {

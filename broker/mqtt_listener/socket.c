@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/http/api/exposure.h"
 #include "broker/mqtt_listener/client.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
@@ -145,10 +146,12 @@ static struct view host_of(struct view text)
 static bool allows_origin(const struct mqtt_client *client, const struct websocket_upgrade *upgrade)
 {
     uint32_t count;
-    const struct view *origins = config_list(client->hub->shard->broker->config,
-                                             CONFIG_OTTLA_MQTT_WEBSOCKET_ORIGINS, &count);
+    const struct broker *broker = client->hub->shard->broker;
+    const struct view *origins =
+        config_list(broker->config, CONFIG_OTTLA_MQTT_WEBSOCKET_ORIGINS, &count);
     bool is_allowed = upgrade->origin.data == NULL ||
-                      view_equal(host_of(upgrade->origin), host_of(upgrade->host)) ||
+                      (view_equal(host_of(upgrade->origin), host_of(upgrade->host)) &&
+                       !exposure_may_be_rebound(broker, client->address, upgrade->host)) ||
                       (count == 0 && client->endpoint->security.sasl != NULL);
     for (uint32_t i = 0; i < count; i++) {
         is_allowed |= view_is(origins[i], "*") || view_equal(origins[i], upgrade->origin);

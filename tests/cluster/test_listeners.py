@@ -170,7 +170,7 @@ def test_the_connection_rate_delays_clients_but_not_nodes():
 
 
 def test_open_metrics_beside_an_authorizer_get_a_warning():
-    warning = "/metrics names all topics and groups without a login"
+    warning = "/metrics names all topics and groups without a login, and also some users"
     for host, settings, warns in (
         ("0.0.0.0", acls.AUTHORIZER, True),
         ("127.0.0.1", acls.AUTHORIZER, False),

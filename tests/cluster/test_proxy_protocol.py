@@ -200,6 +200,22 @@ def test_a_missing_wrong_slow_or_untrusted_header_closes_the_connection():
         wait_log(broker, "Closing the oldest")
 
 
+def test_an_http_health_check_must_match_the_listener():
+    for listeners, statuses in (("OUT", [b"400", b"200"]), ("OUT,HTTP", [b"200", None])):
+        broker = behind_proxy(Broker())
+        broker.overrides[LISTENERS] = listeners
+        with broker:
+            for header, status in zip((v1("192.0.2.1"), b""), statuses, strict=True):
+                with dial(broker.ports["http"]) as stream:
+                    request = header + b"GET /health/ready HTTP/1.0\r\n\r\n"
+                    if status is None:
+                        assert not responds(stream, request)
+                        wait_log(broker, "a valid PROXY")
+                    else:
+                        stream.sendall(request)
+                        assert stream.recv(4096).split()[1] == status, listeners
+
+
 def test_limits_count_the_clients_address_however_the_header_is_split():
     chance = random.Random(1)
     limits = {

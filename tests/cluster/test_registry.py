@@ -21,6 +21,7 @@ import acls
 import cases
 import group_members
 import metrics
+import rest_proxy
 from certificates import LOOPBACK, PASSWORD, Authority
 from client import Client, wait_for
 from cluster import Cluster
@@ -396,6 +397,26 @@ def test_its_clients_leave_the_consoles_connections_free():
             response = client.getresponse()
             assert b"AVRO" in response.read() and not response.will_close
         Api(broker).get("/topics")
+
+
+def test_the_processes_reject_a_page_under_a_foreign_name():
+    listed = {"ACCESS_CONTROL_ALLOW_ORIGIN": "http://listed.invalid"}
+    with (
+        Broker() as broker,
+        Standalone(broker.bootstrap, **listed) as registry,
+        rest_proxy.Standalone(broker.bootstrap, **listed) as proxy,
+    ):
+
+        def statuses(**headers):
+            return {
+                Registry(registry.port, "", headers).send("GET", "/subjects")[0],
+                rest_proxy.Proxy(proxy.port, headers).send("GET", "/topics")[0],
+            }
+
+        for host in ("localhost:1", "127.0.0.1:1", "[::1]:1", "listed.invalid"):
+            assert statuses(Host=host, Origin=f"http://{host}") == {200}, host
+        assert statuses(Host="rebound.invalid:1", Origin="http://rebound.invalid:1") == {403}
+        assert statuses(Host="behind-a-proxy.invalid") == {200}
 
 
 def test_the_process_takes_confluents_settings_and_outlasts_its_broker():

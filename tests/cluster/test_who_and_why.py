@@ -120,6 +120,19 @@ def test_a_reset_of_a_wide_topic_with_long_names_stays_within_its_lines():
         assert old == {str(i): 2**62 for i in range(1024)}
 
 
+def test_a_change_shows_the_values_of_known_keys():
+    with steering.started() as (cluster, client):
+        client.create_topic("t")
+        topic, group = 2, 32
+        for kind, name, key, value in (
+            (topic, "t", "retention.ms", "77000"),
+            (group, "g", "share.auto.offset.reset", "earliest"),
+        ):
+            assert client.alter_configs(kind, name, {key: value})["errorCode"] == NONE
+            (change,) = listed(cluster, "cluster", "changes", "--search", key)
+            assert change["request"]["configs"][0]["value"] == value, key
+
+
 def test_commits_do_not_push_out_the_changes_of_administrators():
     with steering.started() as (cluster, client):
         client.create_topic("t")

@@ -106,10 +106,10 @@ def test_a_failed_write_is_never_acknowledged():
         assert client.until() == Api(broker).items("/mqtt/retained") == []
 
 
-def upgrade(broker, origin, protocol="mqtt"):
+def upgrade(broker, origin, protocol="mqtt", host="localhost"):
     client = Connection(broker.mqtt["ws"])
     client.send(
-        f"GET /mqtt HTTP/1.1\r\nHost: localhost:1\r\nOrigin: {origin}\r\nupgrade: WebSocket\r\n"
+        f"GET /mqtt HTTP/1.1\r\nHost: {host}:1\r\nOrigin: {origin}\r\nupgrade: WebSocket\r\n"
         "Connection: keep-alive, Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
         f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: other, {protocol}\r\n\r\n".encode()
     )
@@ -118,6 +118,15 @@ def upgrade(broker, origin, protocol="mqtt"):
 
 def frame(first, data):
     return bytes([first, 128 | len(data), 7, 7, 7, 7, *(byte ^ 7 for byte in data)])
+
+
+def test_a_page_under_a_foreign_name_opens_no_websocket():
+    broker = mqtt.enable(mqtt_broker(websocket_origins="http://listed.test"), "ws")
+    broker.overrides["ottla.http.allowed.hosts"] = "proxy.test"
+    with broker:
+        for host in ("localhost", "127.0.0.1", "[::1]", "proxy.test", "listed.test"):
+            assert b" 101 " in upgrade(broker, f"http://{host}", host=host)[1], host
+        assert b" 403 " in upgrade(broker, "http://rebound.test", host="rebound.test")[1]
 
 
 def test_websocket_frames_and_origins():

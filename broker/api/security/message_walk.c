@@ -186,9 +186,10 @@ static bool is_secret(struct walked at, const struct message_field *field)
     }
     const struct view *name = walk_find(at, "name", FIELD_STRING);
     enum config_key key = CONFIG_KEY_COUNT;
-    if (name != NULL && (config_key_find(CONFIG_SCOPE_TOPIC, *name, &key) ||
-                         config_key_find(CONFIG_SCOPE_BROKER, *name, &key))) {
-        return config_keys[key].type == CONFIG_TYPE_PASSWORD;
+    for (int scope = CONFIG_SCOPE_BROKER; name != NULL && scope <= CONFIG_SCOPE_QUOTA; scope++) {
+        if (config_key_find((enum config_scope)scope, *name, &key)) {
+            return config_keys[key].type == CONFIG_TYPE_PASSWORD;
+        }
     }
     return name == NULL || !view_is(*name, ROOT_LOGGER);
 }

@@ -156,16 +156,21 @@ bool exposure_of_metrics(const struct broker *broker, struct view address,
            !host_is_loopback(bound_host(address));
 }
 
-static bool is_own_name(const struct broker *broker, struct view address, struct view host)
+static bool is_machine_name(struct view host)
 {
     struct in6_addr parsed;
     char own[HOST_BYTES] = "";
+    (void)gethostname(own, sizeof own - 1);
+    return parse_address(host, &parsed) != AF_UNSPEC || host_is_loopback(host) ||
+           is_named(host, view_text(own));
+}
+
+static bool is_own_name(const struct broker *broker, struct view address, struct view host)
+{
     uint32_t count;
     const struct view *allowed =
         config_list(broker->config, CONFIG_OTTLA_HTTP_ALLOWED_HOSTS, &count);
-    (void)gethostname(own, sizeof own - 1);
-    bool is_own = parse_address(host, &parsed) != AF_UNSPEC || host_is_loopback(host) ||
-                  is_named(host, view_text(own)) || is_named(host, bound_host(address));
+    bool is_own = is_machine_name(host) || is_named(host, bound_host(address));
     for (int i = 0; i < broker->listeners.count; i++) {
         is_own |= is_named(host, broker->listeners.items[i].advertised_host);
     }
@@ -176,18 +181,26 @@ static bool is_own_name(const struct broker *broker, struct view address, struct
 }
 
 /* The host of "host", "host:port" or "[address]:port". */
-static struct view host_of(const char *authority)
+static struct view host_of(struct view authority)
 {
-    bool is_bracketed = authority[0] == '[';
-    const char *host = authority + is_bracketed;
-    return (struct view){(const uint8_t *)host, strcspn(host, is_bracketed ? "]" : ":")};
+    bool is_bracketed = authority.length > 0 && authority.data[0] == '[';
+    struct view host = view_slice(authority, is_bracketed, authority.length - is_bracketed);
+    const uint8_t *end = memchr(host.data, is_bracketed ? ']' : ':', host.length);
+    return view_slice(host, 0, end != NULL ? (size_t)(end - host.data) : host.length);
+}
+
+bool exposure_may_be_rebound(const struct broker *broker, struct view peer, struct view authority)
+{
+    struct view host = host_of(authority);
+    bool is_own = broker != NULL ? is_own_name(broker, VIEW_EMPTY, host) : is_machine_name(host);
+    return !is_own && host_is_loopback(host_of(peer));
 }
 
 const char *exposure_check_host(const struct broker *broker, struct view address,
                                 struct evhttp_request *request)
 {
     const char *host = evhttp_find_header(evhttp_request_get_input_headers(request), "Host");
-    return host != NULL && is_own_name(broker, address, host_of(host))
+    return host != NULL && is_own_name(broker, address, host_of(view_text(host)))
                ? NULL
                : "The Host header names no host of this node; add it to ottla.http.allowed.hosts.";
 }

@@ -26,7 +26,12 @@ bool exposure_of_metrics(const struct broker *broker, struct view address,
 const char *exposure_check_host(const struct broker *broker, struct view address,
                                 struct evhttp_request *request);
 
-/* After that: null, or the objection to a request that a foreign web page has made. */
+/* For ports that take any Host, whose names are not all known: whether a web page on this machine
+ * calls one by a foreign name, as after DNS rebinding. `authority` is the Host header of a request
+ * with an Origin. `broker` is null in a service's process. */
+bool exposure_may_be_rebound(const struct broker *broker, struct view peer, struct view authority);
+
+/* Null, or the objection to a request that a foreign web page has made. It needs a Host header. */
 const char *exposure_check_origin(struct evhttp_request *request);
 
 #endif

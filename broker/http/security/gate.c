@@ -103,9 +103,10 @@ enum status http_gate_open(struct broker *broker, struct view address,
     if (status == STATUS_OK &&
         view_equal(address, config_text(broker->config, CONFIG_OTTLA_HTTP_LISTENER)) &&
         exposure_of_metrics(broker, address, &(*gate)->security)) {
-        log_warn("http", "/metrics names all topics and groups without a login, and "
-                         "ottla.http.listener is not on loopback. Set ottla.http.listener.name to "
-                         "a listener with a login, or restrict access to the port.");
+        log_warn("http", "/metrics names all topics and groups without a login, and also some "
+                         "users, client ids and hosts. ottla.http.listener is not on loopback. Set "
+                         "ottla.http.listener.name to a listener with a login, or restrict access "
+                         "to the port.");
     }
     return status;
 }
