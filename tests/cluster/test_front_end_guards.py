@@ -10,9 +10,12 @@ from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import acls
 import cases
+import kafka_peer
 import registry
 import rest_proxy
+import sasl
 from client import NONE, Client, batch, until
 from commands import run_ottla
 from http_api import Api
@@ -243,6 +246,34 @@ def test_a_cleanup_keeps_schemas_and_offsets():
             assert proxy.error("DELETE", f"{proxy.cluster()}/topics/__consumer_offsets") == 40002
         assert client.committed("g", [("ledger", 0)]) == {("ledger", 0): (1, NONE)}
         assert schemas.register("users-value", '"string"') == 2
+
+
+def test_the_registrys_topic_is_told_only_to_those_who_may_know_it():
+    settings = acls.AUTHORIZER | {"ottla.schema.registry.topic": OWN_NAME}
+    with (
+        sasl.sasl_broker(settings) as broker,
+        Client(broker.port) as admin,
+        sasl.session(broker.sasl_port, "alice") as alice,
+    ):
+
+        def told(client, *names):
+            return client.call("DescribeTopicUse", 0, names=list(names))["schemaTopic"]
+
+        assert told(admin) == told(alice, OWN_NAME) == OWN_NAME
+        assert told(alice, "plain") is None
+
+
+@cases.tag("slow", "jvm")
+def test_the_commands_guard_the_schemas_on_kafka():
+    with kafka_peer.KafkaBroker() as kafka:
+
+        def run(words, status=0):
+            return run_ottla("topic", *words.split(), "-b", kafka.bootstrap, status=status).stdout
+
+        run("create plain _schemas")
+        assert "plain" in run("list") and "_schemas" not in run("list")
+        assert "Deleted plain." in run("delete plain _schemas", 1)
+        assert "Deleted _schemas." in run("delete _schemas --yes")
 
 
 def test_a_terminal_asks_about_an_internal_topic():
