@@ -188,7 +188,7 @@ def test_a_filter_completes_the_other_records_without_dead_letters():
     assert "needs key, headers.NAME or value.PATH before: total" in result["errorMessage"]
 
 
-@cases.tag("slow")
+@cases.tag("slow", "uninstrumented")
 def test_a_long_stretch_without_a_match_is_sliced_and_charged():
     """The layer fails a turn of 1 s, and each record takes longer."""
     condition = " or ".join(f"value.* = {i}" for i in range(1, 33))
