@@ -392,14 +392,14 @@ static void leave(struct group *group)
 
 /* All entries in its log are of the confirmed leader or of later ones, which have what is
  * committed. A leader without entries has none to be waited for, but the vote of its term may be
- * lost. */
+ * lost. The term is saved with the index to reach, so that a restart ends the recovery too. */
 static bool has_caught_up(const struct group *group)
 {
     bool is_heard =
         raft_term(group->raft) >= group->recovery.loss->term || planted(PLANT_CAUGHT_UP_UNHEARD);
     uint64_t durable = planted(PLANT_COMPLETE_UNSYNCED) ? raft_last_index(group->raft)
                                                         : raft_durable_index(group->raft);
-    return is_heard && durable >= group->recovery.catch_up_to;
+    return is_heard && raft_is_saved(group->raft) && durable >= group->recovery.catch_up_to;
 }
 
 bool group_loss_is_over(struct group *group)

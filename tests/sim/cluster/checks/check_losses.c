@@ -311,6 +311,9 @@ static void check_checkpoint(const struct group *group)
 bool __wrap_group_loss_is_over(struct group *group)
 {
     bool is_over = __real_group_loss_is_over(group);
+    /* The ISR has it from now on, and another replica may give up its copy for that. */
+    world_require(!is_over || raft_is_saved(group->raft), "group %" PRIu64 ": node %d returns to "
+                  "the ISR, but a restart would undo that", group->id, node_current()->id);
     world_require(!is_over || was_confirmed(group->id, raft_term(group->raft)),
                   "group %" PRIu64 ": node %d, which lost its part, votes again in term %" PRIu64
                   ", before that of every leader it may believe", group->id, node_current()->id,
