@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "broker/config/listener_keys.h"
 #include "broker/config/value.h"
 
 bool carried_key(enum config_key key)
@@ -47,7 +48,34 @@ enum carried carried_topic_config(const struct config *target, struct view name,
 bool carried_guards_records(enum config_key key)
 {
     const char *name = config_keys[key].name;
-    return strstr(name, "retention") != NULL || strstr(name, "cleanup") != NULL;
+    return strstr(name, "retention") != NULL || strstr(name, "cleanup") != NULL ||
+           key == CONFIG_LOG_CLEANER_ENABLE;
+}
+
+bool carried_may_guard(const char *name)
+{
+    static const char *const words[] = {"retention", "cleanup",  "ssl.",   "sasl.",
+                                        "auth",      "acl.",     "super.", "principal",
+                                        "security",  "listeners"};
+    bool has_word = false;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        has_word |= strstr(name, words[i]) != NULL;
+    }
+    return has_word;
+}
+
+bool carried_find_broker_key(const char *name, enum config_key *key)
+{
+    if (!view_starts_with(view_text(name), VIEW_LITERAL(LISTENER_KEY_PREFIX))) {
+        return config_key_find(CONFIG_SCOPE_BROKER, view_text(name), key);
+    }
+    for (const char *dot = strchr(name + strlen(LISTENER_KEY_PREFIX), '.'); dot != NULL;
+         dot = strchr(dot + 1, '.')) {
+        if (config_key_find(CONFIG_SCOPE_BROKER, view_text(dot + 1), key)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool carried_acls_are_enforced(const struct config *config)

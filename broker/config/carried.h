@@ -30,6 +30,13 @@ enum carried carried_topic_config(const struct config *target, struct view name,
 /* Whether the loss of this topic or broker key could delete records. */
 bool carried_guards_records(enum config_key key);
 
+/* Whether a name that is no key here, or whose value is invalid, may decide who gets in or how
+ * long records stay. */
+bool carried_may_guard(const char *name);
+
+/* The broker key of that name, or at the end of listener.name.NAME[.MECHANISM].KEY. */
+bool carried_find_broker_key(const char *name, enum config_key *key);
+
 /* Whether a node with this configuration enforces ACLs. */
 bool carried_acls_are_enforced(const struct config *config);
 

@@ -3,7 +3,7 @@
 
   generate_keys.py header|source|docs keys.tsv OUTPUT
 
-A new key is one line in keys.tsv, and if it is dynamic a word in moves.txt.
+A new key is one line in keys.tsv, and a word in moves.txt.
 Fails with the line's number when a column makes no sense.
 """
 import csv

@@ -1,7 +1,6 @@
 """Reads moves.txt: the fate of each key and each kind of state in a move."""
 
 import sys
-from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import NamedTuple
 
@@ -37,9 +36,7 @@ def read_moves(path: Path) -> Moves:
 
 
 def fates_of_key(moves: Moves, kind: str, name: str, is_dynamic: bool) -> Fates:
-    if not is_dynamic:
-        static = (item for item in moves.items() if item[0][0] == "static")
-        return next(fates for (_, pattern), fates in static if fnmatchcase(name, pattern))
+    kind = kind if is_dynamic else "static"
     if (kind, name) not in moves:
         sys.exit(f"moves.txt: the {kind} key {name} has no entry")
     return moves[kind, name]
