@@ -78,6 +78,7 @@ cli_sources = files(
   'dev/nodes.c',
   'dev/settings.c',
   'export/export.c',
+  'export/kafka_listener.c',
   'export/kafka_properties.c',
   'export/kafka_snapshot.c',
   'export/node_state.c',

@@ -28,7 +28,7 @@ struct export
     struct source source;
     struct plan plan;
     struct targets targets;
-    struct props properties;
+    struct kafka_properties properties;
     int64_t replica_count; /* that this node gets */
     int64_t done_count;
     int64_t size_bytes;
@@ -195,7 +195,7 @@ static bool write_properties(struct export *export)
         strings_add(arena, &paths, text_of(arena, view_text(path != NULL ? path : target->path)));
         free(path);
     }
-    props_set(arena, &export->properties, "log.dirs", strings_join(arena, paths, ","));
+    props_set(arena, &export->properties.props, "log.dirs", strings_join(arena, paths, ","));
     mode_t mask = umask(S_IRWXG | S_IRWXO);
     bool is_written = files_write(PATH_IN(export->targets.items->path, PROPERTIES),
                                   view_text(kafka_properties_text(arena, export->properties)));
@@ -259,6 +259,9 @@ static void report(struct export *export, uint64_t elapsed_ms)
                state->node_id, elapsed_ms, contents,
                files_size_text(&export->arena, export->copied_bytes),
                files_size_text(&export->arena, export->size_bytes), export->targets.items->path);
+    }
+    if (export->properties.java_options.count > 0) {
+        puts("Kafka needs the KAFKA_OPTS in the second line of " PROPERTIES ".");
     }
     if (settings->states != NULL) {
         printf("Every node must print the same plan: %08x.\n", export->plan.states.checksum);

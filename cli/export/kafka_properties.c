@@ -2,16 +2,19 @@
  * Kafka the controller listener that Ottla does not always need. */
 #include "cli/export/kafka_properties.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "broker/config/carried.h"
 #include "broker/config/describe.h"
-#include "broker/config/listeners.h"
+#include "broker/config/listener_keys.h"
+#include "broker/config/process_settings.h"
+#include "broker/config/settings.h"
+#include "cli/export/kafka_listener.h"
 #include "cli/takeover/files.h"
 #include "io/random.h"
 
 enum { FIRST_SPARE_PORT = 9093, QUORUM_PORT_SHIFT = 10000, MIN_DEDUPE_BYTES = 1024 * 1024 + 1 };
+enum { KEYS_IN_A_LINE = 10 };
 
 struct making {
     struct plan *plan;
@@ -21,7 +24,12 @@ struct making {
     struct props props;
     struct strings dropped;
     struct strings changed;
+    struct strings java_options;
     int spare_port;
+    const char *controller_name;       /* on Kafka */
+    const struct listener *controller; /* has its settings; null: the export has made them */
+    int voter_count;
+    bool has_own_login;
 };
 
 static const char *value_of(struct making *making, enum config_key key)
@@ -39,9 +47,19 @@ static int64_t number_of(struct making *making, enum config_key key)
 static void set_name(struct making *making, const char *name, const char *value)
 {
     const char *old = props_take(&making->props, name);
-    if (old == NULL || strcmp(old, value) != 0) {
-        props_set(making->arena, &making->props, name, value);
+    if (!view_is(old != NULL ? view_text(old) : config_extra(making->config, name), value)) {
         strings_add(making->arena, &making->changed, name);
+    }
+    props_set(making->arena, &making->props, name, value);
+}
+
+static void drop(struct making *making, enum config_key key)
+{
+    EACH(prop, making->props) {
+        if (strcmp(prop->key, config_keys[key].name) == 0) {
+            prop->value = NULL;
+            strings_add(making->arena, &making->dropped, prop->key);
+        }
     }
 }
 
@@ -65,12 +83,12 @@ static void take_own_keys(struct making *making)
     for (enum config_key key = 0; key < BROKER_CONFIG_COUNT; key++) {
         const struct config_key_info *info = &config_keys[key];
         const char *value = config_string(making->config, key);
-        bool is_replaced =
-            info->in_export == FATE_TRANSLATED && info->update == CONFIG_UPDATE_RESTART;
+        bool is_replaced = info->in_export == FATE_TRANSLATED && !setting_is_key(key);
         if (config_origin(making->config, key) == CONFIG_ORIGIN_DEFAULT || value == NULL ||
             is_replaced) {
             continue;
         }
+        review_static(&making->plan->review, info->name, value);
         bool is_kafkas = info->in_export == FATE_CARRIED || info->in_export == FATE_TRANSLATED ||
                          key == CONFIG_CONFIG_PROVIDERS;
         const char *valid = is_kafkas ? review_broker_value(arena, key, value) : NULL;
@@ -81,16 +99,36 @@ static void take_own_keys(struct making *making)
             set(making, key, valid);
         }
     }
-    struct view name;
+}
+
+/* A listener's keys of TLS and SASL return with its translation. */
+static void take_other_names(struct making *making)
+{
+    struct arena *arena = making->arena;
+    struct view found;
     struct view value;
-    for (int i = 0; config_extra_at(making->config, i, &name, &value); i++) {
-        const char *key = text_of(arena, name);
-        if ((text_starts_with(key, "listener.name.") ||
-             text_starts_with(key, "config.providers.")) &&
-            strstr(key, ".ottla.") == NULL) {
-            props_set(arena, &making->props, key, text_of(arena, value));
+    for (int i = 0; config_extra_at(making->config, i, &found, &value); i++) {
+        const char *name = text_of(arena, found);
+        enum config_key key;
+        review_static(&making->plan->review, name, text_of(arena, value));
+        if (text_starts_with(name, "config.providers.") ||
+            (carried_find_broker_key(name, &key) && !listener_key_is_used(key) &&
+             config_keys[key].in_export != FATE_LISTED &&
+             config_keys[key].in_export != FATE_LOSS)) {
+            props_set(arena, &making->props, name, text_of(arena, value));
         } else {
-            strings_add(arena, &making->dropped, key);
+            strings_add(arena, &making->dropped, name);
+        }
+    }
+    for (const struct config_variable *at = config_variables(making->config); at != NULL;
+         at = at->next) {
+        const char *name = text_of(arena, at->name);
+        if (at->fallback.data != NULL && carried_may_guard(name) &&
+            !text_ends_with(name, config_keys[CONFIG_SASL_JAAS_CONFIG].name)) {
+            losses_add(&making->plan->review.losses,
+                       "Brokers: %s is a variable with backslashes, of whose two readings Kafka "
+                       "gets the literal one.",
+                       name);
         }
     }
 }
@@ -228,7 +266,7 @@ static const char *spare_address(struct making *making)
 }
 
 /* Unlike Ottla, a single Kafka node connects to itself. Where that needs rights or a login, it gets
- * two listeners on loopback, and a user of its own. */
+ * a listener on loopback, and a user of its own for that and for the controller listener. */
 static void add_own_login(struct making *making, const char *controller)
 {
     struct arena *arena = making->arena;
@@ -237,13 +275,9 @@ static void add_own_login(struct making *making, const char *controller)
     const char *names[] = {controller, "LOOPBACK"};
     const char *listener = text_format(arena, "LOOPBACK://%s", spare_address(making));
     for (size_t i = 0; i < 2; i++) {
-        char *prefix = text_mutable(arena, text_format(arena, "listener.name.%s", names[i]));
-        for (char *at = prefix; *at != '\0'; at++) {
-            *at = (char)tolower((unsigned char)*at);
-        }
         map_protocol(making, names[i], SECURITY_SASL_PLAINTEXT, true);
-        set_name(making, text_format(arena, "%s.sasl.enabled.mechanisms", prefix), "PLAIN");
-        set_name(making, text_format(arena, "%s.plain.sasl.jaas.config", prefix),
+        set_name(making, kafka_listener_key(arena, names[i], "sasl.enabled.mechanisms"), "PLAIN");
+        set_name(making, kafka_listener_key(arena, names[i], "plain.sasl.jaas.config"),
                  text_format(arena,
                              "org.apache.kafka.common.security.plain.PlainLoginModule required "
                              "username=\"%s\" password=\"%s\" user_%s=\"%s\";",
@@ -255,18 +289,13 @@ static void add_own_login(struct making *making, const char *controller)
     set(making, CONFIG_INTER_BROKER_LISTENER_NAME, "LOOPBACK");
     set(making, CONFIG_SASL_MECHANISM_INTER_BROKER_PROTOCOL, "PLAIN");
     set(making, CONFIG_SASL_MECHANISM_CONTROLLER_PROTOCOL, "PLAIN");
-    EACH(prop, making->props) {
-        if (strcmp(prop->key, config_keys[CONFIG_SECURITY_INTER_BROKER_PROTOCOL].name) == 0) {
-            prop->value = NULL;
-            strings_add(arena, &making->dropped, prop->key);
-        }
-    }
+    drop(making, CONFIG_SECURITY_INTER_BROKER_PROTOCOL);
+    making->has_own_login = true;
 }
 
 static void add_sole_voter(struct making *making, const char *name, const struct listener *own)
 {
     struct arena *arena = making->arena;
-    const struct listener *inter = listeners_inter_broker(&making->listeners);
     const char *address;
     if (own != NULL) {
         bool is_any = own->host.length == 0 || view_is(own->host, "0.0.0.0");
@@ -274,13 +303,8 @@ static void add_sole_voter(struct making *making, const char *name, const struct
     } else {
         address = spare_address(making);
         append(making, CONFIG_LISTENERS, ',', text_format(arena, "%s://%s", name, address));
-        bool lacks_rights = carried_acls_are_enforced(making->config) &&
-                            strstr(value_of(making, CONFIG_SUPER_USERS), "User:ANONYMOUS") == NULL;
-        if (lacks_rights || (inter != NULL && inter->protocol != SECURITY_PLAINTEXT)) {
-            add_own_login(making, name);
-        } else {
-            map_protocol(making, name, SECURITY_PLAINTEXT, true);
-        }
+        making->controller = NULL;
+        map_protocol(making, name, SECURITY_PLAINTEXT, true);
     }
     set(making, CONFIG_CONTROLLER_QUORUM_VOTERS,
         text_format(arena, "%s@%s", value_of(making, CONFIG_NODE_ID), address));
@@ -314,7 +338,7 @@ static bool state_voters(struct making *making, const char *name, const struct l
         }
     }
     set(making, CONFIG_CONTROLLER_QUORUM_VOTERS, strings_join(arena, entries, ","));
-    map_protocol(making, name, moves ? inter->protocol : SECURITY_PLAINTEXT, false);
+    map_protocol(making, name, moves ? inter->protocol : SECURITY_PLAINTEXT, moves);
     return is_voter;
 }
 
@@ -336,6 +360,9 @@ static bool state_quorum(struct making *making, struct view *why)
     const struct quorum_voter *voters =
         count > 0 ? fixed : image_voters(making->plan->image, &count);
     bool is_controller = true;
+    making->controller_name = name;
+    making->controller = &making->listeners.to_controllers;
+    making->voter_count = count;
     if (making->plan->latest->controller_listener.length > 0) {
         is_controller = own != NULL && config_has_role(making->config, "controller");
         map_protocol(making, name, SECURITY_PLAINTEXT, false);
@@ -352,20 +379,106 @@ static bool state_quorum(struct making *making, struct view *why)
     return true;
 }
 
-static void name_keys(struct making *making, const char *verb, struct strings keys)
+/* Security ------------------------------------------------------------------------------------ */
+
+static bool has_sasl(const struct listener *listener)
 {
-    strings_sort_unique(&keys);
-    if (keys.count > 0) {
-        losses_add(&making->plan->review.changes, "server.properties %s %s.", verb,
-                   strings_join(making->arena, keys, ", "));
+    return listener->protocol == SECURITY_SASL_PLAINTEXT || listener->protocol == SECURITY_SASL_SSL;
+}
+
+/* The mechanism with which the node logs in at such a listener. */
+static const char *mechanism_of(struct making *making, const struct listener *listener)
+{
+    bool has_quorum = view_equal(listener->name, making->listeners.to_controllers.name);
+    enum config_key key = has_quorum ? CONFIG_SASL_MECHANISM_CONTROLLER_PROTOCOL
+                                     : CONFIG_SASL_MECHANISM_INTER_BROKER_PROTOCOL;
+    return text_upper(making->arena, config_string(making->config, key));
+}
+
+/* `role` is the key of the mechanism with which the node connects there, or CONFIG_KEY_COUNT. */
+static void translate(struct making *making, const struct listener *source, const char *name,
+                      bool is_served, enum config_key role)
+{
+    struct props own = {0};
+    struct kafka_listener listener = {making->plan, source,        name,
+                                      is_served,    .props = &own, &making->java_options};
+    if (role != CONFIG_KEY_COUNT && has_sasl(source)) {
+        listener.node_mechanism = mechanism_of(making, source);
+        listener.needs_plain = role == CONFIG_SASL_MECHANISM_CONTROLLER_PROTOCOL &&
+                               text_starts_with(listener.node_mechanism, "SCRAM");
+        set(making, role, listener.needs_plain ? "PLAIN" : listener.node_mechanism);
+    }
+    kafka_listener_translate(&listener);
+    map_protocol(making, name, source->protocol, false);
+    EACH(prop, own) {
+        set_name(making, prop->key, prop->value);
     }
 }
 
-bool kafka_properties_make(struct plan *plan, struct props *props)
+/* A single Ottla node never connects to itself, so it need have no login and no trust store. Nor
+ * does it open its controller listener. */
+static bool needs_own_login(struct making *making, const struct listener *inter)
+{
+    const struct listener *controller = making->controller;
+    bool is_single = controller == NULL ||
+                     (making->voter_count <= 1 && image_broker_count(making->plan->image) <= 1 &&
+                      config_has_role(making->config, "controller"));
+    bool lacks_rights = carried_acls_are_enforced(making->config) &&
+                        strstr(value_of(making, CONFIG_SUPER_USERS), "User:ANONYMOUS") == NULL;
+    return is_single && inter != NULL &&
+           (lacks_rights || inter->protocol != SECURITY_PLAINTEXT ||
+            (controller != NULL && controller->protocol != SECURITY_PLAINTEXT));
+}
+
+/* The stores' passwords move to the listeners, because Kafka rejects one beside PEM. */
+static void state_security(struct making *making)
+{
+    const struct listener *inter = listeners_inter_broker(&making->listeners);
+    const struct listener *controller = making->controller;
+    if (needs_own_login(making, inter)) {
+        add_own_login(making, making->controller_name);
+    }
+    EACH(one, making->listeners) {
+        bool is_dialed = one == inter && !making->has_own_login;
+        if (!view_is(one->name, making->controller_name)) {
+            translate(making, one, text_of(making->arena, one->name), true,
+                      is_dialed ? CONFIG_SASL_MECHANISM_INTER_BROKER_PROTOCOL : CONFIG_KEY_COUNT);
+        }
+    }
+    if (controller != NULL && !making->has_own_login) {
+        translate(making, controller, making->controller_name,
+                  text_is_listed(value_of(making, CONFIG_PROCESS_ROLES), "controller"),
+                  CONFIG_SASL_MECHANISM_CONTROLLER_PROTOCOL);
+    }
+    drop(making, CONFIG_SSL_KEYSTORE_PASSWORD);
+    drop(making, CONFIG_SSL_TRUSTSTORE_PASSWORD);
+}
+
+/* The file ------------------------------------------------------------------------------------ */
+
+/* Names those keys that the file has, or those that it lacks. */
+static void name_keys(struct making *making, const char *verb, struct strings keys, bool is_in_file)
+{
+    struct strings line = {0};
+    strings_sort_unique(&keys);
+    for (int32_t i = 0; i < keys.count; i++) {
+        if ((props_take(&making->props, keys.items[i]) != NULL) == is_in_file) {
+            strings_add(making->arena, &line, keys.items[i]);
+        }
+        if (line.count == KEYS_IN_A_LINE || (line.count > 0 && i == keys.count - 1)) {
+            losses_add(&making->plan->review.changes, "server.properties %s %s.", verb,
+                       strings_join(making->arena, line, ", "));
+            line = (struct strings){0};
+        }
+    }
+}
+
+bool kafka_properties_make(struct plan *plan, struct kafka_properties *made)
 {
     struct making making = {plan, plan->arena, plan->config};
     struct view why = VIEW_LITERAL("too many listeners");
     take_own_keys(&making);
+    take_other_names(&making);
     set(&making, CONFIG_NODE_ID, value_of(&making, CONFIG_NODE_ID));
     take_dynamic_sizes(&making);
     fit_values(&making);
@@ -375,9 +488,13 @@ bool kafka_properties_make(struct plan *plan, struct props *props)
         state_listeners(&making);
         is_made = state_quorum(&making, &why);
     }
-    name_keys(&making, "leaves out", making.dropped);
-    name_keys(&making, "adds or changes", making.changed);
-    *props = making.props;
+    if (is_made) {
+        state_security(&making);
+    }
+    name_keys(&making, "leaves out", making.dropped, false);
+    name_keys(&making, "adds or changes", making.changed, true);
+    strings_sort_unique(&making.java_options);
+    *made = (struct kafka_properties){making.props, making.java_options};
     return is_made || TAKEOVER_FAIL("Cannot write Kafka's properties: %.*s", VIEW_PRINT(why));
 }
 
@@ -404,11 +521,16 @@ static const char *escape(struct arena *arena, const char *text, const char *spe
     return (const char *)buffer_move_to_arena(&out, arena).data;
 }
 
-const char *kafka_properties_text(struct arena *arena, struct props props)
+const char *kafka_properties_text(struct arena *arena, struct kafka_properties properties)
 {
     struct strings lines = {0};
-    ARRAY_SORT(props, array_compare_names);
-    EACH(prop, props) {
+    if (properties.java_options.count > 0) {
+        const char *options = strings_join(arena, properties.java_options, " ");
+        strings_add(arena, &lines,
+                    text_format(arena, "# KAFKA_OPTS=%s\n", escape(arena, options, "")));
+    }
+    ARRAY_SORT(properties.props, array_compare_names);
+    EACH(prop, properties.props) {
         if (prop->value != NULL) {
             strings_add(arena, &lines,
                         text_format(arena, "%s=%s\n", escape(arena, prop->key, "=: "),

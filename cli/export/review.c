@@ -174,6 +174,22 @@ const char *review_config(struct review *review, enum config_scope scope, const 
     return fate == FATE_CARRIED ? valid : NULL;
 }
 
+void review_static(struct review *review, const char *name, const char *value)
+{
+    enum config_key key;
+    value = text_trim(review->arena, value);
+    if (!carried_find_broker_key(name, &key) || value[0] == '\0' ||
+        view_is(view_text(config_keys[key].default_text), value)) {
+        return;
+    }
+    if (config_keys[key].in_export == FATE_LOSS) {
+        losses_add(&review->losses, "Brokers: %s, which decides who gets in.", name);
+    } else if (carried_guards_records(key) &&
+               review_broker_value(review->arena, key, value) == NULL) {
+        losses_add(&review->losses, "Brokers: %s=%s, which Kafka rejects.", name, value);
+    }
+}
+
 /* ACLs ---------------------------------------------------------------------------------------- */
 
 /* Kafka compares a single address as text, in the form of Java's Inet6Address. */

@@ -40,6 +40,9 @@ struct props review_topic(struct review *review, const struct topic_review *topi
 const char *review_config(struct review *review, enum config_scope scope, const char *name,
                           const char *value);
 
+/* Adds the loss of a key in a node's properties, if it is one. */
+void review_static(struct review *review, const char *name, const char *value);
+
 /* The ACL's host as Kafka needs it. */
 const char *review_acl(struct review *review, const struct binding *acl, bool is_enforced);
 

@@ -136,6 +136,9 @@ static bool check_configs(struct check *check, enum admin_resource type, struct 
                 review_config(&check->review,
                               type == ADMIN_GROUP ? CONFIG_SCOPE_GROUP : CONFIG_SCOPE_BROKER,
                               entry->name, entry->value != NULL ? entry->value : "");
+            } else if (type == ADMIN_BROKER && entry->source == ADMIN_SOURCE_STATIC_BROKER &&
+                       entry->value != NULL) {
+                review_static(&check->review, entry->name, entry->value);
             }
         }
     }

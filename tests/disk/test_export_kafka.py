@@ -4,6 +4,7 @@ Kafka on it, and test_io_errors.py interrupts it."""
 
 import os
 import re
+import shutil
 import sys
 from pathlib import Path
 
@@ -16,6 +17,7 @@ import log_dirs
 import mqtt
 import tiering
 import wire
+from certificates import Authority, run
 from client import Client, batch, until, wait_for
 from cluster import Cluster, log_bytes
 from commands import run_ottla
@@ -33,7 +35,7 @@ from exporting import (
     targets,
 )
 from kafka_releases import assert_same
-from ottla import Broker
+from ottla import Broker, free_port
 from separate_roles import SeparateRoles
 
 RECORD_TYPES = {2: "Topic", 3: "Partition", 4: "Config"}
@@ -184,6 +186,80 @@ def test_settings_have_their_own_consent_and_lifted_rules_do_not():
         configs = {one["name"]: one["value"] for one in metadata_of(broker, "Config")}
         assert configs == {"retention.ms": "-1", "retention.bytes": "-1"}, configs
         assert (targets(broker)[0] / "server.properties").stat().st_mode & 0o077 == 0
+
+
+def properties_of(broker):
+    lines = (targets(broker)[0] / "server.properties").read_text().splitlines()
+    return dict(line.split("=", 1) for line in lines[1:])
+
+
+def test_what_kafka_cannot_enforce_is_a_loss_and_stays_closed():
+    """Only the export reads these settings, so no identity provider is needed."""
+    signed = {"sasl.oauthbearer.jwks.endpoint.url": "file:/keys"}
+    module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;"
+    of_strimzi = ' oauth.jwks.endpoint.uri="file:/keys" unsecuredLoginStringClaim_sub="node";'
+    discovery = f"http://127.0.0.1:{free_port()}/.well-known/openid-configuration"
+    with Broker(SETTINGS) as broker:
+        broker.stop()
+        listener = {"listeners": f"SASL_PLAINTEXT://{broker.bootstrap}"}
+        for settings, cause in (
+            ({}, "unsigned tokens"),
+            ({"sasl.jaas.config": module}, "unsigned tokens"),
+            ({"sasl.jaas.config": module[:-1] + of_strimzi}, "unsigned tokens"),
+            (signed | {"ottla.oauth.required.claims": "a=b"}, "required.claims"),
+            (signed | {"listener.name.sasl-plaintext.ottla.oauth.user.prefix": "a"}, "user.prefix"),
+            ({"sasl.oauthbearer.jwks.endpoint.url": discovery}, "discovery document"),
+        ):
+            broker.overrides = listener | {"sasl.enabled.mechanisms": "OAUTHBEARER"} | settings
+            assert cause in export_node(broker, "--accept-settings", status=1)
+            export_node(broker, "--accept-loss")
+            found = properties_of(broker)
+            assert found["listener.name.sasl_plaintext.sasl.enabled.mechanisms"] == "PLAIN", found
+            assert "user_" not in found["listener.name.sasl_plaintext.plain.sasl.jaas.config"]
+            shutil.rmtree(targets(broker)[0])
+
+
+def test_a_store_that_kafka_cannot_read_is_a_loss():
+    with Broker(SETTINGS) as broker:
+        broker.stop()
+        own = Authority(broker.own_dir).issue("broker")
+        traditional = Path(own.stem + ".traditional")
+        run("openssl", "pkey", "-in", own.key, "-traditional", "-out", traditional)
+        for path, cause in (
+            (own.stem + ".missing", "cannot be read"),
+            (traditional, "openssl pkcs8"),
+            (own.encrypted_key("secret"), "openssl pkcs8"),
+            (own.pkcs12(""), "has no password"),
+        ):
+            broker.overrides = {"listeners": f"SSL://{broker.bootstrap}"}
+            broker.overrides["ssl.keystore.location"] = path
+            assert cause in export_node(broker, "--accept-settings", status=1)
+
+
+def test_dynamic_stores_and_variables_that_kafka_reads_differently_are_losses():
+    broker = Broker(SETTINGS)
+    own = Authority(broker.own_dir).issue("broker")
+    broker.overrides |= {
+        "listeners": f"PLAINTEXT://{broker.bootstrap},SSL://127.0.0.1:{free_port()}",
+        "ssl.keystore.location": own.pkcs12("secret"),
+        "ssl.keystore.password": "secret",
+    }
+    with broker:
+        Brokers([broker]).configure(
+            BROKER, "1", {"listener.name.ssl.ssl.keystore.location": own.pem}
+        )
+        broker.stop()
+        env = os.environ | {"KAFKA_SSL_PRINCIPAL_MAPPING_RULES": r"RULE:CN=(\\w+)/$1/"}
+        words = ("export-kafka", "--dry-run", "--accept-settings", *broker.command()[2:])
+        output = run_ottla(*words, env=env, status=1).stderr
+        assert "ssl.keystore.type must be the dynamic config PEM" in output, output
+        assert "ssl.principal.mapping.rules is a variable" in output, output
+
+
+def test_the_check_of_a_running_cluster_sees_static_losses():
+    with Broker(SETTINGS | {"ottla.oauth.required.claims": "a=b"}) as broker:
+        words = ("export-kafka", "--dry-run", "--accept-settings", "-b", broker.bootstrap)
+        assert "ottla.oauth.required.claims" in run_ottla(*words, status=1).stderr
 
 
 def test_losses_are_listed_and_need_consent():

@@ -31,11 +31,12 @@ class Exported(Kafka):
         for port in (9093, 9094):
             text = re.sub(rf"127\.0\.0\.1:{port}\b", f"127.0.0.1:{free_port()}", text)
         own = dict(line.split("=", 1) for line in text.splitlines()[1:])
+        self.java_options = own.pop("# KAFKA_OPTS", "").split()
         self.overrides = FOR_TESTS | own | DELETE_DELAY if is_tuned else own
 
     def command(self):
         Path(self.config).write_text("".join(f"{k}={v}\n" for k, v in self.overrides.items()))
-        return [*java(self.release), "kafka.Kafka", self.config]
+        return [*java(self.release), *self.java_options, "kafka.Kafka", self.config]
 
     def wait_ready(self, timeout_s=None):
         if "broker" in self.overrides["process.roles"]:
