@@ -114,15 +114,19 @@ static const struct mirror_status *read_status(struct mirror_coordinator *self)
                : NULL;
 }
 
-/* The source is asked once, because its log may note each denied request. */
+/* The source is asked once, because its log may note each denied request. Open access stops
+ * the promotion of a switch. */
 static void warn_of_open_access(struct mirror_coordinator *self, struct mirror_round *round)
 {
     struct mirror_host *host = self->session.host;
+    struct mirror_report *report = &self->session.report;
     if (!self->has_compared_access) {
         self->opens_access = mirror_opens_access(round);
         self->has_compared_access = true;
     }
-    host->check_acls(host, self->opens_access, &self->session.report.warnings);
+    host->check_acls(host, self->opens_access,
+                     host->mirror->keeps_identity && round->lists_rest ? &report->losses
+                                                                       : &report->warnings);
 }
 
 static void end_acceptances(struct mirror_round *round)

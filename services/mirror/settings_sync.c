@@ -8,8 +8,9 @@
 #include "messages/describe_client_quotas.h"
 #include "messages/describe_delegation_token.h"
 #include "services/mirror/coordinator.h"
+#include "services/mirror/strictness.h"
 
-enum { GROUPS_AT_ONCE = 512, QUOTAS_AT_ONCE = 1000 };
+enum { GROUPS_AT_ONCE = 512, QUOTAS_AT_ONCE = 1000, KEYS_IN_A_LINE = 5 };
 
 #define QUOTA_ENTRY describe_client_quotas_response_entry_data
 
@@ -20,10 +21,17 @@ static bool keeps_identity(const struct mirror_round *round)
 
 static void list_rest(struct mirror_round *round, const char *subject, struct strings keys)
 {
-    if (keys.count > 0) {
+    for (int32_t i = 0; i < keys.count; i += KEYS_IN_A_LINE) {
+        const struct strings line = {
+            keys.items + i, keys.count - i < KEYS_IN_A_LINE ? keys.count - i : KEYS_IN_A_LINE};
         losses_add(&round->session->report.warnings, "%s: %s is not copied.", subject,
-                   strings_join(round->arena, keys, ", "));
+                   strings_join(round->arena, line, ", "));
     }
+}
+
+static const char *setting_text(struct arena *arena, const char *name, const char *value)
+{
+    return value != NULL ? text_format(arena, "%s=%.100s", name, value) : name;
 }
 
 /* A source that lacks the API has no such setting. An error that may pass holds the promotion. */
@@ -178,13 +186,15 @@ static bool change(struct mirror_round *round, enum admin_resource type, const c
 }
 
 /* Compares the values that the source has from `origin`. Each is tried alone if they fail
- * together. */
-static void sync_configs(struct mirror_round *round, enum admin_resource type, int8_t origin,
-                         const struct resource_config *theirs, const struct resource_config *ours)
+ * together. Returns the keys that the promotion copies. */
+static struct strings sync_configs(struct mirror_round *round, enum admin_resource type,
+                                   int8_t origin, const struct resource_config *theirs,
+                                   const struct resource_config *ours)
 {
     struct client *local = round->session->local;
     struct arena *arena = round->arena;
     struct strings rest = {0};
+    struct strings copied = {0};
     struct props added = {0};
     EACH(entry, theirs->entries) {
         const struct admin_config *here = ARRAY_FIND(ours->entries, entry->name);
@@ -198,25 +208,25 @@ static void sync_configs(struct mirror_round *round, enum admin_resource type, i
             (fate == MIRROR_KEY_TRAVELS || has_only_mirrored_topics(round))) {
             props_set(arena, &added, entry->name, entry->value);
         } else {
-            strings_add(arena, &rest, text_format(arena, "%s=%s", entry->name, entry->value));
+            strings_add(arena, &rest, setting_text(arena, entry->name, entry->value));
         }
     }
-    if (added.count > 0 && !change(round, type, theirs->name, added)) {
-        EACH(one, added) {
-            if (change(round, type, theirs->name, (struct props){one, 1})) {
-                continue;
-            }
-            if (kafka_error_is_retriable(client_failure(local).code)) {
-                report_failure(round, one->key, client_failure(local));
-                return;
-            }
-            strings_add(arena, &rest, text_format(arena, "%s=%s", one->key, one->value));
+    bool are_all_copied = added.count == 0 || change(round, type, theirs->name, added);
+    EACH(one, added) {
+        if (are_all_copied || change(round, type, theirs->name, (struct props){one, 1})) {
+            strings_add(arena, &copied, one->key);
+        } else if (kafka_error_is_retriable(client_failure(local).code)) {
+            report_failure(round, one->key, client_failure(local));
+            return copied;
+        } else {
+            strings_add(arena, &rest, setting_text(arena, one->key, one->value));
         }
     }
     list_rest(round,
               type == ADMIN_GROUP ? text_format(arena, "Group %s", theirs->name)
                                   : "The brokers' defaults",
               rest);
+    return copied;
 }
 
 /* Kafka 4.0 has group configs, but cannot list the groups that have any. */
@@ -269,38 +279,72 @@ static bool describe_brokers(struct mirror_round *round, struct client *client,
     return describe(round, client, ADMIN_BROKER, (struct strings){names, 2}, configs);
 }
 
-/* Besides the defaults of topics, these keys of a properties file change what clients get. */
-static bool is_seen_by_clients(const struct mirror_round *round, const struct admin_config *entry)
+static bool is_set(const struct admin_config *entry)
 {
-    const char *names[] = {"auto.create.topics.enable", "num.partitions",
-                           "offsets.retention.minutes", "transaction.max.timeout.ms",
-                           "log.retention.hours",       "log.retention.minutes"};
-    return strings_contain((struct strings){names, sizeof names / sizeof *names}, entry->name) ||
-           round->session->host->key_fate(ADMIN_BROKER, entry->name, entry->value) >=
-               MIRROR_KEY_TRAVELS;
+    return entry != NULL && entry->source != ADMIN_SOURCE_DEFAULT;
+}
+
+/* Of a password, only its presence can be compared. */
+static bool differs(const struct admin_config *entry, const struct admin_config *own,
+                    const char *here)
+{
+    if (entry->is_sensitive) {
+        return is_set(entry) && !is_set(own);
+    }
+    return (is_set(entry) || is_set(own)) && !view_equal(view_text(entry->value), view_text(here));
+}
+
+/* Names each value of the source's broker that differs here, unless it is known not to matter. One
+ * that would admit more clients, or delete records sooner, stops a switch. */
+static void compare_brokers(struct mirror_round *round, const struct resource_config *theirs,
+                            const struct resource_config *ours, struct strings copied)
+{
+    struct mirror_host *host = round->session->host;
+    struct losses *losses = &round->session->report.losses;
+    struct arena *arena = round->arena;
+    struct strings rest = {0};
+    bool is_open = strictness_has_plaintext(arena, theirs);
+    if (keeps_identity(round) && !is_open && strictness_has_plaintext(arena, ours)) {
+        losses_add(losses, "Access control: a listener here is PLAINTEXT, but none of the source.");
+    }
+    is_open = is_open && view_text(admin_config_value(theirs, "authorizer.class.name")).length == 0;
+    EACH(entry, theirs->entries) {
+        const struct admin_config *own = ARRAY_FIND(ours->entries, entry->name);
+        const char *here = own != NULL ? own->value : host->listener_value(host, entry->name);
+        enum mirror_key fate = host->key_fate(ADMIN_BROKER, entry->name, entry->value);
+        if (fate == MIRROR_KEY_IS_MOOT || strings_contain(copied, entry->name) ||
+            !differs(entry, own, here)) {
+            continue;
+        }
+        const char *text = setting_text(arena, entry->name, entry->value);
+        bool is_guard = fate == MIRROR_KEY_LIMITS_RECORDS || fate == MIRROR_KEY_GUARDS_RECORDS ||
+                        (fate == MIRROR_KEY_LIMITS_ACCESS && !is_open);
+        if (is_guard && keeps_identity(round) && !entry->is_sensitive &&
+            !strictness_is_kept(arena, theirs, ours, entry, here, copied)) {
+            losses_add(losses, "The source's brokers have %s, but here it is %s.",
+                       entry->value != NULL ? text : text_format(arena, "no %s", entry->name),
+                       here != NULL && here[0] != '\0' ? here : "not set");
+        } else if (entry->source != ADMIN_SOURCE_DEFAULT_BROKER) {
+            strings_add(arena, &rest, text);
+        }
+    }
+    list_rest(round, "The settings of the source's brokers", rest);
 }
 
 static void sync_brokers(struct mirror_round *round)
 {
     struct resource_configs theirs;
     struct resource_configs ours;
-    struct strings rest = {0};
-    if (!describe_brokers(round, round->session->source, &theirs) ||
-        !describe_brokers(round, round->session->local, &ours)) {
-        return;
+    if (describe_brokers(round, round->session->source, &theirs) &&
+        describe_brokers(round, round->session->local, &ours)) {
+        struct strings copied = sync_configs(round, ADMIN_BROKER, ADMIN_SOURCE_DEFAULT_BROKER,
+                                             theirs.items, ours.items);
+        compare_brokers(round, &theirs.items[1], &ours.items[1], copied);
+    } else if (keeps_identity(round)) {
+        losses_add(&round->session->report.losses,
+                   "The brokers' settings cannot be compared, so this cluster may admit more "
+                   "clients, or delete records sooner.");
     }
-    sync_configs(round, ADMIN_BROKER, ADMIN_SOURCE_DEFAULT_BROKER, theirs.items, ours.items);
-    EACH(entry, theirs.items[1].entries) {
-        const char *here = admin_config_value(&ours.items[1], entry->name);
-        bool is_own =
-            entry->source == ADMIN_SOURCE_BROKER || entry->source == ADMIN_SOURCE_STATIC_BROKER;
-        if (is_own && entry->value != NULL && is_seen_by_clients(round, entry) &&
-            !view_equal(view_text(here), view_text(entry->value))) {
-            strings_add(round->arena, &rest,
-                        text_format(round->arena, "%s=%s", entry->name, entry->value));
-        }
-    }
-    list_rest(round, "The settings of the source's brokers", rest);
 }
 
 /* Others -------------------------------------------------------------------------------------- */

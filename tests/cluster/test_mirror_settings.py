@@ -2,9 +2,12 @@
 """The parts of a switch beside the records: which cluster a command reaches, and what follows of
 the source's settings and groups."""
 
+import csv
 import os
+import re
 import sys
 from contextlib import contextmanager
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -17,10 +20,10 @@ from cluster import Cluster, new_cluster_id
 from commands import run_ottla
 from exporting import BROKER, GROUP, TOPIC, Brokers, export, export_cluster, export_node, targets
 from mirroring import SMALL, Mirror, commit, committed
-from ottla import Broker, free_port
+from ottla import TOP, Broker, free_port
 from relay import Relay
 
-TAGS = {"three_*": "ci"}
+TAGS = {"three_*": "ci", "a_stricter_*": "ci"}
 USER_QUOTA = [{"entityType": "user", "entityName": "batch"}]
 
 
@@ -129,10 +132,106 @@ def test_a_switch_neither_locks_out_the_nodes_nor_expires_other_topics():
         Brokers([target]).create("own")
         Brokers([target]).configure(GROUP, "slow", {"consumer.session.timeout.ms": 50000})
         Mirror(target).create(source, "--keep-identity", "--acls")
-        listed = ottla(target, "mirror", "promote", "m")
+        listed = ottla(target, "mirror", "promote", "m", "--accept-loss")
         for text in ("super.users is not set", "log.retention.ms=", "session.timeout.ms=60000"):
             assert text in listed, listed
         assert settings_of(target).keys() == {"quotas", "consumer.session.timeout.ms"}
+
+
+@contextmanager
+def switch(theirs, ours, *words):
+    shared = SMALL | {"cluster.id": new_cluster_id()}
+    with Broker(shared | theirs) as source, Broker(shared | ours) as target:
+        Brokers([source]).create("t")
+        if "super.users" in theirs:
+            Brokers([source]).call("CreateAcls", 1, creations=[acls.acl("a", acls.ALL, acls.TOPIC)])
+        Mirror(target).create(source, *words)
+        yield target
+
+
+def test_a_switch_names_every_static_key_that_differs():
+    """The source has the clients' limits one above their defaults."""
+    with open(Path(TOP, "broker/config/keys.tsv")) as file:
+        rows = list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE))
+    theirs = {
+        row["name"]: int(row["default"]) + 1
+        for row in rows
+        if row["status"] == "supported"
+        and (row["update"], row["internal"]) == ("read-only", "-")
+        and row["name"].startswith(("group.", "offset.", "delegation.", "transaction.max"))
+        and re.fullmatch(r"\d{4,9}", row["default"])
+    }
+    theirs |= {"delete.topic.enable": "false", "group.share.delivery.count.limit": 10}
+    assert len(theirs) > 25
+    theirs = {key: value for key, value in theirs.items() if key not in SMALL}
+    secret = {"delegation.token.secret.key": "hidden"}
+    with switch(theirs | secret, {"num.partitions": 7}, "--keep-identity") as target:
+        for words in (["--dry-run"], []):
+            listed = ottla(target, "mirror", "promote", "m", *words)
+            assert [key for key, value in theirs.items() if f"{key}={value}" not in listed] == []
+            assert "num.partitions=1" in listed and "delegation.token.secret.key" in listed, listed
+            assert "hidden" not in listed and "log.dirs" not in listed, listed
+
+
+STRICT = acls.AUTHORIZER | {
+    "log.retention.hours": 500,
+    "log.retention.bytes": -1,
+    "offsets.retention.minutes": 20000,
+    "ssl.client.auth": "required",
+    "sasl.enabled.mechanisms": "SCRAM-SHA-512",
+    "sasl.oauthbearer.expected.audience": "kafka",
+    "ottla.oauth.required.claims": "hd=example.com",
+    "allow.everyone.if.no.acl.found": "false",
+}
+LAX = STRICT | {
+    "log.retention.hours": 499,
+    "log.retention.bytes": 1 << 40,
+    "offsets.retention.minutes": 10080,
+    "ssl.client.auth": "none",
+    "sasl.enabled.mechanisms": "SCRAM-SHA-512,PLAIN",
+    "sasl.oauthbearer.expected.audience": "",
+    "ottla.oauth.required.claims": "",
+    "allow.everyone.if.no.acl.found": "true",
+    "super.users": "User:ANONYMOUS;User:other",
+}
+
+
+def test_a_laxer_target_stops_a_switch():
+    with switch(STRICT, LAX, "--keep-identity") as target:
+        for words in (["--dry-run"], []):
+            listed = ottla(target, "mirror", "promote", "m", *words, status=1)
+            losses = re.findall(r"brokers have ([\w.]+)=", listed)
+            assert set(losses) == {key for key in LAX if LAX[key] != STRICT[key]}, listed
+            assert "the mirror has no --acls" in listed, listed
+        ottla(target, "mirror", "promote", "m", "--accept-loss")
+    with switch(acls.AUTHORIZER, {}, "--keep-identity") as target:
+        assert "authorizer.class.name" in ottla(target, "mirror", "promote", "m", status=1)
+
+
+def test_a_stricter_target_and_another_mirror_need_no_consent():
+    claims = {key: STRICT[key] for key in STRICT if "oauth" in key}
+    in_ms = {"log.retention.hours": 1, "log.retention.ms": 500 * 3600000}
+    with switch(LAX | claims, STRICT | in_ms, "--keep-identity") as target:
+        assert "log.retention.hours=499" in ottla(target, "mirror", "promote", "m")
+    with switch(STRICT, LAX) as target:
+        assert "ssl.client.auth=required" in ottla(target, "mirror", "promote", "m")
+
+
+def test_a_plaintext_listener_stops_the_switch_of_a_secured_source():
+    shared = SMALL | {"cluster.id": new_cluster_id()}
+    source = sasl.sasl_broker(shared)
+    source.overrides["listeners"] = f"SASL_PLAINTEXT://{source.bootstrap}"
+    login = Path(source.own_dir, "source.properties")
+    login.write_text(
+        "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+        f'sasl.jaas.config={sasl.PLAIN_MODULE} username="alice" password="alice-secret";\n'
+    )
+    with source, Broker(shared) as target:
+        with sasl.session(source.port, "alice") as client:
+            client.create_topic("t")
+        Mirror(target).create(source, "--keep-identity", "--command-config", login)
+        listed = ottla(target, "mirror", "promote", "m", status=1)
+        assert "a listener here is PLAINTEXT" in listed, listed
 
 
 def test_the_requests_of_a_promotion_do_not_grow_with_the_groups():

@@ -73,8 +73,10 @@ struct mirror_memos {
 
 /* A mirror's handling of a config of its source. */
 enum mirror_key {
-    MIRROR_KEY_STAYS,   /* behind, and is named */
-    MIRROR_KEY_IS_MOOT, /* it arrives in another way, or has no effect */
+    MIRROR_KEY_STAYS,          /* behind, and is named */
+    MIRROR_KEY_IS_MOOT,        /* it arrives in another way, or has no effect */
+    MIRROR_KEY_LIMITS_ACCESS,  /* it stays, and decides who gets in */
+    MIRROR_KEY_LIMITS_RECORDS, /* it stays, and decides how long records do */
     MIRROR_KEY_TRAVELS,
     MIRROR_KEY_GUARDS_RECORDS, /* it travels, and may delete records */
 };
@@ -104,6 +106,8 @@ struct mirror_host {
     void (*check_acls)(struct mirror_host *host, size_t acl_count, struct losses *losses);
     /* By broker/config/moves.txt. The resource type is that of DescribeConfigs. */
     enum mirror_key (*key_fate)(int resource_type, const char *name, const char *value);
+    /* This node's value for listener.name.NAME.KEY, or else for KEY. Null for a password. */
+    const char *(*listener_value)(struct mirror_host *host, const char *name);
     /* Whether the nodes keep their rights beside any ACL on the cluster resource. */
     bool (*takes_cluster_acls)(struct mirror_host *host);
     /* Replaces the thread's report, and takes over its arena. */

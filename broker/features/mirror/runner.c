@@ -159,15 +159,31 @@ static enum mirror_key key_fate(int resource_type, const char *name, const char 
     if (resource_type != CONFIG_RESOURCE_BROKER) {
         scope = resource_type == CONFIG_RESOURCE_TOPIC ? CONFIG_SCOPE_TOPIC : CONFIG_SCOPE_GROUP;
     }
-    if (!config_key_find(scope, view_text(name), &key)) {
+    if (scope == CONFIG_SCOPE_BROKER ? !carried_find_broker_key(name, &key)
+                                     : !config_key_find(scope, view_text(name), &key)) {
         return MIRROR_KEY_STAYS;
     }
     const struct config_key_info *info = &config_keys[key];
     if (info->in_mirror == FATE_CARRIED) {
         return carried_guards_records(key) ? MIRROR_KEY_GUARDS_RECORDS : MIRROR_KEY_TRAVELS;
     }
-    bool is_default = view_equal(view_text(value), view_text(info->default_text));
+    if (info->in_mirror == FATE_LOSS) {
+        return carried_guards_records(key) ? MIRROR_KEY_LIMITS_RECORDS : MIRROR_KEY_LIMITS_ACCESS;
+    }
+    bool is_default =
+        scope != CONFIG_SCOPE_BROKER && view_equal(view_text(value), view_text(info->default_text));
     return info->in_mirror == FATE_LISTED && !is_default ? MIRROR_KEY_STAYS : MIRROR_KEY_IS_MOOT;
+}
+
+static const char *value_of_listener(struct mirror_host *host, const char *name)
+{
+    const struct config *config = runner_of(host)->node->broker->config;
+    enum config_key key;
+    if (!carried_find_broker_key(name, &key) || config_keys[key].type == CONFIG_TYPE_PASSWORD) {
+        return NULL;
+    }
+    struct view own = config_extra(config, name);
+    return own.data != NULL ? (const char *)own.data : config_string(config, key);
 }
 
 /* Otherwise they connect only because the cluster resource has no ACL. */
@@ -210,6 +226,7 @@ struct mirror_runner *mirror_runner_new(struct mirror_node *node)
         .end_appends = end_appends,
         .check_acls = check_acls,
         .key_fate = key_fate,
+        .listener_value = value_of_listener,
         .takes_cluster_acls = takes_cluster_acls,
         .publish = publish};
     return runner;
