@@ -29,6 +29,9 @@ int takeover_command(const struct config *config, struct takeover_options option
     if (is_pending && config_check_rejected(config) != STATUS_OK) {
         return 1;
     }
+    if (is_pending && options.action == TAKEOVER_RUN) {
+        config_log_notes(config); /* as a start does */
+    }
     options.find_voters = find_voters;
     options.check_start = broker_check_start;
     return takeover_run(config, &options) ? 0 : 1;

@@ -7,10 +7,15 @@
 
 #include "broker/config/carried.h"
 #include "broker/config/describe.h"
+#include "broker/config/listener_keys.h"
+#include "broker/config/listeners.h"
+#include "broker/config/process_settings.h"
 #include "broker/config/settings.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
+#include "broker/security/sasl_settings.h"
 #include "io/clock.h"
+#include "security/setting.h"
 
 #define TIMESTAMP_DIFFERENCE "message.timestamp.difference.max.ms"
 
@@ -45,15 +50,13 @@ static void split_difference(const struct catalog *catalog, struct config_record
     }
 }
 
-/* The key at the end of listener.name.NAME[.MECHANISM].KEY. */
-static bool find_listener_key(const char *name, enum config_key *key)
+/* Whether Ottla ignores a key that decides who gets in. Kafka's own classes add no rule. */
+static bool is_unenforced(enum config_key key, struct view value)
 {
-    for (const char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
-        if (config_key_find(CONFIG_SCOPE_BROKER, view_text(dot + 1), key)) {
-            return true;
-        }
-    }
-    return false;
+    value = config_trim(value);
+    return config_keys[key].status == CONFIG_STATUS_IGNORED &&
+           config_keys[key].in_mirror == FATE_LOSS && value.length > 0 &&
+           !view_starts_with(value, VIEW_LITERAL("org.apache.kafka."));
 }
 
 /* A key that Ottla reads only at its start must have Kafka's effective value in the properties. */
@@ -64,6 +67,11 @@ static bool check_static(const struct catalog *catalog, const struct config_reco
     own.resource_name = view_text(text_number(catalog->arena, catalog->kafka_node_id));
     bool is_overridden = config->resource_name.length == 0 &&
                          record_table_find(catalog->metadata.configs, &own) != NULL;
+    if (!is_overridden && is_unenforced(key, effective)) {
+        return TAKEOVER_FAIL("The config %.*s of %s decides who gets in, and Ottla cannot apply "
+                             "it. Delete it with kafka-configs to run without it.",
+                             VIEW_PRINT(config->name), owner_of(catalog->arena, config));
+    }
     if (is_overridden || (given.data != NULL && view_equal(config_trim(given), effective))) {
         return true;
     }
@@ -109,7 +117,7 @@ static bool add_config(const struct catalog *catalog, enum config_scope scope,
     if (scope == CONFIG_SCOPE_BROKER && text_starts_with(name, "listener.name.")) {
         struct view listener;
         is_valid = store_key_parse(config.name, &listener, &key);
-        if (!is_valid && find_listener_key(name, &key)) {
+        if (!is_valid && carried_find_broker_key(name, &key)) {
             return check_static(catalog, &config, key, config_trim(config.value),
                                 config_extra(catalog->config, name));
         }
@@ -119,10 +127,14 @@ static bool add_config(const struct catalog *catalog, enum config_scope scope,
         record_list_add(records, &config_record_type, 0, &config);
         return true;
     }
-    bool guards_data = is_known && carried_guards_records(key);
-    log_at(guards_data ? LOG_ERROR : LOG_WARN, TAKEOVER_LOG, "The config %s of %s %s: %.*s.", name,
-           owner_of(arena, &config), guards_data ? "is invalid" : "is left out", VIEW_PRINT(why));
-    return !guards_data;
+    if (carried_may_guard(name)) {
+        return TAKEOVER_FAIL("The config %s of %s is invalid: %.*s. It may decide who gets in, or "
+                             "how long records stay, so change or delete it with kafka-configs.",
+                             name, owner_of(arena, &config), VIEW_PRINT(why));
+    }
+    log_warn(TAKEOVER_LOG, "The config %s of %s is left out: %.*s.", name, owner_of(arena, &config),
+             VIEW_PRINT(why));
+    return true;
 }
 
 bool settings_add_topic(const struct catalog *catalog, const char *topic,
@@ -224,15 +236,102 @@ void settings_keep_old_records(const struct catalog *catalog, const struct catal
     }
 }
 
-/* Kafka did not enforce them either if these are its properties, so this is no failure. */
-static void warn_of_open_access(const struct catalog *catalog)
+static bool check_property(const struct catalog *catalog, const char *name, struct view value)
+{
+    enum config_key key;
+    bool is_lost = carried_find_broker_key(name, &key) && is_unenforced(key, value);
+    if (strcmp(name, "host.name") == 0) { /* before Kafka 3.0, the only address that it binds */
+        is_lost = config_origin(catalog->config, CONFIG_LISTENERS) == CONFIG_ORIGIN_DEFAULT &&
+                  config_trim(value).length > 0 && !view_is(config_trim(value), "0.0.0.0");
+    }
+    if (strcmp(name, "confluent.tier.enable") == 0 &&
+        view_is_any_case(config_trim(value), "true")) {
+        return TAKEOVER_FAIL("With %s, the topics' records are not all here.", name);
+    }
+    return !is_lost || TAKEOVER_FAIL("%s decides who gets in, and Ottla cannot apply it. Remove "
+                                     "the key to run without it.",
+                                     name);
+}
+
+/* The start names the other keys that have no effect. */
+static bool check_properties(const struct catalog *catalog)
+{
+    const struct config *config = catalog->config;
+    const char *revocation = "com.sun.net.ssl.checkRevocation";
+    struct view name;
+    struct view value;
+    bool is_safe = true;
+    for (enum config_key key = 0; key < BROKER_CONFIG_COUNT; key++) {
+        is_safe &= check_property(catalog, config_keys[key].name, config_text(config, key));
+    }
+    for (int i = 0; config_extra_at(config, i, &name, &value); i++) {
+        is_safe &= check_property(catalog, text_of(catalog->arena, name), value);
+    }
+    if (view_is_any_case(view_text(java_options_value(config_java_properties(config), revocation)),
+                         "true")) {
+        return TAKEOVER_FAIL("With -D%s, Kafka rejects revoked certificates, and Ottla cannot. "
+                             "Remove the option to run without it.",
+                             revocation);
+    }
+    return is_safe;
+}
+
+/* Kafka does not start without a login module, so it had settings that are missing here. */
+static bool check_tokens(const struct catalog *catalog, const struct listener *listener)
+{
+    struct arena *arena = catalog->arena;
+    struct view enabled =
+        listener_value(catalog->config, listener->name, CONFIG_SASL_ENABLED_MECHANISMS).value;
+    struct listener_settings own;
+    struct security_failure failure;
+    if (listener->protocol < SECURITY_SASL_PLAINTEXT ||
+        !text_is_listed(text_upper(arena, text_of(arena, enabled)), "OAUTHBEARER")) {
+        return true;
+    }
+    if (!listener_settings_init(&own, catalog->config, listener->name, SASL_OAUTHBEARER, arena,
+                                &failure)) {
+        return TAKEOVER_FAIL("%s", failure.text);
+    }
+    return own.settings.modules != NULL ||
+           setting_of(&own.settings, "sasl.oauthbearer.jwks.endpoint.url").value != NULL ||
+           setting_of(&own.settings, "sasl.server.callback.handler.class").value != NULL ||
+           TAKEOVER_FAIL("Listener %.*s would accept unsigned tokens: OAUTHBEARER has no login "
+                         "module and no sasl.oauthbearer.jwks.endpoint.url. Give the command "
+                         "Kafka's JAAS file and variables.",
+                         VIEW_PRINT(listener->name));
+}
+
+static bool check_listeners(const struct catalog *catalog)
+{
+    struct listeners listeners;
+    struct view why;
+    if (listeners_resolve(catalog->config, "localhost", catalog->arena, &listeners, &why) !=
+        STATUS_OK) {
+        return TAKEOVER_FAIL("%.*s", VIEW_PRINT(why));
+    }
+    bool is_safe = true;
+    EACH(listener, listeners) {
+        is_safe &= check_tokens(catalog, listener);
+    }
+    return is_safe;
+}
+
+/* ACLs without an authorizer suggest that these are not Kafka's properties. */
+static bool check_acls(const struct catalog *catalog)
 {
     struct losses losses = {catalog->arena};
     carried_check_acls(catalog->config, record_table_count(catalog->metadata.security.acls),
                        &losses);
-    EACH(loss, losses) {
-        log_warn(TAKEOVER_LOG, "%.*s", VIEW_PRINT(*loss));
+    if (losses.count == 0) {
+        return true;
     }
+    if (config_origin(catalog->config, CONFIG_AUTHORIZER_CLASS_NAME) == CONFIG_ORIGIN_DEFAULT) {
+        return TAKEOVER_FAIL("%.*s Set it as it was for Kafka, or to the empty value to run "
+                             "without ACLs.",
+                             VIEW_PRINT(losses.items[0]));
+    }
+    log_warn(TAKEOVER_LOG, "%.*s", VIEW_PRINT(losses.items[0]));
+    return true;
 }
 
 bool settings_add_others(const struct catalog *catalog, struct record_list *records)
@@ -240,8 +339,9 @@ bool settings_add_others(const struct catalog *catalog, struct record_list *reco
     assert(catalog->kafka_node_id >= 0);
     const char *old_id = text_number(catalog->arena, catalog->kafka_node_id);
     const char *new_id = text_number(catalog->arena, config_int(catalog->config, CONFIG_NODE_ID));
-    bool is_added = true;
-    warn_of_open_access(catalog);
+    bool is_added = check_properties(catalog);
+    is_added &= check_listeners(catalog);
+    is_added &= check_acls(catalog);
     for (size_t i = 0; i < record_table_count(catalog->metadata.configs); i++) {
         const struct config_record *config = record_table_at(catalog->metadata.configs, i);
         struct view owner = config->resource_name;

@@ -1,5 +1,5 @@
 /* Translates Kafka's dynamic configs. A config that is left out gets a warning; one whose loss
- * would delete data or lock out clients fails. */
+ * could delete data or change who gets in fails. */
 #ifndef OTTLA_CLI_TAKEOVER_SETTINGS_H
 #define OTTLA_CLI_TAKEOVER_SETTINGS_H
 
@@ -14,7 +14,7 @@ bool settings_add_topic(const struct catalog *catalog, const char *topic,
 void settings_keep_old_records(const struct catalog *catalog, const struct catalog_topic *topic,
                                struct record_list *records);
 
-/* Appends the ConfigRecords of the broker and of groups. */
+/* Appends the ConfigRecords of the broker and of groups, and checks the node's properties. */
 bool settings_add_others(const struct catalog *catalog, struct record_list *records);
 
 #endif

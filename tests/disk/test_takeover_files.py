@@ -10,6 +10,7 @@ from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import acls
 import cases
 import kafka_files
 import message_sets
@@ -97,6 +98,66 @@ def test_a_dynamic_key_that_is_static_here_must_be_in_the_properties():
     broker.overrides = broker.overrides | dynamic
     with broker:
         check_orders(broker, ORDERS)
+
+
+def test_a_rule_that_would_not_be_enforced_stops_it():
+    factory = {"listener.name.a.ssl.engine.factory.class": "com.example.Factory"}
+    broker = Broker(SMALL)
+    kafka_files.write(broker.data_dir, {"orders": ORDERS})
+    for settings in (
+        factory,
+        {"ssl.engine.factory.class": "com.example.Factory"},
+        {"security.providers": "com.example.Creator"},
+        {"confluent.tier.enable": "true"},
+    ):
+        broker.overrides = SMALL | settings
+        for words in (("takeover", "--dry-run"), ("server",)):
+            assert all(key in rejection(broker, *words) for key in settings)
+    broker.overrides = SMALL | {"opts": "-Dcom.sun.net.ssl.checkRevocation=true"}
+    assert "revoked certificates" in rejection(broker, "takeover", "--dry-run")
+    words = ["takeover", "--dry-run", "-o", f"log.dirs={broker.data_dir}"]
+    assert "host.name" in run_ottla(*words, "-o", "host.name=127.0.0.1", status=1).stderr
+    harmless = {
+        "ssl.engine.factory.class": "org.apache.kafka.common.security.ssl.DefaultSslEngineFactory",
+        "replica.fetch.max.bytes": 5,
+        "plugin.key": 1,
+    }
+    output = run_ottla(*words, *(f"-o{key}={value}" for key, value in harmless.items())).stderr
+    assert all(key in output for key in harmless), output
+    broker.close()
+    for dynamic in (factory, {"ssl.client.auth": "always"}, {"vendor.retention.days": "9"}):
+        broker = Broker(SMALL | factory if dynamic is factory else SMALL)
+        kafka_files.write(broker.data_dir, {"orders": ORDERS}, dynamic=dynamic)
+        text = rejection(broker, "takeover", "--dry-run")
+        assert all(f"The config {key} of broker 1" in text for key in dynamic), text
+        broker.close()
+
+
+def test_acls_need_an_authorizer_or_its_explicit_absence():
+    broker = Broker(SMALL)
+    rule = acls.acl("ann", acls.READ, acls.TOPIC, "orders")
+    kafka_files.write(broker.data_dir, {"orders": ORDERS}, acls=[rule])
+    assert "authorizer.class.name" in rejection(broker, "server")
+    for settings in (acls.AUTHORIZER, {"authorizer.class.name": ""}):
+        broker.overrides = SMALL | settings
+        takeover(broker, "--dry-run")
+    broker.close()
+
+
+def test_unsigned_tokens_need_kafkas_login_module():
+    broker = Broker(SMALL)
+    kafka_files.write(broker.data_dir, {"orders": ORDERS})
+    broker.overrides = SMALL | {
+        "listeners": f"SASL_PLAINTEXT://{broker.bootstrap}",
+        "sasl.enabled.mechanisms": "OAUTHBEARER",
+    }
+    assert "unsigned tokens" in rejection(broker, "takeover", "--dry-run")
+    broker.overrides["listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config"] = (
+        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
+        'unsecuredLoginStringClaim_sub="node";'
+    )
+    takeover(broker, "--dry-run")
+    broker.close()
 
 
 def replace_log(broker, topic, content):

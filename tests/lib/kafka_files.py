@@ -8,7 +8,13 @@ from pathlib import Path
 import wire
 
 CLUSTER_ID = "a2Fma2EtZmlsZXMtdGVzdA"
-RECORD_TYPES = {"RegisterBroker": 0, "Topic": 2, "Partition": 3, "Config": 4}
+RECORD_TYPES = {
+    "RegisterBroker": 0,
+    "Topic": 2,
+    "Partition": 3,
+    "Config": 4,
+    "AccessControlEntry": 18,
+}
 SEGMENT_RECORDS = 4
 
 
@@ -36,13 +42,17 @@ def write_log(folder, topic_id, values):
             (folder / f"{base:020}.{suffix}").write_bytes(content)
 
 
-def write(path, topics, is_clean=True, dynamic=None):
+def write(path, topics, is_clean=True, dynamic=None, acls=()):
     """topics: {name: [the values of each partition]}. The broker is node 1, with `dynamic`."""
     path = Path(path)
     records = [metadata_record("RegisterBroker", brokerId=1)]
     for name, value in (dynamic or {}).items():
         owner = {"resourceType": 4, "resourceName": "1"}
         records.append(metadata_record("Config", name=name, value=value, **owner))
+    for number, acl in enumerate(acls, 1):
+        fields = {"id": number.to_bytes(16, "big"), **acl}
+        fields["patternType"] = fields.pop("resourcePatternType")
+        records.append(metadata_record("AccessControlEntry", **fields))
     for name, partitions in topics.items():
         topic_id = hashlib.sha256(name.encode()).digest()[:16]
         records.append(metadata_record("Topic", name=name, topicId=topic_id))
