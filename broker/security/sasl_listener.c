@@ -129,6 +129,39 @@ static const char *missing_module(const struct listener_settings *own)
     return own->mechanism == SASL_PLAIN ? "PlainLoginModule" : NULL;
 }
 
+static const char *option_with(const struct jaas_entry *module, const char *prefix)
+{
+    for (size_t i = 0; module != NULL && i < module->option_count; i++) {
+        if (strncmp(module->options[i].name, prefix, strlen(prefix)) == 0) {
+            return module->options[i].name;
+        }
+    }
+    return NULL;
+}
+
+/* A listener without a JWKS URL takes unsigned tokens, unless a setting shows that the node is
+ * meant to check signatures. Returns the name of that setting, or null. */
+static const char *misplaced_keys(const struct listener_settings *own)
+{
+    const struct sasl_settings *settings = &own->settings;
+    const char *of_strimzi = option_with(settings->jaas, "oauth.");
+    struct view name;
+    struct view value;
+    if (own->mechanism != SASL_OAUTHBEARER || setting_of(settings, HANDLER_KEY).value != NULL ||
+        setting_of(settings, "sasl.oauthbearer.jwks.endpoint.url").value != NULL) {
+        return NULL;
+    }
+    if (of_strimzi != NULL || option_with(settings->jaas, "unsecured") != NULL) {
+        return of_strimzi;
+    }
+    for (int i = 0; config_extra_at(own->config, i, &name, &value); i++) {
+        if (value.length > 0 && memmem(name.data, name.length, "jwks", strlen("jwks")) != NULL) {
+            return (const char *)arena_copy(own->arena, name).data;
+        }
+    }
+    return getenv("OAUTH_JWKS_ENDPOINT_URI") != NULL ? "OAUTH_JWKS_ENDPOINT_URI" : NULL;
+}
+
 static bool enable(struct sasl_listener *listener, const struct listener_settings *own,
                    struct credentials *credentials, struct security_failure *failure)
 {
@@ -144,6 +177,14 @@ static bool enable(struct sasl_listener *listener, const struct listener_setting
                  own->settings.jaas_source, missing);
     }
     if (missing != NULL && mechanism != SASL_PLAIN) {
+        return true;
+    }
+    const char *misplaced = misplaced_keys(own);
+    if (misplaced != NULL) {
+        log_warn("security",
+                 "No client can log in with OAUTHBEARER on listener %.*s: %s is set, but does not "
+                 "give this listener the keys that sign tokens. See docs/oauth.md.",
+                 VIEW_PRINT(own->listener), misplaced);
         return true;
     }
     if (listener->servers[mechanism] == NULL) {

@@ -188,6 +188,26 @@ def test_unsigned_tokens_without_a_jwks():
         assert not accepts(broker, key("a").token("alice"))
 
 
+def test_misplaced_keys_admit_no_unsigned_token():
+    url = "https://login.invalid/keys"
+    other = {"listener.name.other." + KEYS + "url": url}
+    strimzi = {"oauth.jwks.endpoint.uri": url, "unsecuredLoginStringClaim_sub": "unused"}
+    for more in (
+        other,
+        {KEYS + "uri": url},
+        {OWN + "sasl.jaas.config": jaas("OAUTHBEARER", **strimzi)},
+    ):
+        with broker_for("", **more) as broker, Client(broker.sasl_port) as client:
+            wait_log(broker, "No client can log in with OAUTHBEARER")
+            if KEYS + "uri" in more:
+                wait_log(broker, "is unknown, and has no effect")
+            assert client.call("SaslHandshake", 1, mechanism="OAUTHBEARER")["errorCode"] != NONE
+    asked = {OWN + "sasl.jaas.config": jaas("OAUTHBEARER", unsecuredLoginStringClaim_sub="node")}
+    with broker_for("", **other, **asked) as broker:
+        wait_log(broker, "accepts unsigned tokens")
+        assert accepts(broker, unsigned_token("alice"))
+
+
 def test_nodes_log_in_with_client_credentials():
     issuer = Issuer([key("a")])
     settings = {

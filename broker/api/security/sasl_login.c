@@ -171,7 +171,6 @@ static void list_mechanisms(struct request *request, struct sasl_handshake_respo
                 view_text(sasl_mechanism_name((enum sasl_mechanism)i));
         }
     }
-    assert(response->mechanisms_count > 0);
 }
 
 static int16_t begin(struct request *request)
