@@ -64,6 +64,7 @@ cli_sources = files(
   'container/secrets.c',
   'container/startup.c',
   'container/topic_list.c',
+  'container/unmet.c',
   'container/variables.c',
   'container/volume.c',
   'container/zookeeper/meeting.c',

@@ -36,6 +36,7 @@ struct derivation {
     size_t client_count;
     const char *client_properties;
     bool uses_default_password;
+    const char *older_password; /* a variable that has kept the default client out */
 };
 
 bool bitnami_has_variable(const char *name)
@@ -262,6 +263,18 @@ static void add_user(struct derivation *own, const char *mechanism, const struct
     }
 }
 
+/* The variable with which Bitnami's older images replace the default client's password, if set. */
+static const char *older_password(void)
+{
+    static const char *const names[] = {"KAFKA_BROKER_PASSWORD", "KAFKA_CLIENT_PASSWORD"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (variable(names[i]) != NULL && strcmp(variable(names[i]), DEFAULT_PASSWORD) != 0) {
+            return names[i];
+        }
+    }
+    return NULL;
+}
+
 /* If the nodes' user is also a client, as by default, the client's password holds for both. */
 static void derive_mechanism(struct derivation *own, const struct listener *listener,
                              const char *mechanism)
@@ -287,7 +300,9 @@ static void derive_mechanism(struct derivation *own, const struct listener *list
     }
     const char *login = login_of(plan, mechanism, &node);
     for (size_t i = 0; i < own->client_count && !listener->is_controller; i++) {
-        if (own->clients[i].is_given || !has_jaas) {
+        if (!own->clients[i].is_given && !has_jaas && older_password() != NULL) {
+            own->older_password = older_password();
+        } else if (own->clients[i].is_given || !has_jaas) {
             add_user(own, mechanism, &own->clients[i], &login);
         }
     }
@@ -391,6 +406,14 @@ enum status bitnami_derive(struct plan *plan, const struct config *config, bool 
         return STATUS_OK;
     }
     enum status status = derive_listeners(&own, &listeners);
+    if (status == STATUS_OK && own.older_password != NULL) {
+        bool is_new = plan->stored.cluster_id[0] == '\0';
+        log_at(is_new ? LOG_ERROR : LOG_WARN, PLAN_LOG,
+               "%s has no effect. Set KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS.%s",
+               own.older_password,
+               is_new ? "" : " If the SCRAM user \"user\" has the default password, delete it.");
+        status = is_new ? STATUS_UNSUPPORTED : STATUS_OK;
+    }
     if (status == STATUS_OK && own.uses_default_password) {
         log_warn(PLAN_LOG, "A user has Bitnami's well-known default password. Set "
                            "KAFKA_CLIENT_PASSWORDS, KAFKA_INTER_BROKER_PASSWORD and "

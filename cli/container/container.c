@@ -19,6 +19,7 @@
 #include "cli/container/rendered.h"
 #include "cli/container/rules.h"
 #include "cli/container/startup.h"
+#include "cli/container/unmet.h"
 #include "cli/container/variables.h"
 #include "cli/container/volume.h"
 #include "cli/container/zookeeper/meeting.h"
@@ -153,6 +154,7 @@ enum status container_configure(struct container *container, struct container_ru
                  container->sources->file_path);
     }
     enum status status = volume_choose(plan, *config);
+    status = status == STATUS_OK ? unmet_check(plan, *config) : status;
     if (status == STATUS_OK && rule != NULL) {
         status = rule->apply(rule, plan, *config) ? reload(container, config) : STATUS_INVALID;
     }

@@ -80,6 +80,28 @@ void families_take_variables(struct plan *plan)
     rest_proxy_take_variables(plan);
 }
 
+/* These images set the listeners themselves, so a stack that sets them is for another one. */
+struct strings families_unmet_variables(struct plan *plan, const struct config *config)
+{
+    struct strings unmet = {0};
+    if (plan_is_given(config, CONFIG_LISTENERS) ||
+        plan_is_given(config, CONFIG_ADVERTISED_LISTENERS)) {
+        return unmet;
+    }
+    if (variable("LOG_RETENTION_HOURS") != NULL &&
+        !plan_is_given(config, CONFIG_LOG_RETENTION_HOURS)) {
+        strings_add(&plan->arena, &unmet, "LOG_RETENTION_HOURS");
+    }
+    if (variable("LOG_RETENTION_BYTES") != NULL &&
+        !plan_is_given(config, CONFIG_LOG_RETENTION_BYTES)) {
+        strings_add(&plan->arena, &unmet, "LOG_RETENTION_BYTES");
+    }
+    if (text_is_listed("1, true, yes", or_else("ENABLE_SSL", "0"))) {
+        strings_add(&plan->arena, &unmet, "ENABLE_SSL");
+    }
+    return unmet;
+}
+
 /* Debezium's script takes the last interface, and ches/kafka's the container's only one. */
 const char *families_default_host(struct plan *plan)
 {

@@ -7,6 +7,9 @@
 /* Sets the KAFKA_ variables that those images derive from their own, where they are not set. */
 void families_take_variables(struct plan *plan);
 
+/* The variables of those images that decide on access or retention, and were not applied. */
+struct strings families_unmet_variables(struct plan *plan, const struct config *config);
+
 /* The host that the stack's image advertises by default, if that is the container's IP address;
  * else null. */
 const char *families_default_host(struct plan *plan);
