@@ -180,7 +180,8 @@ static bool is_used(const struct config *config, struct view name)
     }
     enum config_key key = CONFIG_KEY_COUNT;
     return view_starts_with(name, view_text("config.providers.")) ||
-           has_used_property(config, name) || remote_key_is_used(config, name) ||
+           view_is(name, CONFIG_REDPANDA_PROPERTIES) || has_used_property(config, name) ||
+           remote_key_is_used(config, name) ||
            (is_listener_key(name, &key) && listener_key_is_used(key));
 }
 

@@ -10,6 +10,9 @@
 #include "base/view.h"
 #include "broker/config/config.h"
 
+/* No key: `redpanda start` hands its cluster properties to the broker under this name. */
+#define CONFIG_REDPANDA_PROPERTIES "redpanda.cluster.properties"
+
 enum { KEY_LIST_BYTES = 700 };
 
 /* Key names for one log line, which is "<title>: a, b, c". Names that do not fit continue on

@@ -3,8 +3,12 @@
 #define OTTLA_BROKER_HTTP_REDPANDA_H
 
 /* Calls without a login run as this SCRAM user, and only while it exists. `redpanda start` creates
- * it with a new cluster, so neither an upgrade nor a new node opens an existing one. */
+ * it with a new cluster that is open, so neither an upgrade nor a new node opens an existing one. A
+ * node with admin_api_require_auth deletes it, and runs only the health overview under its name. */
 #define REDPANDA_ADMIN_USER "__redpanda_admin"
+
+/* The SCRAM user as which the nodes of a secured cluster log in to each other. */
+#define REDPANDA_NODE_USER "__redpanda_node"
 
 #define REDPANDA_HEALTH_PATH "/v1/cluster/health_overview"
 

@@ -112,10 +112,10 @@ static unsigned client_port(const struct listeners *listeners)
     return port;
 }
 
-/* Whether Redpanda's admin API takes the calls of that level without a login. */
-static bool is_admin_open(const struct http_server *server, enum redpanda_admin level)
+/* Whether Redpanda's admin API takes all calls without a login. */
+static bool is_admin_open(const struct http_server *server)
 {
-    return server->services->redpanda >= level &&
+    return server->services->redpanda == REDPANDA_ADMIN_OPEN &&
            credentials_user_exists(node_security_credentials(server->broker->security),
                                    VIEW_LITERAL(REDPANDA_ADMIN_USER));
 }
@@ -130,8 +130,7 @@ static void get_status(const struct http_call *call)
         evhttp_add_header(evhttp_request_get_output_headers(call->request), "Ottla-Kafka-Port",
                           port);
     }
-    if (is_admin_open(call->server, REDPANDA_ADMIN_OPEN) &&
-        http_gate_security(call->server->gate)->tls == NULL) {
+    if (is_admin_open(call->server) && http_gate_security(call->server->gate)->tls == NULL) {
         evhttp_add_header(evhttp_request_get_output_headers(call->request), "Ottla-Admin", "open");
     }
     http_respond_text(call->request, is_ready ? HTTP_OK : HTTP_SERVUNAVAIL,
@@ -248,7 +247,8 @@ static bool map_admin_path(const struct http_server *server, struct evhttp_reque
     }
     http_direct_to(request, HTTP_SERVICE_API);
     bool is_health = strcmp(http_service_path(request), REDPANDA_HEALTH_PATH) == 0;
-    return is_admin_open(server, is_health ? REDPANDA_ADMIN_OPEN_HEALTH : REDPANDA_ADMIN_OPEN);
+    return is_admin_open(server) ||
+           (is_health && server->services->redpanda == REDPANDA_ADMIN_OPEN_HEALTH);
 }
 
 static void dispatch(void *context, struct evhttp_request *request)

@@ -190,6 +190,9 @@ enum status container_configure(struct container *container, struct container_ru
         status = status == STATUS_OK ? previous_cluster_finish(plan->data_path) : status;
         status = status == STATUS_OK ? volume_mark(plan) : status;
     }
+    if (status == STATUS_OK && container->purpose == CONTAINER_SERVE && rule != NULL) {
+        status = rule->save(rule, plan) ? STATUS_OK : STATUS_IO;
+    }
     return status;
 }
 

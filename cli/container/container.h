@@ -21,6 +21,8 @@ struct plan;
 /* A start command's own rule, which runs once the volume is known. It logs why it fails. */
 struct container_rule {
     bool (*apply)(struct container_rule *rule, struct plan *plan, const struct config *config);
+    /* Before the broker starts, once the process owns the data directory. */
+    bool (*save)(struct container_rule *rule, const struct plan *plan);
 };
 
 /* Null outside the image. Release it with container_close. */

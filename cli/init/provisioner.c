@@ -17,8 +17,11 @@
 #include "base/memory.h"
 #include "broker/quorum/cluster.h"
 #include "broker/request/declared_topics.h"
+#include "broker/security/credentials.h"
+#include "broker/security/node_security.h"
 #include "cli/init/local_access.h"
 #include "cli/services.h"
+#include "client/admin/users.h"
 #include "client/provision/apply.h"
 #include "io/clock.h"
 #include "io/threads.h"
@@ -159,6 +162,22 @@ static bool schemas_must_wait(const struct provisioner *self, struct apply *appl
            count_brokers(apply) < expected;
 }
 
+/* A failure does not hold up the start, because this node's own port is closed in any case. */
+static void close_admin_ports(struct provisioner *self, struct apply *apply)
+{
+    if (self->settings.redpanda != REDPANDA_ADMIN_OPEN_HEALTH || apply->is_check ||
+        !credentials_user_exists(node_security_credentials(self->broker->security),
+                                 VIEW_LITERAL(REDPANDA_ADMIN_USER))) {
+        return;
+    }
+    if (admin_replace_scram(apply->client, apply->arena, REDPANDA_ADMIN_USER,
+                            (struct scram_credential){SCRAM_UNKNOWN}, false)) {
+        log_info("redpanda", "Closed the admin ports of all nodes, for admin_api_require_auth.");
+    } else {
+        self->outcome |= NEEDS_BROKERS;
+    }
+}
+
 static void run_step(struct provisioner *self, struct apply *apply, int step)
 {
     self->topic = step >= STEP_TOPICS ? &apply->manifest->topics.items[step - STEP_TOPICS] : NULL;
@@ -167,6 +186,7 @@ static void run_step(struct provisioner *self, struct apply *apply, int step)
         self->outcome = NEEDS_RETRY;
     } else if (step == STEP_USERS) {
         apply_users(apply);
+        close_admin_ports(self, apply);
     } else if (step == STEP_ACLS) {
         apply_acls(apply);
     } else if (step == STEP_GROUPS) {
@@ -361,7 +381,8 @@ int provisioner_run_broker(const struct config *config, const struct provisionin
     const struct manifest *manifest = provisioning->manifest;
     struct http_services services = node_services;
     services.redpanda = provisioning->redpanda;
-    if (manifest_size(manifest) == 0 && provisioning->min_brokers <= 1) {
+    if (manifest_size(manifest) == 0 && provisioning->min_brokers <= 1 &&
+        provisioning->redpanda != REDPANDA_ADMIN_OPEN_HEALTH) {
         return broker_run(config, listener, &services, &mirror_service);
     }
     struct provisioner self = {*provisioning,

@@ -16,7 +16,7 @@ struct provisioning {
 };
 
 /* As broker_run, whose code is also 1 if the manifest cannot be applied. With
- * an empty manifest there is no further thread. */
+ * an empty manifest there is no further thread, unless Redpanda's admin ports are to be closed. */
 int provisioner_run_broker(const struct config *config, const struct provisioning *provisioning,
                            const struct ready_listener *listener);
 

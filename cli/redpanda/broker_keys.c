@@ -32,9 +32,7 @@ struct derivation {
     struct strings listeners;
     struct strings advertised;
     struct strings protocols;
-    const char *user_name; /* of RP_BOOTSTRAP_USER; may be null */
-    const char *password;
-    const char *mechanism;
+    struct scram_login node_login;
 };
 
 static void set(struct derivation *own, const char *key, const char *value)
@@ -42,13 +40,12 @@ static void set(struct derivation *own, const char *key, const char *value)
     props_set(own->arena, &own->result->keys, key, value);
 }
 
-/* `otherwise` also stands for an empty value and for YAML's null. */
+/* `otherwise` also stands for an empty value. */
 static const char *take(struct derivation *own, const char *name, const char *otherwise)
 {
     const char *value = props_take(own->props, text_format(own->arena, "redpanda.%s", name));
-    bool is_set =
-        value != NULL && value[0] != '\0' && strcmp(value, "null") != 0 && strcmp(value, "~") != 0;
-    return is_set ? value : otherwise;
+    value = value != NULL ? redpanda_value_of(name, value) : "";
+    return value[0] != '\0' ? value : otherwise;
 }
 
 /* Anything but a plain "false" turns security on. */
@@ -211,7 +208,10 @@ static const char *derive_listeners(struct derivation *own, bool has_sasl)
                                address->login);
         }
         add_listener(own, name, protocol_of(logs_in, tls), host_port(own, address), told);
-        own->result->has_login |= logs_in;
+        if (logs_in) {
+            own->result->has_login = true;
+            strings_add(own->arena, &own->result->login_listeners, name);
+        }
         own->result->is_restricted |= logs_in || tls != NULL || !is_everywhere(address->host);
         if (address == bound.items) {
             own->result->local_server = reachable(own, address);
@@ -225,27 +225,16 @@ static const char *derive_listeners(struct derivation *own, bool has_sasl)
     return NULL;
 }
 
-static struct strings take_list(struct derivation *own, const char *list)
+struct strings broker_keys_take_list(struct arena *arena, struct props *props, const char *list)
 {
-    struct strings values = {0};
-    for (const char *item; (item = item_name(own, list, values.count)) != NULL;) {
-        strings_add(own->arena, &values, take(own, item, ""));
-    }
-    return values;
+    return text_split(arena, take(&(struct derivation){arena, props}, list, ""), '\n');
 }
 
-static void derive_access(struct derivation *own, bool has_sasl)
+static void derive_access(struct derivation *own, bool has_sasl, const char *first_user)
 {
-    struct strings mechanisms = take_list(own, "sasl_mechanisms");
-    struct strings users = take_list(own, "superusers");
-    if (own->result->has_login) {
-        set(own, "sasl.enabled.mechanisms",
-            mechanisms.count == 0 || strings_contain(mechanisms, "SCRAM")
-                ? "SCRAM-SHA-256,SCRAM-SHA-512"
-                : strings_join(own->arena, mechanisms, ","));
-    }
-    if (own->user_name != NULL && own->result->has_login) {
-        strings_add(own->arena, &users, own->user_name);
+    struct strings users = broker_keys_take_list(own->arena, own->props, "superusers");
+    if (first_user != NULL && own->result->has_login) {
+        strings_add(own->arena, &users, first_user);
     }
     if (take_switch(own, "kafka_enable_authorization", has_sasl)) {
         own->result->is_restricted = true;
@@ -280,14 +269,57 @@ static const char *joiner_id(struct derivation *own, const struct redpanda_addre
     return text_number(own->arena, number);
 }
 
+struct scram_login broker_keys_node_login(struct scram_login bootstrap, struct cluster_users users)
+{
+    return users.node_password != NULL
+               ? (struct scram_login){REDPANDA_NODE_USER, users.node_password, "SCRAM-SHA-256"}
+               : bootstrap;
+}
+
+const char *broker_keys_login_module(struct arena *arena, struct scram_login login)
+{
+    return text_format(arena, SCRAM_MODULE " username=\"%s\" password=\"%s\";", login.name,
+                       login.password);
+}
+
+/* A new node first logs in as a person, with either mechanism. */
 static void secure_rpc(struct derivation *own)
 {
-    set(own, "sasl.mechanism.inter.broker.protocol", own->mechanism);
-    set(own, "sasl.mechanism.controller.protocol", own->mechanism);
-    set_own(own, RPC, "sasl.enabled.mechanisms", own->mechanism);
-    set_own(own, text_format(own->arena, RPC ".%s", own->mechanism), "sasl.jaas.config",
-            text_format(own->arena, SCRAM_MODULE " username=\"%s\" password=\"%s\";",
-                        own->user_name, own->password));
+    const char *mechanism = own->node_login.mechanism;
+    own->result->nodes_log_in = true;
+    set(own, "sasl.mechanism.inter.broker.protocol", mechanism);
+    set(own, "sasl.mechanism.controller.protocol", mechanism);
+    set_own(own, RPC, "sasl.enabled.mechanisms", "SCRAM-SHA-256,SCRAM-SHA-512");
+    set_own(own, text_format(own->arena, RPC ".%s", mechanism), "sasl.jaas.config",
+            broker_keys_login_module(own->arena, own->node_login));
+}
+
+static bool is_address(const char *text)
+{
+    struct view host;
+    uint16_t port = 0;
+    return host_port_parse(view_text(text), &host, &port);
+}
+
+struct strings broker_keys_other_seeds(struct arena *arena, struct props *props, bool *is_first)
+{
+    struct derivation own = {arena, props};
+    struct addresses_of_key told = take_addresses(&own, "advertised_rpc_api", "33145");
+    struct addresses_of_key seeds = take_addresses(&own, "seed_servers", "33145");
+    struct strings others = {0};
+    told = told.count > 0 ? told : take_addresses(&own, "rpc_server", "33145");
+    *is_first = true;
+    EACH(seed, seeds) {
+        const char *address = host_port(&own, seed);
+        if (told.count == 0 || is_everywhere(told.items->host) || !is_address(address)) {
+            return (struct strings){0};
+        }
+        if (strcmp(address, host_port(&own, told.items)) != 0) {
+            *is_first &= seed != seeds.items;
+            strings_add(arena, &others, address);
+        }
+    }
+    return others;
 }
 
 /* This RPC port serves Kafka's protocol too, so it must not be a way around a login. */
@@ -302,7 +334,7 @@ static const char *derive_quorum(struct derivation *own)
         is_secured |= strcmp(strrchr(*protocol, ':'), ":PLAINTEXT") != 0;
     }
     is_secured |= props_take(&own->result->keys, "authorizer.class.name") != NULL;
-    bool can_secure = own->result->has_login && own->user_name != NULL;
+    bool can_secure = own->result->has_login && own->node_login.name != NULL;
     if (self == NULL || is_everywhere(self->host) || (is_secured && !can_secure)) {
         bool is_alone =
             seeds.count == 0 || (seeds.count == 1 && self != NULL &&
@@ -310,23 +342,18 @@ static const char *derive_quorum(struct derivation *own)
         return is_alone ? NULL
                : is_secured && !can_secure
                    ? "several Redpanda nodes with TLS or a login need SASL and RP_BOOTSTRAP_USER, "
-                     "with which they log in to each other"
+                     "with which they join the cluster"
                    : "a Redpanda node with --seeds needs --advertise-rpc-addr";
     }
     struct strings servers = {0};
     EACH(seed, seeds) {
         const char *address = host_port(own, seed);
-        struct view host;
-        uint16_t port = 0;
-        if (!host_port_parse(view_text(address), &host, &port)) {
+        if (!is_address(address)) {
             return text_format(own->arena, "the seed %s must look like HOST[:PORT]", address);
         }
         strings_add(own->arena, &servers, address);
     }
     bool is_first = servers.count == 0 || strcmp(servers.items[0], host_port(own, self)) == 0;
-    if (is_first && servers.count > 1) {
-        own->result->other_seeds = (struct strings){servers.items + 1, servers.count - 1};
-    }
     add_listener(own, RPC, is_secured ? "SASL_PLAINTEXT" : "PLAINTEXT",
                  bound.count > 0 ? host_port(own, bound.items) : "0.0.0.0:33145",
                  host_port(own, self));
@@ -342,19 +369,20 @@ static const char *derive_quorum(struct derivation *own)
     return NULL;
 }
 
-static const char *read_user(struct derivation *own, const char *text)
+const char *broker_keys_read_user(struct arena *arena, const char *text, struct scram_login *user)
 {
-    struct strings parts = text_split(own->arena, text, ':');
-    own->mechanism = parts.count > 2 ? parts.items[2] : "SCRAM-SHA-256";
+    struct strings parts = text_split(arena, text != NULL ? text : "", ':');
+    *user = (struct scram_login){.mechanism = parts.count > 2 ? parts.items[2] : "SCRAM-SHA-256"};
+    if (text == NULL) {
+        return NULL;
+    }
     if (parts.count < 2 || parts.count > 3 || strpbrk(text, "\"\\") != NULL ||
-        !text_starts_with(own->mechanism, "SCRAM-SHA-")) {
+        !text_starts_with(user->mechanism, "SCRAM-SHA-")) {
         return "RP_BOOTSTRAP_USER must be NAME:PASSWORD[:SCRAM-SHA-512], without quotes and "
                "backslashes";
     }
-    own->user_name = parts.items[0];
-    own->password = parts.items[1];
-    own->result->user = text_format(own->arena, "%s=[name=\"%s\",password=\"%s\"]", own->mechanism,
-                                    own->user_name, own->password);
+    user->name = parts.items[0];
+    user->password = parts.items[1];
     return NULL;
 }
 
@@ -482,17 +510,18 @@ const char *broker_keys_derive_http(struct arena *arena, struct props *props,
     return error;
 }
 
-const char *broker_keys_derive(struct arena *arena, struct props *props, const char *bootstrap_user,
+const char *broker_keys_derive(struct arena *arena, struct props *props,
+                               struct scram_login bootstrap, struct cluster_users users,
                                struct broker_keys *result)
 {
-    struct derivation own = {arena, props, result};
+    struct derivation own = {arena, props, result,
+                             .node_login = broker_keys_node_login(bootstrap, users)};
     *result = (struct broker_keys){0};
     bool has_sasl = take_switch(&own, "enable_sasl", false);
     set(&own, "node.id", "0");
     set(&own, "group.initial.rebalance.delay.ms", "0");
-    const char *error = bootstrap_user != NULL ? read_user(&own, bootstrap_user) : NULL;
-    error = error != NULL ? error : derive_listeners(&own, has_sasl);
-    derive_access(&own, has_sasl);
+    const char *error = derive_listeners(&own, has_sasl);
+    derive_access(&own, has_sasl, users.first_user);
     error = error != NULL ? error : derive_quorum(&own);
     set(&own, "listeners", strings_join(arena, own.listeners, ","));
     set(&own, "advertised.listeners", strings_join(arena, own.advertised, ","));

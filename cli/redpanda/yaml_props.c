@@ -30,6 +30,9 @@ static bool add_node(struct walk *walk, const char *key, int index, int depth)
         props_set(walk->arena, walk->props, key, scalar_of(walk, node));
     } else if (node->type == YAML_SEQUENCE_NODE) {
         const yaml_node_item_t *items = node->data.sequence.items.start;
+        if (items == node->data.sequence.items.top) {
+            props_set(walk->arena, walk->props, key, "");
+        }
         for (int i = 0; items + i < node->data.sequence.items.top && is_good; i++) {
             is_good =
                 add_node(walk, text_format(walk->arena, "%s[%d]", key, i), items[i], depth + 1);

@@ -29,6 +29,7 @@ const struct redpanda_key redpanda_keys[] = {
     {"log_retention_ms", "log.retention.ms"},
     {"log_segment_ms", "log.roll.ms"},
     {"log_segment_size", "log.segment.bytes"},
+    {"max_compaction_lag_ms", "log.cleaner.max.compaction.lag.ms"},
     {"min_compaction_lag_ms", "log.cleaner.min.compaction.lag.ms"},
     {"node_id", "node.id"},
     {"rack", "broker.rack"},
@@ -58,12 +59,47 @@ static const char tuning[] =
     "log_compaction|log_segment|topic_partitions|topic_fds|partition_autobalancing|leader_balancer|"
     "core_balancing|kafka_qdc|kafka_rpc|kafka_tcp|space_management|disk|controller|metadata|max|"
     "id_allocator|transaction_coordinator|developer)_*|"
-    "*@(memory|metrics|usage|_timeout|_cache|_chunk_|retention[._]local)*)";
+    "*@(memory|metrics|usage|_timeout|_cache|_chunk_)*)";
+
+/* A name with one of these words decides who gets in, or how long records stay, */
+static const char decisive[] = "*@(auth|sasl|oidc|tls|principal|user|acl|rbac|retention|delet|"
+                               "cleanup|compaction_lag|max_overrides|timestamps_in_future)*";
+
+/* unless it is listed here. These tune Redpanda, or apply only to tiered storage. */
+static const char harmless[] =
+    "?(initial_)retention_local_target_@(bytes|ms)_default "
+    "retention_local_@(strict|strict_override|trim_interval|trim_overage_coeff) "
+    "retention_local_target_capacity_@(bytes|percent) "
+    "?(initial.)retention.local.target.@(bytes|ms) "
+    "transaction_coordinator_@(cleanup_policy|delete_retention_ms) "
+    "rps_limit_acls_and_users_operations "
+    "controller_log_accummulation_rps_capacity_acls_and_users_operations";
+
+/* These belong to a feature that is off, or whose own property is checked. */
+static const char dependent[] =
+    "require_client_auth tls_enable_renegotiation kafka_mtls_principal_mapping_rules "
+    "sasl_kerberos_@(config|keytab|principal|principal_mapping) "
+    "oidc_@(discovery_url|token_audience|clock_skew_tolerance|keys_refresh_interval) "
+    "audit_excluded_principals iceberg_delete cloud_storage_disable_tls "
+    "cloud_storage_max_segments_pending_deletion_per_partition "
+    "cloud_storage_recovery_temporary_retention_bytes_default group_offset_retention_check_ms "
+    "legacy_group_offset_retention_enabled unsafe_enable_consumer_offsets_delete_retention";
 
 static bool matches(const char *pattern, const char *text)
 {
     enum { MAX_BYTES = 256 }; /* bounds the backtracking */
     return strlen(text) <= MAX_BYTES && fnmatch(pattern, text, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
+/* Blanks separate the patterns. */
+static bool matches_any(struct arena *arena, const char *patterns, const char *text)
+{
+    struct strings items = text_split(arena, patterns, ' ');
+    bool found = false;
+    EACH(pattern, items) {
+        found |= matches(*pattern, text);
+    }
+    return found;
 }
 
 static bool is_given(struct arena *arena, struct prop setting)
@@ -73,9 +109,49 @@ static bool is_given(struct arena *arena, struct prop setting)
 
 bool redpanda_is_needless(struct arena *arena, struct prop setting)
 {
-    return is_given(arena, setting) ||
+    return is_given(arena, setting) || matches_any(arena, harmless, setting.key) ||
            (matches(tuning, setting.key) && !matches(safeguards, setting.key) &&
-            !matches("*@(_tls|sasl|oidc)*", setting.key));
+            !redpanda_is_decisive(setting.key));
+}
+
+bool redpanda_is_decisive(const char *property)
+{
+    return matches(decisive, property);
+}
+
+bool redpanda_is_unmet(struct arena *arena, struct prop setting)
+{
+    const char *dot = strrchr(setting.key, '.');
+    const char *name = dot != NULL ? dot + 1 : setting.key;
+    name = text_format(arena, "%.*s", (int)strcspn(name, "["), name);
+    const char *value = redpanda_value_of(name, setting.value);
+    return redpanda_is_decisive(name) && !is_given(arena, setting) &&
+           !matches("?(false|disabled)", value) && !matches_any(arena, harmless, name) &&
+           !matches_any(arena, dependent, name);
+}
+
+bool redpanda_is_cluster_property(const char *property)
+{
+    if (redpanda_key_of(property) != NULL) {
+        return !text_is_listed("cluster_id, data_directory, node_id, rack", property);
+    }
+    return text_is_listed("admin_api_require_auth, enable_sasl, http_authentication, superusers, "
+                          "kafka_enable_authorization, oidc_principal_mapping, sasl_mechanisms",
+                          property);
+}
+
+const char *redpanda_value_of(const char *property, const char *text)
+{
+    if (!matches("?(null|~)", text)) {
+        return text;
+    }
+    if (strcmp(property, "tombstone_retention_ms") == 0) {
+        return "3153600000000"; /* 100 years; the key has no value for "forever" */
+    }
+    return matches("@(@(log|delete)_retention_ms|retention_bytes|group_offset_retention_sec)",
+                   property)
+               ? "-1"
+               : "";
 }
 
 bool redpanda_is_safeguard(struct arena *arena, struct prop setting)

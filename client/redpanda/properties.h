@@ -21,6 +21,18 @@ bool redpanda_is_needless(struct arena *arena, struct prop setting);
 /* Whether a setting without a key turns on a measure of security or durability. */
 bool redpanda_is_safeguard(struct arena *arena, struct prop setting);
 
+/* Whether a property's name says that it may decide who gets in, or how long records stay. */
+bool redpanda_is_decisive(const char *property);
+
+/* Whether a setting without a key does so with this value, and is not known to be harmless. */
+bool redpanda_is_unmet(struct arena *arena, struct prop setting);
+
+/* Whether `redpanda start` applies the property, and all nodes must have the same value. */
+bool redpanda_is_cluster_property(const char *property);
+
+/* The value for a scalar of YAML. Null lifts a limit of retention, and is otherwise empty. */
+const char *redpanda_value_of(const char *property, const char *text);
+
 /* The configuration of the first broker. */
 MUST_USE bool redpanda_read_config(struct client *client, struct arena *arena,
                                    struct resource_config *config);

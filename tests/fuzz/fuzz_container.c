@@ -39,9 +39,13 @@ static void fuzz_redpanda(struct arena *arena, const char *line)
     struct props flags = {0};
     struct props props = {0};
     struct broker_keys keys;
+    struct scram_login user;
+    bool is_first;
     if (start_flags_parse(arena, text_split(arena, line, ' '), &flags) == NULL &&
         start_flags_apply(arena, &flags, &props) == NULL &&
-        broker_keys_derive(arena, &props, props_take(&flags, "user"), &keys) == NULL) {
+        broker_keys_read_user(arena, props_take(&flags, "user"), &user) == NULL &&
+        broker_keys_derive(arena, &props, user, (struct cluster_users){user.name}, &keys) == NULL) {
+        assert(broker_keys_other_seeds(arena, &props, &is_first).count <= props.count);
         assert(keys.local_server != NULL && props_take(&keys.keys, "listeners") != NULL);
         struct http_keys http = {.secures_ports = strlen(line) % 2 == 0};
         if (broker_keys_derive_http(arena, &props, &keys, &http) == NULL) {

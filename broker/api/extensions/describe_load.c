@@ -5,6 +5,7 @@
 #include "broker/api/extensions/handlers.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/endpoint.h"
+#include "broker/config/key_status.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/diagnostics/findings.h"
 #include "broker/diagnostics/health.h"
@@ -205,6 +206,17 @@ static void add_findings(const struct request *request, struct arena *arena,
     }
 }
 
+/* They include the password of the nodes. */
+static void add_redpanda(const struct request *request, struct describe_load_response *response)
+{
+    struct view text = config_extra(request->home->broker->config, CONFIG_REDPANDA_PROPERTIES);
+    if (!request_may(request, request->home, ACL_CLUSTER_ACTION, ACL_CLUSTER, ACL_CLUSTER_NAME)) {
+        response->error_code = KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    } else if (text.length > 0) {
+        response->redpanda = text;
+    }
+}
+
 static void respond(struct request *request)
 {
     const struct broker *broker = request->home->broker;
@@ -249,6 +261,9 @@ static void respond(struct request *request)
     }
     if (response.has_sections && wanted->include_findings) {
         add_findings(request, &arena, &response);
+    }
+    if (wanted->include_redpanda) {
+        add_redpanda(request, &response);
     }
     request_answer(request, request->home, &response);
     arena_free(&arena);
