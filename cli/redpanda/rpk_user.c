@@ -2,10 +2,12 @@
 #include <event2/http.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "broker/http/redpanda.h"
 #include "cli/command/command.h"
 #include "cli/redpanda/rpk_admin.h"
-#include "client/admin/users.h"
+#include "client/redpanda/users.h"
 
 enum { ITERATIONS = 4096 };
 
@@ -16,6 +18,12 @@ static bool change_user(struct rpk_call *call, const char *name, struct scram_cr
                         bool is_new)
 {
     if (call->open_admin == NULL) {
+        bool keeps_password =
+            is_new && view_is(view_text(call->login),
+                              text_format(call->arena, "%s:%s", name, credential.password));
+        if (!keeps_password && !redpanda_check_user(call->client, call->arena, name, credential)) {
+            return false;
+        }
         return is_new ? admin_alter_scram(call->client, call->arena, name,
                                           (struct scram_credentials){&credential, 1})
                       : admin_replace_scram(call->client, call->arena, name, credential, true);
@@ -91,7 +99,9 @@ int rpk_user_list(struct rpk_call *call)
         return rpk_fail(call, "list users");
     }
     EACH(user, users) {
-        RPK_ROW(call, &cells, user->name);
+        if (strcmp(user->name, REDPANDA_NODE_USER) != 0) {
+            RPK_ROW(call, &cells, user->name);
+        }
     }
     rpk_print_table(cells, 1);
     return 0;

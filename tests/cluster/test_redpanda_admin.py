@@ -14,7 +14,7 @@ from certificates import Authority
 from client import until
 from image_nodes import Stack
 from ottla import free_port
-from redpanda_admin import HEALTH, SASL, USERS, call, redpanda, seeded, send, user
+from redpanda_admin import HEALTH, SASL, USERS, call, redpanda, seeded, send, user, voter_count
 
 CONFIG = "/v1/cluster_config"
 REQUIRE = "--set redpanda.admin_api_require_auth=true"
@@ -114,12 +114,7 @@ def test_every_node_serves_it_through_a_rolling_restart():
         nodes = seeded(stack, 3, *SASL, RP_BOOTSTRAP_USER="admin:secret")
         for node in nodes:
             node.start().ready()
-
-        def voters():
-            quorum = call(nodes[0].admin + "/api/v1/quorum", login="admin:secret")
-            return sum(one["role"] != "observer" for one in quorum["nodes"])
-
-        until("three voters", lambda: voters() == 3)
+        until("three voters", lambda: voter_count(nodes[0], "admin:secret") == 3)
         for number, node in enumerate(nodes):
             other = nodes[number - 1].admin
             node.stop()

@@ -5,9 +5,11 @@ import json
 import urllib.error
 import urllib.request
 
+from client import NONE, Client
 from ottla import free_port
 
 USERS, HEALTH = "/v1/security/users", "/v1/cluster/health_overview"
+BOOTSTRAP_FILE = "/etc/redpanda/.bootstrap.yaml"
 SASL = ("--set redpanda.enable_sasl=true", "--set redpanda.superusers=[admin]")
 
 
@@ -19,11 +21,12 @@ def redpanda(stack, *flags, **env):
     return node
 
 
-def seeded(stack, count, *flags, **env):
-    """Nodes whose seed is the first."""
+def seeded(stack, count, *flags, are_all_seeds=False, **env):
+    """Nodes whose seed is the first, or else all."""
     rpc = [f"127.0.0.1:{free_port()}" for _ in range(count)]
+    seeds = ",".join(rpc) if are_all_seeds else rpc[0]
     return [
-        redpanda(stack, f"--node-id {number} --rpc-addr {own} -s {rpc[0]}", *flags, **env)
+        redpanda(stack, f"--node-id {number} --rpc-addr {own} -s {seeds}", *flags, **env)
         for number, own in enumerate(rpc)
     ]
 
@@ -47,6 +50,21 @@ def call(url, *words, **options):
     status, text = send(url, *words, **options)
     assert status == 200, (url, status, text)
     return json.loads(text)
+
+
+def voter_count(node, login):
+    quorum = call(node.admin + "/api/v1/quorum", login=login)
+    return sum(one["role"] != "observer" for one in quorum["nodes"])
+
+
+def takes_token(node, token):
+    """Whether a login with OAUTHBEARER succeeds."""
+    with Client(node.port) as client:
+        if client.call("SaslHandshake", 1, mechanism="OAUTHBEARER")["errorCode"] != NONE:
+            return False
+        message = f"n,,\1auth=Bearer {token}\1\1".encode()
+        response = client.call("SaslAuthenticate", 2, authBytes=message)
+    return response["errorCode"] == NONE and not response["authBytes"]
 
 
 def user(name, password="secret", algorithm="SCRAM-SHA-256"):

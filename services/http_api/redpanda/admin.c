@@ -7,6 +7,7 @@
 #include "client/admin/users.h"
 #include "client/redpanda/overview.h"
 #include "client/redpanda/properties.h"
+#include "client/redpanda/users.h"
 #include "services/http_api/routes.h"
 
 enum { ITERATIONS = 4096, LISTED_MAX = 128, PROPERTIES_MAX = 1000 };
@@ -104,7 +105,7 @@ static json_t *list_users(struct exchange *exchange)
     }
     json_t *names = json_array();
     EACH(user, users) {
-        if (strcmp(user->name, REDPANDA_ADMIN_USER) != 0) {
+        if (!text_is_listed(REDPANDA_ADMIN_USER "," REDPANDA_NODE_USER, user->name)) {
             json_array_append_new(names, json_of_string(user->name));
         }
     }
@@ -129,8 +130,10 @@ static json_t *change_user(struct exchange *exchange)
                                    "SCRAM-SHA-256 or SCRAM-SHA-512.");
         }
     }
-    return is_valid(exchange) && admin_replace_scram(exchange->client, exchange->arena, name,
-                                                     credential, strcmp(method, "PUT") == 0)
+    return is_valid(exchange) &&
+                   redpanda_check_user(exchange->client, exchange->arena, name, credential) &&
+                   admin_replace_scram(exchange->client, exchange->arena, name, credential,
+                                       strcmp(method, "PUT") == 0)
                ? json_object()
                : NULL;
 }
