@@ -128,6 +128,7 @@ cli_sources = files(
   'recover_quorum.c',
   'redpanda/broker_keys.c',
   'redpanda/cluster_properties.c',
+  'redpanda/config_file.c',
   'redpanda/mechanisms.c',
   'redpanda/rpk.c',
   'redpanda/rpk_acl.c',

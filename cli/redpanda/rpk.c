@@ -6,6 +6,7 @@
 
 #include "broker/version.h"
 #include "cli/command/command.h"
+#include "cli/redpanda/config_file.h"
 #include "cli/redpanda/rpk_call.h"
 #include "cli/redpanda/start.h"
 
@@ -100,7 +101,7 @@ static int run_command(struct rpk_call *call, struct strings arguments)
     }
     return command_error(
         "This image is Ottla, whose rpk has these of Redpanda's commands: redpanda "
-        "start, %s. See ottla --help for its own.",
+        "start, redpanda config set, %s. See ottla --help for its own.",
         strings_join(call->arena, names, ", "));
 }
 
@@ -110,6 +111,11 @@ static int run(struct arena *arena, struct strings arguments)
     int32_t at = words.count > 0 && strcmp(words.items[0], "redpanda") == 0;
     if (at < words.count && strcmp(words.items[at], "start") == 0) {
         return redpanda_start(arena, (struct strings){words.items + at + 1, words.count - at - 1});
+    }
+    if (arguments.count >= at + 2 && strcmp(arguments.items[at], "config") == 0 &&
+        strcmp(arguments.items[at + 1], "set") == 0) {
+        return redpanda_config_set(
+            arena, (struct strings){arguments.items + at + 2, arguments.count - at - 2});
     }
     struct rpk_call call = {arena};
     int code = run_command(&call, arguments);

@@ -17,12 +17,11 @@
 #include "cli/container/health.h"
 #include "cli/container/variables.h"
 #include "cli/node_command.h"
+#include "cli/redpanda/config_file.h"
 #include "cli/redpanda/mechanisms.h"
 #include "cli/redpanda/seeds.h"
 #include "cli/redpanda/start_flags.h"
-#include "cli/redpanda/yaml_props.h"
 #include "client/redpanda/properties.h"
-#include "io/config_file.h"
 #include "io/random.h"
 
 #define LOG "redpanda"
@@ -43,37 +42,6 @@ struct start {
     bool joins;     /* it is, and the cluster exists */
     bool has_seeds; /* other than itself */
 };
-
-static const char *add_file(struct arena *arena, const char *path, const char *root,
-                            struct props *props)
-{
-    const char *text = NULL;
-    if (config_file_is_absent(path)) {
-        return NULL;
-    }
-    const char *error = props_read_text(arena, path, &text);
-    error = error != NULL ? error : yaml_props_add(arena, root, text, props);
-    return error != NULL ? text_format(arena, "%s: %s", path, error) : NULL;
-}
-
-/* The cluster's properties are in .bootstrap.yaml, beside the node's file. */
-static const char *read_files(struct arena *arena, struct props *flags, struct props *props)
-{
-    const char *root = variable_image_root();
-    const char *path = props_take(flags, "config");
-    if (path == NULL) {
-        path = text_format(arena, "%s/etc/redpanda/redpanda.yaml", root != NULL ? root : "");
-    }
-    if (config_file_is_absent(path)) { /* the file in Redpanda's image has these sections */
-        props_set(arena, props, "schema_registry", "");
-        props_set(arena, props, "pandaproxy", "");
-    }
-    const char *slash = strrchr(path, '/');
-    const char *bootstrap = text_format(arena, "%.*s.bootstrap.yaml",
-                                        slash != NULL ? (int)(slash - path) + 1 : 0, path);
-    const char *error = add_file(arena, bootstrap, "redpanda", props);
-    return error != NULL ? error : add_file(arena, path, "", props);
-}
 
 static bool report(const char *error)
 {
@@ -392,7 +360,7 @@ int redpanda_start(struct arena *arena, struct strings words)
     struct start start = {{apply_to_container, save_to_volume}, arena};
     struct strings overrides = {0};
     if (!report(start_flags_parse(arena, words, &start.flags)) ||
-        !report(read_files(arena, &start.flags, &start.props)) ||
+        !report(redpanda_files_read(arena, props_take(&start.flags, "config"), &start.props)) ||
         !report(start_flags_apply(arena, &start.flags, &start.props)) ||
         !report(broker_keys_read_user(arena, variable("RP_BOOTSTRAP_USER"), &start.bootstrap))) {
         return 1;

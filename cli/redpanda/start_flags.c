@@ -136,7 +136,7 @@ static void apply_addresses(struct arena *arena, const struct address_flag *row,
     }
 }
 
-static const char *apply_set(struct arena *arena, const char *text, struct props *props)
+const char *start_flags_set(struct arena *arena, const char *text, struct props *props)
 {
     const char *key = "";
     const char *value = "";
@@ -153,7 +153,7 @@ const char *start_flags_apply(struct arena *arena, struct props *flags, struct p
     const char *error = NULL;
     EACH(flag, *flags) {
         if (strcmp(flag->key, "set") == 0 && error == NULL) {
-            error = apply_set(arena, flag->value, props);
+            error = start_flags_set(arena, flag->value, props);
             flag->is_used = true;
         } else if (strcmp(flag->key, "node-id") == 0) {
             props_set(arena, props, "redpanda.node_id", flag->value);

@@ -20,6 +20,9 @@ struct redpanda_address redpanda_address_split(struct arena *arena, const char *
 MUST_USE const char *start_flags_parse(struct arena *arena, struct strings words,
                                        struct props *flags);
 
+/* Replaces what is below KEY with the YAML of "KEY=VALUE". Returns an error message, or null. */
+MUST_USE const char *start_flags_set(struct arena *arena, const char *text, struct props *props);
+
 /* Sets the properties of the flags, and of the REDPANDA_* variables for those that are absent.
  * Marks the flags that it knows as used. Returns an error message, or null. */
 MUST_USE const char *start_flags_apply(struct arena *arena, struct props *flags,

@@ -9,4 +9,7 @@
 MUST_USE const char *yaml_props_add(struct arena *arena, const char *root, const char *text,
                                     struct props *props);
 
+/* The reverse, without a root. Returns an error message, or null. */
+MUST_USE const char *yaml_props_format(struct arena *arena, struct props props, const char **text);
+
 #endif

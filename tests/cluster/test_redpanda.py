@@ -7,6 +7,8 @@ import sys
 import tempfile
 import urllib.request
 
+import yaml
+
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
@@ -83,6 +85,34 @@ def test_values_may_be_quoted():
             settings(flags.format(""), REDPANDA_SEEDS=f"{quote}a:1,b:2{quote}"),
         ):
             assert found | {"log.dirs": ""} == plain | {"log.dirs": ""}, found
+
+
+def test_rpk_writes_the_nodes_file():
+    with Stack() as stack:
+        node, change = stack.add(), ("rpk", "redpanda", "config", "set")
+        assert "Cannot write" in node.run(*change, "redpanda.rack", "a")[2]
+        os.makedirs(node.root + "/etc/redpanda")
+        odd = 'a: "b" #\u00e9'
+        for words in (
+            ("redpanda.kafka_api", "{name: in, address: 0.0.0.0, port: 1}", "--format", "json"),
+            ("redpanda.kafka_api[1]", "{name: out, address: 0.0.0.0, port: 2}"),
+            ("redpanda.kafka_api[0].port=3",),
+            ("redpanda.log_retention_ms", "--", "-1"),
+            ("redpanda.rack", f"'{odd}'"),
+        ):
+            node.output(*change, *words)
+        for words in (("a",), ("a", "b", "c"), ("a..b", "1"), ("a[1]", "1"), ("a", "["), ("--x",)):
+            assert node.run(*change, *words)[0] == 1, words
+        with open(node.root + "/etc/redpanda/redpanda.yaml", encoding="utf-8") as file:
+            written = yaml.safe_load(file)["redpanda"]
+        assert (written["rack"], written["kafka_api"][1]["port"]) == (odd, 2)
+        found = node.output("redpanda", "start", "--print-settings").splitlines()
+        assert {"listeners=IN://0.0.0.0:3,OUT://0.0.0.0:2", "log.retention.ms=-1"} <= set(found)
+        assert "ottla.schema.registry.listener=0.0.0.0:8081" in found
+        other = node.write("/other.yaml", "redpanda: {node_id: 7, seed_servers: []}")
+        node.output(*change, "redpanda.rack", "b", "--config=" + other)
+        found = node.output("redpanda", "start", "--print-settings", "--config", other).splitlines()
+        assert {"node.id=7", "broker.rack=b"} <= set(found)
 
 
 def test_rpk_in_health_checks_and_init_containers():

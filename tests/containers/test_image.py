@@ -44,6 +44,18 @@ def folder_of(uid):
 
 
 @cases.tag("ci")
+def test_an_entry_point_for_redpanda_writes_its_file():
+    script = ("echo 'redpanda: {node_id: 4}' >/etc/redpanda/redpanda.yaml; "
+              "rpk redpanda config set redpanda.default_topic_partitions 3; "
+              "exec /entrypoint.sh redpanda start")
+    for user in ("0", "101:101", "redpanda"):
+        with Container(*PORT, "--user", user, command=("sh", "-ec", script)).ready():
+            append_and_read("one")
+            listing = "".join(kcat(HOST, "-L", "-t", "t"))
+            assert "broker 4 " in listing and "with 3 partitions" in listing, listing
+
+
+@cases.tag("ci")
 def test_scripts_edit_the_rendered_file_and_java_programs_explain_themselves():
     script = ("cd /etc/confluent/docker; ./configure; "
               "sed -i s/partitions=7/partitions=3/ /etc/kafka/kafka.properties; exec ./launch")
