@@ -1,12 +1,17 @@
 # The Ottla image. It takes the place of apache/kafka, confluentinc/cp-kafka, bitnami/kafka and
 # wurstmeister/kafka; docs/docker.md has its rules.
 #
-#   docker build -t ottla . && docker run -p 9092:9092 -p 127.0.0.1:9404:9404 -v ottla:/data ottla
+#   docker build -t ottla .
+#   docker run -p 127.0.0.1:9092:9092 -p '[::1]:9092:9092' -p 127.0.0.1:9404:9404 \
+#       -v ottla:/data ottla
 #
 # Port 9404 has the web console; --build-arg OTTLA_CONSOLE=false leaves it out.
 FROM debian:12-slim AS build
 ARG OTTLA_CONSOLE=true
 WORKDIR /src
+# The packages are a layer of their own, which a change of the sources leaves alone.
+COPY scripts/parts/common.sh scripts/parts/requirements.sh scripts/parts/
+RUN OTTLA_BUILD=/build bash -ec '. scripts/parts/common.sh; install_build_packages'
 COPY . .
 RUN OTTLA_BUILD=/build scripts/run --build-only && packaging/notices /build >/build/NOTICES.txt
 
@@ -34,5 +39,7 @@ RUN /usr/share/ottla/image/install
 ENV OTTLA_IMAGE_ROOT=/ OTTLA_BOOTSTRAP_SERVER=localhost:9092 KRB5RCACHEDIR=/dev/shm
 VOLUME /data
 EXPOSE 9092 9404
-HEALTHCHECK --interval=5s --timeout=5s --start-period=120s CMD ["ottla", "container-health"]
+# The first check comes after one interval, and --start-interval needs Docker 25.
+HEALTHCHECK --interval=1s --timeout=5s --retries=10 --start-period=120s \
+    CMD ["ottla", "container-health"]
 ENTRYPOINT ["ottla-entrypoint"]

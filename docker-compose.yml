@@ -8,7 +8,8 @@
 #   docker compose --profile cluster up --build --wait
 #
 # The web console is at http://localhost:9404/, and for the other two brokers at ports 9405 and 9406.
-# It needs no login here, so only this machine can reach it.
+# Nothing needs a login here, so all ports are open only to this machine. Without IPv6, and with
+# Podman as root, set OTTLA_LOOPBACK_6=127.0.0.2.
 #
 # .env names the default profile. The image has a health check of its own, so --wait returns once
 # the brokers serve clients, and a service can wait for one:
@@ -31,7 +32,8 @@ services:
     build: .
     profiles: [one]
     ports:
-      - "9092:9092"
+      - "127.0.0.1:9092:9092"
+      - "${OTTLA_LOOPBACK_6:-[::1]}:9092:9092"
       - "127.0.0.1:9404:9404"
     volumes:
       - ottla-data:/data
@@ -46,7 +48,8 @@ services:
     profiles: [cluster]
     hostname: ottla-1
     ports:
-      - "19092:29092"
+      - "127.0.0.1:19092:29092"
+      - "${OTTLA_LOOPBACK_6:-[::1]}:19092:29092"
       - "127.0.0.1:9404:9404"
     volumes:
       - ottla-1-data:/data
@@ -60,7 +63,8 @@ services:
     profiles: [cluster]
     hostname: ottla-2
     ports:
-      - "29092:29092"
+      - "127.0.0.1:29092:29092"
+      - "${OTTLA_LOOPBACK_6:-[::1]}:29092:29092"
       - "127.0.0.1:9405:9404"
     volumes:
       - ottla-2-data:/data
@@ -74,7 +78,8 @@ services:
     profiles: [cluster]
     hostname: ottla-3
     ports:
-      - "39092:29092"
+      - "127.0.0.1:39092:29092"
+      - "${OTTLA_LOOPBACK_6:-[::1]}:39092:29092"
       - "127.0.0.1:9406:9404"
     volumes:
       - ottla-3-data:/data

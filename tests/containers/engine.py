@@ -118,9 +118,9 @@ def import_base():
 
 
 def build(tag, context, *words):
-    """Builds an image; only before start() has left the machine's network."""
-    podman("build", "--pull-never", "--network=host", "--format=docker", "--layers", "-t", tag,
-           *words, context, timeout_s=850)
+    """Builds an image, and returns the log; only before start() has left the machine's network."""
+    return podman("build", "--pull-never", "--network=host", "--format=docker", "--layers", "-t",
+                  tag, *words, context, timeout_s=850)
 
 
 def build_with_binary(tag=IMAGE, context=TOP, binary=None):

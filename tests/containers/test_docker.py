@@ -3,16 +3,18 @@
 
 import json
 import os
+import socket
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
 
 import docker_engine
 import engine  # puts tests/lib on the path
 from docker_engine import Project, docker, limits
 
 import cases
-from client import wait_for
+from client import Client, wait_for
 from kcat import kcat
 from metrics import Scrape
 
@@ -34,6 +36,20 @@ def wait_health(broker, status):
     wait_for(f"{broker.name} to be {status}", lambda: broker.health() == status, 180, 0.5)
 
 
+def check_loopback(broker):
+    """Some clients try only the first address of localhost."""
+    published = docker("port", broker.container).splitlines()
+    assert {line.split()[-1].rpartition(":")[0].strip("[]") for line in published} == {
+        "127.0.0.1",
+        "::1",
+    }
+    for host in ("127.0.0.1", "::1"):
+        with Client(broker.port, host=host) as client:
+            assert client.call("Metadata", 1, topics=[])["brokers"], host
+    with socket.socket() as outside:
+        assert outside.connect_ex((engine.NAME_SERVER, broker.port)) != 0
+
+
 def check_life_cycle(brokers, inside):
     """Nothing but `up --wait` waits for the brokers."""
     with Project(brokers) as project:
@@ -46,6 +62,7 @@ def check_life_cycle(brokers, inside):
             assert "The broker is ready" in health["Log"][-1]["Output"], health
             engine.check_console(broker.http_port)
             assert docker("port", broker.container, "9404") == f"127.0.0.1:{broker.http_port}\n"
+            check_loopback(broker)
             assert "is on the volume mounted at /data" in broker.log()
         topic = ("--bootstrap-server", inside, "--topic", "t")
         project.tool("kafka-topics", *topic, "--create")
@@ -65,6 +82,15 @@ def test_one_broker_serves_and_keeps_its_records():
 
 def test_three_brokers_serve_and_keep_their_records():
     check_life_cycle(3, "ottla-1:9092")
+
+
+def test_the_first_health_check_comes_within_two_seconds():
+    with Project() as project:
+        project.up()
+        state = project.brokers[0].state()
+        first = state["Health"]["Log"][0]
+        delay = datetime.fromisoformat(first["Start"]) - datetime.fromisoformat(state["StartedAt"])
+        assert delay.total_seconds() < 2, delay
 
 
 def test_a_hung_broker_turns_unhealthy_and_recovers():

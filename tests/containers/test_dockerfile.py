@@ -10,6 +10,7 @@ from ottla import TOP
 IMAGE = "localhost/ottla:source"
 # The build may reach npm's registry through a mirror that only this machine trusts.
 LOCAL_CAS = "/usr/local/share/ca-certificates"
+BUILD_LOG = []
 
 
 def test_it_serves_the_host():
@@ -28,6 +29,14 @@ def test_it_sets_no_kafka_variable():
     assert "PATH" in names and not [one for one in names if one.startswith(("KAFKA_", "CLUSTER_"))]
 
 
+def test_the_packages_come_before_the_sources():
+    """So their layer stays in the cache when the sources change."""
+    steps = BUILD_LOG[0].split("STEP ")
+    (sources,) = [number for number, step in enumerate(steps) if ": COPY . ." in step]
+    assert any("install_build_packages" in step for step in steps[:sources])
+    assert "== installing" not in steps[sources + 1], steps[sources + 1]
+
+
 def test_it_adds_at_most_25_mb():
     added = inspect(IMAGE)["Size"] - inspect(engine.BASE)["Size"]
     print(f"{added / 1e6:.1f} MB over the base image")
@@ -35,5 +44,6 @@ def test_it_adds_at_most_25_mb():
 
 
 if __name__ == "__main__":
-    engine.start(lambda: engine.build(IMAGE, TOP, "--volume", f"{LOCAL_CAS}:{LOCAL_CAS}:ro"))
+    MOUNT = ("--volume", f"{LOCAL_CAS}:{LOCAL_CAS}:ro")
+    engine.start(lambda: BUILD_LOG.append(engine.build(IMAGE, TOP, *MOUNT)))
     cases.main(engine.LAYER, globals())

@@ -156,6 +156,7 @@ def check_stack(path):
 
 def check_own_file(profile, expected):
     path = os.path.join(TOP, "docker-compose.yml")
+    os.environ["OTTLA_LOOPBACK_6"] = "127.0.0.2"  # Podman would accept at ::1, and not forward
     with open(path) as file:
         names = yaml.safe_load(file)["services"]
     options = with_override({"services": {name: {"image": engine.IMAGE} for name in names}})
