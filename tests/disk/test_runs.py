@@ -13,7 +13,8 @@ sys.path[:0] = [HERE, os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", 
 import cases
 import metrics
 from client import NONE, PRODUCE, Client, batch, produce_body, read_produce, wait_for
-from cluster import NO_PAIR_FAILOVER, Cluster, new_cluster_id
+from cluster import NO_PAIR_FAILOVER, Cluster, log_bytes, new_cluster_id
+from exporting import export_node, targets
 from faulty import Faulty
 from test_from_one import find_others
 from test_placed_batches import TAIL, fetched, journal_bytes, placing, split, stored, warm_up, write
@@ -147,6 +148,15 @@ def test_a_torn_run_is_truncated_for_good():
             broker.kill9()
         log = broker.log_tail(200)
         assert log.count("Truncated a torn write of") == 1 and " ERROR " not in log, log
+
+
+def test_an_export_leaves_out_a_torn_run_and_nothing_else():
+    with Faulty(placing()) as broker:
+        with Client(broker.port) as client:
+            client.create_topic("t")
+            sent = kill_in_a_run(broker, client, "write")
+        export_node(broker)
+        assert split(log_bytes(targets(broker)[0], "t", 0)) == sent
 
 
 def test_recover_takes_over_a_replica_with_a_torn_run():
