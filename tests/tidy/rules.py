@@ -41,6 +41,9 @@ BANNED_CALL_EXCEPTIONS = {("base/memory.c", name) for name in ("malloc", "calloc
                                                                "strdup")}
 BANNED_CALL_EXCEPTIONS |= {("base/memory_cache.c", "calloc"), ("base/memory_cache.c", "realloc")}
 BANNED_CALL_EXCEPTIONS |= {("base/log.c", "gettimeofday"), ("base/log.c", "time")}
+# These wait for the end of the process.
+BANNED_CALL_EXCEPTIONS |= {("io/crash_report.c", "sleep"),
+                           ("broker/server/loop_watch.c", "nanosleep")}
 # Process-wide on purpose: the log level is looked at from everywhere before anything is formatted.
 MUTABLE_STATICS = {"base/log.c"}
 # So is the heap, with its counter and its depot of freed memory.
@@ -57,6 +60,8 @@ MUTABLE_STATICS |= {"io/file.c"}
 # So are the counts of system calls in flight, which may outlast the broker that made them.
 MUTABLE_STATICS |= {"io/file_watch.c"}
 MUTABLE_STATICS |= {"io/work_watch.c"}  # figures of the process's threads
+# So are standard error, the handlers of signals and their stacks.
+MUTABLE_STATICS |= {"io/log_output.c", "io/crash_report.c", "io/threads.c"}
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")
 MACHINE_PATH = re.compile(r"(?<![\w./-])/(" + "|".join(("wo" + "rk", "ro" + "ot")) + r")/[\w.]")
 MARKER = re.compile(r"\[(disk|wire)\]")
