@@ -14,6 +14,7 @@ TAGS = {"*": "ci"}
 # The listed calls that arm64 lacks, and what glibc calls there instead.
 REPLACEMENTS = {
     "access": "faccessat",
+    "alarm": "setitimer",
     "creat": "openat",
     "dup2": "dup3",
     "epoll_wait": "epoll_pwait",
