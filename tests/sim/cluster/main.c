@@ -184,7 +184,11 @@ static bool is_fenced_by_others(void)
 {
     bool is_fenced = true;
     for (int i = 0; i < cluster.count; i++) {
-        const struct cluster_image *image = cluster.nodes[i].broker->shards[0].metadata->cluster;
+        const struct broker *broker = cluster.nodes[i].broker;
+        if (broker == NULL || !atomic_load(&broker->serving)) {
+            return false; /* a power cut that waited for a write has come late */
+        }
+        const struct cluster_image *image = broker->shards[0].metadata->cluster;
         is_fenced &= &cluster.nodes[i] == away || cluster_image_find(image, away->id)->is_fenced;
     }
     return is_fenced;
