@@ -380,7 +380,9 @@ enum status checkpoint_store_remove(struct checkpoint_store *store, const uint64
     for (size_t i = 0; i < count; i++) {
         char line[LINE_BYTES];
         int length = snprintf(line, sizeof line, GROUP_PREFIX "%" PRIu64 REMOVED_SUFFIX, groups[i]);
-        buffer_append(&lines, line, find(store, groups[i]) != NULL ? (size_t)length : 0);
+        /* A corrupt file would also count for the group's next replica here. */
+        bool may_have_line = find(store, groups[i]) != NULL || store->is_corrupt;
+        buffer_append(&lines, line, may_have_line ? (size_t)length : 0);
     }
     status = record(store, buffer_view(&lines));
     pthread_mutex_lock(&store->lock);

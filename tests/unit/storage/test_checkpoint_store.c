@@ -194,6 +194,22 @@ START_TEST(damage_to_both_files_is_corruption)
 }
 END_TEST
 
+START_TEST(a_removed_group_has_no_corrupt_checkpoint)
+{
+    const uint64_t group = 1;
+    uint64_t index;
+    start(1);
+    OK(play("os"));
+    REQUIRE(sim_disk_flip(FIRST, 20, 1) && sim_disk_flip(COPY, 90, 1));
+    reopen();
+    OK(checkpoint_store_remove(run.store, &group, 1));
+    reopen();
+    ck_assert_int_eq(read_index(group, &index), STATUS_NOT_FOUND);
+    OK(play("s"));
+    check_groups();
+}
+END_TEST
+
 START_TEST(an_unreadable_file_is_not_a_missing_checkpoint)
 {
     uint64_t index;
@@ -267,6 +283,7 @@ int main(void)
     tcase_add_test(tests, a_write_after_a_failed_call_is_durable);
     tcase_add_loop_test(tests, any_damage_to_one_file_loses_nothing, 0, 2);
     tcase_add_loop_test(tests, damage_to_both_files_is_corruption, 0, 2);
+    tcase_add_test(tests, a_removed_group_has_no_corrupt_checkpoint);
     tcase_add_test(tests, an_unreadable_file_is_not_a_missing_checkpoint);
     tcase_add_test(tests, a_removal_on_a_full_disk_completes_with_the_next_write);
     tcase_add_test(tests, a_write_costs_what_has_changed_and_the_files_stay_small);
