@@ -202,6 +202,8 @@ static void count_ballots(struct raft *raft)
         } else {
             raft->may_have_lost = !raft_sees_all_tails(raft, said_intact_yes, said_intact_yes) &&
                                   has_flagged_vote(raft) && !raft->uses_grant;
+            raft->may_have_lost |= raft->uses_grant && raft->tail_nonce != 0 &&
+                                   raft->grant.term != raft->grant.unclean_term;
             raft->min_term = 0;
             raft->tail_nonce = raft->may_have_lost ? raft->tail_nonce : 0;
             raft_begin_leading(raft);

@@ -21,7 +21,7 @@ static bool is_one_of_two(const struct raft *raft, uint8_t flag)
 static bool is_in_every_majority(const struct raft *raft)
 {
     return is_one_of_two(raft, RAFT_VOTER) && is_one_of_two(raft, RAFT_OLD_VOTER) &&
-           raft_may_lead(raft) && !raft_may_lack_tail(raft);
+           raft_may_lead(raft) && (!raft_may_lack_tail(raft) || raft->waives_tail);
 }
 
 /* The lost replicas may have reached any term, so only the entry itself counts. A grant without a

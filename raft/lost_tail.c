@@ -65,5 +65,5 @@ void raft_tail_abstained(struct raft *raft)
             return;
         }
     }
-    raft->tail_nonce = 0;
+    raft->waives_tail = true;
 }

@@ -117,6 +117,7 @@ struct raft {
     uint8_t spare_rounds; /* leader: heartbeat rounds since all peers began level */
     bool uses_grant; /* candidate: it leads alone once its vote is durable */
     bool listens; /* it started as the sole voter with `hold`, and has not campaigned since */
+    bool waives_tail;   /* all other voters have abstained, so it may use a grant without it */
     bool may_have_lost; /* leader: raft_election_may_have_lost */
     bool vote_sent; /* candidate: own vote is durable and the requests are out */
     bool recounts;  /* candidate: it has won, and has asked for those votes again */
