@@ -181,7 +181,10 @@ def test_one_controller_is_left_and_the_brokers_keep_running():
         check_serves(cluster)
         after = producer_id(cluster)
         assert after > before + GAP
+        seen = len(cluster[4].log())
         stop(cluster, [1])  # the others vote again, and leave no second gap
+        # A request that is forwarded to the old controller gets REQUEST_TIMED_OUT.
+        wait_for("another controller", lambda: "is the active" in cluster[4].log()[seen:])
         cluster.create_topic("later", replication=2)
         cluster.restart(4)
         assert after < producer_id(cluster) < after + GAP
