@@ -1,4 +1,4 @@
-/* What a process says when a fatal signal or an assert ends it: the cause, its version and build
+/* The report of a process that a fatal signal or an assert ends: the cause, its version and build
  * id, the thread and the stack. A report has no content of the memory or the registers, so it holds
  * no record or secret. It goes to the log, and to a file that the next start reports. */
 #ifndef OTTLA_IO_CRASH_REPORT_H

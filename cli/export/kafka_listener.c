@@ -467,7 +467,7 @@ static void add_plain_login(const struct kafka_listener *to, struct props *scram
     }
 }
 
-/* A listener that is left without a mechanism gets PLAIN without users, and admits nobody. */
+/* A listener that is left without a mechanism gets PLAIN without users, and admits no client. */
 static void translate_sasl(const struct kafka_listener *to)
 {
     struct arena *arena = to->plan->arena;

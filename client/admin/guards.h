@@ -7,7 +7,7 @@
 #include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 
-/* What tells a cluster's internal topics from the others, besides their fixed names. */
+/* The internal topics whose names a cluster configures. */
 struct internal_topics {
     const char *schema_topic; /* ottla.schema.registry.topic; null: unknown */
 };
