@@ -96,7 +96,7 @@ def compare(world, recipe, further_losses=()):
         export_all(nodes, [*losses, *further_losses])
         with running(exported(nodes)):
             theirs = who_gets_in(world, nodes[0], False)
-        assert any(ours.values()), "Ottla admits nobody"
+        assert any(ours.values()), "Ottla admits no client"
         loses_tokens = any("ottla.oauth." in key for key in losses)
         for (listener, certificate, login), own in ours.items():
             other = theirs[listener, certificate, login]

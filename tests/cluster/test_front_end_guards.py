@@ -27,7 +27,7 @@ OWN_NAME = "catalog"  # ottla.schema.registry.topic
 KINDS = {"plain": "ordinary", "ledger": "protected", "_schemas": "internal", OWN_NAME: "internal"}
 VALUES = {"retention": ("retention.ms", "86400000"), "policy": ("cleanup.policy", "compact,delete")}
 
-# What each front end may do to an internal topic. None truncates a protected one but Kafka's tools,
+# Allowed changes of an internal topic, by tool. None truncates a protected one but Kafka's tools,
 # and none deletes it.
 ALLOWED = {
     "ottla": {"create", "retention"},
