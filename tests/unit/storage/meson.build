@@ -11,7 +11,8 @@ endforeach
 # These run on the simulated disk.
 foreach name : ['delay_schedule', 'journal', 'journal_move', 'journal_scripts', 'journal_sizes',
     'log_cleaner', 'log_crash', 'log_flips', 'log_gaps', 'log_gathering',
-    'log_transactions', 'log_unread', 'many_producers', 'replay_flips', 'sim_disk', 'sim_image']
+    'log_transactions', 'log_unread', 'many_producers', 'problems', 'replay_flips', 'sim_disk',
+    'sim_image']
   test(name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [sim_io_dep, storage_dep, check]),
     suite: ['unit', 'storage'], protocol: 'tap', timeout: 120,
