@@ -35,11 +35,9 @@ struct shard_times {
 struct diagnostics {
     struct shard_times shards[SHARDS_MAX];
     struct address_hints *address_hints;
-    struct finding_list *findings;
     struct replica_checks *replica_checks;
     struct change_log *changes;
-    struct node_checks node_checks; /* shard 0's */
-    pthread_mutex_t lock;           /* for the rest */
+    pthread_mutex_t lock; /* for the rest */
     struct open_listener *listeners;
     int32_t listener_count;
     struct load_reading pending;
@@ -53,9 +51,7 @@ struct diagnostics *diagnostics_new(void)
     uint64_t now_ms = clock_monotonic_ms();
     pthread_mutex_init(&diagnostics->lock, NULL);
     diagnostics->address_hints = address_hints_new();
-    diagnostics->findings = finding_list_new();
-    diagnostics->node_checks.source.list = diagnostics->findings;
-    diagnostics->replica_checks = replica_checks_new(diagnostics->findings);
+    diagnostics->replica_checks = replica_checks_new();
     diagnostics->changes = change_log_new();
     for (int i = 0; i < SHARDS_MAX; i++) {
         diagnostics->shards[i] = (struct shard_times){-1, {now_ms, now_ms}};
@@ -69,7 +65,6 @@ void diagnostics_free(struct diagnostics *diagnostics)
         pthread_mutex_destroy(&diagnostics->lock);
         address_hints_free(diagnostics->address_hints);
         replica_checks_free(diagnostics->replica_checks);
-        finding_list_free(diagnostics->findings);
         change_log_free(diagnostics->changes);
         for (int i = 0; i < SHARDS_MAX; i++) {
             free(diagnostics->shards[i].slow_requests);
@@ -160,13 +155,8 @@ static void inspect(struct shard *shard, uint64_t now_ms)
 void diagnostics_check_node(const struct shard *shard)
 {
     if (shard->number == 0) {
-        node_checks_run(&shard->broker->diagnostics->node_checks, shard->broker);
+        node_checks_run(shard->broker);
     }
-}
-
-struct finding_list *diagnostics_findings(const struct diagnostics *diagnostics)
-{
-    return diagnostics->findings;
 }
 
 struct change_log *diagnostics_changes(const struct diagnostics *diagnostics)

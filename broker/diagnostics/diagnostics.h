@@ -1,6 +1,6 @@
 /* The data that a node keeps for the console's charts and for `ottla doctor`: its load over the
- * last hour, its open listeners, findings, slow requests and changes. Functions are safe from every
- * thread, unless they take a shard. */
+ * last hour, its open listeners, slow requests and changes. Functions are safe from every thread,
+ * unless they take a shard. */
 #ifndef OTTLA_BROKER_DIAGNOSTICS_DIAGNOSTICS_H
 #define OTTLA_BROKER_DIAGNOSTICS_DIAGNOSTICS_H
 
@@ -12,7 +12,6 @@
 struct broker;
 struct change_log;
 struct diagnostics;
-struct finding_list;
 struct listener;
 struct shard;
 struct slow_requests;
@@ -36,8 +35,7 @@ void diagnostics_tick(struct shard *shard, uint64_t now_ms);
 /* On shard 0: brings the findings of node_checks.h up to date. On another: nothing. */
 void diagnostics_check_node(const struct shard *shard);
 
-/* The node's lists. */
-struct finding_list *diagnostics_findings(const struct diagnostics *diagnostics);
+/* The node's list. */
 struct change_log *diagnostics_changes(const struct diagnostics *diagnostics);
 
 /* The place of the shard's table, which starts null. */

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "broker/diagnostics/findings.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/leader_rank.h"
 #include "broker/metadata/partition_label.h"
@@ -18,9 +17,7 @@
 #include "broker/peer/directory.h"
 #include "broker/replica/status.h"
 #include "io/clock.h"
-
-enum { HOT_FACTOR = 10, HOT_WAIT_MS = 20000, CATCH_UP_WAIT_MS = 30000, OFFLINE_WAIT_MS = 1000 };
-enum { LEADERS_WAIT_MS = 30000, SETTING_WAIT_MS = 1000 };
+#include "io/problems.h"
 
 /* Partition groups of all shards. */
 struct tally {
@@ -31,31 +28,27 @@ struct tally {
 
 struct replica_checks {
     pthread_mutex_t lock;
-    struct inspection source;
     uint64_t began_ms;
     bool has_shard[SHARDS_MAX];
     int shard_count;
-    struct tally offline;
     struct tally waiting;
     struct tally unmet;
     struct buffer written; /* struct partition_figure */
 };
 
-struct replica_checks *replica_checks_new(struct finding_list *list)
+struct replica_checks *replica_checks_new(void)
 {
     struct replica_checks *checks = memory_new_zero(1, sizeof *checks);
     pthread_mutex_init(&checks->lock, NULL);
-    checks->source.list = list;
     checks->began_ms = clock_monotonic_ms();
     return checks;
 }
 
 static void clear(struct replica_checks *checks)
 {
-    topic_image_unref(checks->offline.topic);
     topic_image_unref(checks->waiting.topic);
     topic_image_unref(checks->unmet.topic);
-    checks->offline = checks->waiting = checks->unmet = (struct tally){0};
+    checks->waiting = checks->unmet = (struct tally){0};
     buffer_free(&checks->written);
     memset(checks->has_shard, 0, sizeof checks->has_shard);
     checks->shard_count = 0;
@@ -78,14 +71,15 @@ static void tally_add(struct tally *tally, struct group_count found)
     tally->count += found.count;
 }
 
-static void report_tally(struct inspection *source, const struct tally *tally,
-                         struct node_finding finding, const char *words)
+static void report_tally(const struct replica_checks *checks, const struct tally *tally,
+                         enum problem_kind kind, const char *words)
 {
     if (tally->count > 0) {
-        finding.subject = VIEW_LITERAL("replicas");
-        finding.topic = tally->topic != NULL ? tally->topic->name : VIEW_NULL;
-        inspection_report(source, finding, "%s: %" PRIu64 ", such as %s.", words, tally->count,
-                          partition_label(tally->topic, tally->group_id).text);
+        problem_find(kind,
+                     ABOUT(checks, VIEW_LITERAL("replicas"),
+                           .topic = tally->topic != NULL ? tally->topic->name : VIEW_NULL),
+                     "%s: %" PRIu64 ", such as %s.", words, tally->count,
+                     partition_label(tally->topic, tally->group_id).text);
     }
 }
 
@@ -103,7 +97,7 @@ struct topic_writes {
     double other_rate;
 };
 
-static void check_topic(struct inspection *source, const struct shard *shard,
+static void check_topic(const struct replica_checks *checks, const struct shard *shard,
                         struct topic_writes writes)
 {
     const struct broker *broker = shard->broker;
@@ -118,17 +112,13 @@ static void check_topic(struct inspection *source, const struct shard *shard,
     for (int32_t i = 0; i < topic->partition_count; i++) {
         others += partition_group_has(topic_image_group(topic, i), broker->node_id);
     }
-    if (others <= 0 || writes.top_rate < HOT_FACTOR * writes.other_rate / others) {
+    if (others <= 0 || writes.top_rate < PROBLEM_HOT_PARTITION_LIMIT * writes.other_rate / others) {
         return;
     }
     char name[300];
     (void)snprintf(name, sizeof name, "%.*s-%d", VIEW_PRINT(topic->name), number);
-    inspection_report(
-        source,
-        (struct node_finding){CHECK_HOT, false, view_text(name), .topic = topic->name,
-                              .wait_ms = HOT_WAIT_MS,
-                              .remedy = "One key, or a fixed partition, has most records. Choose a "
-                                        "key with more values; more partitions do not help."},
+    problem_find(
+        PROBLEM_HOT_PARTITION, ABOUT(checks, view_text(name), .topic = topic->name),
         "Partition %s is hot: it gets %.1f MiB/s, and %d others of its topic %.1f MiB/s together.",
         name, writes.top_rate / (1024 * 1024), others, writes.other_rate / (1024 * 1024));
 }
@@ -153,7 +143,7 @@ static void check_writes(struct replica_checks *checks, const struct shard *shar
             writes.other_rate += (double)all[end].value / seconds;
         }
         if (writes.top_rate >= (double)busy_bytes) {
-            check_topic(&checks->source, shard, writes);
+            check_topic(checks, shard, writes);
         }
     }
 }
@@ -164,47 +154,31 @@ static void check_leaders(struct replica_checks *checks, const struct shard *sha
     const struct topic_image *topic = checks->unmet.topic;
     struct view own = config_text(shard->broker->config, CONFIG_OTTLA_LEADER_RACKS);
     struct view rack = topic != NULL ? leader_unknown_rack(cluster, topic) : VIEW_NULL;
-    struct node_finding finding = {CHECK_LEADERS, .wait_ms = SETTING_WAIT_MS};
     if (own.length > 0 && !view_equal(own, cluster->leader_racks) &&
         cluster_image_setting(cluster, VIEW_EMPTY, CONFIG_OTTLA_LEADER_RACKS).data == NULL) {
-        finding.subject = VIEW_LITERAL("file");
-        finding.remedy = "Give all brokers the same value. It needs cluster format level 9.";
-        inspection_report(&checks->source, finding,
-                          "This node has ottla.leader.racks=%.*s, but the cluster uses '%.*s'.",
-                          VIEW_PRINT(own), VIEW_PRINT(cluster->leader_racks));
+        problem_find(PROBLEM_LEADERS_FILE, ABOUT(checks, VIEW_LITERAL("file")),
+                     "This node has ottla.leader.racks=%.*s, but the cluster uses '%.*s'.",
+                     VIEW_PRINT(own), VIEW_PRINT(cluster->leader_racks));
     }
     if (rack.data != NULL) {
-        finding.subject = VIEW_LITERAL("rack");
-        finding.topic = topic->name;
-        finding.remedy = "Correct the list, or set broker.rack.";
-        inspection_report(&checks->source, finding,
-                          "No broker has the rack %.*s, which ottla.leader.racks names for %.*s.",
-                          VIEW_PRINT(rack), VIEW_PRINT(topic->name));
+        problem_find(PROBLEM_LEADERS_RACK,
+                     ABOUT(checks, VIEW_LITERAL("rack"), .topic = topic->name),
+                     "No broker has the rack %.*s, which ottla.leader.racks names for %.*s.",
+                     VIEW_PRINT(rack), VIEW_PRINT(topic->name));
         return;
     }
-    finding.wait_ms = LEADERS_WAIT_MS;
-    finding.remedy = "Start the brokers that should lead. If the rack has no replica, run: ottla "
-                     "cluster rebalance";
-    report_tally(&checks->source, &checks->unmet, finding,
+    report_tally(checks, &checks->unmet, PROBLEM_LEADERS_UNMET,
                  "Partition groups whose leader is demoted or outside their preferred rack");
 }
 
 static void judge(struct replica_checks *checks, const struct shard *shard)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    report_tally(&checks->source, &checks->offline,
-                 (struct node_finding){CHECK_REPLICA, true, .wait_ms = OFFLINE_WAIT_MS,
-                                       .remedy = "The broker's log has the cause. Repair the files "
-                                                 "or the disk, or move the replicas."},
-                 "Replicas whose files cannot be used");
-    report_tally(&checks->source, &checks->waiting,
-                 (struct node_finding){CHECK_CATCH_UP, false, .wait_ms = CATCH_UP_WAIT_MS,
-                                       .remedy = "They start when earlier copies end. If those are "
-                                                 "throttled, raise the replication throttle."},
+    report_tally(checks, &checks->waiting, PROBLEM_CATCH_UP_WAITING,
                  "Replicas that wait for their turn to copy from this leader");
     check_leaders(checks, shard);
     check_writes(checks, shard, (double)(now_ms - checks->began_ms + 1) / 1000);
-    inspection_end_pass(&checks->source);
+    problems_end_pass(checks);
     checks->began_ms = now_ms;
     clear(checks);
 }
@@ -214,7 +188,6 @@ void replica_checks_add(struct replica_checks *checks, struct shard *shard)
     pthread_mutex_lock(&checks->lock);
     if (!checks->has_shard[shard->number]) {
         checks->has_shard[shard->number] = true;
-        tally_add(&checks->offline, replicas_offline(shard->replicas));
         tally_add(&checks->waiting, replicas_waiting_catch_ups(shard->replicas));
         tally_add(&checks->unmet, replicas_unmet_preferences(shard->replicas));
         replicas_take_written(shard->replicas, &checks->written);

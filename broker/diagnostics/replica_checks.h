@@ -1,4 +1,4 @@
-/* The findings about a node's replicas: those that are offline, wait for a catch-up or are hot.
+/* The findings about a node's replicas: those that wait for a catch-up, are hot or should not lead.
  * Each shard adds its part to a round, and the last one judges it. The cost follows the partitions
  * that were written, not those that are stored. */
 #ifndef OTTLA_BROKER_DIAGNOSTICS_REPLICA_CHECKS_H
@@ -6,12 +6,11 @@
 
 #include <stdint.h>
 
-struct finding_list;
 struct replica_checks;
 struct shard;
 
-/* They report to that list. */
-struct replica_checks *replica_checks_new(struct finding_list *list);
+/* Empty checks. */
+struct replica_checks *replica_checks_new(void);
 void replica_checks_free(struct replica_checks *checks);
 
 /* Adds the shard's part, unless the current round has it. On the shard's thread. */

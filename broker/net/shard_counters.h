@@ -53,7 +53,6 @@ enum { SHARD_STUCK_MS = 10000 };
 /* Any thread may read these. */
 struct shard_health {
     atomic_int led_groups; /* partition groups of topics that this node leads */
-    atomic_bool is_fenced; /* or unregistered, by the shard's cluster image */
     _Atomic enum loop_state loop;
     atomic_int stuck_ms; /* broker/server/loop_watch.h */
 };

@@ -44,6 +44,7 @@
 #include "broker/replica/jobs/repair/repair.h"
 #include "broker/replica/startup.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/work_watch.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/space/disk_space.h"
@@ -312,7 +313,11 @@ void replicas_set_cluster(struct replicas *replicas, struct cluster_image *clust
     replicas->shard->metadata->version++;
     replicas->is_struck_off =
         !cluster->is_registered && (replicas->is_struck_off || before->is_registered);
-    atomic_store(&replicas->shard->health.is_fenced, self->is_fenced || replicas->is_struck_off);
+    if (replicas->shard->number == 0 && (self->is_fenced || replicas->is_struck_off)) {
+        problem_hold(PROBLEM_BROKER_FENCED, ABOUT(replicas), "This broker is fenced.");
+    } else {
+        problem_clear(PROBLEM_BROKER_FENCED, replicas);
+    }
     for (struct group *group = replicas->groups;
          group != NULL && cluster->format_level != before->format_level;
          group = group->by_id.next) {

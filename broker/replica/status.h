@@ -156,9 +156,7 @@ struct group_count {
     const struct group *first;
 };
 
-/* The shard's replicas that are not online, and the groups in which a replica waits for a
- * catch-up. */
-struct group_count replicas_offline(const struct replicas *replicas);
+/* The shard's groups in which a replica waits for a catch-up. */
 struct group_count replicas_waiting_catch_ups(const struct replicas *replicas);
 
 /* The groups that this node leads while it is demoted or outside their first preferred rack, or

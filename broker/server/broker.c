@@ -71,6 +71,7 @@
 #include "broker/quorum/recovery/recovered_quorum.h"
 #include "broker/quorum/registration.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/random.h"
 #include "io/service_memory.h"
 
@@ -622,6 +623,7 @@ void broker_free(struct broker *broker)
     replicas_node_close(broker);
     client_memory_free(broker->client_memory);
     service_memory_unref(server_of(broker)->service_memory);
+    problems_reset();
     free(broker->data_path);
     arena_free(&broker->arena);
     free(server_of(broker));

@@ -13,6 +13,7 @@
 #include "broker/server/journal_dirs.h"
 #include "broker/server/storage_watch.h"
 #include "io/file_whole.h"
+#include "io/problems.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/dirs/journal_loss.h"
 #include "storage/dirs/replica_copy.h"
@@ -62,10 +63,9 @@ static void set_offline(struct data_dir *dir, enum status status, const char *re
 {
     assert(dir->index != METADATA_DIR && status != STATUS_OK);
     atomic_store(&dir->failure, (int)status);
-    log_error("storage",
-              "The data directory %s is offline, and so are its replicas: %s. See "
-              "docs/data-directories.md.",
-              dir->path, reason);
+    problem_hold(PROBLEM_DISK_OFFLINE, ABOUT(dir, view_text(dir->path)),
+                 "The data directory %s is offline, and so are its replicas: %s.", dir->path,
+                 reason);
 }
 
 static struct data_dir *find_by_id(const struct broker *broker, struct uuid id)

@@ -15,6 +15,7 @@
 #include "broker/server/loop_watch.h"
 #include "io/file_watch.h"
 #include "io/log_output.h"
+#include "io/problems.h"
 #include "io/threads.h"
 
 enum {
@@ -41,6 +42,13 @@ void disk_watchdog_check(struct broker *broker)
                                  ? atomic_load(&dir->stalled_ms) + DISK_WATCHDOG_INTERVAL_MS
                                  : 0;
         atomic_store(&dir->stalled_ms, stalled_ms);
+        if (stalled_ms >= DATA_DIR_STUCK_MS && !data_dir_is_offline(dir)) {
+            problem_hold(PROBLEM_DISK_STALLED,
+                         ABOUT(dir, view_text(dir->path), .lasted_ms = stalled_ms),
+                         "The I/O of %s makes no progress.", dir->path);
+        } else {
+            problem_clear(PROBLEM_DISK_STALLED, dir);
+        }
         if (timeout_ms > 0 && stalled_ms >= timeout_ms && !data_dir_is_offline(dir)) {
             log_error("storage",
                       "The %s directory %s hangs: its I/O has made no progress for %" PRId64

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/net/shard.h"
+#include "io/problems.h"
 
 enum { GIVE_UP_MS = 5 * 60 * 1000, SHUTDOWN_MS = 3000, REPORT_MS = 5000 };
 
@@ -41,11 +42,12 @@ void loop_watch_check(struct broker *broker, int interval_ms, int64_t stopping_m
             (stopping_ms >= SHUTDOWN_MS && stuck_ms - stopping_ms >= SHARD_STUCK_MS)) {
             give_up(shard, stuck_ms);
         } else if (before_ms < SHARD_STUCK_MS && stuck_ms >= SHARD_STUCK_MS && stopping_ms == 0) {
-            log_error("server",
-                      "The event loop of shard %d is stuck, so this node is not ready. After %d "
-                      "minutes of that, the process ends with a crash report.",
-                      i, GIVE_UP_MS / 60000);
+            problem_hold(PROBLEM_SYSTEM_LOOP, ABOUT(shard, VIEW_LITERAL("shard")),
+                         "The event loop of shard %d is stuck, so this node is not ready. After %d "
+                         "minutes of that, the process ends with a crash report.",
+                         i, GIVE_UP_MS / 60000);
         } else if (before_ms >= SHARD_STUCK_MS && stuck_ms == 0 && stopping_ms == 0) {
+            problem_clear(PROBLEM_SYSTEM_LOOP, shard);
             log_info("server", "Shard %d no longer counts as stuck.", i);
         }
     }

@@ -11,6 +11,7 @@
 #include "broker/replica/replicas.h"
 #include "broker/replica/startup.h"
 #include "broker/server/broker.h"
+#include "io/problems.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 #include "storage/space/disk_space.h"
@@ -58,30 +59,34 @@ static const char *advice(const struct data_dir *dir, enum status status)
     }
 }
 
-static void log_journal_failure(const struct data_dir *dir)
+static void report_journal_failure(const struct data_dir *dir, enum problem_kind kind)
 {
     const struct journal_failure *failure = &dir->journal_failure;
     bool is_saved = atomic_load(&failure->saved_shards) == dir->broker->shard_count &&
                     !atomic_load(&failure->is_partial);
-    log_error("storage", "The data directory %s is offline, because its journal %s has failed. %s. "
-              "See docs/journal-device.md.", dir->path, dir->journal_path,
-              is_saved ? "Saving the committed records is done, and a restart is safe"
-                       : "Some committed records are only in that journal: keep its device");
+    problem_hold(kind, ABOUT(dir, view_text(dir->path)),
+                 "The data directory %s is offline, because its journal %s has failed. %s.",
+                 dir->path, dir->journal_path,
+                 is_saved ? "Saving the committed records is done, and a restart is safe"
+                          : "Some committed records are only in that journal: keep its device");
 }
 
-static void log_failure(const struct data_dir *dir, enum status status)
+static void report_failure(const struct data_dir *dir, enum status status)
 {
     bool is_unread = atomic_load(&dir->broker->metadata_is_unread);
     if (atomic_load(&dir->journal_failure.status) != STATUS_OK) {
-        log_journal_failure(dir);
+        report_journal_failure(dir, dir->index == METADATA_DIR ? PROBLEM_DISK_FAILED
+                                                               : PROBLEM_DISK_OFFLINE);
     } else if (dir->index == METADATA_DIR) {
-        log_error("storage", "Cannot %s %s: %s. Clients get KAFKA_STORAGE_ERROR; no acknowledged "
-                  "record is lost. %s.",
-                  is_unread ? "read the metadata log in" : "write to the data directory",
-                  dir->path, status_text(status), advice(dir, status));
+        problem_hold(PROBLEM_DISK_FAILED, ABOUT(dir, view_text(dir->path)),
+                     "Cannot %s %s: %s. Clients get KAFKA_STORAGE_ERROR; no acknowledged "
+                     "record is lost. %s.",
+                     is_unread ? "read the metadata log in" : "write to the data directory",
+                     dir->path, status_text(status), advice(dir, status));
     } else {
-        log_error("storage", "The data directory %s is offline, and so are its replicas: %s. Check "
-                  "the disk, and see docs/data-directories.md.", dir->path, status_text(status));
+        problem_hold(PROBLEM_DISK_OFFLINE, ABOUT(dir, view_text(dir->path)),
+                     "The data directory %s is offline, and so are its replicas: %s.", dir->path,
+                     status_text(status));
     }
 }
 
@@ -97,7 +102,8 @@ static void tell_all(void *context, enum status status)
     if (dir->index == METADATA_DIR) {
         atomic_store(&broker->storage_failure, (int)status);
     }
-    log_failure(dir, status);
+    report_failure(dir, status);
+    problem_clear(PROBLEM_DISK_FULL, dir->disk_space);
     for (int i = 0; i < broker->shard_count; i++) {
         struct failure_mail *failure = memory_new_zero(1, sizeof *failure);
         failure->dir = dir->index;
@@ -139,8 +145,10 @@ static void journal_pressed(void *context, const uint64_t *groups, size_t count,
         atomic_store(&dir->blocking_group, groups[0]);
     }
     if (stalled && atomic_load(&dir->blocked_ms) < DATA_DIR_STUCK_MS) {
-        log_warn("journal", "Writes are blocked: the journal is full until %zu partition groups "
-                 "are checkpointed. If this repeats, raise journal.size.bytes.", count);
+        problem_note(
+            PROBLEM_JOURNAL_FULL, ABOUT(.subject = view_text(dir->journal_path)),
+            "Writes are blocked: the journal is full until %zu partition groups are checkpointed.",
+            count);
     }
     for (int i = 0; i < broker->shard_count; i++) {
         struct pressure_mail *pressure =

@@ -48,8 +48,8 @@ static int run(struct command *command)
         return 2;
     }
     EACH(check, ignored) {
-        if (!strings_contain(text_split(arena, DOCTOR_CHECKS, ','), *check)) {
-            return command_usage_error(command, "Unknown check '%s'; choose from: " DOCTOR_CHECKS,
+        if (!strings_contain(text_split(arena, PROBLEM_CHECKS, ','), *check)) {
+            return command_usage_error(command, "Unknown check '%s'; choose from: " PROBLEM_CHECKS,
                                        *check);
         }
     }

@@ -13,6 +13,7 @@
 #include "io/clock.h"
 #include "io/file.h"
 #include "io/file_whole.h"
+#include "io/problems.h"
 
 enum {
     MIB = 1024 * 1024,
@@ -39,12 +40,13 @@ struct disk_space {
 static void log_state(const struct disk_space *space, bool is_full)
 {
     if (is_full) {
-        log_error("storage",
-                  "The disk of %s is full, with %" PRIu64 " MiB free. Producers get "
-                  "KAFKA_STORAGE_ERROR; reads, offset commits and administration go on. Free some "
-                  "space: delete a topic or records, lower a retention, or grow the volume.",
-                  space->directory, space->free_bytes / MIB);
+        problem_hold(PROBLEM_DISK_FULL, ABOUT(space, view_text(space->directory)),
+                     "The disk of %s is full, with %" PRIu64
+                     " MiB free. Producers get KAFKA_STORAGE_ERROR; reads, offset commits and "
+                     "administration go on.",
+                     space->directory, space->free_bytes / MIB);
     } else {
+        problem_clear(PROBLEM_DISK_FULL, space);
         log_info("storage", "The disk of %s has %" PRIu64 " MiB free; accepting records again.",
                  space->directory, space->free_bytes / MIB);
     }
@@ -120,6 +122,7 @@ void disk_space_free(struct disk_space *space)
     if (space != NULL) {
         pthread_mutex_destroy(&space->lock);
         free(space->directory);
+        problems_release(space);
         free(space);
     }
 }

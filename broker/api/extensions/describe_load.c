@@ -7,7 +7,6 @@
 #include "broker/config/endpoint.h"
 #include "broker/config/key_status.h"
 #include "broker/diagnostics/diagnostics.h"
-#include "broker/diagnostics/findings.h"
 #include "broker/diagnostics/health.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
@@ -20,6 +19,7 @@
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/process.h"
 #include "messages/extensions.h"
 #include "messages/metadata_records.h"
@@ -169,39 +169,45 @@ static void add_setup(struct request *request, struct arena *arena,
     }
 }
 
-static bool may_see(const struct request *request, const struct node_finding *finding)
+static bool may_describe(const struct request *request, enum acl_resource type, struct view name)
 {
-    struct shard *home = request->home;
-    if (finding->check == CHECK_CERTIFICATE) {
-        return request_may_quietly(request, home, ACL_DESCRIBE_CONFIGS, ACL_CLUSTER,
-                                   ACL_CLUSTER_NAME);
-    }
-    return (finding->group.data == NULL ||
-            request_may_quietly(request, home, ACL_DESCRIBE, ACL_GROUP, finding->group)) &&
-           (finding->topic.data == NULL ||
-            request_may_quietly(request, home, ACL_DESCRIBE, ACL_TOPIC, finding->topic));
+    return name.data == NULL ||
+           request_may_quietly(request, request->home, ACL_DESCRIBE, type, name);
+}
+
+static bool may_see(const struct request *request, const struct problem *problem)
+{
+    static const enum acl_operation operations[] = {[READER_MAY_DESCRIBE] = ACL_DESCRIBE,
+                                                    [READER_MAY_DESCRIBE_CONFIGS] =
+                                                        ACL_DESCRIBE_CONFIGS,
+                                                    [READER_MAY_ALTER] = ACL_ALTER};
+    return request_may_quietly(request, request->home, operations[problem->row->right], ACL_CLUSTER,
+                               ACL_CLUSTER_NAME) &&
+           may_describe(request, ACL_GROUP, problem->about.group) &&
+           may_describe(request, ACL_TOPIC, problem->about.topic) &&
+           may_describe(request, ACL_TRANSACTIONAL_ID, problem->about.transactional_id);
 }
 
 static void add_findings(const struct request *request, struct arena *arena,
                          struct describe_load_response *response)
 {
     int32_t count;
-    const struct node_finding *all =
-        finding_list_copy(diagnostics_findings(request->home->broker->diagnostics), arena, &count);
+    const struct problem *all = problems_list(arena, &count);
     response->has_findings = true;
     response->findings = arena_take(arena, (size_t)count + 1, sizeof *response->findings);
-    for (const struct node_finding *at = all; at < all + count; at++) {
+    for (const struct problem *at = all; at < all + count; at++) {
         if (may_see(request, at)) {
             response->findings[response->findings_count++] =
                 (struct describe_load_response_finding){
-                    .check = view_text(finding_check_name(at->check)),
-                    .is_error = at->is_error,
-                    .subject = at->subject,
+                    .check = view_text(at->row->check),
+                    .is_error = at->row->is_error,
+                    .subject = at->about.subject,
                     .cause = at->cause,
-                    .remedy = view_text(at->remedy),
+                    .remedy = view_text(at->row->remedy),
                     .since_ms = at->since_ms,
-                    .topic = at->topic,
-                    .producer_id = at->check == CHECK_TRANSACTION ? at->producer_id : -1};
+                    .topic = at->about.topic,
+                    .producer_id =
+                        at->row == &problem_rows[PROBLEM_TRANSACTION_OPEN] ? at->about.number : -1};
         }
     }
 }

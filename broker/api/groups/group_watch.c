@@ -12,12 +12,11 @@
 #include "broker/api/groups/offsets_group.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/group/offset_store.h"
-#include "broker/diagnostics/diagnostics.h"
-#include "broker/diagnostics/findings.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/steering.h"
 #include "protocol/steering.h"
 
@@ -26,7 +25,6 @@ enum {
     MAX_INTERVAL_MS = 15000,
     CALL_TIMEOUT_MS = 2000,
     MAX_ITEMS = 20000, /* of a shard */
-    CHURN_REBALANCES = 10,
     CURRENT_TOPIC_MS = 3600 * 1000,
 };
 
@@ -51,7 +49,6 @@ struct watched_offset {
 
 struct group_watch {
     struct shard *shard;
-    struct inspection source;
     struct shard_task step;
     struct node_call call;
     uint64_t stuck_ms;
@@ -125,16 +122,13 @@ static void check_rebalances(struct group_watch *watch, struct view id,
     }
     uint32_t count = activity->rebalances - run->rebalances;
     if (run->since_ms != 0 && now_ms >= run->since_ms + watch->stuck_ms &&
-        count >= CHURN_REBALANCES) {
-        inspection_report(
-            &watch->source,
-            (struct node_finding){CHECK_GROUP, false, id, id,
-                                  .lasted_ms = (int64_t)(now_ms - run->since_ms),
-                                  .remedy = "Find the member that keeps leaving. If it is slow, "
-                                            "raise its max.poll.interval.ms."},
-            "Group %.*s keeps rebalancing: %" PRIu32 " times in %s. The last reason: %.*s.",
-            VIEW_PRINT(id), count, time_span_of((double)(now_ms - run->since_ms)).text,
-            VIEW_PRINT(activity->reason));
+        count >= PROBLEM_GROUP_REBALANCING_LIMIT) {
+        problem_find(PROBLEM_GROUP_REBALANCING,
+                     ABOUT(watch, id, .group = id, .lasted_ms = (int64_t)(now_ms - run->since_ms)),
+                     "Group %.*s keeps rebalancing: %" PRIu32
+                     " times in %s. The last reason: %.*s.",
+                     VIEW_PRINT(id), count, time_span_of((double)(now_ms - run->since_ms)).text,
+                     VIEW_PRINT(activity->reason));
     }
 }
 
@@ -202,42 +196,35 @@ static void check_offset(struct group_watch *watch, const struct watched_offset 
     if (mark->since_ms == 0 || lasted_ms < watch->stuck_ms) {
         return;
     }
-    struct node_finding finding = {CHECK_GROUP,          false,
-                                   watched->group,       watched->group,
-                                   watched->place.topic, .lasted_ms = (int64_t)lasted_ms};
+    struct problem_about about = {watch, watched->group, .topic = watched->place.topic,
+                                  .group = watched->group, .lasted_ms = (int64_t)lasted_ms};
     const struct view place =
         arena_format(&watch->arena, "offset %" PRId64 " of %.*s-%d", watched->place.offset,
                      VIEW_PRINT(watched->place.topic), watched->place.partition);
     uint32_t rebalances =
         watched->rebalances - (uint32_t)min_u64(watched->rebalances, mark->rebalances);
     if (mark->is_held) {
-        finding.check = CHECK_TRANSACTION;
-        finding.producer_id = mark->holder_id;
-        finding.remedy = "Let that producer commit, or end its transaction with ottla transaction "
-                         "abort. Do not skip the record.";
-        inspection_report(&watch->source, finding,
-                          "Group %.*s is held at %.*s by an open transaction of producer %" PRId64
-                          ".",
-                          VIEW_PRINT(watched->group), VIEW_PRINT(place), mark->holder_id);
+        about.number = mark->holder_id;
+        problem_find(PROBLEM_TRANSACTION_OPEN, about,
+                     "Group %.*s is held at %.*s by an open transaction of producer %" PRId64 ".",
+                     VIEW_PRINT(watched->group), VIEW_PRINT(place), mark->holder_id);
         return;
     }
-    finding.remedy = "Read the consumer's log. If it cannot process that record, move it on with "
-                     "ottla group seek.";
     if (rebalances >= GROUP_RESTART_REBALANCES) {
-        inspection_report(&watch->source, finding,
-                          "The consumers of group %.*s keep restarting at %.*s: %" PRIu32
-                          " rebalances without progress.",
-                          VIEW_PRINT(watched->group), VIEW_PRINT(place), rebalances);
+        problem_find(PROBLEM_GROUP_STUCK, about,
+                     "The consumers of group %.*s keep restarting at %.*s: %" PRIu32
+                     " rebalances without progress.",
+                     VIEW_PRINT(watched->group), VIEW_PRINT(place), rebalances);
     } else {
-        inspection_report(&watch->source, finding,
-                          "Group %.*s is stuck at %.*s, though records wait there.",
-                          VIEW_PRINT(watched->group), VIEW_PRINT(place));
+        problem_find(PROBLEM_GROUP_STUCK, about,
+                     "Group %.*s is stuck at %.*s, though records wait there.",
+                     VIEW_PRINT(watched->group), VIEW_PRINT(place));
     }
 }
 
 static void end_pass(struct group_watch *watch)
 {
-    inspection_end_pass(&watch->source);
+    problems_end_pass(watch);
     sort_items(watch->marks.data, mark_count(watch), sizeof(struct mark), by_key);
     buffer_free(&watch->last_marks);
     watch->last_marks = watch->marks;
@@ -336,7 +323,6 @@ void group_watch_tick(struct shard *shard, uint64_t now_ms)
     if (watch == NULL) {
         watch = shard->group_watch = memory_new_zero(1, sizeof *watch);
         watch->shard = shard;
-        watch->source.list = diagnostics_findings(broker->diagnostics);
         watch->step.run = step;
         watch->stuck_ms = (uint64_t)config_int(broker->config, CONFIG_OTTLA_FINDINGS_STUCK_MS);
     }

@@ -2,26 +2,25 @@
 #include <stdlib.h>
 
 #include "broker/diagnostics/diagnostics.h"
-#include "broker/diagnostics/findings.h"
 #include "broker/http/metrics/render.h"
 #include "broker/net/clients/rates.h"
 #include "broker/security/node_security.h"
+#include "io/problems.h"
 
 enum { BUSIEST_APPLICATIONS = 20, REQUEST_WEIGHT_BYTES = 1024 };
 
-static void render_list(struct exposition *out, struct diagnostics *diagnostics,
-                        struct arena *arena)
+static void render_list(struct exposition *out, struct arena *arena)
 {
     int32_t count;
-    const struct node_finding *all =
-        finding_list_copy(diagnostics_findings(diagnostics), arena, &count);
+    const struct problem *all = problems_list(arena, &count);
     metric_family(out, "ottla_finding_start_timestamp_seconds", METRIC_GAUGE,
                   "Since when a finding of the doctor has lasted.");
-    for (const struct node_finding *at = all; at < all + count; at++) {
+    for (const struct problem *at = all; at < all + count; at++) {
         struct buffer labels = {0};
-        metric_label(&labels, "check", view_text(finding_check_name(at->check)));
-        metric_label(&labels, "level", view_text(at->is_error ? "error" : "warning"));
-        metric_label(&labels, "subject", at->subject);
+        metric_label(&labels, "check", view_text(at->row->check));
+        metric_label(&labels, "kind", view_text(at->row->name));
+        metric_label(&labels, "level", view_text(at->row->is_error ? "error" : "warning"));
+        metric_label(&labels, "subject", at->about.subject);
         metric_sample(out, buffer_view(&labels), at->since_ms / 1000);
         buffer_free(&labels);
     }
@@ -91,7 +90,7 @@ static void render_applications(struct exposition *out, struct client_rates *rat
 void render_findings(struct exposition *out, struct snapshot *snapshot)
 {
     const struct broker *broker = snapshot->broker;
-    render_list(out, broker->diagnostics, &snapshot->arena);
+    render_list(out, &snapshot->arena);
     render_certificates(out, broker->diagnostics, &snapshot->arena);
     render_applications(out, broker->client_rates, &snapshot->arena);
 }

@@ -8,6 +8,7 @@
 #include "broker/node.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/startup.h"
+#include "io/problems.h"
 
 enum { CHECK_MS = 1000 };
 
@@ -24,15 +25,17 @@ static void search_topic(void *context, struct topic_image *topic)
     }
 }
 
-static void log_blocked(const struct replicas *replicas, const struct data_dir *dir)
+static void report_blocked(const struct replicas *replicas, const struct data_dir *dir)
 {
     struct search search = {atomic_load(&dir->blocking_group)};
     metadata_each_topic(replicas->shard->metadata, search_topic, &search);
-    log_error("journal",
-              "The journal of %s is full and has taken no write for %" PRId64 " ms: it waits for "
-              "the replica of %s. The directory fails after ottla.log.dir.io.timeout.ms.",
-              dir->path, atomic_load(&dir->blocked_ms),
-              partition_label(search.topic, search.group).text);
+    problem_hold(
+        PROBLEM_DISK_BLOCKED,
+        ABOUT(dir, view_text(dir->path),
+              .topic = search.topic != NULL ? search.topic->name : VIEW_NULL),
+        "The journal of %s is full and has taken no write for %" PRId64 " ms: it waits for "
+        "the replica of %s. The directory fails after ottla.log.dir.io.timeout.ms.",
+        dir->path, atomic_load(&dir->blocked_ms), partition_label(search.topic, search.group).text);
 }
 
 static void check_blocked(const struct replicas *replicas, struct shard_dir *dir)
@@ -47,7 +50,9 @@ static void check_blocked(const struct replicas *replicas, struct shard_dir *dir
     dir->watch.stalls = stats.stalls;
     atomic_store(&dir->data->blocked_ms, blocked_ms);
     if (is_over || blocked_ms == DATA_DIR_STUCK_MS) {
-        log_blocked(replicas, dir->data);
+        report_blocked(replicas, dir->data);
+    } else if (blocked_ms == 0) {
+        problem_clear(PROBLEM_DISK_BLOCKED, dir->data);
     }
     if (is_over) {
         log_writer_fail(dir->writer, STATUS_TIMEOUT);
@@ -59,10 +64,12 @@ void journal_device_fail(struct data_dir *dir, enum status status)
     int none = STATUS_OK;
     if (!data_dir_is_offline(dir) &&
         atomic_compare_exchange_strong(&dir->journal_failure.status, &none, (int)status)) {
-        log_error("journal",
-                  "Cannot write to the journal %s: %s. Saving the committed records to %s; do not "
-                  "kill the broker before that is logged as done.",
-                  dir->journal_path, status_text(status), dir->path);
+        problem_hold(
+            dir->index == METADATA_DIR ? PROBLEM_DISK_SAVING : PROBLEM_DISK_OFFLINE,
+            ABOUT(dir, view_text(dir->path)),
+            "Cannot write to the journal %s: %s. Saving the committed records to %s; do not "
+            "kill the broker before that is logged as done.",
+            dir->journal_path, status_text(status), dir->path);
     }
 }
 
@@ -101,6 +108,7 @@ void journal_watch_tick(struct replicas *replicas, uint64_t now_ms)
     for (int i = 0; i < replicas->dir_count; i++) {
         struct shard_dir *dir = &replicas->dirs[i];
         if (dir->journal == NULL || log_writer_status(dir->writer) != STATUS_OK) {
+            problem_clear(PROBLEM_DISK_BLOCKED, dir->data);
             continue;
         }
         if (data_dir_is_saving(dir->data) && !dir->watch.has_saved) {

@@ -6,6 +6,7 @@
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "io/problems.h"
 
 enum { MAX_TICK_MS = 2 * SHARD_IDLE_MS, TRANSFER_INTERVAL_MS = 1000, ADVERTISED_MS = 3000 };
 
@@ -29,10 +30,12 @@ static void set_fenced(struct metadata_lag *lag, struct metadata_lag *node, bool
     }
     lag->is_fenced = is_fenced;
     if (is_fenced && atomic_fetch_add(&node->fenced_shards, 1) == 0) {
-        log_error("metadata", "This node has not applied the active controller's metadata for "
-                              "broker.session.timeout.ms. It gives up its leaderships, and deletes "
-                              "nothing until it has caught up. Check its disks.");
+        problem_hold(PROBLEM_BROKER_LAGGING, ABOUT(node, VIEW_LITERAL("metadata")),
+                     "This node has not applied the active controller's metadata for "
+                     "broker.session.timeout.ms. It gives up its leaderships, and deletes nothing "
+                     "until it has caught up.");
     } else if (!is_fenced && atomic_fetch_sub(&node->fenced_shards, 1) == 1) {
+        problem_clear(PROBLEM_BROKER_LAGGING, node);
         log_info("metadata", "This node has caught up with the active controller's metadata.");
     }
 }

@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/lag.h"
@@ -18,6 +19,7 @@
 #include "broker/replica/recovery/group_reopen.h"
 #include "broker/replica/status.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum { VISIT_MS = 1000 };
 
@@ -26,14 +28,22 @@ struct barrier {
     struct group *group;
 };
 
+/* Each visit renews the report, so it names a replica that is still offline. */
 static void move_to(struct group *group, struct list *list)
 {
+    struct replicas *replicas = group->shard->replicas;
     if (list_contains(&group->offline.link)) {
         list_remove(&group->offline.link);
     } else {
-        atomic_fetch_add(&group->shard->replicas->offline.count, 1);
+        atomic_fetch_add(&replicas->offline.count, 1);
     }
     list_push_back(list, &group->offline.link);
+    problem_hold(PROBLEM_OFFLINE_REPLICAS,
+                 ABOUT(replicas, VIEW_LITERAL("replicas"),
+                       .topic = group->topic != NULL ? group->topic->name : VIEW_NULL),
+                 "Replicas whose files cannot be used: %d, such as %s (%s).",
+                 replicas_count_offline(group->shard->broker), GROUP_LABEL(group),
+                 status_text(group_failure(group)));
 }
 
 int replicas_count_offline(const struct broker *broker)
@@ -43,17 +53,6 @@ int replicas_count_offline(const struct broker *broker)
         count += atomic_load(&broker->shards[i].replicas->offline.count);
     }
     return count;
-}
-
-struct group_count replicas_offline(const struct replicas *replicas)
-{
-    struct list_link *first = list_first(&replicas->offline.offline);
-    if (first == NULL) {
-        first = list_first(&replicas->offline.failing);
-    }
-    return (struct group_count){(uint64_t)atomic_load(&replicas->offline.count),
-                                first != NULL ? container_of(first, struct group, offline.link)
-                                              : NULL};
 }
 
 void offline_begin_failing(struct group *group)
@@ -113,7 +112,9 @@ void offline_end(struct group *group)
 {
     if (list_contains(&group->offline.link)) {
         list_remove(&group->offline.link);
-        atomic_fetch_sub(&group->shard->replicas->offline.count, 1);
+        if (atomic_fetch_sub(&group->shard->replicas->offline.count, 1) == 1) {
+            problem_clear(PROBLEM_OFFLINE_REPLICAS, group->shard->replicas);
+        }
     }
     if (group_is_offline_for(group, OFFLINE_UNREADABLE)) {
         atomic_fetch_sub(&group->shard->broker->groups_catching_up, 1);

@@ -32,7 +32,7 @@ static void report(struct exam *exam, enum severity severity, const char *check,
 {
     struct finding *same = NULL;
     assert(severity < SEVERITY_COUNT && problem[0] != '\0' && remedy[0] != '\0');
-    assert(strstr(DOCTOR_CHECKS, check) != NULL);
+    assert(strstr(PROBLEM_CHECKS, check) != NULL);
     EACH(finding, exam->found) {
         same = finding->severity == severity && strcmp(finding->problem, problem) == 0 ? finding
                                                                                        : same;
@@ -516,8 +516,15 @@ static void check_group_rules(struct exam *exam)
 
 struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts)
 {
-    struct exam exam = {arena, facts, .found = doctor_live_findings(arena, facts)};
+    struct exam exam = {arena, facts};
     struct findings sorted = {0};
+    const struct findings live = doctor_live_findings(arena, facts);
+    EACH(finding, live) {
+        /* check_mirror has the same problems, also from older releases. */
+        if (facts->mirrors.count == 0 || strcmp(finding->check, "mirror") != 0) {
+            *ARRAY_PUSH(arena, exam.found) = *finding;
+        }
+    }
     if (facts->lacks_controller) {
         report(&exam, SEVERITY_ERROR, "quorum",
                "No active controller responds. Without one, topics and settings cannot change.",

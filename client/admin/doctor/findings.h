@@ -5,17 +5,13 @@
 
 #include "client/admin/doctor/facts.h"
 #include "client/util/json.h"
-
-#define DOCTOR_CHECKS                                                                          \
-    "acl, address, backup, broker, catch-up, certificate, disk, diverged, flood, group, hot, " \
-    "journal, leaders, listener, memory, mirror, offline, partitions, quorum, racks, "         \
-    "replicas, retention, sync, throttle, transaction, upgrade"
+#include "io/problem_kinds.h"
 
 enum severity { SEVERITY_ERROR, SEVERITY_WARNING, SEVERITY_SKIPPED, SEVERITY_COUNT };
 
 struct finding {
     enum severity severity;
-    const char *check; /* one of DOCTOR_CHECKS */
+    const char *check; /* one of PROBLEM_CHECKS */
     const char *problem;
     const char *remedy;
     struct ints brokers; /* none if it concerns the cluster */

@@ -1,4 +1,4 @@
-/* Merges the brokers' live findings (broker/diagnostics/findings.h). */
+/* Merges the brokers' live findings (io/problems.h). */
 #include <string.h>
 
 #include "client/admin/doctor/findings.h"
@@ -7,9 +7,7 @@
  * last. */
 static int rank_of(const struct finding *finding)
 {
-    static const char *const order[] = {
-        "disk",     "sync",        "offline", "diverged", "memory",      "catch-up", "flood",
-        "throttle", "transaction", "group",   "hot",      "certificate", "leaders"};
+    static const char *const order[] = {PROBLEM_CHECK_ORDER};
     int rank = 0;
     while (rank < (int)(sizeof order / sizeof order[0]) &&
            strcmp(order[rank], finding->check) != 0) {

@@ -205,6 +205,24 @@ static void fence_hung_one(void)
     require_soon(is_back, tell_whole, "a broker whose disk is back is not taken in again");
 }
 
+static bool has_no_problem(void)
+{
+    for (int i = 0; i < cluster.count; i++) {
+        if (node_held_problem(&cluster.nodes[i]) != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void tell_problems(void)
+{
+    for (int i = 0; i < cluster.count; i++) {
+        const char *kind = node_held_problem(&cluster.nodes[i]);
+        world_say("node %d holds %s", cluster.nodes[i].id, kind != NULL ? kind : "no problem");
+    }
+}
+
 static void finish(void)
 {
     faults_stop();
@@ -237,6 +255,8 @@ static void finish(void)
     check_replicas();
     importer_check();
     restorer_check();
+    network_heal();
+    require_soon(has_no_problem, tell_problems, "a problem outlasts its cause");
 }
 
 struct outcome {

@@ -21,6 +21,7 @@
 #include "broker/server/journal_dirs.h"
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/dirs.h"
@@ -36,6 +37,7 @@ enum { EXIT_POLL_MS = 10 };
 
 struct cluster cluster;
 static struct sim_node *current;
+static struct problem_table *problem_tables[NODES_MAX + 1];
 
 struct sim_node *node_current(void)
 {
@@ -51,6 +53,7 @@ static void enter(struct sim_node *node)
 {
     current = node;
     sim_disk_use(node->disk);
+    problems_use(&problem_tables[node->id]);
     sim_clock_set(world.now_ns, node->wall_ahead_ms);
 }
 
@@ -68,6 +71,17 @@ static void leave(void)
 }
 
 static void run_node(struct sim_node *node);
+
+const char *node_held_problem(const struct sim_node *node)
+{
+    problems_use(&problem_tables[node->id]);
+    for (enum problem_kind kind = 0; kind < PROBLEM_KINDS; kind++) {
+        if (problem_is_held(kind)) {
+            return problem_rows[kind].name;
+        }
+    }
+    return NULL;
+}
 
 void node_enter_place(int place)
 {

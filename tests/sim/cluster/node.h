@@ -159,4 +159,7 @@ bool node_place_is_off(int place);
 /* A new connection, as network.accept. */
 bool node_accept(struct wire *wire, int place, int from, unsigned port, struct wire_end *end);
 
+/* The first kind that the node's table of problems holds, or null. Between events only. */
+const char *node_held_problem(const struct sim_node *node);
+
 #endif
