@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "base/block_pool.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/work_watch.h"
 
 struct thread_pool {
@@ -23,7 +23,6 @@ struct thread_pool {
     struct list queue;
     size_t thread_count;
     atomic_size_t job_count; /* queued or running */
-    bool has_warned;
     bool is_stopping;
     pthread_t threads[THREAD_POOL_MAX_THREADS];
 };
@@ -158,10 +157,10 @@ static void add_thread(struct thread_pool *pool)
     assert(pool->thread_count < THREAD_POOL_MAX_THREADS);
     if (pthread_create(&pool->threads[pool->thread_count], NULL, work, pool) == 0) {
         pool->thread_count++;
-    } else if (pool->thread_count == 0 && !pool->has_warned) {
-        pool->has_warned = true;
-        log_warn("log", "Cannot start a %s thread; its work will hold up other threads.",
-                 pool->settings.name);
+    } else if (pool->thread_count == 0) {
+        problem_note(PROBLEM_SYSTEM_THREADS, ABOUT(.subject = view_text(pool->settings.name)),
+                     "Cannot start a %s thread; its work will hold up other threads.",
+                     pool->settings.name);
     }
 }
 

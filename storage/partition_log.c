@@ -15,6 +15,7 @@
 #include "base/memory.h"
 #include "base/sorted.h"
 #include "io/file_whole.h"
+#include "io/problems.h"
 #include "io/random.h"
 #include "protocol/control.h"
 #include "storage/compaction/cleaner_state.h"
@@ -212,6 +213,7 @@ void log_content_free(struct partition_log *log)
     log_write_orphan(log);
     log_places_free(log);
     cleaner_state_free(log);
+    problems_release(log);
     log_end_waiters(log, STATUS_CLOSED);
     log->shard->tail_bytes -= content->tail.bytes;
     log->shard->unwritten_bytes -= content->unwritten_bytes;

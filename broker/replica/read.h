@@ -232,7 +232,4 @@ void replica_watch(struct partition *partition, struct read_mark mark, struct wa
  * transfers its leadership. */
 void unread_tell(struct shard *from, uint64_t group, enum status status);
 
-/* Whether such a failure may be logged now: one a second on each shard. */
-bool replicas_may_log_read_error(struct replicas *replicas);
-
 #endif

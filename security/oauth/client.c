@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "base/list.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "security/jaas.h"
 #include "security/oauth/endpoint.h"
 #include "security/oauth/jwt.h"
@@ -111,12 +111,12 @@ static uint64_t refresh(struct refresher *refresher)
     if (is_fetched) {
         client->reuse_until_ms = expiry_of(buffer_view(&client->token));
         failure.text[0] = '\0';
+        problem_clear(PROBLEM_OAUTH_REFRESH, client);
     }
     int64_t delay_ms = (client->reuse_until_ms - clock_wall_ms()) / 100 * REFRESH_PERCENT;
-    if (!is_fetched && delay_ms > 0 && !atomic_load(refresher->is_cancelled) &&
-        strcmp(failure.text, client->failure.text) != 0) {
-        log_warn("security", "Cannot refresh the OAuth token; keeping the previous one. %s",
-                 failure.text);
+    if (!is_fetched && delay_ms > 0 && !atomic_load(refresher->is_cancelled)) {
+        problem_hold(PROBLEM_OAUTH_REFRESH, ABOUT(client, VIEW_LITERAL("token")),
+                     "Cannot refresh the OAuth token; keeping the previous one. %s", failure.text);
     }
     client->failure = failure;
     if (delay_ms < MIN_REFRESH_MS) {
@@ -216,6 +216,7 @@ static void client_free(struct sasl_provider *provider)
     buffer_free(&client->login);
     buffer_free(&client->body);
     buffer_free(&client->token);
+    problem_clear(PROBLEM_OAUTH_REFRESH, client);
     free(client);
 }
 

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "security/oauth/endpoint.h"
 #include "security/oauth/jwks.h"
 #include "security/openssl.h"
@@ -76,10 +77,10 @@ static bool wait_until(struct key_cache *cache, uint64_t deadline_ms)
 static void *refresh(void *context)
 {
     struct key_cache *cache = context;
-    struct security_failure last = {0};
+    bool has_failed = false;
     pthread_mutex_lock(&cache->lock);
     while (!atomic_load(&cache->endpoint.is_cancelled)) {
-        bool is_sooner = last.text[0] != '\0' && cache->refresh_ms > FAILURE_INTERVAL_MS;
+        bool is_sooner = has_failed && cache->refresh_ms > FAILURE_INTERVAL_MS;
         uint64_t next_ms =
             clock_monotonic_ms() + (uint64_t)(is_sooner ? FAILURE_INTERVAL_MS : cache->refresh_ms);
         while (cache->served_demands == cache->demands &&
@@ -88,14 +89,13 @@ static void *refresh(void *context)
         uint64_t demands = cache->demands;
         struct security_failure failure = {0};
         pthread_mutex_unlock(&cache->lock);
-        if (atomic_load(&cache->endpoint.is_cancelled) || fetch(cache, &failure)) {
-            failure.text[0] = '\0';
-        } else if (strcmp(failure.text, last.text) != 0 &&
-                   !atomic_load(&cache->endpoint.is_cancelled)) {
-            log_warn("security", "Cannot refresh the keys; keeping the previous ones. %s",
-                     failure.text);
+        has_failed = !atomic_load(&cache->endpoint.is_cancelled) && !fetch(cache, &failure);
+        if (has_failed && !atomic_load(&cache->endpoint.is_cancelled)) {
+            problem_hold(PROBLEM_OAUTH_REFRESH, ABOUT(cache, VIEW_LITERAL("keys")),
+                         "Cannot refresh the keys; keeping the previous ones. %s", failure.text);
+        } else {
+            problem_clear(PROBLEM_OAUTH_REFRESH, cache);
         }
-        last = failure;
         pthread_mutex_lock(&cache->lock);
         assert(demands >= cache->served_demands);
         cache->served_demands = demands;
@@ -161,6 +161,7 @@ void key_cache_free(struct key_cache *cache)
     oauth_endpoint_free(&cache->endpoint);
     pthread_cond_destroy(&cache->changed);
     pthread_mutex_destroy(&cache->lock);
+    problem_clear(PROBLEM_OAUTH_REFRESH, cache);
     free(cache);
 }
 

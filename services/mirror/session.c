@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "broker/security/node_security.h"
+#include "io/problems.h"
 #include "services/mirror/memo.h"
 
 enum { BACKOFF_MS = 50, BACKOFF_MAX_MS = 500 };
@@ -65,6 +66,7 @@ void mirror_session_close(struct mirror_session *session)
     arena_free(&session->settings);
     arena_free(&session->report.arena);
     buffer_free(&session->logged);
+    problems_release(session);
     free(session->name);
 }
 
@@ -207,15 +209,15 @@ void mirror_publish(struct mirror_session *session)
     }
     struct buffer logged = {0};
     EACH_FIELD(problem, session->report.problems) {
-        uint64_t hash = memo_hash(memo_hash(0, problem->topic), problem->message);
+        int64_t hash = (int64_t)memo_hash(memo_hash(0, problem->topic), problem->message);
         bool has_topic = problem->topic.data != NULL;
-        memo_add(&logged, hash);
-        if (!memo_has(&session->logged, hash)) {
-            log_warn("mirror", "Mirror %s has a problem%s%s. %.*s", session->name,
-                     has_topic ? " with " : "", has_topic ? (const char *)problem->topic.data : "",
-                     VIEW_PRINT(problem->message));
-        }
+        problem_find(
+            PROBLEM_MIRROR_PROBLEM,
+            ABOUT(session, view_text(session->name), .topic = problem->topic, .number = hash),
+            "Mirror %s has a problem%s%s. %.*s", session->name, has_topic ? " with " : "",
+            has_topic ? (const char *)problem->topic.data : "", VIEW_PRINT(problem->message));
     }
+    problems_end_pass(session);
     EACH(warning, session->report.warnings) {
         memo_add(&logged, memo_hash(0, *warning));
         if (!memo_has(&session->logged, memo_hash(0, *warning))) {

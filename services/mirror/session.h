@@ -19,7 +19,7 @@ struct mirror_session {
     struct client *source;       /* null until mirror_open_source succeeds */
     struct arena settings;       /* of that client */
     struct mirror_report report; /* the next one */
-    struct buffer logged;        /* a memo of the last report's problems */
+    struct buffer logged;        /* a memo of the last report's warnings */
     enum { SOURCE_UNKNOWN, SOURCE_WITH_DELAYS, SOURCE_WITHOUT_DELAYS } source_kind;
 };
 

@@ -5,9 +5,9 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/random.h"
 #include "services/schema_registry/imports.h"
 #include "services/schema_registry/routes.h"
@@ -26,7 +26,6 @@ struct registry {
     struct store store;
     pthread_mutex_t write_lock; /* keeps this node's writes from conflicting with each other */
     struct arena strings;       /* of the settings on a broker */
-    atomic_bool is_remote_failing;
     struct statistics statistics;
 };
 
@@ -198,9 +197,12 @@ static void validate_remotely(struct registry *registry, struct attempt *attempt
     struct task *task = &attempt->task;
     bool has_failed = !task_try(task, run_handler, attempt) && task->code != REMOTE_NOT_FOUND &&
                       task->code != REGISTRY_NO_SCHEMA;
-    if (!atomic_exchange(&registry->is_remote_failing, has_failed) && has_failed) {
-        log_warn("registry", "Cannot validate schema ids with confluent.schema.registry.url. %s",
-                 task->message);
+    if (has_failed) {
+        problem_hold(PROBLEM_REGISTRY_REMOTE, ABOUT(registry, VIEW_LITERAL("validation")),
+                     "Cannot validate schema ids with confluent.schema.registry.url. %s",
+                     task->message);
+    } else {
+        problem_clear(PROBLEM_REGISTRY_REMOTE, registry);
     }
     task->code = has_failed ? REMOTE_UNREACHABLE : task->code;
 }

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/random.h"
 #include "io/work_watch.h"
 #include "storage/cache/log_cache.h"
@@ -78,11 +79,14 @@ static void note_failure(struct partition_log *log, enum status status)
     state->backoff_ms = state->backoff_ms == 0 ? FIRST_RETRY_MS : state->backoff_ms * 2;
     state->backoff_ms = state->backoff_ms < MAX_RETRY_MS ? state->backoff_ms : MAX_RETRY_MS;
     state->retry_ms = is_permanent ? UINT64_MAX : clock_monotonic_ms() + state->backoff_ms;
-    log_error("cleaner", "Cannot compact the log of %s-%d: %s. %s", log->identity.topic,
-              (int)log->identity.partition, status_text(status),
-              is_permanent ? "It stays readable, but is not compacted until it is repaired or "
-                             "the broker restarts. Check its segments with ottla kafka-dump-log."
-                           : "Retrying within a minute.");
+    const struct view topic = view_text(log->identity.topic);
+    problem_hold(
+        PROBLEM_COMPACTION_FAILED, ABOUT(log, topic, .topic = topic),
+        "Cannot compact the log of %s-%d: %s. %s", log->identity.topic,
+        (int)log->identity.partition, status_text(status),
+        is_permanent
+            ? "It stays readable, but is not compacted until it is repaired or the broker restarts."
+            : "Retrying within a minute.");
 }
 
 static void cleaned_up(struct log_job *job, enum status status)
@@ -98,6 +102,7 @@ static void cleaned_up(struct log_job *job, enum status status)
         if (cleaning->result.status == STATUS_OK) {
             log->content->cleaner->failure = STATUS_OK;
             log->content->cleaner->backoff_ms = 0;
+            problem_clear(PROBLEM_COMPACTION_FAILED, log);
         } else if (cleaning->result.status != STATUS_CLOSED && !may_be_repaired) {
             note_failure(log, cleaning->result.status);
         }

@@ -11,11 +11,12 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/work_watch.h"
 #include "storage/log_direct.h"
 #include "storage/space/disk_space.h"
 
-enum { DESCRIPTOR_RETRY_MS = 20, DESCRIPTOR_WARNING_MS = 10000, DELAYED_POLL_MS = 1000 };
+enum { DESCRIPTOR_RETRY_MS = 20, DELAYED_POLL_MS = 1000 };
 enum { RESERVE_STEP_BYTES = 256 * 1024 };
 
 struct writer_lane {
@@ -37,7 +38,6 @@ struct writer_lane {
     uint8_t *pages; /* null until a job wants them */
     int turns;      /* of delayed jobs */
     bool is_out_of_files;
-    uint64_t next_warning_ms;
 };
 
 static struct log_job *job_of(struct list_link *link)
@@ -228,13 +228,9 @@ static bool wait_for_descriptor(void *context)
 {
     struct writer_lane *lane = context;
     const struct timespec until = time_after(DESCRIPTOR_RETRY_MS);
-    uint64_t now_ms = clock_monotonic_ms();
     set_out_of_files(lane, true);
-    if (now_ms >= lane->next_warning_ms) {
-        lane->next_warning_ms = now_ms + DESCRIPTOR_WARNING_MS;
-        log_warn("log", "Out of file descriptors; log writes wait until one is free. Raise the "
-                        "limit on open files (ulimit -n).");
-    }
+    problem_note(PROBLEM_SYSTEM_FILES, ABOUT(.subject = VIEW_LITERAL("logs")),
+                 "Out of file descriptors; log writes wait until one is free.");
     pthread_mutex_lock(&lane->lock);
     while (!lane->is_stopping && pthread_cond_timedwait(&lane->wake, &lane->lock, &until) == 0) {
     }

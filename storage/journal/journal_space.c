@@ -14,6 +14,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/problems.h"
 #include "storage/space/disk_space.h"
 
 enum { PRESSURE_INTERVAL_MS = 1000, PRESSURE_GROUPS_MAX = 4096, RESERVE_PAGES = 4 };
@@ -157,7 +158,8 @@ static void stall(struct journal *journal)
     bool first = !journal->stalled;
     journal->stalled = true;
     if (first) {
-        log_warn("journal", "The journal is full; writes wait for checkpoints.");
+        problem_note(PROBLEM_JOURNAL_FULL, ABOUT(.subject = VIEW_LITERAL("journal")),
+                     "The journal is full; writes wait for checkpoints.");
         pthread_mutex_lock(&journal->lock);
         journal->stats.stalls++;
         journal->stats.is_stalled = true;

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "io/problems.h"
 #include "protocol/crc32c.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_aborted.h"
@@ -179,10 +180,12 @@ enum status log_checksums_check_aborted(struct partition_log *log, struct log_se
     if (status == STATUS_CORRUPT || status == STATUS_NOT_FOUND) {
         checksum->is_corrupt = true;
         log->shard->stats.corruptions++;
-        log_error("log",
-                  "%s is missing or corrupt. Fetches with read_committed that need it fail on this "
-                  "broker; a restart rebuilds it.",
-                  path);
+        problem_hold(
+            PROBLEM_CORRUPT_INDEX,
+            ABOUT(log, view_text(path), .topic = view_text(log->identity.topic)),
+            "%s is missing or corrupt. Fetches with read_committed that need it fail on this "
+            "broker; a restart rebuilds it.",
+            path);
         return STATUS_CORRUPT;
     }
     return status;

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/peer/peers.h"
@@ -13,6 +12,7 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/random.h"
 #include "protocol/consumption.h"
 #include "storage/space/disk_space.h"
@@ -264,13 +264,11 @@ void write_cache_abstain(const struct group *group, const struct raft_message *m
 void write_cache_tick(struct group *group, uint64_t now_ms)
 {
     if (raft_may_lack_tail(group->raft) && raft_leader(group->raft) == RAFT_NO_NODE &&
-        now_ms >= group->role.start_deadline_ms + LEADERLESS_WARNING_MS &&
-        replicas_may_log(group->shard->replicas, REPLICAS_LOG_LOSS)) {
-        log_warn("replica",
-                 "No leader for %s, and possibly other partitions with write caching: this broker "
-                 "stopped uncleanly, and may lack records that a missing replica has. Start the "
-                 "other brokers, or run ottla cluster recover.",
-                 GROUP_LABEL(group));
+        now_ms >= group->role.start_deadline_ms + LEADERLESS_WARNING_MS) {
+        problem_note(PROBLEM_PARTITIONS_CACHED, ABOUT_GROUP(group),
+                     "No leader for %s, and possibly other partitions with write caching: this "
+                     "broker stopped uncleanly, and may lack records that a missing replica has.",
+                     GROUP_LABEL(group));
     }
 }
 

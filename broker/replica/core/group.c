@@ -257,7 +257,7 @@ static enum raft_result step(struct group *group, const struct raft_event *event
         carry_out(group, &actions->list[i]);
     }
     if (result == RAFT_INVALID && event->kind == RAFT_EVENT_MESSAGE) {
-        replicas_log_invalid(replicas, group, event->message, actions->reason);
+        replicas_log_invalid(group, event->message, actions->reason);
     }
     if (planted(PLANT_APPLIED_BEFORE_COMMIT) && event->kind == RAFT_EVENT_PERSISTED &&
         group->leads) {

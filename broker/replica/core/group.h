@@ -126,6 +126,11 @@ struct group {
 /* The group's topic and partitions as a string, valid within the calling statement. */
 #define GROUP_LABEL(group) (partition_label((group)->topic, (group)->id).text)
 
+/* The subject of a problem (io/problems.h) that ends with this group at the latest. */
+#define ABOUT_GROUP(group)                      \
+    ABOUT(group, view_text(GROUP_LABEL(group)), \
+          .topic = (group)->topic != NULL ? (group)->topic->name : VIEW_NULL)
+
 /* A group counts as started at the latest after this time: a replica set that is down must not hold
  * up the others. */
 enum { GROUP_START_MS = 2000 };

@@ -15,6 +15,7 @@
 #include "broker/replica/reassignment/group_removal.h"
 #include "broker/replica/reassignment/install.h"
 #include "broker/replica/recovery/boot.h"
+#include "io/problems.h"
 
 static void group_free(struct group *group)
 {
@@ -59,6 +60,7 @@ void group_close(struct group *group, bool deleted)
     offline_end(group);
     repair_end(group);
     divergence_end(group);
+    problems_release(group);
     group_keep_time(group, false);
     install_cancel(group);
     if (group->machine != NULL) {

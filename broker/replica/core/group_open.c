@@ -25,6 +25,7 @@
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/store/restore_source.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "storage/log_dir.h"
 
 static struct partition *add_partition(struct group *group, int32_t number)
@@ -199,8 +200,9 @@ static void could_not_open(struct group *group, enum status status)
     } else if (group->members.count > 0) {
         outlook = "It is offline until it is repaired from other replicas.";
     }
-    log_error("replica", "Cannot open the replica of %s: %s. %s", GROUP_LABEL(group),
-              status_text(status), outlook);
+    problem_note(PROBLEM_OFFLINE_OPEN, ABOUT(.subject = view_text(GROUP_LABEL(group))),
+                 "Cannot open the replica of %s: %s. %s", GROUP_LABEL(group), status_text(status),
+                 outlook);
     offline_enter(group, offline_reason_of(status), status);
     if (status != STATUS_CORRUPT && log_dir_probe(group->dir->data->log_dir, 0) != STATUS_OK) {
         log_writer_fail(group->dir->writer, status);

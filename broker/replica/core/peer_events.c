@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/replica/caching/write_cache.h"
@@ -25,6 +26,7 @@
 #include "broker/peer/shard_beats.h"
 #include "broker/replica/space/full_disk.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum { LOG_EVERY_MS = 1000, GONE_EVERY_MS = 1000 };
 
@@ -68,7 +70,7 @@ void replicas_raft_message(struct replicas *replicas, uint64_t group_id,
     }
     assert(group->raft != NULL && !group_is_closed(group));
     if (!replicas_knows_sender(replicas, group, message->from)) {
-        replicas_log_invalid(replicas, group, message, "the sender is not a member of the cluster");
+        replicas_log_invalid(group, message, "the sender is not a member of the cluster");
         return;
     }
     bool has_leader_commit = group->topic == NULL && message->term >= raft_term(group->raft) &&
@@ -114,15 +116,14 @@ bool replicas_may_log(struct replicas *replicas, enum replicas_log what)
     return true;
 }
 
-void replicas_log_invalid(struct replicas *replicas, const struct group *group,
-                          const struct raft_message *message, const char *reason)
+void replicas_log_invalid(const struct group *group, const struct raft_message *message,
+                          const char *reason)
 {
-    if (!replicas_may_log(replicas, REPLICAS_LOG_INVALID)) {
-        return;
-    }
-    log_warn("replica", "Dropped an invalid Raft message for %s (type %d, from node %d, term "
-             "%" PRIu64 "): %s.", GROUP_LABEL(group), message->kind, message->from, message->term,
-             reason != NULL ? reason : "it violates the protocol");
+    problem_note(PROBLEM_LINK_INVALID, ABOUT_GROUP(group),
+                 "Dropped an invalid Raft message for %s (type %d, from node %d, term "
+                 "%" PRIu64 "): %s.",
+                 GROUP_LABEL(group), message->kind, message->from, message->term,
+                 reason != NULL ? reason : "it violates the protocol");
 }
 
 void replicas_peer_lost(struct replicas *replicas, int32_t node)

@@ -38,19 +38,7 @@ enum { REPLICAS_STEP_DEPTH = 8 };
 struct awaited;
 
 /* Lines that would come for each of many groups at once: of each kind one a second is enough. */
-enum replicas_log {
-    REPLICAS_LOG_INVALID,
-    REPLICAS_LOG_STALL,
-    REPLICAS_LOG_LOSS,
-    REPLICAS_LOG_START,
-    REPLICAS_LOG_UNREAD,
-    REPLICAS_LOG_DELAY,
-    REPLICAS_LOG_REMOTE,
-    REPLICAS_LOG_RETENTION,
-    REPLICAS_LOG_UNASSIGNED,
-    REPLICAS_LOG_CATCH_UP,
-    REPLICAS_LOGS
-};
+enum replicas_log { REPLICAS_LOG_LOSS, REPLICAS_LOG_START, REPLICAS_LOG_CATCH_UP, REPLICAS_LOGS };
 
 struct replicas {
     struct shard *shard;
@@ -152,8 +140,8 @@ void replicas_raft_tick(struct replicas *replicas, uint64_t now_ms);
 /* Whether a line of this kind may be logged now; then the next one has to wait. */
 bool replicas_may_log(struct replicas *replicas, enum replicas_log what);
 
-/* A message broke Raft's rules and was dropped: logs it, but not every one. */
-void replicas_log_invalid(struct replicas *replicas, const struct group *group,
-                          const struct raft_message *message, const char *reason);
+/* A message broke Raft's rules and was dropped: reports it. */
+void replicas_log_invalid(const struct group *group, const struct raft_message *message,
+                          const char *reason);
 
 #endif

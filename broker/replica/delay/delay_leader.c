@@ -5,7 +5,6 @@
 #include <assert.h>
 
 #include "base/list_each.h"
-#include "base/log.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/append.h"
@@ -14,6 +13,7 @@
 #include "broker/replica/jobs/jobs.h"
 #include "broker/replica/core/topic_logs.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "storage/delay/schedule.h"
 #include "storage/space/disk_space.h"
 
@@ -157,13 +157,12 @@ static void report_failure(struct delay_store *store, enum status status)
     assert(status != STATUS_OK);
     struct group *group = group_of(store);
     store->leader.has_failed = true;
-    if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_DELAY)) {
-        log_error("replica", "Cannot deliver the delayed records of %s-%d: %s. Retrying.",
-                  topic_log_name(group), store->logs[LOG_RECORDS]->number,
-                  status == STATUS_LIMIT ? "a record does not fit the journal; raise "
-                                           "journal.size.bytes on all brokers"
-                                         : status_text(status));
-    }
+    problem_note(PROBLEM_DELAY_DELIVERY, ABOUT_GROUP(group),
+                 "Cannot deliver the delayed records of %s-%d: %s. Retrying.",
+                 topic_log_name(group), store->logs[LOG_RECORDS]->number,
+                 status == STATUS_LIMIT
+                     ? "a record does not fit the journal; raise journal.size.bytes on all brokers"
+                     : status_text(status));
     unread_log(group, status); /* another replica may have a good copy */
 }
 

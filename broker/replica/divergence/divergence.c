@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/hello.h"
 #include "broker/replica/core/shard_replicas.h"
@@ -15,6 +16,7 @@
 #include "broker/replica/divergence/compare.h"
 #include "broker/replica/core/partition.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum {
     TERM_ORIGIN_SECONDS = 1600000000,
@@ -35,11 +37,10 @@ struct divergence_check {
     enum check_state state;
     struct comparison comparison;
     struct shard_timer timer;
-    int32_t partition; /* the next log: an index into the group's partitions, */
-    int log_index;     /* and into that one's chain */
-    uint64_t heard_ms; /* from the leader */
-    bool is_idle;      /* the leader went silent, so the retries have stopped */
-    bool has_logged_failure;
+    int32_t partition;         /* the next log: an index into the group's partitions, */
+    int log_index;             /* and into that one's chain */
+    uint64_t heard_ms;         /* from the leader */
+    bool is_idle;              /* the leader went silent, so the retries have stopped */
     struct raft_message probe; /* the leader's last append without data; kind 0: none */
     struct raft_entry no_op;
 };
@@ -117,13 +118,9 @@ static bool next_log(struct divergence_check *check)
 static void aside_failed(struct group *group, enum status status)
 {
     struct divergence_check *check = group->divergence.check;
-    if (!check->has_logged_failure) {
-        check->has_logged_failure = true;
-        log_error("replica",
-                  "Cannot move the diverged replica of %s aside: %s. It stays out of the ISR; "
-                  "remove old copies from %s/diverged.",
-                  GROUP_LABEL(group), status_text(status), group->dir->data->path);
-    }
+    problem_note(PROBLEM_DIVERGED_UNMOVED, ABOUT_GROUP(group),
+                 "Cannot move the diverged replica of %s aside in %s: %s. It stays out of the ISR.",
+                 GROUP_LABEL(group), group->dir->data->path, status_text(status));
     set_state(check, CHECK_DIVERGED);
     shard_timer_set(group->shard, &check->timer, CONFIRM_RETRY_MS);
 }

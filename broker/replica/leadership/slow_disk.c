@@ -2,7 +2,6 @@
  * together, the medians rise first, and no leadership moves. */
 #include "broker/replica/leadership/slow_disk.h"
 
-#include "base/log.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/replica/core/shard_replicas.h"
@@ -12,6 +11,7 @@
 #include "broker/replica/leadership/write_latency.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/replica/status.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 
 enum {
@@ -44,12 +44,10 @@ void slow_disk_check_stall(struct group *group, uint64_t now_ms)
     if (!group->leads) {
         return;
     }
-    if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_STALL)) {
-        log_warn("replica",
-                 "No journal write has completed for %d ms; transferring the leadership "
-                 "of %s and of other partitions with pending writes. Check the disk.",
-                 limit_ms, GROUP_LABEL(group));
-    }
+    problem_note(PROBLEM_SYNC_TRANSFERS, ABOUT(.subject = view_text(group->dir->data->path)),
+                 "No journal write has completed for %d ms; transferring the leadership of the "
+                 "partitions with pending writes.",
+                 limit_ms);
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE});
 }
 
@@ -99,10 +97,10 @@ static void relieve(struct replicas *replicas, const struct shard_dir *dir, uint
         }
     }
     if (transfers > 0) {
-        log_warn("replica",
-                 "Journal writes in %s take %d ms, much longer than on other brokers; "
-                 "transferring the leadership of %d partition groups. Check the disk.",
-                 dir->data->path, write_latency_median_us(&dir->latency) / 1000, transfers);
+        problem_note(PROBLEM_SYNC_TRANSFERS, ABOUT(.subject = view_text(dir->data->path)),
+                     "Journal writes in %s take %d ms, much longer than on other brokers; "
+                     "transferring the leadership of %d partition groups.",
+                     dir->data->path, write_latency_median_us(&dir->latency) / 1000, transfers);
     }
 }
 
@@ -119,12 +117,10 @@ static void check_data_stall(struct replicas *replicas, const struct shard_dir *
             continue;
         }
         advertise_slow(group, now_ms);
-        if (group->leads && replicas_may_log(replicas, REPLICAS_LOG_STALL)) {
-            log_warn("replica",
-                     "%s makes no progress; transferring its leaderships. Check the disk.",
-                     dir->data->path);
-        }
         if (group->leads) {
+            problem_note(PROBLEM_SYNC_TRANSFERS,
+                         ABOUT(.subject = view_text(dir->data->path), .number = 1),
+                         "%s makes no progress; transferring its leaderships.", dir->data->path);
             leadership_give_up(group);
         }
     }

@@ -4,12 +4,12 @@
 
 #include <inttypes.h>
 
-#include "base/log.h"
 #include "broker/net/clients/client_memory.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "io/problems.h"
 
-enum { BATCH_STEPS = 8, TICK_STEPS = 4096, LOG_EVERY_MS = 60000 };
+enum { BATCH_STEPS = 8, TICK_STEPS = 4096 };
 
 static struct producer_pool *pool_at(const struct replicas *replicas, int dir)
 {
@@ -79,13 +79,13 @@ void producer_memory_tick(struct replicas *replicas, uint64_t now_ms)
     }
     count(replicas);
     trim(replicas, TICK_STEPS);
-    if (evictions > memory->logged_evictions && now_ms >= memory->next_log_ms) {
-        log_warn("memory",
-                 "Evicted the state of %" PRIu64 " producers less than 5 minutes after their last "
-                 "batch; a retry of that batch would be stored twice. Raise ottla.memory.bytes.",
-                 evictions - memory->logged_evictions);
+    if (evictions > memory->logged_evictions) {
+        problem_note(PROBLEM_MEMORY_EVICTED, ABOUT(.subject = VIEW_LITERAL("producers")),
+                     "Evicted the state of %" PRIu64
+                     " producers less than 5 minutes after their last batch; a retry of that batch "
+                     "would be stored twice.",
+                     evictions - memory->logged_evictions);
         memory->logged_evictions = evictions;
-        memory->next_log_ms = now_ms + LOG_EVERY_MS;
     }
 }
 

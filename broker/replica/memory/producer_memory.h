@@ -17,7 +17,6 @@ struct replicas;
 struct producer_memory {
     size_t counted_bytes;
     uint64_t logged_evictions;
-    uint64_t next_log_ms;
 };
 
 /* Counts the state after a batch was applied, and evicts a few producers if it has grown. */

@@ -13,6 +13,7 @@
 #include "broker/node.h"
 #include "broker/replica/grants/voters.h"
 #include "broker/peer/peers.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 
 enum {
@@ -290,9 +291,11 @@ void group_leave_tick(struct replicas *replicas, uint64_t now_ms)
         atomic_load(&broker->stopping)) {
         return;
     }
-    if (replicas->next_leave_ms == 0 && replicas->shard->number == 0) {
-        log_warn("cluster", "Broker %d was unregistered, and transfers all its leaderships to "
-                 "other brokers. Restart it to register again.", broker->node_id);
+    if (replicas->shard->number == 0) {
+        problem_note(
+            PROBLEM_BROKER_UNREGISTERED, ABOUT(.subject = VIEW_LITERAL("registration")),
+            "Broker %d was unregistered, and transfers all its leaderships to other brokers.",
+            broker->node_id);
     }
     replicas->next_leave_ms = now_ms + LEAVE_AGAIN_MS;
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {

@@ -21,6 +21,7 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "storage/checkpoint_store.h"
 #include "storage/log_dir.h"
 #include "storage/pending_deletions.h"
@@ -40,9 +41,10 @@ static void steps_ended(struct steps *steps, enum status status)
     if (status != STATUS_OK && status != STATUS_CLOSED) {
         bool retries = steps->retries && steps->job.run != NULL &&
                        log_writer_status(steps->dir->writer) == STATUS_OK;
-        log_warn("replica", "Cannot remove the files of deleted or reassigned partitions, such as "
-                 "partition group %" PRIu64 " (topic no longer known): %s. Retrying%s.",
-                 steps->ids[0], status_text(status), retries ? "" : " at the next start");
+        problem_note(PROBLEM_DISK_WRITE, ABOUT(.subject = VIEW_LITERAL("removals")),
+                     "Cannot remove the files of deleted or reassigned partitions, such as "
+                     "partition group %" PRIu64 " (topic no longer known): %s. Retrying%s.",
+                     steps->ids[0], status_text(status), retries ? "" : " at the next start");
         if (retries) {
             steps->job.not_before_ms = clock_wall_ms() + OFFLINE_RETRY_MS;
             log_writer_submit(steps->dir->writer, steps->dir->logs, &steps->job);

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/peer/directory.h"
 #include "broker/peer/hello.h"
@@ -13,6 +13,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/grants/superseded.h"
 #include "broker/replica/recovery/ask_leader.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 #include "messages/peer.h"
 
@@ -49,14 +50,11 @@ static void retry(struct unassigned *state)
 {
     struct group *group = state->group;
     uint64_t wait_ms = MIN_BACKOFF_MS * ++state->attempts;
-    if (state->attempts == WARN_AT_ATTEMPT &&
-        replicas_may_log(group->shard->replicas, REPLICAS_LOG_UNASSIGNED)) {
-        log_warn("replica",
-                 "The replica of %s, and possibly others, was reassigned but keeps its data: no "
-                 "leader has confirmed its removal, or its data directory is offline. If the "
-                 "partition stays offline although its brokers run, reassign it to its former "
-                 "brokers.",
-                 GROUP_LABEL(group));
+    if (state->attempts >= WARN_AT_ATTEMPT) {
+        problem_hold(PROBLEM_PARTITIONS_UNASSIGNED, ABOUT_GROUP(group),
+                     "The replica of %s was reassigned but keeps its data: no leader has confirmed "
+                     "its removal, or its data directory is offline.",
+                     GROUP_LABEL(group));
     }
     shard_timer_set(group->shard, &state->timer,
                     wait_ms < MAX_BACKOFF_MS ? wait_ms : MAX_BACKOFF_MS);
@@ -152,5 +150,6 @@ void unassigned_end(struct group *group)
     }
     shard_timer_stop(&state->timer);
     group->unassigned = NULL;
+    problem_clear(PROBLEM_PARTITIONS_UNASSIGNED, state->group);
     free(state);
 }

@@ -11,10 +11,12 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/boot.h"
 #include "broker/replica/core/group_journal.h"
+#include "io/problems.h"
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
 
@@ -153,9 +155,10 @@ static void file_written(struct log_job *job, enum status status)
         group->offline.boot->is_kept = true;
         let_go(group);
     } else if (status != STATUS_CLOSED) {
-        log_warn("replica", "Cannot spill the journal records of the offline replica of %s: %s. "
-                 "The journal may fill up; check the disk.", GROUP_LABEL(group),
-                 status_text(status));
+        problem_note(PROBLEM_DISK_WRITE, ABOUT_GROUP(group),
+                     "Cannot spill the journal records of the offline replica of %s: %s. The "
+                     "journal may fill up.",
+                     GROUP_LABEL(group), status_text(status));
     }
     kept_records_free(&aside->kept);
     free(aside);

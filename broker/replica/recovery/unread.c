@@ -5,10 +5,12 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/read.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum { HAND_OVER_EVERY_MS = 10 * 1000 };
 
@@ -20,12 +22,17 @@ void unread_log(struct group *group, enum status status)
     bool is_due =
         group->read_failed_ms == 0 || now_ms - group->read_failed_ms >= HAND_OVER_EVERY_MS;
     bool is_local = status == STATUS_IO || status == STATUS_CORRUPT;
+    if (status == STATUS_IO) {
+        problem_note(PROBLEM_DISK_READ, ABOUT_GROUP(group), "Reads of %s fail.",
+                     GROUP_LABEL(group));
+    }
     if (!is_local || !is_due || !group->leads || !group_is_replicated(group)) {
         return;
     }
     group->read_failed_ms = now_ms;
-    log_warn("replica", "Cannot read the log of %s; transferring its leadership to another "
-             "replica. Check the disk.", GROUP_LABEL(group));
+    problem_note(PROBLEM_DISK_READ, ABOUT(.subject = view_text(GROUP_LABEL(group))),
+                 "Cannot read the log of %s; transferring its leadership to another replica.",
+                 GROUP_LABEL(group));
     group_step(group, &transfer);
 }
 
@@ -60,9 +67,4 @@ void unread_metadata(struct group *group, enum status status)
     assert(group->topic == NULL && status != STATUS_OK);
     atomic_store(&group->shard->broker->metadata_is_unread, true);
     log_writer_fail(group->dir->writer, status);
-}
-
-bool replicas_may_log_read_error(struct replicas *replicas)
-{
-    return replicas_may_log(replicas, REPLICAS_LOG_UNREAD);
 }

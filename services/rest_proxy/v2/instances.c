@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/service_memory.h"
 #include "io/threads.h"
 
@@ -153,10 +154,12 @@ static void visit(struct rest_instances *table, struct rest_instance *instance)
     instance->is_active = consumer_maintain(instance->consumer, now_ms + VISIT_MS) ||
                           kafka_error_is_retriable(client_failure(client).code);
     if (!account(table, instance)) {
-        log_warn("rest",
-                 "Closing a consumer instance of the group %s: the REST Proxy has no memory for "
-                 "its partitions.",
-                 instance->settings.group_id);
+        const struct view group = view_text(instance->settings.group_id);
+        problem_note(
+            PROBLEM_MEMORY_REST, ABOUT(.subject = group, .group = group),
+            "Closing a consumer instance of the group %s: the REST Proxy has no memory for "
+            "its partitions.",
+            instance->settings.group_id);
         instance->is_closed = true;
     }
 }

@@ -13,6 +13,7 @@
 #include "broker/replica/jobs/repair/patch.h"
 #include "broker/replica/jobs/repair/source_check.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "storage/verify/log_repair.h"
 
 /* A source check may read whole logs, so a failed one is followed by a pause of some times its
@@ -30,7 +31,7 @@ struct repair {
     uint64_t check_started_ms;
     uint64_t next_check_ms;
     bool has_tried;
-    bool has_warned;
+    uint64_t next_report_ms;
 };
 
 struct repairs {
@@ -92,6 +93,7 @@ void repair_end(struct group *group)
     }
     list_remove(&repair->link);
     group->shard->replicas->repairs->count--;
+    problem_clear(PROBLEM_CORRUPT_REPLICA, group);
     free(repair);
 }
 
@@ -141,10 +143,9 @@ static void back_off(struct repair *repair)
     repair->backoff_ms = repair->backoff_ms == 0 ? MIN_BACKOFF_MS : repair->backoff_ms * 2;
     repair->backoff_ms = repair->backoff_ms < MAX_BACKOFF_MS ? repair->backoff_ms : MAX_BACKOFF_MS;
     repair->next_ms = clock_monotonic_ms() + repair->backoff_ms;
-    if (repair->backoff_ms == MAX_BACKOFF_MS && !repair->has_warned) {
-        repair->has_warned = true;
-        log_warn(
-            "replica",
+    if (repair->backoff_ms == MAX_BACKOFF_MS) {
+        problem_note(
+            PROBLEM_CORRUPT_NO_COPY, ABOUT_GROUP(repair->group),
             "Cannot repair the replica of %s yet: no good copy is available on other nodes. It "
             "keeps its data; retrying.",
             GROUP_LABEL(repair->group));
@@ -270,8 +271,20 @@ void repair_end_finished(struct replicas *replicas)
         if (!is_running(repair) && !needs_repair(repair->group)) {
             list_remove(link);
             replicas->repairs->count--;
+            problem_clear(PROBLEM_CORRUPT_REPLICA, repair->group);
             free(repair);
         }
+    }
+}
+
+static void report(struct repair *repair, uint64_t now_ms)
+{
+    const struct group *group = repair->group;
+    if (now_ms >= repair->next_report_ms) {
+        repair->next_report_ms = now_ms + MAX_BACKOFF_MS;
+        problem_hold(PROBLEM_CORRUPT_REPLICA, ABOUT_GROUP(group),
+                     "The replica of %s is corrupt, and %s.", GROUP_LABEL(group),
+                     group_is_replicated(group) ? "is not repaired yet" : "is the only one");
     }
 }
 
@@ -295,6 +308,7 @@ void repair_tick(struct replicas *replicas, uint64_t now_ms)
         struct repair *repair = container_of(link, struct repair, link);
         assert(list->head.previous != NULL);
         list_push_back(list, link);
+        report(repair, now_ms);
         if (!is_running(repair) && !claims_must_wait(&repair->group->claims, CLAIM_REPAIR)) {
             advance(repair, now_ms);
             link = list_last(list);

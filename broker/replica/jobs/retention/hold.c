@@ -14,6 +14,7 @@
 #include "broker/replica/read.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 
 struct retention_hold {
@@ -151,11 +152,11 @@ void retention_hold_check(struct partition *partition, struct slowest_group slow
     }
     if (!group->shard->broker->in_cluster || peers_has_controller(group->shard->broker)) {
         propose_start(partition, walk.new_start);
-    } else if (replicas_may_log(group->shard->replicas, REPLICAS_LOG_RETENTION)) {
-        log_warn("storage",
-                 "Retention of %.*s-%d, and of other topics with ottla.retention.groups, waits "
-                 "for an active controller. Restore the controller quorum.",
-                 VIEW_PRINT(group->topic->name), partition->number);
+    } else {
+        problem_note(PROBLEM_RETENTION_WAITING, ABOUT_GROUP(group),
+                     "Retention of %.*s-%d, and of other topics with ottla.retention.groups, waits "
+                     "for an active controller.",
+                     VIEW_PRINT(group->topic->name), partition->number);
     }
 }
 

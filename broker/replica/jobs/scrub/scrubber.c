@@ -15,6 +15,7 @@
 #include "broker/replica/jobs/scrub/group_scrub.h"
 #include "broker/replica/jobs/scrub/scrub_checkpoint.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum {
     START_DELAY_MS = 15 * 60 * 1000, /* leaves the disk to recovery and catch-up */
@@ -96,6 +97,9 @@ static void end_pass(struct scrubber *scrubber)
     pass->is_incomplete = 0;
     scrubber->status.is_running = scrubber->reads_remote = false;
     scrubber->save_ms = 0;
+    if (pass->errors == 0) {
+        problem_clear(PROBLEM_CORRUPT_SCRUB, scrubber);
+    }
     log_at(pass->corrupt_ranges + pass->errors > 0 ? LOG_WARN : LOG_INFO, "scrub",
            "The scrub is complete. Bytes read: %" PRId64 ", corrupt ranges: %" PRId64
            ", errors: %" PRId64 ".",
@@ -205,7 +209,8 @@ static void step_done(struct shard *shard, const struct scrub_step *step)
         return;
     }
     if (step->has_error) {
-        log_error("scrub", "Cannot verify %s.", step->problem.text);
+        problem_hold(PROBLEM_CORRUPT_SCRUB, ABOUT(scrubber, VIEW_LITERAL("scrub")),
+                     "Cannot verify %s.", step->problem.text);
     }
     pthread_mutex_lock(&scrubber->lock);
     uint64_t bytes = step->read_bytes + step->compared_bytes;
@@ -282,7 +287,8 @@ static void save_done(struct log_job *job, enum status status)
     assert(scrubber->is_saving);
     scrubber->is_saving = false;
     if (status != STATUS_OK && status != STATUS_CLOSED) {
-        log_warn("scrub", "Cannot write scrub.checkpoint: %s.", status_text(status));
+        problem_note(PROBLEM_DISK_WRITE, ABOUT(.subject = VIEW_LITERAL("scrub.checkpoint")),
+                     "Cannot write scrub.checkpoint: %s.", status_text(status));
     }
 }
 

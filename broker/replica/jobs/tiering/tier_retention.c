@@ -6,11 +6,13 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
+#include "io/problems.h"
 #include "storage/remote/local_tier.h"
 
 bool partition_is_tiered(const struct partition *partition)
@@ -117,6 +119,7 @@ void tier_retention_expire(struct partition *partition, int64_t now_ms)
 void tier_retention_run(struct partition *partition, int64_t now_ms)
 {
     if (!partition_is_tiered(partition)) {
+        problem_clear(PROBLEM_STORE_OFF, partition->group);
         int64_t start = partition_log_start(partition->log);
         if (partition_log_retention(partition->log, now_ms) != start) {
             group_mark_dirty(partition->group); /* the checksum of its epochs has changed */
@@ -124,13 +127,11 @@ void tier_retention_run(struct partition *partition, int64_t now_ms)
         }
         return;
     }
-    struct shard *shard = partition->group->shard;
-    if (!remote_tiers_are_enabled(shard->broker) &&
-        replicas_may_log(shard->replicas, REPLICAS_LOG_REMOTE)) {
-        log_error("remote",
-                  "Topic %s is tiered, but this broker uploads nothing. Set "
-                  "remote.log.storage.system.enable=true and ottla.remote.url.",
-                  topic_log_name(partition->group));
+    const struct group *group = partition->group;
+    if (!remote_tiers_are_enabled(group->shard->broker)) {
+        problem_hold(PROBLEM_STORE_OFF,
+                     ABOUT(group, group->topic->name, .topic = group->topic->name),
+                     "Topic %s is tiered, but this broker uploads nothing.", topic_log_name(group));
     }
     tier_retention_trim(partition, now_ms);
     tier_retention_expire(partition, now_ms);
