@@ -3,12 +3,12 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
-#include "base/log.h"
 #include "base/planted.h"
 #include "broker/coordinator/hosted.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/read.h"
 #include "broker/replica/status.h"
+#include "io/problems.h"
 #include "io/work_watch.h"
 #include "protocol/records.h"
 
@@ -37,10 +37,10 @@ static void load_failed(struct hosted *hosted, enum status status)
 {
     const struct partition_place place = partition_place(hosted->partition);
     assert(status != STATUS_OK && hosted->state == HOSTED_LOADING);
-    log_error("coordinator",
-              "Cannot load %s-%d: %s. Its %s are unavailable on this broker; check the disk.",
-              hosted->type->topic, place.number, status_text(status), hosted->type->subjects);
     hosted_stop(hosted);
+    problem_hold(PROBLEM_COORDINATOR_LOAD, ABOUT(hosted, view_text(hosted->type->topic)),
+                 "Cannot load %s-%d: %s. Its %s are unavailable on this broker.",
+                 hosted->type->topic, place.number, status_text(status), hosted->type->subjects);
     bool is_repairable = status == STATUS_CORRUPT && group_is_replicated(place.group);
     bool is_transient = status == STATUS_IO || status == STATUS_NO_FILES;
     if ((is_transient || is_repairable) && !planted(PLANT_UNREAD_STAYS)) {
@@ -99,6 +99,7 @@ static void load_step(struct shard_task *task)
         log_reader_free(&hosted->reader);
         int64_t now_ms = hosted_begin_event(hosted);
         hosted->state = HOSTED_READY;
+        problem_clear(PROBLEM_COORDINATOR_LOAD, hosted);
         hosted->type->loaded(hosted->machine, now_ms);
         hosted_end_event(hosted);
         if (hosted->type->has_memory_share) {
@@ -131,6 +132,7 @@ static void cancel(struct shard_task *task)
 void hosted_stop(struct hosted *hosted)
 {
     shard_timer_stop(&hosted->reload);
+    problem_clear(PROBLEM_COORDINATOR_LOAD, hosted);
     if (hosted->state == HOSTED_LOADING) {
         log_reader_free(&hosted->reader);
         log_prefetch_cancel(&hosted->prefetch);

@@ -23,7 +23,6 @@
 #include <sys/resource.h>
 
 #include "base/list.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/http/body.h"
 #include "broker/http/connection_state.h"
@@ -31,6 +30,7 @@
 #include "broker/http/security/tls_relay.h"
 #include "broker/net/proxy/reader.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/service_memory.h"
 
 enum {
@@ -546,7 +546,8 @@ static void accept_failed(struct evconnlistener *listener, void *argument)
 {
     struct timeval pause = {.tv_sec = 1};
     (void)argument;
-    log_warn("http", "Cannot accept an HTTP connection: %s. Retrying in 1 s.", strerror(errno));
+    problem_note(PROBLEM_SYSTEM_FILES, ABOUT(.subject = VIEW_LITERAL("HTTP")),
+                 "Cannot accept an HTTP connection: %s. Retrying in 1 s.", strerror(errno));
     evconnlistener_disable(listener);
     event_base_once(evconnlistener_get_base(listener), -1, EV_TIMEOUT, resume_accepting, listener,
                     &pause);

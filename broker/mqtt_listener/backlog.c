@@ -2,11 +2,11 @@
  * gets a cursor at that offset, and reads on from there by itself until it reaches the head. */
 #include <assert.h>
 
-#include "base/log.h"
 #include "base/min_max.h"
 #include "broker/features/mqtt/writer.h"
 #include "broker/mqtt_listener/cursor.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum { RECORDS_PER_TURN = 4096 };
 
@@ -214,12 +214,10 @@ bool mqtt_backlog_skip_deleted(struct mqtt_client *client, bool *is_lost)
 void mqtt_backlog_report_loss(const struct mqtt_client *client, const char *how)
 {
     mqtt_count(client->hub->shard, MQTT_METRIC_LOSSES, 1);
-    if (mqtt_may_log(client->hub->shard)) {
-        log_warn("mqtt",
-                 "MQTT client \"%.*s\" may have lost queued messages: records were deleted "
-                 "before it read them. %s. Check the retention of its Kafka topics.",
+    problem_note(PROBLEM_MQTT_BACKLOG, ABOUT(.subject = client->id),
+                 "MQTT client \"%.*s\" may have lost queued messages: records were deleted before "
+                 "it read them. %s.",
                  VIEW_PRINT(client->id), how);
-    }
 }
 
 void mqtt_backlog_fence(struct mqtt_client *client)

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/format_level.h"
@@ -13,6 +12,7 @@
 #include "broker/quorum/lag/metadata_barrier.h"
 #include "broker/security/audit.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/random.h"
 
 enum { MAX_CLIENT_ID_BYTES = 1024, TAKEOVER_MS = 2000 };
@@ -116,10 +116,8 @@ void mqtt_connect_logged_in(struct mqtt_client *client, struct view auth_propert
     client->state = CLIENT_ATTACHING;
     mqtt_client_wake(client);
     if (shard->metadata->cluster->format_level < FORMAT_LEVEL_MQTT) {
-        if (mqtt_may_log(shard)) {
-            log_warn("mqtt", "MQTT needs cluster format level %d. Upgrade all nodes.",
-                     FORMAT_LEVEL_MQTT);
-        }
+        problem_note(PROBLEM_MQTT_LEVEL, ABOUT(.subject = VIEW_LITERAL("format level")),
+                     "MQTT needs cluster format level %d.", FORMAT_LEVEL_MQTT);
         mqtt_client_close(client, MQTT_UNAVAILABLE);
     } else if (mqtt_hub_is_cut_off(client->hub) || atomic_load(&shard->broker->stopping)) {
         mqtt_client_close(client, MQTT_UNAVAILABLE);

@@ -3,10 +3,10 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/mqtt_listener/client.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum { MAX_BUFFERED_BYTES = 64 * 1024, MAX_ALIASED_BYTES = 256, ACK_SAVE_MS = 200 };
 enum { NEAR_RECORDS = 32 };
@@ -132,10 +132,9 @@ static void skip(const struct mqtt_client *client, const struct mqtt_message *me
                  const char *cause)
 {
     mqtt_count(client->hub->shard, MQTT_METRIC_SKIPPED, 1);
-    if (mqtt_may_log(client->hub->shard)) {
-        log_warn("mqtt", "MQTT client \"%.*s\" skips a message of topic \"%.*s\": %s.",
+    problem_note(PROBLEM_MQTT_REJECTED, ABOUT(.subject = client->id),
+                 "MQTT client \"%.*s\" skips a message of topic \"%.*s\": %s.",
                  VIEW_PRINT(client->id), VIEW_PRINT(message->topic), cause);
-    }
 }
 
 /* False if the message is skipped: it is expired, denied, or too large for the client. */

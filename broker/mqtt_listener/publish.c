@@ -8,12 +8,12 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/mqtt_listener/client.h"
 #include "broker/features/mqtt/writer.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum { MAX_WRITES = 4096, MAX_UNRETAINED = 4096 };
 
@@ -87,9 +87,10 @@ static void acknowledge(struct mqtt_client *client, uint8_t qos, uint16_t id,
     if (reason != MQTT_OK) {
         mqtt_count(client->hub->shard, MQTT_METRIC_REJECTED, 1);
     }
-    if (reason != MQTT_OK && qos == 0 && mqtt_may_log(client->hub->shard)) {
-        log_warn("mqtt", "Dropping a QoS 0 message of MQTT client \"%.*s\": %s.",
-                 VIEW_PRINT(client->id), mqtt_reason_text(reason));
+    if (reason != MQTT_OK && qos == 0) {
+        problem_note(PROBLEM_MQTT_REJECTED, ABOUT(.subject = client->id),
+                     "Dropping a QoS 0 message of MQTT client \"%.*s\": %s.",
+                     VIEW_PRINT(client->id), mqtt_reason_text(reason));
     }
     if (reason == MQTT_UNAVAILABLE || (reason != MQTT_OK && qos > 0 && client->version != MQTT_5)) {
         mqtt_client_close(client, reason);

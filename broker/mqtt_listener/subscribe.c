@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/mqtt_listener/client.h"
+#include "io/problems.h"
 #include "protocol/mqtt/topic.h"
 
 enum { MAX_SHARES = 32, MAX_STORED_BYTES = 1024 * 1024 };
@@ -162,10 +162,9 @@ static struct mqtt_subscription *add_new(struct mqtt_client *client, struct view
     struct mqtt_subscriptions_item item = {.filter = filter, .serial = client->last_serial + 1};
     const char *limit = reached_limit(client, is_shared);
     if (limit != NULL) {
-        if (mqtt_may_log(hub->shard)) {
-            log_warn("mqtt", "MQTT client \"%.*s\" cannot subscribe: %s. The filter is \"%.*s\".",
+        problem_note(PROBLEM_MQTT_REJECTED, ABOUT(.subject = client->id),
+                     "MQTT client \"%.*s\" cannot subscribe: %s. The filter is \"%.*s\".",
                      VIEW_PRINT(client->id), limit, VIEW_PRINT(filter));
-        }
         return NULL;
     }
     hub->scratch.length = 0;

@@ -26,17 +26,17 @@
 #include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum {
     BACKLOG = 1024,
     ACCEPTS_PER_TURN = 64,
     PAUSE_MS = 100,
-    SOCKETS_PER_LISTENER = 8,    /* addresses of one host name */
-    THROTTLE_LOG_MS = 60000,
-    MAX_DELAY_MS = 30000,        /* of a client on probation; its request has timed out by then */
-    MAX_HELD = 128,              /* throttled sockets of a listener; more are closed at once */
-    MAX_PROXIED = 256,           /* sockets of a listener that wait for their PROXY header */
-    FILES_KEPT = 4096,           /* of the limit of open files, or half of it, for all else */
+    SOCKETS_PER_LISTENER = 8, /* addresses of one host name */
+    MAX_DELAY_MS = 30000,     /* of a client on probation; its request has timed out by then */
+    MAX_HELD = 128,           /* throttled sockets of a listener; more are closed at once */
+    MAX_PROXIED = 256,        /* sockets of a listener that wait for their PROXY header */
+    FILES_KEPT = 4096,        /* of the limit of open files, or half of it, for all else */
 };
 
 struct address_count {
@@ -54,7 +54,6 @@ struct acceptor {
     int fd_count;
     unsigned next_shard;
     bool is_for_clients;         /* max.connections and the connection rates apply */
-    uint64_t throttle_logged_ms;
     struct list held;
     int held_count;
     struct list proxied;         /* the oldest first */
@@ -197,15 +196,11 @@ static const char *admit(const struct acceptor *acceptor, const struct sockaddr_
         entry->count++;
         reg->count++;
     }
-    uint64_t now_ms = clock_monotonic_ms();
-    bool log = refused != NULL && now_ms - reg->refused_logged_ms >= 1000;
-    if (log) {
-        reg->refused_logged_ms = now_ms;
-    }
     pthread_mutex_unlock(&reg->lock);
-    if (log) {
-        log_warn("net", "Rejecting new connections, the latest from %s: %s is reached. Raise the "
-                 "limit or close idle clients.", address, refused);
+    if (refused != NULL) {
+        problem_note(PROBLEM_CONNECTIONS_LIMIT, ABOUT(.subject = view_text(refused)),
+                     "Rejecting new connections, the latest from %s: %s is reached.", address,
+                     refused);
     }
     return refused;
 }
@@ -315,15 +310,12 @@ static bool takes_nodes(const struct acceptor *acceptor)
     return found && broker->in_cluster && acceptor->listener->accepted == NULL;
 }
 
-static void log_throttling(struct acceptor *acceptor)
+static void report_throttling(const struct acceptor *acceptor)
 {
-    uint64_t now_ms = clock_monotonic_ms();
-    if (acceptor->throttle_logged_ms == 0 ||
-        now_ms - acceptor->throttle_logged_ms >= THROTTLE_LOG_MS) {
-        acceptor->throttle_logged_ms = now_ms;
-        log_warn("net", "Listener %.*s is throttling new connections: max.connection.creation.rate "
-                 "is reached.", VIEW_PRINT(acceptor->listener->name));
-    }
+    problem_note(
+        PROBLEM_CONNECTIONS_RATE, ABOUT(.subject = acceptor->listener->name),
+        "Listener %.*s is throttling new connections: max.connection.creation.rate is reached.",
+        VIEW_PRINT(acceptor->listener->name));
 }
 
 /* Charges a connection to max.connection.creation.rate, unless its delay is above the maximum.
@@ -334,7 +326,7 @@ static uint32_t charge_rate(struct acceptor *acceptor)
     uint64_t now_ns = clock_monotonic_ns();
     uint32_t delay_ms = connection_quota_delay_ms(quota, now_ns);
     if (delay_ms > 0) {
-        log_throttling(acceptor);
+        report_throttling(acceptor);
     }
     if (delay_ms <= MAX_DELAY_MS) {
         connection_quota_charge(quota, now_ns);
@@ -458,7 +450,7 @@ static bool throttle(struct acceptor *acceptor, bool is_waited_for)
     if (delay_ms == 0 || !is_waited_for) {
         return delay_ms > 0;
     }
-    log_throttling(acceptor);
+    report_throttling(acceptor);
     pause_accepting(acceptor, delay_ms);
     return true;
 }
@@ -477,8 +469,9 @@ static void acceptable(evutil_socket_t fd, short what, void *argument)
         } else if (accepted >= 0) {
             hand_over(acceptor, accepted, &peer, false);
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM) {
-            log_warn("net", "Cannot accept a connection: %s. Retrying in %d ms; raise the limit on "
-                     "open files (ulimit -n).", strerror(errno), PAUSE_MS);
+            problem_note(PROBLEM_SYSTEM_FILES, ABOUT(.subject = acceptor->listener->name),
+                         "Cannot accept a connection: %s. Retrying in %d ms.", strerror(errno),
+                         PAUSE_MS);
             pause_accepting(acceptor, PAUSE_MS);
             return;
         } else if (errno == EAGAIN) {

@@ -27,7 +27,6 @@ struct connection_register {
     _Atomic uint32_t count;      /* also read without the lock */
     uint32_t limit;              /* max.connections */
     uint32_t limit_per_address;  /* max.connections.per.ip */
-    uint64_t refused_logged_ms;
 };
 
 struct acceptor;

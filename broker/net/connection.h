@@ -158,7 +158,6 @@ struct connections {
     struct response_budget responses;
     struct list shared_bodies;   /* broker/net/shared_body.h */
     struct shard_task resume;    /* gives freed memory to the paused ones */
-    uint64_t next_wait_log_ms;   /* about connections that wait for memory */
     uint64_t received_bytes;     /* of complete frames, since the start */
     struct list parked;          /* struct request: broker/request/parking.h */
     struct list leaderless;      /* struct leader_wait: broker/api/leader_wait.h */

@@ -2,13 +2,13 @@
 #include <assert.h>
 
 #include "base/list_each.h"
-#include "base/log.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
 #include "broker/net/shared_body.h"
 #include "broker/net/transport.h"
 #include "broker/node.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum {
     PEER_SILENT_MS = 10000,    /* without a byte from a node, on any connection */
@@ -16,8 +16,7 @@ enum {
     CONTENDED_FRAME_MS = 5000, /* the same while other frames wait for memory */
     UNREAD_MS = 5000,          /* without a byte sent, while requests wait for that memory */
     LOGGED_WAIT_MS = 2000,     /* for memory; shorter waits are ordinary backpressure */
-    WAIT_LOG_EVERY_MS = 60000,
-    QUIET_MS = 100, /* at shutdown, before an idle connection closes */
+    QUIET_MS = 100,            /* at shutdown, before an idle connection closes */
 };
 
 /* The reason to close the connection, or null. */
@@ -61,13 +60,12 @@ size_t connections_waiting_for_memory(const struct connections *connections)
 static void log_memory_wait(struct connections *connections, const struct connection *oldest,
                             const char *holder, uint64_t now_ms)
 {
-    if (now_ms >= oldest->active_ms + LOGGED_WAIT_MS && now_ms >= connections->next_wait_log_ms) {
-        connections->next_wait_log_ms = now_ms + WAIT_LOG_EVERY_MS;
-        log_warn("memory",
-                 "%zu connections of shard %d wait for memory that %s hold; the first is from %s. "
-                 "Check the disks, links and clients, or raise ottla.memory.bytes.",
-                 connections_waiting_for_memory(connections), oldest->shard->number, holder,
-                 oldest->address);
+    if (now_ms >= oldest->active_ms + LOGGED_WAIT_MS) {
+        problem_note(
+            PROBLEM_MEMORY_WAIT, ABOUT(.subject = view_text(holder)),
+            "%zu connections of shard %d wait for memory that %s hold; the first is from %s.",
+            connections_waiting_for_memory(connections), oldest->shard->number, holder,
+            oldest->address);
     }
 }
 

@@ -25,6 +25,7 @@
 #include "broker/peer/routes/reverse.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/random.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
@@ -32,29 +33,34 @@
 
 enum {
     BACKOFF_LEAST_MS = 20,
-    BACKOFF_REFUSED_MS = 5000,   /* only an operator changes that */
+    BACKOFF_REFUSED_MS = 5000, /* only an operator changes that */
     LOGIN_MS = 10000,
     UNSENT_BYTES = 32 * 1024 * 1024,
     FRAME_BYTES = 4 * 1024 * 1024, /* then Raft messages go on in another frame */
     HELLO_ANSWER_BYTES = 128 * 1024,
     SCRATCH_BYTES = 16 * 1024,
     READS_PER_TURN = 8,
-    SAY_AGAIN_MS = 30000,
-    TELL_DROPPED_MS = 10000,
+    SHORT_LIFE_MS = 30000,
     STALLS_TO_TELL = 2,
 };
 
 static void relay_answered(struct peer_link *link, struct view frame);
+
+struct node_name node_name_of(int32_t node)
+{
+    struct node_name name;
+    (void)snprintf(name.text, sizeof name.text, "node %d", node);
+    return name;
+}
 
 static void arm(struct peer_link *link, uint64_t ms)
 {
     shard_timer_set(link->shard, &link->timer, ms);
 }
 
-/* Shard 0 speaks for all; the same reason is not said again at every try. */
+/* Shard 0 reports for all. */
 static void say(struct peer_link *link, const char *why)
 {
-    uint64_t now_ms = clock_monotonic_ms();
     if (places_is_meeting(&link->places)) {
         return; /* others are met there, as a rule */
     }
@@ -63,43 +69,33 @@ static void say(struct peer_link *link, const char *why)
         log_debug("peer", "A route to node %d failed: %s.", link->node, why);
         return;
     }
-    if (strcmp(link->said, why) == 0 && now_ms - link->said_ms < SAY_AGAIN_MS) {
-        return;
+    if (link->shard->number != 0) {
+        log_debug("peer", "No connection to node %d: %s.", link->node, why);
+    } else if (link->main == NULL) {
+        problem_hold(PROBLEM_LINK_DOWN, ABOUT_LINK(link),
+                     "No connection to node %d at %s:%u: %s. Retrying.", link->node,
+                     link->place.host, link->place.port, why);
+    } else if (link->backoff_ms == LINK_BACKOFF_MAX_MS && link->main->state == LINK_UP) {
+        /* Not sooner: a node that stops closes its listeners before its links. */
+        problem_hold(PROBLEM_LINK_INTER_BROKER, ABOUT_LINK(link),
+                     "No connection to the inter-broker listener of node %d at %s:%u: %s. "
+                     "Partitions cannot replicate to that node. Retrying.",
+                     link->node, link->place.host, link->place.port, why);
     }
-    snprintf(link->said, sizeof link->said, "%s", why);
-    link->said_ms = now_ms;
-    if (link->main == NULL) {
-        log_at(link->shard->number == 0 ? LOG_WARN : LOG_DEBUG, "peer",
-               "No connection to node %d at %s:%u: %s. Retrying.", link->node, link->place.host,
-               link->place.port, why);
-        return;
-    }
-    /* A node that stops closes its listeners before its links, which is no fault. */
-    bool is_lasting = link->backoff_ms == LINK_BACKOFF_MAX_MS && link->main->state == LINK_UP;
-    if (!is_lasting) {
-        link->said[0] = '\0';
-    }
-    log_at(link->shard->number == 0 && is_lasting ? LOG_WARN : LOG_DEBUG, "peer",
-           "No connection to the inter-broker listener of node %d at %s:%u: %s. Partitions cannot "
-           "replicate to that node; check its advertised.listeners and the network. Retrying.",
-           link->node, link->place.host, link->place.port, why);
 }
 
 /* Each PeerHello succeeds on a path that drops only large packets, and resets the backoff. */
 static void count_stall(struct peer_link *link)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    bool was_short = now_ms - link->changed_ms < SAY_AGAIN_MS;
+    bool was_short = now_ms - link->changed_ms < SHORT_LIFE_MS;
     link->stalls = link_flow_is_stalled(&link->flow) ? 1 + link->stalls * was_short : 0;
-    if (link->stalls < STALLS_TO_TELL || link->is_express ||
-        (link->stalls > STALLS_TO_TELL && now_ms - link->stalls_told_ms < SAY_AGAIN_MS)) {
-        return;
+    if (link->stalls >= STALLS_TO_TELL && !link->is_express) {
+        problem_note(PROBLEM_LINK_STALLS, ABOUT_LINK(link),
+                     "The link to node %d at %s:%u keeps timing out: it has connected %u times in "
+                     "a row, and then delivered nothing.",
+                     link->node, link->place.host, link->place.port, link->stalls);
     }
-    link->stalls_told_ms = now_ms;
-    log_warn("peer", "The link to node %d at %s:%u keeps timing out: it has connected %u times in "
-             "a row, and then delivered nothing. Check the path for packet loss, and for an MTU "
-             "below that of the two hosts.", link->node, link->place.host, link->place.port,
-             link->stalls);
 }
 
 static void forget_answer(struct peer_link *link)
@@ -299,7 +295,7 @@ static void login_stepped(void *owner, enum sasl_outcome outcome, const struct n
         link->login = NULL;
         greet(link);
     } else {
-        char text[sizeof link->said];
+        char text[200];
         snprintf(text, sizeof text, "SASL failed: %.180s", login->exchange->failure.text);
         broken(link, text);
     }
@@ -325,7 +321,7 @@ static void come_up(struct peer_link *link, const struct peer_hello_response *he
     link->state = LINK_UP;
     link->changed_ms = clock_monotonic_ms();
     link->backoff_ms = BACKOFF_LEAST_MS;
-    link->said[0] = '\0';
+    problems_release(link);
     shard_timer_stop(&link->timer);
     if (link->detour.is_taken) {
         detour_begin(link);
@@ -635,20 +631,18 @@ void link_free(struct peer_link *link)
     shard_timer_stop(&link->timer);
     evbuffer_free(link->out);
     raft_outbox_free(&link->outbox);
+    problems_release(link);
     free(link->leaders);
     free(link);
 }
 
 static void tell_dropped(struct peer_link *link)
 {
-    uint64_t now_ms = clock_monotonic_ms();
     link->dropped++;
-    if (now_ms - link->dropped_told_ms > TELL_DROPPED_MS) {
-        link->dropped_told_ms = now_ms;
-        log_warn("peer", "The send buffer to node %d is full; dropped %" PRIu64 " Raft messages so "
-                 "far, which will be retransmitted. Check that node and the network.", link->node,
-                 link->dropped);
-    }
+    problem_note(PROBLEM_LINK_BUFFER, ABOUT_LINK(link),
+                 "The send buffer to node %d is full; dropped %" PRIu64
+                 " Raft messages so far, which will be retransmitted.",
+                 link->node, link->dropped);
 }
 
 static bool are_all_dirs_full(const struct broker *broker)

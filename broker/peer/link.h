@@ -96,7 +96,6 @@ struct peer_link {
     struct raft_outbox outbox;
     struct link_flow flow;
     unsigned stalls;             /* the latest connections that have ended without progress */
-    uint64_t stalls_told_ms;
     struct peer_leaders_request_leader *leaders;
     size_t leader_count;
     size_t leader_capacity;
@@ -107,10 +106,7 @@ struct peer_link {
     bool sent;                   /* something since the last beat */
     uint32_t beats_left;         /* of a main link (shard_beats.h) */
     uint64_t clock_due_ms;       /* of the next PeerClock; monotonic */
-    uint64_t dropped;            /* Raft messages that found no room; told once in a while */
-    uint64_t dropped_told_ms;
-    char said[200];              /* what was logged last, and when */
-    uint64_t said_ms;
+    uint64_t dropped;            /* Raft messages that found no room */
 };
 
 /* A link that connects from now on. On the shard's thread, or before it runs. */
@@ -172,6 +168,14 @@ void link_send_leader(struct peer_link *link, const struct peer_leaders_request_
 /* Collects a request; `body` is copied. Returns its correlation id. The link is up. */
 int32_t link_request(struct peer_link *link, int16_t api_key, int16_t api_version,
                      struct view body);
+
+struct node_name {
+    char text[24];
+};
+
+/* "node 3", as the subject of a problem (io/problems.h). */
+struct node_name node_name_of(int32_t node);
+#define ABOUT_LINK(link) ABOUT(link, view_text(node_name_of((link)->node).text))
 
 /* Writes what was collected. */
 void link_flush(struct peer_link *link);

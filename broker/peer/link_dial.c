@@ -6,16 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "broker/node.h"
 #include "broker/peer/histories.h"
 #include "broker/peer/peer_table.h"
 #include "broker/peer/routes/reverse.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/peer.h"
 
-enum { CONNECT_MS = 1000, WARN_AGAIN_MS = 30000 };
+enum { CONNECT_MS = 1000 };
 
 static const struct place *next_hop(const struct peer_link *link)
 {
@@ -121,11 +121,10 @@ void link_dial_ended(struct peer_link *link)
 
 static void warn_of_lookup(struct peer_link *link, const char *error)
 {
-    uint64_t now_ms = clock_monotonic_ms();
-    if (link->shard->number == 0 && now_ms >= link->dial.next_warning_ms) {
-        link->dial.next_warning_ms = now_ms + WARN_AGAIN_MS;
-        log_warn("peer", "Cannot resolve %s: %s. Trying its last known addresses.",
-                 link->place.host, error);
+    if (link->shard->number == 0) {
+        problem_note(PROBLEM_LINK_LOOKUP, ABOUT(.subject = view_text(link->place.host)),
+                     "Cannot resolve %s: %s. Trying its last known addresses.", link->place.host,
+                     error);
     }
 }
 

@@ -17,7 +17,6 @@ struct link_dial {
     int error;              /* the errno value of its last address that took no connection; or 0 */
     char why[200];          /* the failure of its first address that took one; or empty */
     uint64_t wait_ms;       /* the backoff for that failure */
-    uint64_t next_warning_ms;
 };
 
 /* Starts an attempt of a waiting link, or sets its timer if there is nothing to dial yet. */

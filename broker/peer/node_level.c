@@ -13,6 +13,7 @@
 #include "broker/metadata/format_level.h"
 #include "broker/node.h"
 #include "io/file_whole.h"
+#include "io/problems.h"
 #include "storage/log_dir.h"
 #include "storage/verify/sealed_text.h"
 
@@ -166,10 +167,10 @@ static void store(struct broker *broker, int16_t level)
     if (status == STATUS_OK) {
         atomic_store(&broker->node_level->stored, level);
     } else {
-        log_warn("storage",
-                 "Cannot record format level %d in %s/meta.properties: %s. Retrying; check the "
-                 "disk, and do not start an older release on this directory.",
-                 level, directory, status_text(status));
+        problem_note(PROBLEM_DISK_WRITE, ABOUT(.subject = VIEW_LITERAL("meta.properties")),
+                     "Cannot record format level %d in %s/meta.properties: %s. Retrying; do not "
+                     "start an older release on this directory.",
+                     level, directory, status_text(status));
     }
 }
 

@@ -3,11 +3,11 @@
 #include <assert.h>
 
 #include "base/list_each.h"
-#include "base/log.h"
 #include "broker/peer/data_link.h"
 #include "broker/peer/express.h"
 #include "broker/peer/peer_table.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/header.h"
 #include "protocol/api_table.h"
 
@@ -88,8 +88,9 @@ void peer_call_answered(struct peer_link *link, struct slice frame)
     }
     arena_free(&arena);
     if (status != STATUS_OK) {
-        log_warn("peer", "Cannot decode the response of node %d to %s: %s. The request fails.",
-                 link->node, api->name, status_text(status));
+        problem_note(PROBLEM_LINK_INVALID, ABOUT_LINK(link),
+                     "Cannot decode the response of node %d to %s: %s. The request fails.",
+                     link->node, api->name, status_text(status));
         end(call, STATUS_CLOSED, (struct slice){0});
         return;
     }

@@ -17,6 +17,7 @@
 #include "broker/quorum/quorum_search.h"
 #include "broker/quorum/voters/voter_address.h"
 #include "broker/replica/machine.h"
+#include "io/problems.h"
 
 /* Null when all is well, else what is wrong. */
 static const char *check_voters(const struct broker *broker)
@@ -134,8 +135,10 @@ bool cluster_is_joined(const struct broker *broker)
     assert(!broker->in_cluster);
     enum status status = keep_itself(broker);
     if (status != STATUS_OK) {
-        log_warn("cluster", "Another node has connected, but this node stays in single-node mode: "
-                 "cannot write " QUORUM_FILE ": %s. Retrying.", status_text(status));
+        problem_note(PROBLEM_DISK_WRITE, ABOUT(.subject = VIEW_LITERAL(QUORUM_FILE)),
+                     "Another node has connected, but this node stays in single-node mode: "
+                     "cannot write " QUORUM_FILE ": %s. Retrying.",
+                     status_text(status));
         return false;
     }
     log_info("cluster", "Another node has connected; leaving single-node mode and restarting as a "
@@ -157,16 +160,13 @@ bool cluster_is_told_to_stop(void)
 static enum status search(struct broker *broker, struct quorum_list *found)
 {
     struct buffer failures = {0};
-    uint64_t warning_ms = 0;
     enum status status = quorum_search(broker, found, &failures);
     assert(broker->changes_voters);
     while (status == STATUS_NOT_FOUND && !cluster_is_told_to_stop()) {
-        if (early_question_is_warning_due(&warning_ms)) {
-            log_warn("cluster", "No server in controller.quorum.bootstrap.servers knows the voters "
-                     "of the controller quorum; retrying. Check that the first controller is "
-                     "running and was formatted with --standalone. Asked: %.*s.",
+        problem_note(PROBLEM_QUORUM_SEARCH, ABOUT(.subject = VIEW_LITERAL("voters")),
+                     "No server in controller.quorum.bootstrap.servers knows the voters of the "
+                     "controller quorum; retrying. Asked: %.*s.",
                      VIEW_PRINT(buffer_view(&failures)));
-        }
         status = quorum_search(broker, found, &failures);
     }
     buffer_free(&failures);

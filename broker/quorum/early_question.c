@@ -14,11 +14,11 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "base/log.h"
 #include "broker/peer/frames.h"
 #include "broker/peer/node_login.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/resolver.h"
 #include "messages/api_keys.h"
 #include "messages/describe_cluster.h"
@@ -28,8 +28,6 @@ enum {
     ANSWER_MOST_BYTES = 1024 * 1024,
     ANSWER_HEADER_BYTES = 5, /* correlation id, no tags */
     WAIT_S = 2,
-    WARN_FIRST_MS = 1000,
-    WARN_AGAIN_MS = 10000,
     ENDPOINT_CONTROLLERS = 2
 };
 
@@ -169,8 +167,9 @@ static bool log_in(const struct channel *channel, const struct early_target *tar
         response.length = 0;
     }
     if (outcome == SASL_FAILED) {
-        log_warn("cluster", "No connection to %s:%u: SASL failed: %s.", host, target->port,
-                 login.exchange->failure.text);
+        problem_note(PROBLEM_LINK_REJECTED, ABOUT(.subject = target->host),
+                     "No connection to %s:%u: SASL failed: %s.", host, target->port,
+                     login.exchange->failure.text);
     }
     node_login_end(&login);
     buffer_free(&response);
@@ -205,8 +204,9 @@ static const char *ask_at(const union ip_address *address, const struct early_qu
                        log_in(&channel, target) && send_question(&channel, question) &&
                        receive_answer(&channel, answer);
     if (!is_answered && channel.tls != NULL && errno == EPROTO) {
-        log_warn("cluster", "No connection to %.*s:%u: TLS failed: %s.", VIEW_PRINT(target->host),
-                 target->port, tls_stream_failure(channel.tls));
+        problem_note(PROBLEM_LINK_REJECTED, ABOUT(.subject = target->host),
+                     "No connection to %.*s:%u: TLS failed: %s.", VIEW_PRINT(target->host),
+                     target->port, tls_stream_failure(channel.tls));
     }
     tls_stream_free(channel.tls);
     close(channel.fd);
@@ -246,14 +246,4 @@ bool early_question_cluster(const struct early_target *target, struct buffer *an
     const struct early_question question = {API_DESCRIBE_CLUSTER, EARLY_CLUSTER_VERSION,
                                             &describe_cluster_request_type, &request};
     return early_question_ask(&question, target, answer, body);
-}
-
-bool early_question_is_warning_due(uint64_t *due_ms)
-{
-    uint64_t now_ms = clock_monotonic_ms();
-    bool is_due = *due_ms != 0 && now_ms >= *due_ms;
-    if (is_due || *due_ms == 0) {
-        *due_ms = now_ms + (is_due ? WARN_AGAIN_MS : WARN_FIRST_MS);
-    }
-    return is_due;
 }

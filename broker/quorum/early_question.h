@@ -46,8 +46,4 @@ MUST_USE bool early_question_cluster(const struct early_target *target, struct b
 /* Whether a TCP connection can be made there. */
 bool early_question_connects(const struct early_target *target);
 
-/* Whether a node that still waits is to log that now: after 1 s, and then every 10 s. `*due_ms` is
- * 0 before the first call. */
-bool early_question_is_warning_due(uint64_t *due_ms);
-
 #endif

@@ -11,6 +11,7 @@
 #include "broker/replica/machine.h"
 #include "broker/replica/startup.h"
 #include "broker/replica/status.h"
+#include "io/problems.h"
 #include "storage/log_dir.h"
 
 enum { WAIT_FOR_ALL_MS = 2000, WAIT_FOR_LEADER_MS = 5000 };
@@ -78,8 +79,8 @@ static bool complete(struct broker *broker)
 {
     enum status status = log_dir_complete(broker->log_dir);
     if (status != STATUS_OK) {
-        log_warn("cluster", "Cannot mark the data directory as initialized: %s. Check the disk.",
-                 status_text(status));
+        problem_note(PROBLEM_DISK_WRITE, ABOUT(.subject = VIEW_LITERAL("meta.properties")),
+                     "Cannot mark the data directory as initialized: %s.", status_text(status));
     }
     return status == STATUS_OK;
 }
@@ -140,24 +141,23 @@ static void go_on(struct metadata_log *log, uint64_t now_ms)
 }
 
 /* Nobody led since this process began, and most voters have nothing: none of them may say what was
- * committed. Once is enough. */
+ * committed. */
 static void tell_lost_disks(struct metadata_log *log, uint64_t now_ms)
 {
     const struct broker *broker = log->broker;
     bool is_late = now_ms - log->first_start_ms >= WAIT_FOR_LEADER_MS;
-    if (log->ready || log->is_loss_told || !is_late || group_status(log->group).is_recovering ||
-        !is_voter(broker) || raft_leader(group_raft(log->group)) != RAFT_NO_NODE) {
+    if (log->ready || !is_late || group_status(log->group).is_recovering || !is_voter(broker) ||
+        raft_leader(group_raft(log->group)) != RAFT_NO_NODE) {
         return;
     }
     struct answers answers = count_answers(broker);
     int others = answers.empty - 1; /* this node has its own */
     assert(others >= 0);
     if (others * 2 > answers.voters) {
-        log->is_loss_told = true;
-        log_error("cluster", "%d of %d controller quorum voters have empty data directories, so no "
-                  "active controller can be elected. Restore one of their disks. If the disks are "
-                  "lost for good, rebuild the quorum with ottla recover; the brokers keep their "
-                  "data (docs/failures.md, When most disks are lost).", others, answers.voters);
+        problem_note(PROBLEM_QUORUM_EMPTY, ABOUT(.subject = VIEW_LITERAL("voters")),
+                     "%d of %d controller quorum voters have empty data directories, so no active "
+                     "controller can be elected.",
+                     others, answers.voters);
     }
 }
 

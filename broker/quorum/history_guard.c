@@ -16,6 +16,7 @@
 #include "broker/replica/status.h"
 #include "io/clock.h"
 #include "io/file_whole.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 #include "protocol/crc32c.h"
 #include "storage/log_dir.h"
@@ -105,10 +106,11 @@ static void file_written(struct log_job *job, enum status status)
         guard->stored = guard->writing;
         return;
     }
-    if (guard->retry_ms == 0 && status != STATUS_CLOSED) {
+    if (status != STATUS_CLOSED) {
         char path[FILE_PATH_MAX];
         path_of(guard, path);
-        log_warn("cluster", "Cannot write %s: %s. Retrying.", path, status_text(status));
+        problem_note(PROBLEM_DISK_WRITE, ABOUT(.subject = view_text(path)),
+                     "Cannot write %s: %s. Retrying.", path, status_text(status));
     }
     guard->retry_ms = clock_monotonic_ms() + RETRY_MS;
 }

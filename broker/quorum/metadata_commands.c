@@ -11,6 +11,7 @@
 #include "broker/peer/histories.h"
 #include "broker/replica/machine.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/work_watch.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
@@ -174,10 +175,9 @@ static void run_current(struct metadata_log *log)
     log->snapshot_term = raft_term(group_raft(log->group));
     record_list_free(&records);
     if (payload.length > batch_limit_of_group_bytes(log->group)) {
-        log_warn("metadata",
-                 "Rejected a metadata %s of %zu bytes: it does not fit the journal. "
-                 "Raise journal.size.bytes.",
-                 is_snapshot ? "snapshot" : "change", payload.length);
+        problem_note(PROBLEM_JOURNAL_METADATA, ABOUT(.subject = VIEW_LITERAL("metadata")),
+                     "Rejected a metadata %s of %zu bytes: it does not fit the journal.",
+                     is_snapshot ? "snapshot" : "change", payload.length);
         log->snapshot_bytes = is_snapshot ? payload.length : log->snapshot_bytes;
         block_unref(payload.block);
         fail_current(log, KAFKA_POLICY_VIOLATION);

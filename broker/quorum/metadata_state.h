@@ -76,7 +76,6 @@ struct metadata_log {
     bool ready;                      /* the image has what was there at the start */
     enum first_start first_start;
     uint64_t first_start_ms;             /* when the group was first looked at */
-    bool is_loss_told;                   /* that most voters lost their disks */
     bool awaits_repair;                  /* the log has a corrupt range; the image is empty */
     bool has_skipped_records;            /* invalid ones, since this process started */
     bool clearing;                       /* stray logs go first (replica/startup.h) */

@@ -20,6 +20,7 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/quorum/metadata_log.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/broker_heartbeat.h"
 #include "messages/broker_registration.h"
 #include "messages/api_keys.h"
@@ -158,19 +159,22 @@ static void answered(struct controller_call *call, int16_t error, struct view bo
         return; /* the broker stops */
     }
     if (error == KAFKA_POLICY_VIOLATION) {
-        log_error("cluster", "This broker cannot register: the cluster has its max of %d brokers. "
-                  "Unregister one that is no longer used. Retrying.", CONTROLLER_MAX_BROKERS);
+        problem_hold(
+            PROBLEM_BROKER_TOO_MANY, ABOUT(registration, VIEW_LITERAL("registration")),
+            "This broker cannot register: the cluster has its max of %d brokers. Retrying.",
+            CONTROLLER_MAX_BROKERS);
         registration->wait = (struct metadata_wait){.offset = INT64_MAX, .done = retry};
         registration->wait.deadline_ms = clock_monotonic_ms() + FULL_RETRY_MS;
         metadata_await(call->shard, &registration->wait);
         return;
     }
     if (error != KAFKA_NONE) {
-        log_warn("cluster", "This broker is not registered yet (%s); retrying. Check that a "
-                 "majority of the controller quorum is running.", kafka_error_name(error));
+        problem_hold(PROBLEM_QUORUM_WAITING, ABOUT(registration, VIEW_LITERAL("registration")),
+                     "This broker is not registered yet (%s); retrying.", kafka_error_name(error));
         ask(registration);
         return;
     }
+    problems_release(registration);
     log_info("cluster", "Registered as broker %d with broker epoch %lld.",
              registration->broker->node_id, (long long)epoch);
     registration->epoch = epoch;

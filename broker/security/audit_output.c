@@ -20,6 +20,7 @@
 #include "base/buffer.h"
 #include "base/log.h"
 #include "io/log_output.h"
+#include "io/problems.h"
 
 enum {
     LINES_PER_SECOND = 1000, /* of each kind of event but admin changes */
@@ -34,7 +35,6 @@ static struct {
     atomic_uint_fast64_t dropped;
     char path[PATH_MAX]; /* empty: standard error */
     pthread_t thread;
-    bool is_failing; /* the thread's: the last batch could not be written */
 
     pthread_mutex_t lock; /* for the rest */
     pthread_cond_t wake;
@@ -114,11 +114,13 @@ static uint64_t write_batch(struct view lines)
     bool is_file = output.path[0] != '\0';
     int fd = is_file ? open_file() : STDERR_FILENO;
     size_t done = fd >= 0 ? log_output_write_lines(fd, lines) : 0;
-    if (is_file && done < lines.length && !output.is_failing) {
-        log_error("audit", "Cannot write to %s: %s. Audit lines are dropped until it is writable.",
-                  output.path, strerror(errno));
+    if (is_file && done < lines.length) {
+        problem_hold(PROBLEM_AUDIT_FILE, ABOUT(&output, view_text(output.path)),
+                     "Cannot write to %s: %s. Audit lines are dropped until it is writable.",
+                     output.path, strerror(errno));
+    } else {
+        problem_clear(PROBLEM_AUDIT_FILE, &output);
     }
-    output.is_failing = done < lines.length;
     if (is_file && fd >= 0) {
         drop_torn_line(fd, view_slice(lines, 0, done));
         close(fd);

@@ -14,6 +14,7 @@
 #include "broker/config/value.h"
 #include "broker/security/dynamic_stores.h"
 #include "io/config_file.h"
+#include "io/problems.h"
 
 struct entry {
     struct tls_use use;
@@ -193,14 +194,15 @@ static void reload(const struct node_tls *tls, const struct entry *entry,
     struct security_failure failure;
     enum tls_reload result = tls_context_reload(entry->context, settings, &failure);
     if (result == TLS_RELOADED) {
+        problem_clear(PROBLEM_CERTIFICATE_RELOAD, entry);
         log_info("security", "Reloaded the certificates %s listener %s.", sides[entry->use.side],
                  entry->use.listener);
         log_warnings(tls, entry);
     } else if (result == TLS_RELOAD_FAILED) {
-        log_error("security",
-                  "Cannot reload the certificates %s listener %s: %s. The previous ones "
-                  "stay in use until the file changes again.",
-                  sides[entry->use.side], entry->use.listener, failure.text);
+        problem_hold(PROBLEM_CERTIFICATE_RELOAD, ABOUT(entry, view_text(entry->use.listener)),
+                     "Cannot reload the certificates %s listener %s: %s. The previous ones "
+                     "stay in use until the file changes again.",
+                     sides[entry->use.side], entry->use.listener, failure.text);
     }
 }
 

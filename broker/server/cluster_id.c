@@ -9,6 +9,7 @@
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/early_question.h"
 #include "broker/security/node_security.h"
+#include "io/problems.h"
 #include "messages/describe_cluster.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
@@ -73,13 +74,11 @@ static bool ask_all(struct search *search)
 static enum status learn(struct broker *broker, const char **id)
 {
     struct search search = {.broker = broker};
-    uint64_t warning_ms = 0;
     while (!ask_all(&search) && !cluster_is_told_to_stop()) {
-        if (early_question_is_warning_due(&warning_ms)) {
-            log_warn("cluster", "cluster.id is not set, and no controller has reported it yet; "
-                     "retrying. Check that the controllers are running. Asked: %.*s.",
-                     VIEW_PRINT(buffer_view(&search.failures)));
-        }
+        problem_note(
+            PROBLEM_QUORUM_SEARCH, ABOUT(.subject = VIEW_LITERAL("cluster.id")),
+            "cluster.id is not set, and no controller has reported it yet; retrying. Asked: %.*s.",
+            VIEW_PRINT(buffer_view(&search.failures)));
     }
     buffer_free(&search.failures);
     *id = search.id;

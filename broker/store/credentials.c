@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/list.h"
-#include "base/log.h"
 #include "broker/config/value.h"
 #include "io/clock.h"
 #include "io/config_file.h"
 #include "io/kept_files.h"
+#include "io/problems.h"
 
 /* Credentials may also be revoked, so REFRESH_MS applies however late they expire. */
 enum { REFRESH_MS = 3 * 60 * 1000, RETRY_MS = 5000, MIN_REFRESH_MS = 1000 };
@@ -113,14 +113,15 @@ static uint64_t refresh(struct refresher *refresher)
     bool is_found = search(&lookup) == STATUS_OK;
     buffer_free(&lookup.response);
     arena_free(&lookup.arena);
-    if (!is_found && cache->current.source != NULL && !atomic_load(refresher->is_cancelled) &&
-        strcmp(lookup.error.text, cache->failure.text) != 0) {
-        log_warn("remote", "Cannot refresh the %s credentials; keeping the previous ones: %s.",
-                 cache->provider->name, lookup.error.text);
+    if (!is_found && cache->current.source != NULL && !atomic_load(refresher->is_cancelled)) {
+        problem_hold(PROBLEM_STORE_CREDENTIALS, ABOUT(cache, view_text(cache->provider->name)),
+                     "Cannot refresh the %s credentials; keeping the previous ones: %s.",
+                     cache->provider->name, lookup.error.text);
     }
     pthread_mutex_lock(&refresher->lock);
     if (is_found) {
         cache->current = lookup.found;
+        problem_clear(PROBLEM_STORE_CREDENTIALS, cache);
     }
     cache->failure = lookup.error;
     return (uint64_t)refresh_delay_ms(&cache->current, is_found ? REFRESH_MS : RETRY_MS);

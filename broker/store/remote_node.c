@@ -12,26 +12,25 @@
 #include "broker/config/remote/remote_keys.h"
 #include "broker/store/store_url.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/service_memory.h"
 #include "io/threads.h"
 #include "storage/remote/layout.h"
 
-enum { LOG_INTERVAL_MS = 10000, CONTROL_THREADS = 6, SWEEP_THREADS = 10 };
+enum { CONTROL_THREADS = 6, SWEEP_THREADS = 10 };
 enum { SECOND_NS = 1000000000, BURST_NS = SECOND_NS / 4 };
 
 static void job_returned(struct shard *shard, struct mail *mail)
 {
+    static const char *const lanes[REMOTE_LANES] = {"reads", "uploads", "checks", "removals"};
     struct remote_job *job = container_of(mail, struct remote_job, mail);
     struct remote_node *node = job->node;
     enum status status = node->pools[job->lane] == NULL ? STATUS_CLOSED : job->work.status;
-    uint64_t now_ms = clock_monotonic_ms();
     assert(shard == job->shard);
     if (status != STATUS_OK && status != STATUS_CLOSED && !job->is_quiet) {
         node->errors[job->lane]++;
-        if (now_ms >= node->next_log_ms[job->lane]) {
-            node->next_log_ms[job->lane] = now_ms + LOG_INTERVAL_MS;
-            log_warn("remote", "Remote store %s: %s.", node->url, job->error.text);
-        }
+        problem_note(PROBLEM_STORE_REQUESTS, ABOUT(.subject = view_text(lanes[job->lane])),
+                     "Remote store %s: %s.", node->url, job->error.text);
     }
     job->done(job, status);
 }

@@ -53,7 +53,6 @@ struct remote_node {
 
     _Atomic uint64_t bytes[REMOTE_CONTROL];
     _Atomic uint64_t errors[REMOTE_LANES];
-    _Atomic uint64_t next_log_ms[REMOTE_LANES];
     _Atomic uint64_t removed_objects;
     _Atomic int64_t cached_bytes;
     _Atomic int64_t last_backup_ms; /* on the active controller; 0: none */

@@ -24,10 +24,11 @@
 #include "client/admin/users.h"
 #include "client/provision/apply.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/threads.h"
 #include "services/mirror/service.h"
 
-enum { FIRST_ATTEMPT_MS = 3000, RETRY_MS = 1000, QUICK_RETRY_MS = 3, WARNING_MS = 60000 };
+enum { FIRST_ATTEMPT_MS = 3000, RETRY_MS = 1000, QUICK_RETRY_MS = 3 };
 enum { PATIENCE_MS = 60000, OPTIONAL_MS = 600000, OPTIONAL_ALONE_MS = 30000 };
 enum { THREAD_STACK_BYTES = 4 * 1024 * 1024 };
 
@@ -60,7 +61,6 @@ struct provisioner {
     bool is_checked;
     bool is_admitted;
     uint64_t started_ms;
-    uint64_t warning_due_ms;
 
     /* Of the running step */
     const struct manifest_topic *topic;
@@ -129,8 +129,9 @@ static void report(struct apply *apply, enum apply_event event, const char *plac
     } else if (event == APPLY_DIFFERENCE) {
         log_warn("init", "%s: %s. A start changes nothing that exists; use ottla apply.", place,
                  text);
-    } else if (code != KAFKA_TOPIC_ALREADY_EXISTS && clock_monotonic_ms() >= self->warning_due_ms) {
-        log_warn("init", "%s: will retry, but %s", place, text);
+    } else if (code != KAFKA_TOPIC_ALREADY_EXISTS) {
+        problem_note(PROBLEM_BROKER_INIT, ABOUT(.subject = view_text(place)),
+                     "%s: will retry, but %s", place, text);
     }
 }
 
@@ -247,10 +248,6 @@ static unsigned attempt(struct provisioner *self)
     if (outcome == 0) {
         apply.is_check = false;
         outcome = run_pass(self, &apply);
-    }
-    if (outcome != 0 && self->is_checked && !apply.is_cut_off &&
-        clock_monotonic_ms() >= self->warning_due_ms) {
-        self->warning_due_ms = clock_monotonic_ms() + WARNING_MS;
     }
     arena_free(&arena);
     local_access_close(&self->access);

@@ -5,11 +5,10 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/log.h"
-#include "broker/quorum/early_question.h"
 #include "client/client.h"
 #include "client/util/interrupt.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/extensions.h"
 #include "messages/sasl_handshake.h"
 
@@ -79,7 +78,7 @@ static void ask_seed(struct attempt *attempt, struct scram_login login, struct a
 }
 
 /* Returns whether a seed runs. */
-static bool ask_all(struct arena *arena, struct strings seeds, struct scram_login login, bool warns,
+static bool ask_all(struct arena *arena, struct strings seeds, struct scram_login login,
                     struct seeds_reply *reply)
 {
     bool has_responded = false;
@@ -88,12 +87,13 @@ static bool ask_all(struct arena *arena, struct strings seeds, struct scram_logi
         array_arena_init(&attempt.arena);
         ask_seed(&attempt, login, arena, reply);
         has_responded |= attempt.has_responded;
-        if (warns && attempt.failure != NULL) {
-            log_warn("redpanda", "Waiting for the cluster's properties from the seed %s: %s%s",
-                     *seed, attempt.failure,
-                     attempt.has_responded && reply->is_secured
-                         ? " RP_BOOTSTRAP_USER must have a super user's current password."
-                         : "");
+        if (attempt.failure != NULL) {
+            problem_note(PROBLEM_QUORUM_SEEDS, ABOUT(.subject = view_text(*seed)),
+                         "Waiting for the cluster's properties from the seed %s: %s%s", *seed,
+                         attempt.failure,
+                         attempt.has_responded && reply->is_secured
+                             ? " RP_BOOTSTRAP_USER must have a super user's current password."
+                             : "");
         }
         arena_free(&attempt.arena);
     }
@@ -105,13 +105,11 @@ const char *seeds_ask(struct arena *arena, struct strings seeds, struct scram_lo
                       enum seeds_patience patience, struct seeds_reply *reply)
 {
     const char *error = NULL;
-    uint64_t warning_due_ms = 0;
     sigset_t before;
     sigprocmask(SIG_SETMASK, NULL, &before);
     struct pollfd signals = {interrupt_open(), POLLIN};
     while (error == NULL) {
-        bool runs =
-            ask_all(arena, seeds, login, early_question_is_warning_due(&warning_due_ms), reply);
+        bool runs = ask_all(arena, seeds, login, reply);
         patience = runs && patience == SEEDS_WAIT_IF_ANY_RUNS ? SEEDS_WAIT : patience;
         bool waits = patience == SEEDS_WAIT && !reply->is_given;
         if (poll(&signals, 1, waits * (runs ? REJECTED_RETRY_MS : RETRY_MS)) > 0 &&

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "broker/api/records/fetch_state.h"
@@ -17,6 +16,7 @@
 #include "broker/net/detail_counters.h"
 #include "broker/request/request_quota.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 #include "protocol/legacy/down_conversion.h"
 
@@ -215,13 +215,11 @@ static int16_t report_failure(struct fetch_converter *converter, enum status sta
     if (status == STATUS_LIMIT) {
         return KAFKA_MESSAGE_TOO_LARGE;
     }
-    if (replicas_may_log_read_error(converter->shard->replicas)) {
-        log_error("api",
-                  "Cannot convert the batch at offset %" PRId64 " of %.*s-%d for a legacy Fetch: "
-                  "%s.",
-                  converter->next_offset, VIEW_PRINT(part->topic_name), part->asked.partition,
-                  status_text(status));
-    }
+    problem_note(
+        PROBLEM_CORRUPT_LEGACY, ABOUT(.subject = part->topic_name, .topic = part->topic_name),
+        "Cannot convert the batch at offset %" PRId64 " of %.*s-%d for a legacy Fetch: %s.",
+        converter->next_offset, VIEW_PRINT(part->topic_name), part->asked.partition,
+        status_text(status));
     if (!converter->is_converting) { /* else the checksum is right: the disk is not at fault */
         unread_tell(converter->shard, part->part.group_id, status);
     }

@@ -6,6 +6,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
 #include "broker/node.h"
+#include "broker/peer/link.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/node_level.h"
 #include "broker/peer/only_voter.h"
@@ -15,6 +16,7 @@
 #include "broker/peer/routes/reverse.h"
 #include "broker/quorum/cluster.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 #include "messages/peer.h"
 #include "protocol/api_table.h"
@@ -211,8 +213,15 @@ void peer_hello_handle(struct request *request)
     } else {
         bool is_wrong = hello->shard == 0 && hello->wanted_id == broker->node_id &&
                         response.error_code != KAFKA_BROKER_NOT_AVAILABLE;
-        log_at(is_wrong ? LOG_WARN : LOG_DEBUG, "peer", "Rejected a peer connection from %s: %.*s.",
-               request->connection->address, VIEW_PRINT(response.error_message));
+        if (is_wrong) {
+            problem_note(PROBLEM_LINK_REJECTED,
+                         ABOUT(.subject = view_text(node_name_of(hello->node_id).text)),
+                         "Rejected a peer connection from %s: %.*s.", request->connection->address,
+                         VIEW_PRINT(response.error_message));
+        } else {
+            log_debug("peer", "Rejected a peer connection from %s: %.*s.",
+                      request->connection->address, VIEW_PRINT(response.error_message));
+        }
         request->close_after = true;
     }
     request_answer(request, request->home, &response);

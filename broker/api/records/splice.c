@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/net/connection.h"
 #include "broker/net/file_range.h"
 #include "broker/net/transport.h"
 #include "broker/replica/read.h"
 #include "io/file.h"
+#include "io/problems.h"
 #include "storage/partition_log.h"
 
 enum { COPY_BELOW_BYTES = 1024 };
@@ -41,13 +41,11 @@ static void add_file_copy(struct evbuffer *out, const struct log_part *part, siz
 static void range_unreadable(const struct file_range_error *failure)
 {
     struct shard *shard = failure->connection->shard;
-    if (replicas_may_log_read_error(shard->replicas)) {
-        log_error("net",
-                  "Cannot read %s at position %" PRIu64 " for the client at %s: %s. Dropping the "
-                  "connection; check the disk.",
-                  file_path(failure->file), failure->position, failure->connection->address,
-                  failure->error == 0 ? "unexpected end of file" : strerror(failure->error));
-    }
+    problem_note(PROBLEM_DISK_READ, ABOUT(.subject = view_text(file_path(failure->file))),
+                 "Cannot read %s at position %" PRIu64
+                 " for the client at %s: %s. Dropping the connection.",
+                 file_path(failure->file), failure->position, failure->connection->address,
+                 failure->error == 0 ? "unexpected end of file" : strerror(failure->error));
     unread_tell(shard, failure->tag, failure->error == 0 ? STATUS_CORRUPT : STATUS_IO);
 }
 

@@ -5,7 +5,6 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -15,14 +14,14 @@
 #include "broker/quorum/lag/metadata_barrier.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/request/node_call.h"
-#include "io/clock.h"
+#include "io/problems.h"
 #include "messages/api_keys.h"
 #include "messages/write_txn_markers.h"
 
 #define MARKER_TOPIC write_txn_markers_request_writable_txn_marker_topic
 
 enum { MARKERS_VERSION = 2, CALL_TIMEOUT_MS = 2000, CALL_MOST_PARTITIONS = 10000 };
-enum { FIRST_DELAY_MS = 5, LONGEST_DELAY_MS = 200, WARN_AFTER_MS = 30000 };
+enum { FIRST_DELAY_MS = 5, LONGEST_DELAY_MS = 200 };
 
 struct marker_job {
     struct list_link link;
@@ -34,7 +33,6 @@ struct marker_job {
     unsigned calls; /* in flight */
     struct shard_timer timer;
     uint64_t delay_ms;
-    uint64_t warn_ms; /* monotonic; UINT64_MAX: it has warned */
     uint64_t max_group_id;
     struct metadata_barrier barrier;
 };
@@ -59,22 +57,17 @@ static void job_free(struct marker_job *job)
     shard_timer_stop(&job->timer);
     partition_set_clear(&job->remaining);
     coordinator_text_free(&job->id);
+    problem_clear(PROBLEM_COORDINATOR_MARKER, job);
     free(job);
 }
 
-static void warn_if_late(struct marker_job *job)
+static void report_retry(const struct marker_job *job)
 {
-    if (clock_monotonic_ms() < job->warn_ms) {
-        return;
-    }
     const struct TRANSACTION_TOPIC *first = &job->remaining.topics[0];
-    job->warn_ms = UINT64_MAX;
-    log_warn("coordinator",
-             "Cannot write the marker of transactional id %.*s to %.*s-%d for %d s. "
-             "The transaction ends when that partition has a leader, and this broker has current "
-             "metadata.",
-             VIEW_PRINT(job->id), VIEW_PRINT(first->topic), first->partition_ids[0],
-             WARN_AFTER_MS / 1000);
+    problem_hold(PROBLEM_COORDINATOR_MARKER,
+                 ABOUT(job, job->id, .topic = first->topic, .transactional_id = job->id),
+                 "Cannot write the marker of transactional id %.*s to %.*s-%d.",
+                 VIEW_PRINT(job->id), VIEW_PRINT(first->topic), first->partition_ids[0]);
 }
 
 static void end_call(struct marker_job *job)
@@ -84,7 +77,7 @@ static void end_call(struct marker_job *job)
         return;
     }
     if (job->writer != NULL && job->remaining.topic_count > 0) {
-        warn_if_late(job);
+        report_retry(job);
         shard_timer_set(job->shard, &job->timer, job->delay_ms);
         job->delay_ms = job->delay_ms * 2 < LONGEST_DELAY_MS ? job->delay_ms * 2 : LONGEST_DELAY_MS;
         return;
@@ -262,7 +255,6 @@ void marker_writer_write(struct marker_writer *writer, const struct transaction_
                       markers->partitions->topic_count);
     job->timer.run = round_due;
     job->delay_ms = FIRST_DELAY_MS;
-    job->warn_ms = clock_monotonic_ms() + WARN_AFTER_MS;
     list_push_back(&writer->jobs, &job->link);
     run_round(job);
 }

@@ -11,6 +11,7 @@
 #include "broker/coordinator/group/modern/modern.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/seek.h"
+#include "io/problems.h"
 #include "messages/delete_groups.h"
 #include "messages/leave_group.h"
 #include "messages/offset_commit.h"
@@ -274,9 +275,10 @@ void coordinator_batch_failed(struct coordinator *coordinator, struct batch *bat
         modern_batch_done(coordinator->modern, batch, error);
         return;
     }
-    log_warn("coordinator", "Cannot write the records of consumer group %.*s to "
-             "__consumer_offsets: %s. Its clients get an error and may retry.",
-             VIEW_PRINT(batch->group), kafka_error_name(error));
+    problem_note(PROBLEM_COORDINATOR_WRITE, ABOUT(.subject = batch->group, .group = batch->group),
+                 "Cannot write the records of consumer group %.*s to "
+                 "__consumer_offsets: %s. Its clients get an error and may retry.",
+                 VIEW_PRINT(batch->group), kafka_error_name(error));
     assert(error != KAFKA_NONE);
     mark_saved(coordinator, batch, false);
     if (batch->answer.waiting) {

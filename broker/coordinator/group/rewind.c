@@ -4,10 +4,10 @@
 
 #include <inttypes.h>
 
-#include "base/log.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/group.h"
 #include "broker/coordinator/group/seek.h"
+#include "io/problems.h"
 #include "messages/rewind.h"
 
 enum { OFFSETS_PER_STEP = 4096, GROUPS_PER_STEP = 64, STEP_MS = 1, POLL_MS = 10, REPEAT_MS = 50 };
@@ -72,11 +72,12 @@ void rewind_check_commit(const struct coordinator *coordinator, struct view grou
     }
     *offset = cut(coordinator, topic, partition, *offset,
                   has_epoch(offset) ? offset->leader_epoch : INT32_MAX);
-    if (offset->offset < wanted && log_event_admit(LOG_EVENT_REBALANCE)) {
-        log_warn("rewind",
-                 "Consumer group %.*s has committed offset %" PRId64 " of a lost tail of %.*s-%d; "
-                 "storing %" PRId64 " instead.",
-                 VIEW_PRINT(group), wanted, VIEW_PRINT(topic), partition, offset->offset);
+    if (offset->offset < wanted) {
+        problem_note(PROBLEM_REWIND_COMMIT, ABOUT(.subject = group, .topic = topic, .group = group),
+                     "Consumer group %.*s has committed offset %" PRId64
+                     " of a lost tail of %.*s-%d; "
+                     "storing %" PRId64 " instead.",
+                     VIEW_PRINT(group), wanted, VIEW_PRINT(topic), partition, offset->offset);
     }
 }
 

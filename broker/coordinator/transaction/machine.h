@@ -56,7 +56,6 @@ struct transaction_coordinator {
     int64_t now_ms;
     bool is_loaded;
     bool is_unavailable; /* the log has a value that this build cannot read */
-    bool has_logged_limit;
 };
 
 static inline bool transaction_is_preparing(const struct transaction *transaction)

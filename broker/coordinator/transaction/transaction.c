@@ -2,11 +2,11 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/transaction/machine.h"
+#include "io/problems.h"
 
 static size_t units_of(struct view id)
 {
@@ -94,14 +94,10 @@ bool transaction_make_room(struct transaction_coordinator *coordinator, struct v
 {
     while (coordinator->id_units > 0 &&
            coordinator->id_units + units_of(id) > coordinator->config.max_ids) {
-        if (!coordinator->has_logged_limit) {
-            coordinator->has_logged_limit = true;
-            log_warn("coordinator",
-                     "A partition of __transaction_state has reached "
-                     "ottla.transactional.ids.max (%zu). The longest idle transactional ids now "
-                     "expire early; raise the limit if their producers are still running.",
+        problem_note(PROBLEM_COORDINATOR_IDS, ABOUT(.subject = VIEW_LITERAL("transactional ids")),
+                     "A partition of __transaction_state has reached ottla.transactional.ids.max "
+                     "(%zu). The longest idle transactional ids now expire early.",
                      coordinator->config.max_ids);
-        }
         struct list_link *oldest = list_first(&coordinator->idle);
         if (oldest == NULL) {
             return false;

@@ -9,10 +9,11 @@
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/machine.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 #define RESTORE_V2 "restore.v2"
 
-enum { MAX_LISTED = 16, RETRY_MS = 2000, LOG_INTERVAL_MS = 30000 };
+enum { MAX_LISTED = 16, RETRY_MS = 2000, VERIFY_RETRY_MS = 30000 };
 
 static const struct {
     const char *name;
@@ -110,21 +111,19 @@ void operation_end(struct operation *operation)
     assert(backups->is_running && next_in(&backups->queue, NULL) == operation);
     backups->is_running = false;
     bool has_failed = operation->error.text[0] != '\0';
-    bool is_logged =
-        !operation->is_dry_run && (is_listed || !has_failed || operation->verification.is_damaged ||
-                                   now_ms >= backups->next_log_ms);
-    if (is_logged) {
+    if (!operation->is_dry_run &&
+        (is_listed || !has_failed || operation->verification.is_damaged)) {
         log_report(operation, &operation->losses);
         log_report(operation, &operation->notes);
     }
     if (has_failed && !backups->broker->closing) {
         if (operation->type == OPERATION_VERIFY_SLICE && !operation->is_lossy) {
-            backups->verify_ms = now_ms + LOG_INTERVAL_MS;
+            backups->verify_ms = now_ms + VERIFY_RETRY_MS;
         }
-        if (is_logged) {
-            backups->next_log_ms = now_ms + LOG_INTERVAL_MS;
-            log_warn("backup", "Cannot %s: %s.", types[operation->type].goal,
-                     operation->error.text);
+        if (!operation->is_dry_run) {
+            const char *goal = types[operation->type].goal;
+            problem_note(PROBLEM_BACKUP_FAILING, ABOUT(.subject = view_text(goal)),
+                         "Cannot %s: %s.", goal, operation->error.text);
         }
         backups->retry_ms = now_ms + (is_listed && operation->is_lossy ? 0 : RETRY_MS);
         backups->broker->remote->failed_backups += operation->type == OPERATION_CREATE;

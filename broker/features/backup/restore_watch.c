@@ -10,8 +10,9 @@
 #include "broker/quorum/metadata_state.h"
 #include "broker/store/restore_source.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
-enum { POLL_MS = 100, REPORT_MS = 5000, WARN_MS = 30000 };
+enum { POLL_MS = 100, REPORT_MS = 5000 };
 
 bool restore_is_running(const struct image *image)
 {
@@ -129,11 +130,12 @@ static void polled(struct round *round)
                  round->topic_count, round->problem.text[0] != '\0' ? "; " : "",
                  round->problem.text);
     }
-    if (blocked != NULL && clock_monotonic_ms() >= backups->warn_ms) {
-        backups->warn_ms = clock_monotonic_ms() + WARN_MS;
-        log_warn("backup", "A restore is blocked: %s%s.", explain_damage(blocked).text,
-                 backups->broker->remote->source != NULL ? ", or set ottla.restore.accept.loss=true"
-                                                         : "");
+    if (blocked != NULL) {
+        problem_note(PROBLEM_BACKUP_BLOCKED, ABOUT(.subject = VIEW_LITERAL("restore")),
+                     "A restore is blocked: %s%s.", explain_damage(blocked).text,
+                     backups->broker->remote->source != NULL
+                         ? ", or set ottla.restore.accept.loss=true"
+                         : "");
     }
     backups->is_watching = has_complete && backups_is_controller(backups->broker);
     if (backups->is_watching) {

@@ -107,7 +107,6 @@ struct backups {
     int32_t epoch;
     struct list queue; /* the first one may be running */
     struct list recent;
-    uint64_t next_log_ms;
     bool is_running;
     atomic_bool has_listed; /* last_backup_ms is known */
     bool needs_full_cleanup;
@@ -129,7 +128,6 @@ struct backups {
     int64_t watched_offset; /* of the metadata when `restores` was selected */
     uint64_t watch_ms;
     uint64_t report_ms;
-    uint64_t warn_ms;
 };
 
 /* backups.c */

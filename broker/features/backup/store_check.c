@@ -8,9 +8,10 @@
 #include "broker/features/backup/state.h"
 #include "broker/quorum/metadata_state.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/random.h"
 
-enum { RETRY_MS = 1000, MIN_ADVANCE_MS = 1000, LOG_INTERVAL_MS = 60000, TIMEOUTS_TO_FAIL = 4 };
+enum { RETRY_MS = 1000, MIN_ADVANCE_MS = 1000, TIMEOUTS_TO_FAIL = 4 };
 
 static const char *const problems[] = {
     [STORE_FORKED] =
@@ -143,13 +144,13 @@ static void set_state(struct backups *backups, enum store_state state, struct st
         store_fail(error, STATUS_INVALID, "the folder %s %s, run `ottla backup adopt --yes`",
                    node->folder.text, problems[state]);
     }
-    check->log_ms = state != check->state ? 0 : check->log_ms;
-    if (state != STORE_SAME && clock_monotonic_ms() >= check->log_ms) {
-        check->log_ms = clock_monotonic_ms() + LOG_INTERVAL_MS;
-        log_warn("remote",
-                 "Remote store %s: %s. This node uploads and removes nothing, and keeps its local "
-                 "segments.",
-                 node->url, error->text);
+    if (state == STORE_SAME) {
+        problem_clear(PROBLEM_STORE_FOREIGN, check);
+    } else {
+        problem_hold(PROBLEM_STORE_FOREIGN, ABOUT(check, VIEW_LITERAL("folder")),
+                     "Remote store %s: %s. This node uploads and removes nothing, and keeps its "
+                     "local segments.",
+                     node->url, error->text);
     }
     check->state = state;
     check->newest = state == STORE_MISSING ? (struct history_token){0} : check->found;

@@ -21,7 +21,6 @@ struct store_check {
     enum store_state state;
     struct history_token newest; /* in the folder */
     uint64_t due_ms;
-    uint64_t log_ms;
     uint64_t advance_ms; /* when the next token is due; 0 unless this is the active controller */
     uint64_t uploaded_bytes; /* by this node, at the last token */
 

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
@@ -13,10 +12,11 @@
 #include "broker/quorum/auto_create_call.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "protocol/records.h"
 
 enum { PRODUCE_VERSION = 9, TIMEOUT_MS = 10000, LINGER_MS = 20, RETRY_MS = 200 };
-enum { BATCH_BYTES = 64 * 1024, QUEUE_MAX_BYTES = 256 * 1024, WARNING_INTERVAL_MS = 60000 };
+enum { BATCH_BYTES = 64 * 1024, QUEUE_MAX_BYTES = 256 * 1024 };
 
 struct queue {
     struct consumption_writer *writer;
@@ -33,7 +33,6 @@ struct consumption_writer {
     struct queue queues[CONSUMPTION_PARTITIONS];
     struct controller_call create;
     struct buffer create_body; /* empty unless that call is in flight */
-    uint64_t next_warning_ms;
 };
 
 static bool is_closing(const struct shard *shard)
@@ -146,13 +145,10 @@ static void drop(struct queue *queue)
 {
     struct consumption_writer *writer = queue->writer;
     writer->shard->counters.consumption_dropped++;
-    if (clock_monotonic_ms() >= writer->next_warning_ms) {
-        writer->next_warning_ms = clock_monotonic_ms() + WARNING_INTERVAL_MS;
-        log_warn("archive",
+    problem_note(PROBLEM_ARCHIVE_DROPPED, ABOUT(.subject = VIEW_LITERAL(CONSUMPTION_TOPIC)),
                  "Dropping consumption events: the queue for " CONSUMPTION_TOPIC
                  " is full (%s). Consumers are not affected.",
                  queue->error != KAFKA_NONE ? kafka_error_name(queue->error) : "writes are slow");
-    }
 }
 
 void consumption_write(struct shard *shard, const struct consumption_place *place,

@@ -15,6 +15,7 @@
 #include "broker/features/mqtt/writer.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "protocol/mqtt/record.h"
 #include "protocol/mqtt/topic.h"
 
@@ -193,15 +194,13 @@ static bool reserve(struct host *host, struct publication *publication)
     if (is_large || !mqtt_machine_may_retain(host->machine, message, &host->reserved, &growth)) {
         publication->is_over_limit = publication->call == NULL || message->qos == 0;
         message->retain = false;
-        if (mqtt_may_log(host->shard)) {
-            log_warn(
-                "mqtt", "Cannot retain the MQTT message of topic \"%.*s\": %s. It is %s.",
-                VIEW_PRINT(message->topic),
-                is_large
-                    ? "it is too large"
-                    : "ottla.mqtt.max.retained.messages or 1/8 of ottla.memory.bytes is reached",
-                publication->is_over_limit ? "published unretained" : "rejected");
-        }
+        problem_note(
+            PROBLEM_MQTT_REJECTED, ABOUT(.subject = VIEW_LITERAL("retained messages")),
+            "Cannot retain the MQTT message of topic \"%.*s\": %s. It is %s.",
+            VIEW_PRINT(message->topic),
+            is_large ? "it is too large"
+                     : "ottla.mqtt.max.retained.messages or 1/8 of ottla.memory.bytes is reached",
+            publication->is_over_limit ? "published unretained" : "rejected");
         return publication->is_over_limit;
     }
     publication->growth = growth;

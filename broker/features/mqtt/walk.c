@@ -4,9 +4,9 @@
 #include <assert.h>
 #include <inttypes.h>
 
-#include "base/log.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
+#include "io/problems.h"
 
 enum { MAX_UNPACKED_BYTES = 16 * 1024 * 1024 };
 
@@ -14,10 +14,11 @@ void mqtt_walk_skip(const struct mqtt_walk *walk, int64_t offset, int64_t count,
 {
     const struct topic_image *topic = metadata_topic_by_id(walk->shard->metadata, walk->topic_id);
     mqtt_count(walk->shard, MQTT_METRIC_SKIPPED, count);
-    if (topic != NULL && mqtt_may_log(walk->shard)) {
-        log_warn("mqtt",
-                 "MQTT subscribers skip %" PRId64 " records of %.*s-%d at offset %" PRId64 ": %s.",
-                 count, VIEW_PRINT(topic->name), walk->partition, offset, cause);
+    if (topic != NULL) {
+        problem_note(PROBLEM_MQTT_REJECTED, ABOUT(.subject = topic->name),
+                     "MQTT subscribers skip %" PRId64 " records of %.*s-%d at offset %" PRId64
+                     ": %s.",
+                     count, VIEW_PRINT(topic->name), walk->partition, offset, cause);
     }
 }
 

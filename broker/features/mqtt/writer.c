@@ -6,7 +6,6 @@
 #include <uthash.h>
 
 #include "base/list_each.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
@@ -14,6 +13,7 @@
 #include "broker/request/node_call.h"
 #include "broker/request/declared_topics.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 #include "protocol/mqtt/record.h"
 #include "protocol/partitioner.h"
@@ -79,10 +79,10 @@ static void complete(struct list *writes, enum mqtt_reason reason, int64_t offse
 
 static void reject(const struct target *target, struct list *writes, const char *cause)
 {
-    if (mqtt_may_log(target->writer->shard)) {
-        log_warn("mqtt", "Cannot write MQTT messages to topic %s: %s. They are not acknowledged.",
+    problem_note(PROBLEM_MQTT_WRITE,
+                 ABOUT(.subject = view_text(target->name), .topic = view_text(target->name)),
+                 "Cannot write MQTT messages to topic %s: %s. They are not acknowledged.",
                  target->name, cause);
-    }
     complete(writes, MQTT_REJECTED, -1);
 }
 
@@ -326,9 +326,11 @@ static void created(struct controller_call *call, int16_t error, struct view bod
     }
     if (error == KAFKA_NONE || error == KAFKA_TOPIC_ALREADY_EXISTS) {
         target->next_create_ms = 0;
-    } else if (!kafka_error_is_retriable(error) && mqtt_may_log(call->shard)) {
-        log_warn("mqtt", "Cannot create topic %s for MQTT: %s. Retrying.", target->name,
-                 kafka_error_name(error));
+    } else if (!kafka_error_is_retriable(error)) {
+        problem_note(PROBLEM_MQTT_WRITE,
+                     ABOUT(.subject = view_text(target->name), .topic = view_text(target->name)),
+                     "Cannot create topic %s for MQTT: %s. Retrying.", target->name,
+                     kafka_error_name(error));
     }
 }
 

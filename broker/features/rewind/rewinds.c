@@ -24,6 +24,7 @@
 #include "broker/features/share/leader.h"
 #include "broker/features/share/state_host.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum {
     HOLD_MS = 10000,
@@ -274,8 +275,9 @@ static void publishing_ended(struct controller_call *call, int16_t error, struct
     buffer_free(&rewinds->publishing_body);
     rewinds->publish_ms = clock_monotonic_ms() + (error == KAFKA_NONE ? 0 : RETRY_MS);
     if (error == KAFKA_REQUEST_TIMED_OUT) {
-        log_warn("rewind", "A log may have lost its tail, and no active controller has recorded "
-                           "that yet. Its producers wait until one has.");
+        problem_note(PROBLEM_REWIND_UNRECORDED, ABOUT(.subject = VIEW_LITERAL("lost tail")),
+                     "A log may have lost its tail, and no active controller has recorded that "
+                     "yet. Its producers wait until one has.");
     }
 }
 

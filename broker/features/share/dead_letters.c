@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quorum/lag/metadata_barrier.h"
@@ -21,10 +20,11 @@
 #include "broker/request/declared_topics.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "protocol/records.h"
 
 enum { PRODUCE_VERSION = 9, TIMEOUT_MS = 30000 };
-enum { RETRY_MS = 250, WARNING_INTERVAL_MS = 60000 };
+enum { RETRY_MS = 250 };
 enum { BATCH_MAX_BYTES = 1024 * 1024, UNPACKED_MAX_BYTES = 128 * 1024 * 1024 };
 enum { HEADER_COUNT = 6, RECORD_OVERHEAD_BYTES = 32, HEADER_OVERHEAD_BYTES = 6 };
 
@@ -76,18 +76,6 @@ static struct view topic_name(const struct share_leader *leader)
     return text_of(leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_TOPIC_NAME);
 }
 
-static void warn(struct share_leader *leader, const char *problem, const char *effect)
-{
-    uint64_t now_ms = clock_monotonic_ms();
-    uint64_t *next_ms = &leader->shard->share->next_warning_ms;
-    if (now_ms >= leader->dead_letter_warning_ms && now_ms >= *next_ms) {
-        leader->dead_letter_warning_ms = now_ms + WARNING_INTERVAL_MS;
-        *next_ms = now_ms + RETRY_MS;
-        log_warn("share", "Cannot write a dead letter of share group %.*s to topic %.*s: %s. %s.",
-                 VIEW_PRINT(leader->group), VIEW_PRINT(topic_name(leader)), problem, effect);
-    }
-}
-
 static void retry_due(struct shard_timer *timer)
 {
     finish(container_of(timer, struct dead_letters, retry));
@@ -96,7 +84,12 @@ static void retry_due(struct shard_timer *timer)
 static void fail(struct dead_letters *job, const char *problem)
 {
     assert(job->leader != NULL && !job->is_calling && !job->retry.set);
-    warn(job->leader, problem, "Its records stay in flight, and the write is retried");
+    const struct share_leader *leader = job->leader;
+    problem_hold(PROBLEM_QUEUE_DEAD_LETTER,
+                 ABOUT(leader, leader->group, .topic = topic_name(leader), .group = leader->group),
+                 "Cannot write a dead letter of share group %.*s to topic %.*s: %s. Its records "
+                 "stay in flight, and the write is retried.",
+                 VIEW_PRINT(leader->group), VIEW_PRINT(topic_name(leader)), problem);
     job->retry.run = retry_due;
     shard_timer_set(job->leader->shard, &job->retry, RETRY_MS);
 }
@@ -268,7 +261,12 @@ static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
         return false;
     }
     if (!fits) {
-        warn(leader, "the record exceeds max.message.bytes", "The letter has only its headers");
+        problem_note(
+            PROBLEM_QUEUE_LARGE_LETTER,
+            ABOUT(.subject = leader->group, .topic = topic_name(leader), .group = leader->group),
+            "Cannot write a dead letter of share group %.*s to topic %.*s: the record exceeds "
+            "max.message.bytes. The letter has only its headers.",
+            VIEW_PRINT(leader->group), VIEW_PRINT(topic_name(leader)));
     }
     batch_builder_add(&batch->builder, clock_wall_ms(), key, value, headers, HEADER_COUNT);
     return true;
@@ -305,6 +303,7 @@ static void produced(struct node_call *call, const void *message)
         fail(job, kafka_error_name(error));
         return;
     }
+    problem_clear(PROBLEM_QUEUE_DEAD_LETTER, job->leader);
     const struct range *ranges = (void *)job->ranges.data;
     for (size_t i = 0; job->leader != NULL && i < job->ranges.length / sizeof *ranges; i++) {
         share_partition_archive(&job->leader->machine, ranges[i].first, ranges[i].last);
@@ -409,6 +408,8 @@ void dead_letters_write(struct share_leader *leader)
         job->reader.wake = read_woken;
         leader->dead_letters = job;
         attempt(job);
+    } else {
+        problem_clear(PROBLEM_QUEUE_DEAD_LETTER, leader);
     }
 }
 
@@ -416,6 +417,7 @@ void dead_letters_cancel(struct share_leader *leader)
 {
     struct dead_letters *job = leader->dead_letters;
     leader->dead_letters = NULL;
+    problem_clear(PROBLEM_QUEUE_DEAD_LETTER, leader);
     if (job != NULL) {
         job->leader = NULL;
         if (!job->is_calling) {

@@ -39,7 +39,6 @@ struct share_leader {
     uint64_t partition_group;
     enum isolation_level isolation;
     struct dead_letters *dead_letters; /* the write in progress (dead_letters.h), or null */
-    uint64_t dead_letter_warning_ms;   /* monotonic: when the next one may be logged */
 
     /* Private. */
     UT_hash_handle hh;

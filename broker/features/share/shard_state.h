@@ -16,9 +16,8 @@ struct share_shard {
     struct share_sessions *sessions; /* the broker's, on shard 0 only (session.h) */
     struct share_counters counters;
     uint64_t dead_lettered;
-    uint64_t next_warning_ms; /* monotonic: limits the log lines about dead letters */
-    uint64_t hash_seed;       /* of record keys, so that no producer can choose collisions */
-    struct list examiners;    /* the tasks of fetches that wait while `is_examining` */
+    uint64_t hash_seed;    /* of record keys, so that no producer can choose collisions */
+    struct list examiners; /* the tasks of fetches that wait while `is_examining` */
     bool is_examining;
     bool is_stopped;
 };

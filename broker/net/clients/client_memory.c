@@ -14,6 +14,7 @@
 #include "broker/net/shard.h"
 #include "broker/node.h"
 #include "io/clock.h"
+#include "io/problems.h"
 
 enum { PUBLISH_BYTES = 64 * 1024, TABLE_CLIENTS = 256, MINUTE_MS = 60000 };
 enum { RESERVE_PART = 4, SMALL_DEMAND_PART = 16, SMALL_CLIENT_PART = 256, TOP_CLIENT_PART = 16 };
@@ -52,7 +53,6 @@ struct share {
     size_t loaded_bytes; /* the min use since the last load */
     uint64_t rejections;
     uint64_t halved_ms;
-    uint64_t next_rejection_log_ms;
     uint64_t next_growth_log_ms;
 };
 
@@ -304,7 +304,7 @@ static bool fits(const struct share *share, const struct client_demand *demand, 
 }
 
 static void warn(const struct share *share, enum client_memory_kind kind, size_t used_bytes,
-                 const char *consequence)
+                 bool is_full)
 {
     const struct client_count *top = top_client(share);
     char client[sizeof top->label + 64] = "";
@@ -312,22 +312,28 @@ static void warn(const struct share *share, enum client_memory_kind kind, size_t
         snprintf(client, sizeof client, " Most is from client \"%s\" of user %s at %s.",
                  top->label.id_stem, top->label.user, top->label.host);
     }
-    log_warn("memory",
-             "The share for %s holds %zu of %zu KiB; %s.%s Fix the client, or raise "
-             "ottla.memory.bytes.",
-             kinds[kind].subject, used_bytes >> 10, limit_of(share) >> 10, consequence, client);
+    if (is_full) {
+        problem_note(PROBLEM_MEMORY_SHARE, ABOUT(.subject = view_text(kinds[kind].name)),
+                     "The share for %s holds %zu of %zu KiB; clients that add more are slowed.%s",
+                     kinds[kind].subject, used_bytes >> 10, limit_of(share) >> 10, client);
+    } else {
+        log_warn(
+            "memory",
+            "The share for %s holds %zu of %zu KiB; clients will be slowed when it is full.%s %s",
+            kinds[kind].subject, used_bytes >> 10, limit_of(share) >> 10, client,
+            problem_rows[PROBLEM_MEMORY_SHARE].remedy);
+    }
 }
 
 static void log_result(struct share *share, enum client_memory_kind kind, size_t used_bytes,
                        bool is_admitted, uint64_t now_ms)
 {
     bool has_grown = kinds[kind].half_life_ms > 0 && used_bytes > limit_of(share) / 2;
-    if (!is_admitted && now_ms >= share->next_rejection_log_ms) {
-        share->next_rejection_log_ms = now_ms + MINUTE_MS;
-        warn(share, kind, used_bytes, "clients that add more are slowed");
+    if (!is_admitted) {
+        warn(share, kind, used_bytes, true);
     } else if (has_grown && now_ms >= share->next_growth_log_ms) {
         share->next_growth_log_ms = now_ms + GROWTH_WARNING_MS;
-        warn(share, kind, used_bytes, "clients will be slowed when it is full");
+        warn(share, kind, used_bytes, false);
     }
 }
 

@@ -2,13 +2,13 @@
  * target is asked, so a dead node causes no relay traffic, and a detour has one hop. */
 #include "broker/peer/routes/detour.h"
 
-#include "base/log.h"
 #include "broker/peer/data_link.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
 #include "broker/peer/routes/reach.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "io/random.h"
 #include "messages/api_keys.h"
 
@@ -165,16 +165,18 @@ void detour_begin(struct peer_link *link)
     probe->owner = link;
     schedule_probe(probe, 0);
     publish(link, true);
-    log_at(link->shard->number == 0 && !link->is_express ? LOG_WARN : LOG_DEBUG, "peer",
-           "No direct connection to node %d at %s:%u; node %d relays the traffic. Check the "
-           "network between the two nodes.",
-           link->node, link->place.host, link->place.port, link->detour.relay);
+    if (link->shard->number == 0 && !link->is_express) {
+        problem_hold(PROBLEM_LINK_RELAYED, ABOUT_LINK(link),
+                     "No direct connection to node %d at %s:%u; node %d relays the traffic.",
+                     link->node, link->place.host, link->place.port, link->detour.relay);
+    }
 }
 
 void detour_end(struct peer_link *link)
 {
     if (link->detour.is_taken) {
         publish(link, false);
+        problem_clear(PROBLEM_LINK_RELAYED, link);
     }
     link->detour = (struct detour){.is_wanted = link->detour.is_taken}; /* try another relay */
 }

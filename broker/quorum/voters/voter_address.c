@@ -9,6 +9,7 @@
 #include "broker/config/endpoint.h"
 #include "broker/config/listeners.h"
 #include "broker/quorum/metadata_state.h"
+#include "io/problems.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "messages/update_raft_voter.h"
@@ -68,10 +69,10 @@ static void answered(struct controller_call *call, int16_t error, struct view bo
     address->is_asking = false;
     error = error == KAFKA_NONE ? read_answer(body) : error;
     if (error != KAFKA_NONE && error != KAFKA_NOT_CONTROLLER && address->is_new) {
-        log_warn("cluster",
-                 "The active controller has not stored this voter's endpoint yet (%s); "
-                 "retrying.",
-                 kafka_error_name(error));
+        problem_note(
+            PROBLEM_QUORUM_WAITING, ABOUT(.subject = VIEW_LITERAL("endpoint")),
+            "The active controller has not stored this voter's endpoint yet (%s); retrying.",
+            kafka_error_name(error));
     }
 }
 

@@ -3,10 +3,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/log.h"
 #include "broker/coordinator/group/modern/group.h"
 #include "broker/coordinator/group/modern/migration.h"
 #include "broker/coordinator/group/share/share.h"
+#include "io/problems.h"
 #include "protocol/records.h"
 
 enum { APPEND_RETRY_MS = 200, ERROR_MESSAGE_BYTES = 1400 };
@@ -189,12 +189,10 @@ static void committed(struct modern_group *group)
 static void failed(struct modern_group *group, enum kafka_error error)
 {
     assert(error != KAFKA_NONE && !coordinator_timer_runs(&group->retry));
-    if (!group->has_failed) {
-        log_warn("coordinator",
+    problem_note(PROBLEM_COORDINATOR_WRITE, ABOUT(.subject = group->id, .group = group->id),
                  "Cannot write the records of %s group %.*s to __consumer_offsets: %s. Its clients "
                  "get an error until a retry succeeds.",
                  group->type->name, VIEW_PRINT(group->id), kafka_error_name(error));
-    }
     while (group->pending.records != NULL) {
         record_map_move(&group->pending, group->pending.records, &group->in_flight);
     }
