@@ -72,7 +72,8 @@ def main(work: Path, output: Path, notices: Path, depfile: Path) -> None:
     sys.stderr.write(workspace.run(work, *ESBUILD))
     for name in ("index.html", "icon.svg"):
         shutil.copyfile(work / "src" / name, bundle / name)
-    shutil.copyfile(REMEDIES, bundle / "findings.txt")
+    checks = REMEDIES.read_text("utf-8").partition("\n## Alerts\n")[0]
+    (bundle / "findings.txt").write_text(checks, "utf-8")
     text = licenses(work)
     (bundle / "licenses.txt").write_text(text, "utf-8")
     notices.write_text(text, "utf-8")

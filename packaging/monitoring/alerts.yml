@@ -1,6 +1,6 @@
 # Prometheus alert rules for Ottla; see docs/monitoring.md. Scrape each cluster as a job of its own.
 # The rules with Kafka's metric names also apply to Apache Kafka brokers in the same Prometheus.
-# docs/alerts.md is generated from this file. Each rule needs a summary, a remedy and a runbook.
+# docs/findings.md lists them, so each rule needs a summary, a remedy and a runbook.
 groups:
   - name: ottla
     rules:
@@ -97,78 +97,6 @@ groups:
             Find the cause in the broker's log. Repair the disk or the files, or raise the limit on
             open files. The broker retries by itself.
           runbook: docs/failures.md#other-failures
-      - alert: OttlaDiskAlmostFull
-        expr: >-
-          ottla_disk_free_bytes / ottla_disk_size_bytes < 0.1
-          or ottla_disk_free_bytes / ottla_disk_size_bytes < 0.5
-          and predict_linear(ottla_disk_free_bytes[15m], 3600) < 0
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk free."
-          remedy: >-
-            Lower `retention.ms` or `retention.bytes` of the largest topics, or grow the volume.
-            With a further broker, `ottla cluster rebalance` spreads the data.
-          runbook: docs/findings.md#disk
-      - alert: OttlaDiskFull
-        expr: ottla_disk_full > 0
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} rejects producers. Delete data or grow its volume."
-          remedy: >-
-            Delete a topic or records, lower the retention, or grow the volume. Producers then go on
-            without a restart.
-          runbook: docs/failures.md#a-full-disk
-      - alert: OttlaJournalStalls
-        expr: increase(ottla_journal_stalls_total[10m]) > 0
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: "The journal of {{ $labels.instance }} fills up repeatedly. Raise journal.size.bytes."
-          remedy: >-
-            Run `ottla doctor` to rule out a slow or hung data disk. Then raise
-            `journal.size.bytes`, and restart the broker.
-          runbook: docs/failures.md#a-hung-disk
-      - alert: OttlaSlowDisk
-        expr: ottla_finding_start_timestamp_seconds{check="sync"}
-        for: 30s
-        labels: {severity: warning}
-        annotations:
-          summary: "The disk of {{ $labels.subject }} on {{ $labels.instance }} is slow. Run ottla doctor."
-          remedy: >-
-            Keep other programs off the disk, use a volume with more IOPS, or give the journal a
-            device of its own.
-          runbook: docs/findings.md#sync
-      - alert: OttlaDiskFailing
-        expr: ottla_finding_start_timestamp_seconds{check="disk",level="error"}
-        for: 30s
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.subject }} on {{ $labels.instance }} hangs, is offline or is nearly full. Run ottla doctor."
-          remedy: >-
-            `ottla doctor` says which it is. Free space on a full disk. For a hung or offline one,
-            read the broker's log, and repair or replace the disk.
-          runbook: docs/findings.md#disk
-      - alert: OttlaCertificateExpires
-        expr: ottla_certificate_expiry_timestamp_seconds - time() < 21 * 86400
-        labels: {severity: warning}
-        annotations:
-          summary: "A certificate of listener {{ $labels.listener }} on {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
-          remedy: >-
-            Renew the certificate, and replace the key store's file. The broker reloads it without a
-            restart.
-          runbook: docs/findings.md#certificate
-      # All findings that have no alert of their own.
-      - alert: OttlaFinding
-        expr: ottla_finding_start_timestamp_seconds{check!~"disk|sync|offline|diverged|memory|certificate"}
-        for: 30s
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} has a {{ $labels.check }} finding about {{ $labels.subject }}. ottla doctor has the cause."
-          remedy: >-
-            Run `ottla doctor`, which prints the finding's cause and its remedy. A node that is only
-            a controller has its findings in its log.
-          runbook: "docs/findings.md#{{ $labels.check }}"
       - alert: OttlaFileDescriptorsLow
         expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) ottla_build_info
         for: 5m
@@ -268,17 +196,6 @@ groups:
             broker repairs corrupt batches. Without another replica, restore the records from a
             backup. Replace a disk that cannot be read.
           runbook: docs/scrubbing.md#findings
-      - alert: OttlaReplicaDiverged
-        expr: ottla_diverged_partition_groups > 0 or ottla_diverged_copies > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: "{{ $labels.instance }} has records that the leaders of their partitions lack. Run ottla doctor, and read its log."
-          remedy: >-
-            Start all other replicas, and read the broker's log. When the replica has been moved
-            aside, save the records that you need from `diverged/` in the data directory, and remove
-            that folder.
-          runbook: docs/failures.md#volume-snapshots
       - alert: OttlaClientMemoryHigh
         expr: ottla_client_memory_bytes / ottla_client_memory_limit_bytes > 0.8
         for: 5m
@@ -300,25 +217,6 @@ groups:
           remedy: >-
             Repair or stop the client that the alert's labels name. If its use is right, raise
             `ottla.memory.bytes`.
-          runbook: docs/troubleshooting.md#a-client-is-slowed-for-memory
-      - alert: OttlaConnectionsWaitForMemory
-        expr: ottla_connections_waiting_for_memory > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} connections of {{ $labels.instance }} wait for memory. Check its disks, and read its log."
-          remedy: >-
-            Requests or responses are piling up. Look for a slow disk or a flood with `ottla
-            doctor`, and read the broker's log. If the load is right, raise `ottla.memory.bytes`.
-          runbook: docs/incidents.md#why-was-it-slow
-      - alert: OttlaProducersEvictedEarly
-        expr: increase(ottla_producer_early_evictions_total[10m]) > 0
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }} forgets producers that may still retry. Raise ottla.memory.bytes."
-          remedy: >-
-            Find the application that makes many producers with `ottla_client_memory_top_bytes`, and
-            let it keep one. Otherwise raise `ottla.memory.bytes`.
           runbook: docs/troubleshooting.md#a-client-is-slowed-for-memory
       - alert: OttlaMirrorFailing
         expr: max by (job, mirror) (ottla_mirror_problems + ottla_mirror_stopped_topics) > 0
@@ -379,3 +277,81 @@ groups:
             that blocks it. Otherwise read the consumer's log. If it cannot process a record, move
             the group past that record.
           runbook: docs/incidents.md#seek-a-running-group
+      # The rest is generated from io/problems.ini by tests/tidy/problem_pages.py --write.
+      - alert: OttlaDiskFailing
+        expr: ottla_finding_start_timestamp_seconds{kind=~"disk.failed|disk.saving|disk.offline|disk.stalled|disk.blocked|disk.nearly-full"}
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.subject }} on {{ $labels.instance }} hangs, is offline or is nearly full. Run ottla doctor."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          runbook: "docs/findings.md#disk"
+      - alert: OttlaDiskFull
+        expr: ottla_finding_start_timestamp_seconds{kind=~"disk.full"}
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejects producers, because the disk of {{ $labels.subject }} is full. Run ottla doctor."
+          remedy: "Free some space: delete a topic or records, lower a retention, or grow the volume."
+          runbook: "docs/findings.md#disk"
+      - alert: OttlaDiskAlmostFull
+        expr: ottla_finding_start_timestamp_seconds{kind=~"disk.filling"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk of {{ $labels.instance }} is filling up. Run ottla doctor."
+          remedy: "Lower `retention.ms` or `retention.bytes` of the largest topics (`ottla topic list`), enlarge the volume, or add a broker and run: `ottla cluster rebalance`."
+          runbook: "docs/findings.md#disk"
+      - alert: OttlaSlowDisk
+        expr: ottla_finding_start_timestamp_seconds{kind=~"sync.slow|sync.transfers"}
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.subject }} on {{ $labels.instance }} is slow. Run ottla doctor."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          runbook: "docs/findings.md#sync"
+      - alert: OttlaJournalStalls
+        expr: ottla_finding_start_timestamp_seconds{kind=~"journal.full"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The journal of {{ $labels.instance }} fills up repeatedly. Run ottla doctor."
+          remedy: "If this repeats, raise `journal.size.bytes`."
+          runbook: "docs/findings.md#journal"
+      - alert: OttlaReplicaDiverged
+        expr: ottla_finding_start_timestamp_seconds{kind=~"diverged.replicas|diverged.unmoved|diverged.copies"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has records that the leaders of their partitions lack. Run ottla doctor."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          runbook: "docs/findings.md#diverged"
+      - alert: OttlaConnectionsWaitForMemory
+        expr: ottla_finding_start_timestamp_seconds{kind=~"memory.wait"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Connections of {{ $labels.instance }} wait for memory. Run ottla doctor."
+          remedy: "Check the disks, links and clients, or raise `ottla.memory.bytes`."
+          runbook: "docs/findings.md#memory"
+      - alert: OttlaProducersEvictedEarly
+        expr: ottla_finding_start_timestamp_seconds{kind=~"memory.evicted"}
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} forgets producers that may still retry. Run ottla doctor."
+          remedy: "Raise `ottla.memory.bytes`, or let the application that makes many producers keep one."
+          runbook: "docs/findings.md#memory"
+      - alert: OttlaCertificateExpires
+        expr: ottla_finding_start_timestamp_seconds{kind=~"certificate.expired|certificate.expiring"}
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of listener {{ $labels.subject }} on {{ $labels.instance }} expires soon. Run ottla doctor."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          runbook: "docs/findings.md#certificate"
+      - alert: OttlaFinding
+        expr: ottla_finding_start_timestamp_seconds{kind!~"disk.failed|disk.saving|disk.offline|disk.stalled|disk.blocked|disk.full|disk.nearly-full|disk.filling|sync.slow|sync.transfers|corrupt.replica|corrupt.scrub|offline.replicas|diverged.replicas|diverged.unmoved|diverged.copies|journal.full|memory.share|memory.wait|memory.evicted|mirror.problem|certificate.expired|certificate.expiring"}
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a {{ $labels.check }} finding about {{ $labels.subject }}. Run ottla doctor."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          runbook: "docs/findings.md#{{ $labels.check }}"

@@ -1,6 +1,6 @@
-"""Generates docs/metrics.md from a scrape, and docs/alerts.md from the alert rules.
+"""Generates docs/metrics.md from a scrape.
 
-`test_metrics.py --write` writes them. The tables below have the facts that a scrape of one broker
+`test_metrics.py --write` writes it. The tables below have the facts that a scrape of one broker
 lacks. Their patterns are searched for in a metric's name, and the first match counts.
 """
 
@@ -8,7 +8,6 @@ import difflib
 import re
 from pathlib import Path
 
-import yaml
 from ottla import TOP
 
 COMMAND = "tests/cluster/test_metrics.py --write"
@@ -43,7 +42,7 @@ SOURCES = {
 }
 # Of the metrics that may have no series on the scraped broker.
 LABELS = {
-    "ottla_finding_start_timestamp_seconds": "check level subject",
+    "ottla_finding_start_timestamp_seconds": "check kind level subject",
     "ottla_certificate_expiry_timestamp_seconds": "listener",
     "ottla_mirror_lag_offsets": "mirror topic",
     "ottla_client_memory_top_bytes": "kind client user host",
@@ -80,15 +79,6 @@ Prometheus, and says [how to read them](monitoring.md#how-to-read-them).
 The column *from* says who reports a series: each *node*, the active *controller*, the partition's
 *leader*, or the *coordinator* of the group, transaction or MQTT session.
 """
-ALERTS_HEAD = f"""# Alerts
-
-<!-- Generated from packaging/monitoring/alerts.yml by {COMMAND}. -->
-
-These are the rules of [`alerts.yml`](../packaging/monitoring/alerts.yml), which you
-[load into Prometheus](monitoring.md#prometheus-and-grafana). Each alert has the annotations
-`summary`, `remedy` and `runbook` for your notifications. [Metrics](metrics.md) explains the names
-in the conditions.
-"""
 
 
 def look_up(table, name):
@@ -117,29 +107,6 @@ def metrics(scrape):
         rows[look_up(SECTIONS, name)] += f"| {' | '.join(cells)} |\n"
     head = "| metric | type | from | meaning |\n|---|---|---|---|\n"
     return METRICS_HEAD + "".join(f"\n## {key}\n\n{head}{rows[key]}" for key in rows if rows[key])
-
-
-def alert(rule):
-    notes = rule["annotations"]
-    for key in ("summary", "remedy", "runbook"):
-        assert notes.get(key), f"{rule['alert']} has no {key}"
-    meaning = notes["summary"].split(". ")[0].removesuffix(".")  # the rest is a short remedy
-    meaning = re.sub(r"\{\{ \$(?:labels\.)?(\w+).*?\}\}", lambda one: one[1].upper(), meaning)
-    link = re.sub(r"^docs/|#\{\{.*", "", notes["runbook"])
-    title = Path(TOP, "docs", link.partition("#")[0]).read_text().splitlines()[0][2:]
-    when = f"after {rule['for']}" if "for" in rule else "at once"
-    condition = re.sub(r" (and|or|unless) ", r"\n\1 ", rule["expr"])
-    return (
-        f"\n## {rule['alert']}\n\n"
-        f"{rule['labels']['severity'].capitalize()}, {when}: {meaning}.\n\n"
-        f"**Remedy:** {notes['remedy']} See [{title.partition(':')[0]}]({link}).\n\n"
-        f"```\n{condition}\n```\n"
-    )
-
-
-def alerts():
-    groups = yaml.safe_load(Path(TOP, "packaging/monitoring/alerts.yml").read_text())["groups"]
-    return ALERTS_HEAD + "".join(alert(rule) for group in groups for rule in group["rules"])
 
 
 def check(page, text):

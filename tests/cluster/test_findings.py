@@ -354,7 +354,7 @@ def test_each_check_has_its_section_in_the_manual():
     usage = run_ottla("doctor", "--ignore", "none", status=2).stderr
     checks = re.search(r"choose from: (.*)", usage)[1].split(", ")
     page = Path(TOP, "docs", "findings.md").read_text()
-    assert len(checks) > 20 and sorted(re.findall(r"(?m)^### (.*)", page)) == checks
+    assert len(checks) > 20 and re.findall(r"(?m)^### ([a-z].*)", page) == checks
 
 
 if __name__ == "__main__":

@@ -370,13 +370,8 @@ def test_the_page_of_metrics_is_current():
     monitoring_pages.check("metrics.md", monitoring_pages.metrics(used_broker_scrape()))
 
 
-def test_the_page_of_alerts_is_current_and_each_has_a_remedy():
-    monitoring_pages.check("alerts.md", monitoring_pages.alerts())
-
-
 if __name__ == "__main__":
     if sys.argv[1:] == ["--write"]:
         Path(TOP, "docs/metrics.md").write_text(monitoring_pages.metrics(used_broker_scrape()))
-        Path(TOP, "docs/alerts.md").write_text(monitoring_pages.alerts())
     else:
         cases.main("cluster", globals())

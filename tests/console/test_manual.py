@@ -97,9 +97,9 @@ def test_an_unfinished_or_misspelt_word_is_found():
 
 def test_each_metric_and_alert_is_found_by_its_name():
     metrics = re.findall(r"^\| `(\w+)`", Path(TOP, "docs/metrics.md").read_text(), re.M)
-    alerts = re.findall(r"^## (\w+)", Path(TOP, "docs/alerts.md").read_text(), re.M)
+    alerts = re.findall(r"^### (Ottla\w+)", Path(TOP, "docs/findings.md").read_text(), re.M)
     assert metrics and alerts
-    return check_found(dict.fromkeys(metrics, "metrics") | dict.fromkeys(alerts, "alerts"))
+    return check_found(dict.fromkeys(metrics, "metrics") | dict.fromkeys(alerts, "findings"))
 
 
 def test_reference_tables_show_their_last_column():

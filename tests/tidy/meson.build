@@ -4,6 +4,7 @@ source = meson.project_source_root()
 tidy_tests = {
   'tidy': [files('tidy.py'), source],
   'tidy_self': [files('test_tidy.py')],
+  'problem_pages': [files('problem_pages.py')],
   'headers': [files('headers.py'), source, meson.project_build_root()] + cc.cmd_array(),
 }
 foreach name, words : tidy_tests
