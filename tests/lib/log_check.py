@@ -2,27 +2,46 @@
 
 Broker.kill9, Cluster.pause and Faulty.fault are faults, and so is an exit with an error.
 A line is expected if the test has waited for it with wait_log, or if tests/warnings.txt lists it.
+
+With or without a fault, a warning that one process repeats must come from io/problems.h.
 """
 
 import contextlib
 import functools
 import re
+import sys
+from collections import Counter
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-TABLE = Path(__file__).resolve().parents[1] / "warnings.txt"
+TOP = Path(__file__).resolve().parents[2]
+sys.path.append(str(TOP / "io"))
+
+import catalogue
+
+TABLE = TOP / "tests/warnings.txt"
 PROBLEM = re.compile(r'^(\S+ (WARN|ERROR) |\{.*"level": ?"(WARN|ERROR)").*', re.M)
 ANY = "*"
+MAX_REPEATS = 4
+# Each of these lines has a cause of its own, such as a kill or a request.
+EVENTS = (
+    " file: Cannot ",  # one system call; its caller reports what follows from it
+    "is unreachable: ",
+    '"event":',  # the audit log
+)
 
 _positions = {}  # of each log, up to which it is checked
 # Of the running test:
 _expected, _processes, _lines = set(), [], []
+_starts = {}  # where each process begins in each log
+_repeated = []
 
 
 def watch(process, path, position):
     """A broker appends to this log from that position on."""
     _processes.append(process)
     _positions.setdefault(path, position)
+    _starts.setdefault(path, []).append(position)
 
 
 def expect(text):
@@ -57,9 +76,32 @@ def new_problems():
     return found
 
 
+@functools.cache
+def remedies():
+    return tuple(kind.plain_remedy for kind in catalogue.kinds())
+
+
+def count_repeats():
+    """Of the processes that have run since the last call."""
+    for path, starts in list(_starts.items()):
+        with contextlib.suppress(FileNotFoundError), open(path, "rb") as log:
+            log.seek(starts[0])
+            for start, end in zip(starts, [*starts[1:], None]):
+                text = log.read(end and max(end - start, 0)).decode(errors="replace")
+                counts = Counter(re.findall(r"(?m)^\S+ ((?:WARN|ERROR) .*)", text))
+                _repeated.extend(line for line, count in counts.items()
+                                 if count > MAX_REPEATS and not is_explained(line))
+        del starts[:-1]
+
+
+def is_explained(line):
+    return line.endswith(remedies()) or any(text in line for text in EVENTS)
+
+
 def collect():
     """Reads the logs now, before one is removed."""
     _lines.extend(new_problems())
+    count_repeats()
 
 
 @contextlib.contextmanager
@@ -74,7 +116,7 @@ def last_stops():
 def checked(layer, test):
     """Around one test. After a fault or a failure, its brokers stay unchecked until they restart,
     because later tests may share them."""
-    for state in _expected, _processes, _lines:
+    for state in _expected, _processes, _lines, _repeated:
         state.clear()
     for layers, tests, texts in table():
         if fnmatchcase(layer, layers) and fnmatchcase(test, tests):
@@ -83,7 +125,13 @@ def checked(layer, test):
         yield
     except BaseException:
         _positions.clear()
+        _starts.clear()
         raise
+    count_repeats()
+    if _repeated:
+        _starts.clear()
+        raise AssertionError("these repeat, so report them to io/problems.h:\n"
+                             + "\n".join(dict.fromkeys(_repeated)))
     if ANY in _expected or any((process.returncode or 0) > 0 for process in _processes):
         _positions.clear()
         return

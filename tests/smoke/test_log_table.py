@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every fragment in the tables of docs/log-messages.md is in the product's source."""
+"""Every phrase of the log that the manual quotes is in the product's source."""
 
 import os
 import re
@@ -9,6 +9,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+from log_check import catalogue
 
 TOP = Path(__file__).resolve().parents[2]
 TOKEN = re.compile(r"/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:\"(?:[^\"\\\n]|\\.)*\"[\s\\]*)+)", re.S)
@@ -28,6 +29,7 @@ def test_quoted_fragments_are_in_the_source():
     cells = [row.split("|")[1] for row in page.splitlines() if row.startswith("| `")]
     fragments = [fragment for cell in cells for fragment in re.findall("`([^`]+)`", cell)]
     assert len(fragments) > 20, fragments
+    fragments += [one.strip() for kind in catalogue.kinds() for one in kind.log.split("|")]
     source = "\n".join(string_literals())
     missing = [fragment for fragment in fragments if fragment not in source]
     assert not missing, missing

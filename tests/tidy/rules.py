@@ -62,6 +62,7 @@ MUTABLE_STATICS |= {"io/file_watch.c"}
 MUTABLE_STATICS |= {"io/work_watch.c"}  # figures of the process's threads
 # So are standard error, the handlers of signals and their stacks.
 MUTABLE_STATICS |= {"io/log_output.c", "io/crash_report.c", "io/threads.c"}
+MUTABLE_STATICS |= {"io/problems.c"}  # every layer reports to it, as to the log
 HALF_DONE = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK")) + r")\b")
 MACHINE_PATH = re.compile(r"(?<![\w./-])/(" + "|".join(("wo" + "rk", "ro" + "ot")) + r")/[\w.]")
 MARKER = re.compile(r"\[(disk|wire)\]")
@@ -155,7 +156,8 @@ def pure_rooms(tree):
     for source in c_files(tree):
         is_pure = source.path.startswith((*PURE_COORDINATORS, "broker/replica/claims/"))
         for number, path in source.includes() if is_pure else ():
-            if path.startswith(("io/", "storage/", "security/", "broker/security/")):
+            is_report = path == "io/problems.h"  # like a log line, it returns nothing to its caller
+            if path.startswith(("io/", "storage/", "security/", "broker/security/")) and not is_report:
                 yield source.path, number, f"this folder is pure, {path} is not"
         if source.folder in PURE_ROOMS or is_pure:
             for number, path in source.system_includes():
@@ -318,10 +320,21 @@ def settings_that_count(tree):
             yield keys.path, number, f"{row[1]} is explained and read nowhere"
 
 
+def retries_are_problems(tree):
+    """A warning that announces a retry must be a report of io/problems.h."""
+    for source in product_files(tree):
+        for call in re.finditer(r"\blog_(warn|error|at)\([^;]*", source.code):
+            words = re.sub(r'"\s*"', "", source.text[call.start():call.end()])
+            is_warning = call[1] != "at" or re.search("LOG_(WARN|ERROR)", words)
+            if is_warning and re.search(r"\b([Rr]etrying|retries|will retry|is retried)\b(?! at the next start)", words):
+                number = source.code.count("\n", 0, call.start()) + 1
+                yield source.path, number, "a retry that only logs: use io/problems.h"
+
+
 RULES = [file_lengths, line_shape, function_lengths, function_length_spread, opening_paragraph,
          header_guards, own_header_first, include_paths, include_direction, pure_rooms,
          include_cycles, banned_calls, conditions_inside_functions, hiding_typedefs,
          mutable_statics, marked_layouts, packed_structs, documented_headers, half_done,
          machine_paths, settings_that_count, layer_order, planted_bugs,
          one_read, closed_replica, closed_jobs, one_life_cycle, direct_file_lookups,
-         folded_file_errors, ignored_results, one_guard]
+         folded_file_errors, ignored_results, one_guard, retries_are_problems]

@@ -122,6 +122,9 @@ CASES = {
           "broker/config/keys.tsv": setting("a.b")},
          {"broker/x.c": body("    a();\n"), "broker/config/keys.tsv": setting("b.t") +
           setting("t", "Text.", "topic", "b.t")}]),
+    "retries_are_problems": (
+        {"broker/x.c": body('    problem_hold(A, b, "Retrying.");\n    log_warn("x", "Lost.");\n')},
+        [{"broker/x.c": body('    log_warn("x", "Cannot; "\n             "retrying.");\n')}]),
     "layer_order": (
         {"broker/peer/x.c": '#include "broker/net/y.h"\n#include "broker/node.h"\n',
          "broker/replica/x.c": '#include "broker/replica/recovery/y.h"\n',
