@@ -365,42 +365,6 @@ def test_a_lost_disk_and_a_power_cut_take_both_cached_copies():
 
 
 @cases.tag("slow")
-def test_a_failed_directory_and_a_power_cut_take_the_cached_copies_of_a_pair():
-    """The directory returns with the cached records, after the partner has reused their offsets."""
-    settings = {**ONE_COORDINATOR, **NO_CHECKPOINTS, "log.flush.interval.ms": HOUR_MS}
-    settings |= {**volumes.SETTINGS, "ottla.log.dir.rebuild.delay.ms": -1}
-    cluster = tiering.new_cluster(3, settings, voters=1)
-    second = log_dirs.spread(cluster[3])[1]
-    with cluster:
-        until("the level", lambda: all(level_of(cluster, n) == FORMAT_LEVEL for n in cluster))
-        place_coordinators(cluster)
-        cluster.create_on("t", [2, 3])
-        kept = write(cluster, b"kept", 2)
-        log_dirs.move(cluster[3], "t", {0: second})
-        cluster.alter_configs(TOPIC, "t", {"write.caching": "true"})
-        cached = write(cluster, b"cached", 300)  # the first ones may still be synced
-        commit(cluster, "g", 302)
-        for node in (2, 3):
-            cluster.pause(node)
-        for node in (2, 3):
-            cluster.kill(node)
-        for path in Path(cluster[2].data_dir, "journal").glob("*.cache1"):
-            path.unlink()
-        os.rename(second, second + ".away")
-        start(cluster, 2, 3)
-        new = write(cluster, b"new", 5)
-        end = len(served(cluster)) - len(new)
-        assert len(kept) <= end < len(kept + cached)
-        cluster.stop(3)
-        os.rename(second + ".away", second)
-        cluster.start(3)
-        wait_values(cluster, (kept + cached)[:end] + new)
-        until("equal replicas", lambda: served(cluster, 3) == served(cluster, 2))
-        with coordinator(cluster) as client:
-            assert client.committed("g", [("t", 0)])["t", 0][0] == end
-
-
-@cases.tag("slow")
 def test_a_record_with_acks_1_is_lost_with_its_leadership():
     with volumes.new_cluster({"ottla.node.silent.ms": 5000}) as cluster:
         cluster.create_on("t", [2, 3, 4])

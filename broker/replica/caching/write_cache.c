@@ -255,7 +255,8 @@ void write_cache_abstain(const struct group *group, const struct raft_message *m
         group->shard->metadata->cluster->format_level < FORMAT_LEVEL_CACHING) {
         return;
     }
-    if (group_is_offline_for(group, OFFLINE_CORRUPT) || group->dir->is_detached) {
+    bool is_given_up = group->dir->is_detached && !group->dir->data->is_listed;
+    if (group_is_offline_for(group, OFFLINE_CORRUPT) || is_given_up) {
         const struct raft_message reply = raft_abstention(message);
         peers_send(group->shard, group->id, &reply, (struct payload_place){0});
     }

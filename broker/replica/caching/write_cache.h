@@ -45,8 +45,9 @@ void write_cache_sync(struct group *group);
 /* A reader waits for held batches: syncs all present entries as soon as they are written. */
 void write_cache_hurry(struct group *group);
 
-/* Responds to a vote request if the replica is lost. Its repair needs a leader, and an election
- * after lost tails would otherwise wait for it. */
+/* Responds to a vote request if the replica is corrupt, or its directory is no longer in log.dirs.
+ * Its repair needs a leader, and an election after lost tails would otherwise wait for it. Any
+ * other offline replica stays silent, because it may return with the only copy of a tail. */
 void write_cache_abstain(const struct group *group, const struct raft_message *message);
 
 /* Warns if lost tails have kept the group without a leader for some time. */

@@ -9,8 +9,6 @@
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
 #include "io/file_watch.h"
-#include "tests/sim/cluster/caching/caching.h"
-#include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -105,15 +103,9 @@ static void move_some(const struct sim_node *node)
     }
 }
 
-/* The replicas of a failed directory are rebuilt, which needs a good copy elsewhere. An offline
- * replica also lets a partner that has lost its cached writes lead without them. */
+/* The replicas of a failed directory are rebuilt, which needs a good copy elsewhere. */
 static bool may_fail(const struct sim_node *node)
 {
-    for (int i = 0; i < cluster.count && replication_factor == 2; i++) {
-        if (&cluster.nodes[i] != node && caching_lacks_tail(&cluster.nodes[i])) {
-            return false;
-        }
-    }
     return node->has_flipped_bits || bit_flips_are_repaired();
 }
 
