@@ -45,6 +45,7 @@ struct journal_boot {
     uint32_t loss;        /* enum boot_loss */
     uint64_t catch_up_to; /* BOOT_TOLD only */
     uint32_t turn;
+    bool is_checkpointed;           /* by the vote, which outlasts the marks */
     bool is_kept;                   /* the records are from a spill file, not from the journal */
     bool is_complete;               /* no spill file has records that these lack */
     bool is_captured;               /* it is from boot_capture, and in no struct boot */

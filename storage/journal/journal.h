@@ -49,10 +49,15 @@ enum journal_kind {
     JOURNAL_KIND_LAST = JOURNAL_COPIED
 };
 
+/* The group has a checkpoint. Marks are dropped with their file, so the journal sets this in the
+ * votes that it moves on after one. The caller sets it in its own votes. */
+enum { JOURNAL_VOTE_CHECKPOINTED = 1 };
+
 /* One record. Which fields count depends on the kind; the others must be 0. */
 struct journal_record {
     enum journal_kind kind;
-    uint8_t entry_kind;   /* opaque to the journal: raft's kind of entry */
+    uint8_t entry_kind;   /* of an entry: raft's kind, opaque to the journal. Of a vote: 0 or
+                             JOURNAL_VOTE_CHECKPOINTED */
     int32_t voted_for;    /* node id, -1 for none */
     uint32_t tag;         /* opaque to the journal, kept with an entry or a vote */
     uint64_t group;

@@ -28,6 +28,7 @@ struct group {
     uint64_t copies_last;     /* index of the latest of them */
     uint32_t vote_tag;
     int32_t voted_for;
+    bool is_checkpointed;     /* by the latest vote */
     uint32_t span_count;
     uint32_t span_capacity;
     struct span *spans;       /* by rising generation and index */
@@ -220,6 +221,7 @@ static void note_vote(struct journal_groups *groups, struct group *group,
     group->voted_for = record->voted_for;
     group->vote_tag = record->tag;
     group->vote_index = record->index;
+    group->is_checkpointed = record->entry_kind == JOURNAL_VOTE_CHECKPOINTED;
     group->vote_generation = generation;
     list_push_back(&groups->votes, &group->by_vote);
     groups->vote_count++;
@@ -312,6 +314,9 @@ bool journal_groups_old_vote(struct journal_groups *groups, uint64_t limit,
     *record = (struct journal_record){.kind = JOURNAL_VOTE, .group = group->id,
         .term = group->term, .voted_for = group->voted_for, .tag = group->vote_tag,
         .index = group->vote_index};
+    if (group->is_checkpointed || group->marked > 0) {
+        record->entry_kind = JOURNAL_VOTE_CHECKPOINTED;
+    }
     return true;
 }
 

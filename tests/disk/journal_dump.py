@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 PAGE = 4096
 FRAME = struct.Struct("<IIQQQQIIIHHQ")
-PIECE = struct.Struct("<IIIBBHIiQQQQ")
+PIECE = struct.Struct("<IIIBBHIiQQQQII")
 FRAME_MAGIC = 0x314A544F
 ENTRY, VOTE, TRUNCATE, MARK, FORGET = 1, 2, 3, 4, 5
 
@@ -48,9 +48,10 @@ def frames_of(path):
         frame = Frame(path, position, fields[6], fields[2], fields[3], fields[4], [])
         at = position + FRAME.size
         for _ in range(fields[7]):
-            _, _, length, kind, _, flags, _, _, _, group, term, index = PIECE.unpack_from(data, at)
+            _, _, length, kind, _, flags, *_, group, term, index, _, extent = PIECE.unpack_from(
+                data, at)
             frame.pieces.append(Piece(at, length, kind, flags, group, term, index))
-            at += PIECE.size + (length + 7) // 8 * 8
+            at += extent
         found.append(frame)
         position += (fields[6] + PAGE - 1) // PAGE * PAGE
     return found

@@ -15,6 +15,7 @@ struct group_checkpoint {
     struct list_link dirty;  /* in its directory's list, while it needs one */
     uint64_t dirty_since_ms; /* monotonic */
     uint64_t marked_index;   /* of the last one */
+    bool is_from_catch_up;   /* a catch-up has written one, which marks nothing */
     bool is_running;         /* or another writer has the lock */
     bool is_due_again;       /* one was asked for meanwhile */
 };

@@ -448,6 +448,9 @@ static struct journal_record hard_state(struct group *group, uint64_t term, int3
 {
     struct journal_record record = {
         .kind = JOURNAL_VOTE, .group = group->id, .term = term, .voted_for = voted_for};
+    if (group->checkpoint.marked_index > 0 || group->checkpoint.is_from_catch_up) {
+        record.entry_kind = JOURNAL_VOTE_CHECKPOINTED;
+    }
     group_loss_fill(group, &record);
     write_cache_fill_vote(group, &record);
     record.tag |= group->journal.turn << BOOT_TURN_SHIFT;

@@ -130,6 +130,7 @@ static void checkpoint_written(struct log_job *job, enum status status)
         end(install, KAFKA_KAFKA_STORAGE_ERROR);
         return;
     }
+    group->checkpoint.is_from_catch_up = true;
     restored(install);
     if (again && !group_is_closed(group)) {
         group_checkpoint(group);

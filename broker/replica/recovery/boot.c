@@ -204,6 +204,7 @@ static void apply_vote(struct journal_boot *part, const struct journal_record *r
         part->loss = record->tag & ((1u << BOOT_TURN_SHIFT) - 1);
         part->turn = record->tag >> BOOT_TURN_SHIFT;
         part->catch_up_to = record->index;
+        part->is_checkpointed = record->entry_kind == JOURNAL_VOTE_CHECKPOINTED;
         part->cache_token = part->loss == BOOT_CACHES ? record->index : 0;
         part->loss = part->loss == BOOT_CACHES ? BOOT_NOTHING_LOST : part->loss;
     }
@@ -341,7 +342,7 @@ struct journal_boot *boot_find(const struct boot *boot, uint64_t group)
 bool boot_lacks_entries(const struct journal_boot *part)
 {
     uint64_t last = 0;
-    bool lacks = part != NULL && part->mark > 0;
+    bool lacks = part != NULL && (part->mark > 0 || (part->is_checkpointed && part->count == 0));
     for (size_t i = 0; part != NULL && i < part->count && !lacks; i++) {
         const struct journal_record *record = &part->records[i];
         assert(record->kind == JOURNAL_ENTRY || record->kind == JOURNAL_TRUNCATE);

@@ -29,6 +29,7 @@ struct fixture {
     uint64_t vote[GROUPS + 1];
     uint32_t tag[GROUPS + 1];   /* of the vote */
     uint64_t index[GROUPS + 1];
+    uint8_t vote_kind[GROUPS + 1];
     unsigned damages;
     struct slice large;      /* the last large payload that was replayed, with a reference */
 };
@@ -40,6 +41,7 @@ static void replay(void *context, const struct journal_record *record)
         f->vote[record->group] = record->term;
         f->tag[record->group] = record->tag;
         f->index[record->group] = record->index;
+        f->vote_kind[record->group] = record->entry_kind;
     }
     if (record->kind == JOURNAL_ENTRY) {
         if (f->first_replayed[record->group] == 0) {
@@ -187,6 +189,32 @@ START_TEST(files_are_used_again_and_votes_move_on)
     }
     ck_assert_uint_eq(f.done, 1002);
     ck_assert_uint_gt(f.pressures, 5);
+    stop(&f);
+}
+END_TEST
+
+START_TEST(a_vote_that_moves_on_records_an_earlier_mark)
+{
+    struct fixture f;
+    start(&f);
+    for (uint64_t group = 2; group <= 3; group++) {
+        submit(&f, (struct journal_record){.kind = JOURNAL_VOTE, .group = group, .term = 1}, NULL);
+    }
+    submit_entry(&f, 2);
+    work(&f);
+    journal_mark(f.journal, 2, 1);
+    f.mark_under_pressure = true;
+    for (unsigned lap = 0; lap < 10; lap++) {
+        for (unsigned i = 0; i < 100; i++) {
+            submit_entry(&f, 1);
+            work(&f);
+        }
+        journal_abandon(f.journal);
+        ck_assert_int_eq(try_open(&f), STATUS_OK);
+    }
+    ck_assert_uint_eq(f.last_replayed[2], 0);
+    ck_assert_uint_eq(f.vote_kind[2], JOURNAL_VOTE_CHECKPOINTED);
+    ck_assert_uint_eq(f.vote_kind[3], 0);
     stop(&f);
 }
 END_TEST
@@ -577,6 +605,7 @@ int main(void)
     TCase *tests = tcase_create("journal");
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, files_are_used_again_and_votes_move_on);
+    tcase_add_test(tests, a_vote_that_moves_on_records_an_earlier_mark);
     tcase_add_test(tests, full_ring_waits_for_marks_and_then_goes_on_in_order);
     tcase_add_test(tests, restart_of_a_full_ring_can_be_worked_free);
     tcase_add_test(tests, failed_write_ends_everything_with_its_status);

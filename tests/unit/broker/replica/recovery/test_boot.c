@@ -136,6 +136,21 @@ START_TEST(latest_vote_counts)
 }
 END_TEST
 
+START_TEST(a_vote_shows_that_a_checkpoint_has_the_entries)
+{
+    struct boot boot = {0};
+    struct journal_record vote = {.kind = JOURNAL_VOTE, .group = 1, .term = 4};
+    boot_replay(&boot, &vote);
+    ck_assert(!boot_lacks_entries(boot_find(&boot, 1)));
+    vote.entry_kind = JOURNAL_VOTE_CHECKPOINTED;
+    boot_replay(&boot, &vote);
+    ck_assert(boot_lacks_entries(boot_find(&boot, 1)));
+    entry(&boot, 1, 1, 4);
+    ck_assert(boot_is_whole(boot_find(&boot, 1)));
+    boot_free(&boot);
+}
+END_TEST
+
 /* That a group is held back is known until a vote says that it is not. */
 START_TEST(a_loss_is_kept_with_the_vote)
 {
@@ -419,6 +434,7 @@ int main(void)
     tcase_add_test(tests, copies_take_the_place_of_what_they_copy);
     tcase_add_test(tests, copies_that_were_cut_off_do_not_count);
     tcase_add_test(tests, latest_vote_counts);
+    tcase_add_test(tests, a_vote_shows_that_a_checkpoint_has_the_entries);
     tcase_add_test(tests, a_loss_is_kept_with_the_vote);
     tcase_add_test(tests, entries_and_truncations_reach_raft_in_order);
     tcase_add_test(tests, a_followers_journal_of_several_terms);

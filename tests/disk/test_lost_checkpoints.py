@@ -1,0 +1,156 @@
+#!/usr/bin/env python3
+"""A replica whose journal has no entries or marks left must still notice a lost checkpoint.
+
+Nodes 2 and 3 have records that node 4 lacks. If node 3 votes as if it had never had an entry, it
+elects node 4.
+"""
+
+import os
+import shutil
+import sys
+from pathlib import Path
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import checkpoint_files
+import journal_dump
+import log_dirs
+import tiering
+import volumes
+from client import STORAGE_ERROR, batch, until, wait_log
+from disk_files import flip
+from faulty import Faulty
+from format_level import FORMAT_LEVEL, level_of
+
+HOUR_MS = 3600_000
+
+
+def new_cluster():
+    settings = {**volumes.SETTINGS, **log_dirs.SMALL}
+    return tiering.new_cluster(4, settings, voters=1, kind=Faulty)
+
+
+def shared_files(broker):
+    return [Path(broker.data_dir, "groups", name) for name in checkpoint_files.SHARED]
+
+
+def group_with(broker, records):
+    """Waits for a checkpoint with so many records, and returns its partition group."""
+    data_dir = broker.data_dir
+
+    def groups():
+        found = checkpoint_files.shared_lines(data_dir)
+        return [one for one in found if checkpoint_files.next_offsets(data_dir, one) == [records]]
+
+    return until("a checkpoint", groups)[0]
+
+
+def has_only_votes(broker, group):
+    frames = journal_dump.frames(broker.data_dir + "/journal")
+    kinds = {piece.kind for frame in frames for piece in frame.pieces if piece.group == group}
+    return not kinds & {journal_dump.ENTRY, journal_dump.MARK}
+
+
+def leave_4_behind(cluster):
+    until("the level", lambda: all(level_of(cluster, n) == FORMAT_LEVEL for n in cluster))
+    cluster.create_on("t", [2, 3, 4])
+    values = volumes.write(cluster, b"early", 2)
+    volumes.wait_equal(cluster, values)
+    cluster.stop(4)
+    values += volumes.write(cluster, b"late", 3)
+    volumes.wait_equal(cluster, values, (2, 3))
+    return values
+
+
+def stop_when_idle(cluster, values):
+    """Another topic advances the journal of node 3 past the last mark of this one."""
+    group = group_with(cluster[3], len(values))
+    cluster.create_on("busy", [3])
+
+    def advance():
+        cluster.produce("busy", 0, batch([bytes(100_000)] * 6))
+        return has_only_votes(cluster[3], group)
+
+    until("a journal without the mark", advance)
+    for node in (2, 3):
+        cluster.kill(node)
+
+
+def check_nothing_is_lost(cluster, values):
+    cluster.start(4)
+
+    def outcome():
+        if cluster.partition(4, "t", 0)["leaderId"] in (3, 4):
+            return "a leader"
+        rows = volumes.run(cluster, "cluster", "recover")
+        return any(row["survivor"] for row in rows) and "no leader"
+
+    assert until("an election, or none", outcome) == "no leader"
+    cluster.start(2)
+    volumes.wait_equal(cluster, values + volumes.write(cluster, b"new", 1))
+    assert not any(volumes.copies(cluster, node) for node in cluster)
+
+
+def replace_corrupt_files_before_the_open(cluster):
+    broker = cluster[3]
+    for path in shared_files(broker):
+        flip(path, 20)
+    broker.fault("EIO read /t-0/")
+    cluster.start(3)
+    wait_log(broker, "Cannot open the replica of t-0")
+    before = [path.stat().st_ino for path in shared_files(broker)]
+    cluster.produce("busy", 0, batch([b"x"]))
+    until("new files", lambda: shared_files(broker)[0].stat().st_ino != before[0])
+
+
+@cases.tag("slow")
+def test_corrupt_files_are_replaced_before_a_replica_opens():
+    with new_cluster() as cluster:
+        values = leave_4_behind(cluster)
+        stop_when_idle(cluster, values)
+        replace_corrupt_files_before_the_open(cluster)
+        cluster[3].heal()
+        with cluster.connect(3) as client:
+            until("an online replica", lambda: client.fetch("t", 0, 0).error != STORAGE_ERROR)
+        check_nothing_is_lost(cluster, values)
+
+
+@cases.tag("slow")
+def test_corrupt_files_are_replaced_by_an_earlier_process():
+    with new_cluster() as cluster:
+        values = leave_4_behind(cluster)
+        stop_when_idle(cluster, values)
+        replace_corrupt_files_before_the_open(cluster)
+        cluster.kill(3)
+        cluster[3].heal()
+        cluster.start(3)
+        check_nothing_is_lost(cluster, values)
+
+
+@cases.tag("slow")
+def test_both_files_are_deleted_after_a_catch_up():
+    """A catch-up writes a checkpoint and no mark."""
+    with new_cluster() as cluster:
+        values = leave_4_behind(cluster)
+        cluster.start(4)
+        volumes.wait_equal(cluster, values)
+        for node in (2, 4):  # empties the in-memory Raft log
+            group_with(cluster[node], len(values))
+            cluster.restart(node)
+        cluster.kill(3)
+        shutil.rmtree(cluster[3].data_dir)
+        cluster[3].overrides["checkpoint.interval.ms"] = HOUR_MS
+        cluster.start(3)
+        volumes.wait_equal(cluster, values)
+        assert has_only_votes(cluster[3], group_with(cluster[3], len(values)))
+        cluster.kill(3)
+        for path in shared_files(cluster[3]):
+            path.unlink()
+        cluster.start(3)
+        wait_log(cluster[3], "The checkpoint of t-0 is unusable")
+        volumes.wait_equal(cluster, values + volumes.write(cluster, b"new", 1))
+
+
+if __name__ == "__main__":
+    cases.main("disk", globals())
