@@ -337,7 +337,8 @@ def test_a_takeover_that_has_grown_to_three_voters_with_a_pending_reassignment()
         export_cluster(nodes)
         with running([Exported(one) for one in nodes]) as theirs:
             wait_for("the reassignment on Kafka", lambda: not pending(theirs), 180, 0.5)
-            assert theirs.partitions("numbers")[0]["replicaNodes"] == [8, 9]
+            wait_for("the new replicas in a broker's metadata",
+                     lambda: theirs.partitions("numbers")[0]["replicaNodes"] == [8, 9])
             wait_for("the ISR", lambda: in_sync(theirs, 3), 180, 0.5)
             topics = [{"topicName": "__cluster_metadata", "partitions": [{"partitionIndex": 0}]}]
             (quorum,) = theirs.call("DescribeQuorum", 2, topics=topics)["topics"][0]["partitions"]
