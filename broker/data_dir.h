@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
+#include "base/min_max.h"
 #include "base/status.h"
 #include "base/uuid.h"
 #include "storage/flush/write_pacer.h"
@@ -70,7 +71,9 @@ struct data_dir {
     atomic_int detached_shards;
     struct log_writer *writer;
     struct write_pacer pacer;
-    _Atomic uint64_t rounds; /* replica/dirs/rounds.h */
+    _Atomic uint64_t rounds;      /* replica/dirs/rounds.h */
+    _Atomic int64_t limit_bytes;  /* features/retention/disk_limit.h; 0: none */
+    _Atomic int64_t stored_bytes; /* of its logs; current only under a limit */
     struct diverged_copies diverged;
     _Atomic uint64_t mean_backlog_bytes; /* replica/bypass/run_queue.h */
     struct boot *boot;                   /* the journal's records at startup */
@@ -104,6 +107,14 @@ static inline bool data_dir_is_stuck(const struct data_dir *dir)
 {
     return !data_dir_is_offline(dir) && (atomic_load(&dir->stalled_ms) >= DATA_DIR_STUCK_MS ||
                                          atomic_load(&dir->blocked_ms) >= DATA_DIR_STUCK_MS);
+}
+
+/* How much of this free space its logs may take. */
+static inline uint64_t data_dir_room(const struct data_dir *dir, uint64_t free_bytes)
+{
+    int64_t limit_bytes = atomic_load(&dir->limit_bytes);
+    int64_t room_bytes = max_i64(limit_bytes - atomic_load(&dir->stored_bytes), 0);
+    return limit_bytes > 0 ? min_u64((uint64_t)room_bytes, free_bytes) : free_bytes;
 }
 
 /* The number of diverged replicas that these directories keep. */

@@ -120,6 +120,9 @@ struct broker {
     /* balance/; on shard 0 */
     struct balancer *balancer; /* null until it is first needed */
 
+    /* retention/ */
+    struct disk_limit *_Atomic disk_limit; /* null until there is one */
+
     /* mirror/ */
     struct mirrors *mirrors; /* null in a simulator */
 

@@ -127,7 +127,7 @@ void log_remove_files(struct partition_log *log, int64_t base_offset, int64_t no
     removal->directory = memory_copy_text(directory);
     removal->writer = log->shard->writer;
     removal->base_offset = base_offset;
-    removal->delay_ms = log->settings->file_delete_delay_ms;
+    removal->delay_ms = log->shard->space.is_limited ? 0 : log->settings->file_delete_delay_ms;
     removal->now_ms = now_ms;
     removal->job.run = run_rename;
     removal->job.fatal = true; /* the next segment must not go before it: that is a gap */

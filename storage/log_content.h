@@ -194,6 +194,9 @@ void log_segment_free(struct log_shard *shard, struct log_segment *segment);
 /* The time by which retention.ms deletes it: its newest timestamp, or else its last append. */
 int64_t log_segment_newest_ms(const struct log_segment *segment);
 
+/* Changes the size of the log, and that of all logs of its shard. */
+void log_count_bytes(struct partition_log *log, int64_t bytes);
+
 /* The index of that kind. */
 struct log_index *log_segment_index(struct log_segment *segment, enum log_file_kind kind);
 

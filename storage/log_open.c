@@ -296,7 +296,7 @@ static enum status load_segments(struct partition_log *log, const struct listing
         segment->written_bytes = segment->size_bytes;
         segment->unverified_bytes = segment->size_bytes;
         segment->has_aborted_file = has_offset(&listing->txn_indexes, segment->base_offset);
-        log->content->size_bytes += segment->size_bytes;
+        log_count_bytes(log, (int64_t)segment->size_bytes);
     }
     return STATUS_OK;
 }

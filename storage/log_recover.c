@@ -367,7 +367,7 @@ void log_recover_drop_after(struct partition_log *log, size_t keep)
     struct log_content *content = log->content;
     while (content->segment_count > keep) {
         struct log_segment *segment = content->segments[--content->segment_count];
-        content->size_bytes -= segment->size_bytes;
+        log_count_bytes(log, -(int64_t)segment->size_bytes);
         log_segment_free(log->shard, segment);
     }
 }
@@ -441,8 +441,7 @@ static enum status settle_end(struct log_recover *recover, struct log_segment *s
         status = status == STATUS_OK ? cut_tail(recover, segment, position) : status;
         break;
     }
-    struct log_content *content = recover->log->content;
-    content->size_bytes -= segment->size_bytes - position;
+    log_count_bytes(recover->log, -(int64_t)(segment->size_bytes - position));
     segment->size_bytes = position;
     return status;
 }

@@ -173,13 +173,19 @@ size_t log_segment_at(const struct log_content *content, int64_t offset)
     return low == 0 ? 0 : low - 1;
 }
 
+void log_count_bytes(struct partition_log *log, int64_t bytes)
+{
+    log->content->size_bytes += (uint64_t)bytes;
+    log->shard->space.stored_bytes += (uint64_t)bytes;
+}
+
 void log_content_drop_segments(struct partition_log *log, size_t count)
 {
     struct log_content *content = log->content;
     assert(count <= content->segment_count);
     for (size_t i = 0; i < count; i++) {
         assert(content->size_bytes >= content->segments[i]->size_bytes);
-        content->size_bytes -= content->segments[i]->size_bytes;
+        log_count_bytes(log, -(int64_t)content->segments[i]->size_bytes);
         log_segment_free(log->shard, content->segments[i]);
     }
     content->segment_count -= count;
@@ -404,10 +410,11 @@ bool log_must_roll(const struct partition_log *log, uint64_t position,
     const struct log_settings *settings = log->settings;
     struct log_segment *segment = log_active(log->content);
     uint64_t size = position + batch_size_bytes(header);
-    return size > (uint64_t)settings->segment_bytes || size > INT32_MAX
-        || batch_last_offset(header) - segment->base_offset > INT32_MAX
-        || has_full_index(settings, segment) || segment->is_linked
-        || is_too_old(settings, segment, header->max_timestamp, now_ms);
+    return size > (uint64_t)settings->segment_bytes || size > INT32_MAX ||
+           batch_last_offset(header) - segment->base_offset > INT32_MAX ||
+           has_full_index(settings, segment) || segment->is_linked ||
+           log_space_rolls_early(log, size) ||
+           is_too_old(settings, segment, header->max_timestamp, now_ms);
 }
 
 /* Remembers the producers as they are at the start of a new segment; the writer saves them. */
@@ -500,7 +507,7 @@ enum status partition_log_append(struct partition_log *log, struct slice batch, 
     segment->first_append_ms = position == 0 ? now_ms : segment->first_append_ms;
     segment->size_bytes += batch.length;
     segment->touched_ms = now_ms;
-    content->size_bytes += batch.length;
+    log_count_bytes(log, (int64_t)batch.length);
     content->unwritten_bytes += batch.length;
     log->shard->unwritten_bytes += batch.length;
     log_space_note_append(log->shard, batch.length);

@@ -64,6 +64,7 @@ struct log_settings {
     size_t producer_limit;      /* producer ids kept; 0 means PRODUCER_TABLE_MAX */
     bool delete_old;            /* cleanup.policy contains delete */
     bool compact;               /* cleanup.policy contains compact */
+    bool yields_to_limit;       /* the limit of its disk may delete segments */
 };
 
 /* Kafka's defaults. */

@@ -28,7 +28,8 @@ SUBJECTS = {
     "Topics and records": "delete.topic deletion. topic. internal.topic init. compression. "
     "partitions. "
     "log.message max.decompressed validate. delayed. max.request",
-    "Retention and segments": "log.retention log.roll log.segment log.index log.initial",
+    "Retention and segments": "log.retention log.roll log.segment log.index log.initial "
+    "retention.disk",
     "Compaction": "log.clean",
     "Disks and syncs": "log.dir log.flush log.open flush. write. journal. checkpoint. "
     "background. disk. scrub.",

@@ -191,6 +191,11 @@ struct refusal command_check_override(const struct command *command,
     } else if (guard_is_key(override.key) && level < FORMAT_LEVEL_GUARDS) {
         why = arena_format(command->arena, "%s needs cluster format level 7.",
                            config_keys[override.key].name);
+    } else if ((override.key == CONFIG_OTTLA_RETENTION_DISK_BYTES ||
+                override.key == CONFIG_OTTLA_RETENTION_DISK_PERCENT) &&
+               level < FORMAT_LEVEL_DISK_LIMIT) {
+        why = arena_format(command->arena, "%s needs cluster format level 10.",
+                           config_keys[override.key].name);
     } else if (leader_is_key(override.key)) {
         const char *fault = level < FORMAT_LEVEL_LEADER_RANKS
                                 ? "needs cluster format level 9"

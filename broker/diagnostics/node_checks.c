@@ -46,13 +46,23 @@ static void check_syncs(const struct data_dir *dir)
     }
 }
 
+/* Whether the limits keep the logs from taking all of this free space. */
+static bool is_limited(const struct broker *broker, int64_t free_bytes)
+{
+    uint64_t room_bytes = 0;
+    for (int i = 0; i < broker->dir_count; i++) {
+        room_bytes += data_dir_room(&broker->dirs[i], (uint64_t)free_bytes);
+    }
+    return room_bytes < (uint64_t)free_bytes;
+}
+
 static void check_trend(const struct broker *broker)
 {
     struct load_reading first;
     struct load_reading last;
     diagnostics_history_ends(broker->diagnostics, &first, &last);
     double full_ms = load_ms_until_full(&first, &last);
-    if (full_ms >= 0 && full_ms < DAY_MS) {
+    if (full_ms >= 0 && full_ms < DAY_MS && !is_limited(broker, last.disk_free_bytes)) {
         problem_find(PROBLEM_DISK_FILLING, ABOUT(broker, VIEW_LITERAL("free space")),
                      "At the rate of the last %s, a disk is full in %s.",
                      time_span_of((double)(last.time_ms - first.time_ms)).text,

@@ -22,8 +22,14 @@ enum traffic_counter {
     TRAFFIC_COUNTERS
 };
 
-/* Behind the counters: the wall clock at the last written and read records, or 0. */
-enum { TRAFFIC_WRITTEN_MS = TRAFFIC_COUNTERS, TRAFFIC_READ_MS, TRAFFIC_VALUES };
+/* Behind the counters. Times are of the wall clock, or 0. */
+enum {
+    TRAFFIC_WRITTEN_MS = TRAFFIC_COUNTERS,
+    TRAFFIC_READ_MS,
+    TRAFFIC_CUT_BYTES, /* deleted by the limit of a disk */
+    TRAFFIC_CUT_MS,    /* the newest record of those */
+    TRAFFIC_VALUES
+};
 
 /* The topic's TRAFFIC_VALUES values on this shard, or null if it had no traffic. */
 uint64_t *topic_traffic_find(const struct shard *shard, struct uuid topic_id);

@@ -285,6 +285,20 @@ struct view cluster_image_setting(const struct cluster_image *image, struct view
     return VIEW_NULL;
 }
 
+int64_t cluster_image_number(const struct cluster_image *image, const struct config *config,
+                             enum config_key key)
+{
+    char id[16];
+    int64_t number;
+    (void)snprintf(id, sizeof id, "%d", config_int(config, CONFIG_NODE_ID));
+    struct view value = cluster_image_setting(image, view_text(id), key);
+    if (value.data == NULL) {
+        value = cluster_image_setting(image, VIEW_EMPTY, key);
+    }
+    bool is_set = value.data != NULL && config_number_parse(config_trim(value), &number);
+    return is_set ? number : config_long(config, key);
+}
+
 const struct cluster_endpoint *cluster_broker_endpoint(const struct cluster_broker *broker,
                                                        struct view listener)
 {

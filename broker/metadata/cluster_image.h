@@ -106,6 +106,10 @@ const struct cluster_broker *cluster_image_find(const struct cluster_image *imag
 struct view cluster_image_setting(const struct cluster_image *image, struct view broker,
                                   enum config_key key);
 
+/* A dynamic key of type long: the value of this node, of the cluster, or of `config`. */
+int64_t cluster_image_number(const struct cluster_image *image, const struct config *config,
+                             enum config_key key);
+
 /* The broker's endpoint on the listener of that name, or null. */
 const struct cluster_endpoint *cluster_broker_endpoint(const struct cluster_broker *broker,
                                                        struct view listener);

@@ -42,6 +42,7 @@ enum {
     FORMAT_LEVEL_SNAPSHOT_PARTS = 9, /* metadata snapshots of several batches */
     FORMAT_LEVEL_IMPORTS = 9,        /* transactional ids and SCRAM keys of another cluster */
     FORMAT_LEVEL_ROUNDS = 10,        /* the shared file of checkpoints, and unsaved index entries */
+    FORMAT_LEVEL_DISK_LIMIT = 10,    /* dynamic values of ottla.retention.disk.* */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

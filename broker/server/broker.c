@@ -22,6 +22,7 @@
 #include "broker/features/balance/balancer.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/diagnostics/topic_traffic.h"
+#include "broker/features/retention/disk_limit.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/features/mirror/mirrors.h"
 #include "broker/mqtt_listener/service.h"
@@ -212,6 +213,7 @@ static void shard_tick(struct shard *shard)
     replicas_tick(shard->replicas, now_ms);
     metadata_round_check_deadline(shard);
     retention_poll_tick(shard, now_ms);
+    disk_limit_tick(shard, now_ms);
     rewinds_tick(shard, now_ms);
     scrubber_tick(shard, now_ms);
     group_moves_tell(shard, now_ms);
@@ -606,6 +608,7 @@ void broker_free(struct broker *broker)
     close_shards(broker);
     backups_free(broker);
     balancer_free(broker);
+    disk_limit_free(broker);
     remote_node_free(broker->remote);
     scrubber_free(broker->scrubber);
     metadata_log_free(broker->metadata);

@@ -178,6 +178,12 @@ static void add_use(struct command *command, const char *name, json_t *report)
         json_object_set_new(report, "marks", topic_marks_json(use));
         json_object_set_new(report, "last_written", report_time(use->written_ms));
         json_object_set_new(report, "last_read", report_time(use->read_ms));
+        if (use->kept_ms >= 0) {
+            json_object_set_new(report, "history",
+                                json_sprintf("keeps %s of %s, because of the disk limit",
+                                             report_duration(command->arena, use->kept_ms),
+                                             report_duration(command->arena, use->retention_ms)));
+        }
         if (use->marks & MARK_WAITS) {
             json_object_set_new(report, "holds", topic_holds_json(use));
         }

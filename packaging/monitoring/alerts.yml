@@ -299,7 +299,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A disk of {{ $labels.instance }} is filling up. Run ottla doctor."
-          remedy: "Lower `retention.ms` or `retention.bytes` of the largest topics (`ottla topic list`), enlarge the volume, or add a broker and run: `ottla cluster rebalance`."
+          remedy: "Lower `retention.ms` or `retention.bytes` of the largest topics (`ottla topic list`), set `ottla.retention.disk.percent`, enlarge the volume, or add a broker and run: `ottla cluster rebalance`."
           runbook: "docs/findings.md#disk"
       - alert: OttlaSlowDisk
         expr: ottla_finding_start_timestamp_seconds{kind=~"sync.slow|sync.transfers"}

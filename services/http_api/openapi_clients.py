@@ -130,6 +130,7 @@ def client_paths() -> Json:
     use = members(
         last_written_ms=nullable(INT),
         last_read_ms=about(nullable(INT), "By a Kafka client, since the brokers started."),
+        disk_limit_keeps_ms=about(nullable(INT), "Its history, if a disk limit has cut that."),
         holds=about(array(hold), "Expired records that wait for ottla.retention.groups."),
         complete=about(FLAG, COMPLETE),
     )

@@ -192,14 +192,14 @@ static void replace_segments(struct partition_log *log, struct cleaned_segment *
     output->segment->touched_ms = content->segments[next - 1]->touched_ms;
     for (size_t i = first; i < next; i++) {
         assert(content->segments[i]->finished);
-        content->size_bytes -= content->segments[i]->size_bytes;
+        log_count_bytes(log, -(int64_t)content->segments[i]->size_bytes);
         log_segment_free(log->shard, content->segments[i]);
     }
     memmove(content->segments + first + 1, content->segments + next,
             (content->segment_count - next) * sizeof(struct log_segment *));
     content->segment_count -= next - first - 1;
     content->segments[first] = output->segment;
-    content->size_bytes += output->segment->size_bytes;
+    log_count_bytes(log, (int64_t)output->segment->size_bytes);
     content->has_gaps = true;
     for (size_t i = 0; i < LOG_CURSORS; i++) {
         content->cursors[i].offset = -1;

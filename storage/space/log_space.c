@@ -5,10 +5,12 @@
 #include <assert.h>
 
 #include "base/list_each.h"
+#include "storage/log_content.h"
 #include "storage/log_shard.h"
 #include "storage/space/disk_space.h"
 
 enum { CHECK_EVERY_MS = 500, CHECK_EVERY_BYTES = 1024 * 1024 };
+enum { LIMITED_MIN_SEGMENT_BYTES = 1024 * 1024, LIMITED_SEGMENT_PART = 8 };
 
 bool log_space_keeps(struct log_shard *shard, struct log_job *job)
 {
@@ -53,6 +55,19 @@ void log_space_tick(struct log_shard *shard)
             job->done(job, STATUS_CLOSED);
         }
     }
+}
+
+uint64_t log_space_set_limited(struct log_shard *shard, bool is_limited)
+{
+    shard->space.is_limited = is_limited;
+    return shard->space.stored_bytes;
+}
+
+bool log_space_rolls_early(const struct partition_log *log, uint64_t segment_bytes)
+{
+    return log->shard->space.is_limited && log->settings->yields_to_limit &&
+           segment_bytes > LIMITED_MIN_SEGMENT_BYTES &&
+           segment_bytes > log->content->size_bytes / LIMITED_SEGMENT_PART;
 }
 
 void log_space_end(struct log_shard *shard)

@@ -44,6 +44,7 @@ SOURCES = {
 LABELS = {
     "ottla_finding_start_timestamp_seconds": "check kind level subject",
     "ottla_certificate_expiry_timestamp_seconds": "listener",
+    "ottla_retention_disk_deleted_bytes_total": "topic",
     "ottla_mirror_lag_offsets": "mirror topic",
     "ottla_client_memory_top_bytes": "kind client user host",
     "ottla_longest_job_cpu_seconds": "thread work",

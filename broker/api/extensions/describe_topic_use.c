@@ -64,6 +64,7 @@ static void add_use(struct request *request, struct shard *shard, struct TOPIC_U
     if (traffic != NULL) {
         raise_to(&out->written_ms, (int64_t)traffic[TRAFFIC_WRITTEN_MS]);
         raise_to(&out->read_ms, (int64_t)traffic[TRAFFIC_READ_MS]);
+        raise_to(&out->cut_ms, (int64_t)traffic[TRAFFIC_CUT_MS]);
     }
     for (int32_t number = 0; number < topic->partition_count; number++) {
         const struct partition *partition =
@@ -105,7 +106,9 @@ static void add_topic(struct request *request, const struct topic_image *topic)
                                .waits_for_groups = settings->waits_for_groups,
                                .is_mirrored = mirror_image_topic(mirrors, topic->id) != NULL,
                                .written_ms = -1,
-                               .read_ms = -1};
+                               .read_ms = -1,
+                               .cut_ms = -1,
+                               .retention_ms = settings->retention_ms};
     }
 }
 

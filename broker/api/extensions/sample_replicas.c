@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "broker/api/extensions/handlers.h"
+#include "base/min_max.h"
 #include "broker/node.h"
 #include "broker/replica/status.h"
 #include "broker/request/fan_out.h"
@@ -44,6 +45,8 @@ static void respond(struct request *request)
             size_bytes < INT64_MAX / DATA_DIRS_MAX && free_bytes <= size_bytes) {
             response.disk_free_bytes += (int64_t)free_bytes;
             response.disk_size_bytes += (int64_t)size_bytes;
+            response.limit_bytes +=
+                min_i64(atomic_load(&broker->dirs[i].limit_bytes), (int64_t)size_bytes);
         }
     }
     if (broker->storage_failure != STATUS_OK) {

@@ -63,6 +63,12 @@ static void fill_broker(struct model *model, struct samples *samples, int32_t in
     broker->is_demoted = leader_is_demoted(model->image, broker->id);
     broker->disk_bytes = own->sample.disk_bytes;
     broker->foreign_bytes = own->sample.used_bytes - own->sample.replica_bytes;
+    if (own->sample.limit_bytes > 0 &&
+        own->sample.limit_bytes < broker->disk_bytes - broker->foreign_bytes) {
+        broker->spare_bytes = broker->disk_bytes - broker->foreign_bytes - own->sample.limit_bytes;
+        broker->disk_bytes = own->sample.limit_bytes;
+        broker->foreign_bytes = 0;
+    }
     broker->rack = known != NULL || is_single_node ? 0 : -1;
     while (broker->rack >= 0 && !view_equal(model->brokers[broker->rack].rack, own->rack)) {
         broker->rack++;

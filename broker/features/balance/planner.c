@@ -171,10 +171,13 @@ bool plan_has_rack_majority(const struct plan *plan, const struct plan_group *gr
     return false;
 }
 
+/* Only a required move may exceed the limit of a broker's logs, since that deletes records. */
 static bool fits(const struct plan_broker *broker, const struct plan_group *group, int percent)
 {
+    double disk_bytes =
+        broker->disk_bytes + (percent >= REQUIRED_PERCENT ? broker->spare_bytes : 0);
     return broker->disk_bytes <= 0 || disk_weight(group) <= 0 ||
-           (broker->used_bytes + group->bytes) * 100 <= broker->disk_bytes * percent;
+           (broker->used_bytes + group->bytes) * 100 <= disk_bytes * percent;
 }
 
 static int fill_percent(const struct plan *plan)

@@ -36,7 +36,8 @@ struct plan_broker {
     bool is_demoted;
     enum move_reason eviction; /* MOVE_DRAIN or MOVE_DEAD if it loses all replicas */
     double disk_bytes;         /* 0: unknown */
-    double foreign_bytes;      /* used on the disk, but not by replicas */
+    double spare_bytes;   /* of its disk beyond the limit of its logs, which is disk_bytes then */
+    double foreign_bytes; /* used on the disk, but not by replicas */
 
     /* Results */
     double used_bytes;

@@ -92,6 +92,7 @@ void samples_add(struct samples *samples, int32_t broker,
     own->round = samples->round + 1;
     own->disk_bytes = (double)response->disk_size_bytes;
     own->used_bytes = own->disk_bytes - (double)response->disk_free_bytes;
+    own->limit_bytes = (double)response->limit_bytes;
     own->replica_bytes = 0;
     for (int32_t i = 0; i < response->groups_count; i++) {
         const struct sample_replicas_response_group *report = &response->groups[i];

@@ -15,6 +15,7 @@ struct broker_sample {
     struct flap_guard flaps;
     double disk_bytes;
     double used_bytes;
+    double limit_bytes; /* of its logs; 0: none */
     double replica_bytes;
 };
 

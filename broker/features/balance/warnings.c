@@ -64,7 +64,16 @@ static struct view warn_of_disks(const struct model *model)
     int percent = model->plan.disk_percent - PLAN_DISK_MARGIN_PERCENT;
     for (int32_t b = 0; b < model->plan.broker_count; b++) {
         const struct plan_broker *broker = &model->plan.brokers[b];
-        if (!broker->is_down && broker->disk_bytes > 0 &&
+        if (broker->spare_bytes > 0 && broker->used_bytes > broker->disk_bytes &&
+            broker->used_bytes > model->brokers[b].sample.replica_bytes + broker->disk_bytes / 20) {
+            return arena_format(model->arena,
+                                "The plan takes broker %d over its disk limit, which then deletes "
+                                "about %.0f MiB of the oldest records there. To keep them, raise "
+                                "ottla.retention.disk.bytes or .percent first.",
+                                broker->id,
+                                (broker->used_bytes - broker->disk_bytes) / (1024 * 1024));
+        }
+        if (!broker->is_down && broker->disk_bytes > 0 && broker->spare_bytes == 0 &&
             broker->used_bytes * 100 > broker->disk_bytes * percent) {
             return arena_format(model->arena,
                                 "The disk of broker %d stays more than %d %% full, so a rebalance "

@@ -154,7 +154,7 @@ static void sample_partition(const struct shard *shard, struct topic_sample *top
 static void sample_traffic(const struct shard *shard, struct topic_sample *topic)
 {
     const uint64_t *counters = topic_traffic_find(shard, topic->image->id);
-    for (int i = 0; counters != NULL && i < TRAFFIC_COUNTERS; i++) {
+    for (int i = 0; counters != NULL && i < TRAFFIC_VALUES; i++) {
         atomic_fetch_add_explicit(&topic->traffic[i], counters[i], memory_order_relaxed);
     }
 }

@@ -1,4 +1,4 @@
-/* The metric of topics with ottla.retention.groups. */
+/* The metrics of topics with ottla.retention.groups, and of the limit of a disk. */
 #include "broker/http/metrics/render.h"
 
 void render_retention(struct exposition *out, const struct snapshot *snapshot)
@@ -15,5 +15,13 @@ void render_retention(struct exposition *out, const struct snapshot *snapshot)
             bytes += topic->partitions[p].held_bytes;
         }
         metric_sample(out, topic->label, bytes);
+    }
+    metric_family(out, "ottla_retention_disk_deleted_bytes_total", METRIC_COUNTER,
+                  "Bytes that the limit of a disk has deleted on this broker.");
+    for (size_t t = 0; t < snapshot->topic_count; t++) {
+        uint64_t bytes = snapshot->topics[t].traffic[TRAFFIC_CUT_BYTES];
+        if (bytes > 0) {
+            metric_sample(out, snapshot->topics[t].label, (int64_t)bytes);
+        }
     }
 }

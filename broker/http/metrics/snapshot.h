@@ -60,7 +60,7 @@ struct topic_sample {
     struct view label;
     struct group_sample *groups;         /* as image->groups */
     struct partition_sample *partitions; /* by number */
-    _Atomic uint64_t traffic[TRAFFIC_COUNTERS];
+    _Atomic uint64_t traffic[TRAFFIC_VALUES];
 };
 
 struct committed_offset {

@@ -10,7 +10,14 @@
 struct group;
 struct replicas;
 
-enum group_pass_kind { PASS_RETENTION, PASS_CLEANER, PASS_TIERS, PASS_PREFERENCE, PASS_KINDS };
+enum group_pass_kind {
+    PASS_RETENTION,
+    PASS_CLEANER,
+    PASS_TIERS,
+    PASS_PREFERENCE,
+    PASS_SURVEY,
+    PASS_KINDS
+};
 
 struct group_pass {
     struct shard_task task; /* in a list while the pass runs */

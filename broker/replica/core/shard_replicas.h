@@ -51,6 +51,7 @@ struct replicas {
     struct dir_mover *mover;          /* jobs/dirs/dir_move.h; null with one directory */
     uint64_t next_rebuild_ms;         /* jobs/dirs/dir_failure.h */
     struct group_pass passes[PASS_KINDS];
+    struct disk_survey *survey; /* of PASS_SURVEY (broker/replica/disk_cuts.h) */
     struct disk_waits waits;
     struct metadata_lag lag;
     struct controller_contact controller_contact;

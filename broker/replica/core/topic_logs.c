@@ -49,6 +49,13 @@ static void resolve_compaction(struct group *group, const struct topic_settings 
     cleaner_wake(group->shard->replicas->cleaner);
 }
 
+bool topic_log_is_kept(const struct topic_image *topic)
+{
+    const struct topic_settings *settings = topic_image_settings(topic);
+    return topic->is_internal || topic_is_internal(topic->name) || settings->compacts ||
+           !settings->deletes || settings->retention_ms < 0 || settings->waits_for_groups;
+}
+
 static void resolve_settings(struct group *group)
 {
     struct log_settings *logs = &group->log_settings;
@@ -75,6 +82,7 @@ static void resolve_settings(struct group *group)
     logs->flush_messages = settings->flush_messages;
     logs->flush_ms = settings->flush_ms;
     logs->delete_old = settings->deletes;
+    logs->yields_to_limit = settings->is_tiered || !topic_log_is_kept(group->topic);
     logs->compact = settings->compacts && !settings->is_tiered; /* the default may have changed */
     if (logs->compact) {
         resolve_compaction(group, settings);

@@ -45,4 +45,7 @@ size_t topic_log_checkpoint_partitions(const struct group *group,
 MUST_USE enum status topic_log_exists(const struct partition *owner, int role,
                                       const struct checkpoint *checkpoint, bool *exists);
 
+/* Whether the topic's settings keep its records from the limit of a disk. */
+bool topic_log_is_kept(const struct topic_image *topic);
+
 #endif

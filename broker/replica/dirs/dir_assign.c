@@ -76,6 +76,7 @@ struct shard_dir *dir_assign_choose(const struct replicas *replicas)
              log_dir_space(dir->log_dir, &free_bytes, &total_bytes) != STATUS_OK)) {
             continue;
         }
+        free_bytes = data_dir_room(dir, free_bytes);
         double share = ((double)free_bytes + 1) / (double)(dir_table_count(table, i) + 1);
         if (rank > best_rank || share > best_share) {
             best = i;

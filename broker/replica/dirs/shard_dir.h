@@ -29,6 +29,7 @@ struct shard_dir {
     struct list flushed;     /* checkpoints that wait for the job before theirs */
     unsigned recording_jobs; /* that write checkpoints */
 
+    int64_t counted_bytes; /* its part of the directory's stored_bytes */
     struct journal_watch watch;
     uint64_t loss_check_ms; /* of lost_journal_tick; UINT64_MAX: its hold is released */
 

@@ -1,6 +1,7 @@
 /* DescribeTopicUse, and the sum of the brokers' responses. */
 #include "client/admin/steering/topic_use.h"
 
+#include "base/min_max.h"
 #include "client/admin/cluster.h"
 #include "client/admin/extensions.h"
 #include "io/clock.h"
@@ -28,7 +29,7 @@ static void merge(struct arena *arena, struct topic_uses *uses,
         struct topic_use *use = array_find_name(uses->items, sorted, sizeof *use, name);
         if (use == NULL) {
             use = ARRAY_PUSH(arena, *uses);
-            *use = (struct topic_use){name, 0, -1, -1};
+            *use = (struct topic_use){name, 0, -1, -1, -1};
         }
         use->marks |= (topic->is_protected ? MARK_PROTECTED : 0U) |
                       (topic->is_read_only ? MARK_READ_ONLY : 0U) |
@@ -36,6 +37,12 @@ static void merge(struct arena *arena, struct topic_uses *uses,
                       (topic->is_mirrored ? MARK_MIRRORED : 0U);
         use->written_ms = topic->written_ms > use->written_ms ? topic->written_ms : use->written_ms;
         use->read_ms = topic->read_ms > use->read_ms ? topic->read_ms : use->read_ms;
+        int64_t kept_ms = max_i64(clock_wall_ms() - max_i64(topic->cut_ms, 0), 0);
+        if (topic->cut_ms >= 0 && kept_ms < topic->retention_ms &&
+            (use->kept_ms < 0 || kept_ms < use->kept_ms)) {
+            use->kept_ms = kept_ms;
+            use->retention_ms = topic->retention_ms;
+        }
         EACH_FIELD(hold, topic->holds) {
             add_hold(arena, use, hold);
         }

@@ -17,6 +17,8 @@ struct topic_use {
     unsigned marks;     /* enum topic_mark */
     int64_t written_ms; /* -1: never, as far as the brokers know */
     int64_t read_ms;
+    int64_t kept_ms; /* its history, if the limit of a disk has cut that; or -1 */
+    int64_t retention_ms;
     struct {
         struct group_hold *items;
         int32_t count;

@@ -33,7 +33,8 @@ resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 2Gi}
 
-# Broker keys, such as `log.retention.hours: 72`.
+# Broker keys, such as `log.retention.hours: 72`. With `ottla.retention.disk.percent: 70`, the
+# largest topics lose their oldest records before the volume fills; see docs/disk-limit.md.
 config: {}
 
 rack:

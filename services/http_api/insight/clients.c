@@ -77,9 +77,10 @@ json_t *api_get_topic_use(struct exchange *exchange)
     }
     struct topic_uses uses =
         admin_topic_uses(exchange->client, exchange->arena, &(struct strings){&exchange->name, 1});
-    const struct topic_use unknown = {.written_ms = -1, .read_ms = -1};
+    const struct topic_use unknown = {.written_ms = -1, .read_ms = -1, .kept_ms = -1};
     const struct topic_use *use = uses.count > 0 ? uses.items : &unknown;
-    return json_pack("{sosososb}", "last_written_ms", json_of_number(use->written_ms),
-                     "last_read_ms", json_of_number(use->read_ms), "holds", topic_holds_json(use),
-                     "complete", uses.is_complete);
+    return json_pack("{sososososb}", "disk_limit_keeps_ms", json_of_number(use->kept_ms),
+                     "last_written_ms", json_of_number(use->written_ms), "last_read_ms",
+                     json_of_number(use->read_ms), "holds", topic_holds_json(use), "complete",
+                     uses.is_complete);
 }

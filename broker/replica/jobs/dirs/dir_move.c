@@ -390,6 +390,18 @@ static void await_checkpoint(struct move *move)
     advance_after(move, POLL_MS);
 }
 
+/* A move beyond the target's limit would delete records there. */
+static bool has_room(const struct data_dir *target, const struct group *group)
+{
+    uint64_t bytes = 0;
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            bytes += partition_log_size_bytes(at->log);
+        }
+    }
+    return !disk_space_is_full(target->disk_space) && bytes <= data_dir_room(target, UINT64_MAX);
+}
+
 static enum status obstacle(const struct move *move)
 {
     const struct data_dir *target = move->target->data;
@@ -401,7 +413,7 @@ static enum status obstacle(const struct move *move)
     if (data_dir_is_offline(target)) {
         return STATUS_IO;
     }
-    return disk_space_is_full(target->disk_space) ? STATUS_NO_SPACE : move->status;
+    return has_room(target, move->group) ? move->status : STATUS_NO_SPACE;
 }
 
 static void advance(struct move *move)
@@ -488,7 +500,7 @@ int16_t dir_move_request(struct group *group, struct shard_dir *target)
         return KAFKA_KAFKA_STORAGE_ERROR;
     }
     if (target != group->dir) {
-        if (!group_is_online(group) || disk_space_is_full(target->data->disk_space)) {
+        if (!group_is_online(group) || !has_room(target->data, group)) {
             return KAFKA_KAFKA_STORAGE_ERROR;
         }
         if (!node_level_allows_dirs(broker)) {

@@ -295,15 +295,7 @@ static void save_done(struct log_job *job, enum status status)
 /* This broker's dynamic value, else the cluster's, else the static one. */
 static int64_t setting(const struct shard *shard, enum config_key key)
 {
-    char id[16];
-    int64_t number;
-    snprintf(id, sizeof id, "%d", (int)shard->broker->node_id);
-    struct view value = cluster_image_setting(shard->metadata->cluster, view_text(id), key);
-    if (value.data == NULL) {
-        value = cluster_image_setting(shard->metadata->cluster, VIEW_EMPTY, key);
-    }
-    bool is_set = value.data != NULL && config_number_parse(config_trim(value), &number);
-    return is_set && number >= 0 ? number : config_long(shard->broker->config, key);
+    return cluster_image_number(shard->metadata->cluster, shard->broker->config, key);
 }
 
 static bool is_due(const struct scrubber *scrubber, uint64_t now_ms)

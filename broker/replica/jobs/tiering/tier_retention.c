@@ -28,6 +28,18 @@ static void flushed(void *context, enum status status, int64_t synced_offset)
     (void)context, (void)status, (void)synced_offset; /* the next run reads the synced offset */
 }
 
+int64_t tier_retention_uploaded(const struct partition *partition)
+{
+    const struct group *group = partition->group;
+    const struct remote_node *node = group->shard->broker->remote;
+    const struct tier_log *tiers = partition->tiers;
+    if (tiers == NULL || node == NULL || !topic_image_settings(group->topic)->is_tiered ||
+        !node->is_verified || node->is_adopting || claims_is_held(&group->claims, CLAIM_CATCH_UP)) {
+        return -1;
+    }
+    return segment_list_end(&tiers->list, partition_log_synced(tiers->records->log));
+}
+
 void tier_retention_trim(struct partition *partition, int64_t now_ms)
 {
     const struct topic_settings *settings = topic_image_settings(partition->group->topic);

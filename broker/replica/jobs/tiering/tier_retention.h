@@ -18,4 +18,8 @@ void tier_retention_trim(struct partition *partition, int64_t now_ms);
 /* On the leader: proposes a new log start offset, if one is due. */
 void tier_retention_expire(struct partition *partition, int64_t now_ms);
 
+/* Local segments below this offset may go, because their upload is synced in the tier log. -1: none
+ * may. */
+int64_t tier_retention_uploaded(const struct partition *partition);
+
 #endif

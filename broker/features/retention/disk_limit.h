@@ -1,0 +1,20 @@
+/* Keeps the logs of each data directory within ottla.retention.disk.bytes and .percent.
+ *
+ * A topic spans the shards, so they work in rounds. When a directory's running sum exceeds its
+ * limit, each shard passes the metadata barrier and surveys its logs. Shard 0 plans the cuts
+ * (disk_plan.h), and each shard makes its own. Without a limit, nothing is allocated. */
+#ifndef OTTLA_BROKER_FEATURES_RETENTION_DISK_LIMIT_H
+#define OTTLA_BROKER_FEATURES_RETENTION_DISK_LIMIT_H
+
+#include <stdint.h>
+
+struct broker;
+struct shard;
+
+/* Takes the shard's next step. */
+void disk_limit_tick(struct shard *shard, uint64_t now_ms);
+
+/* After the shards have closed. */
+void disk_limit_free(struct broker *broker);
+
+#endif
