@@ -50,6 +50,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/reassignment/stale_leader.h"
 #include "tests/sim/cluster/remote/sim_store.h"
+#include "tests/sim/cluster/retention/limited_disk.h"
 #include "tests/sim/cluster/retention/waiting_topic.h"
 #include "tests/sim/cluster/rollback/lost_controllers.h"
 #include "tests/sim/cluster/rollback/lost_majority.h"
@@ -524,6 +525,7 @@ static void run_one(uint64_t number, struct tally *tally)
         return;
     }
     waiting_topic_run(seed, tells);
+    limited_disk_run(seed, tells);
     rollback_run(seed, tells);
     lost_majority_run(seed, tells);
     lost_controllers_run(seed, tells);

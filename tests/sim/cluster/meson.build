@@ -17,7 +17,7 @@ sim_cluster = executable('sim_cluster',
   'rollback/lost_controllers.c', '../../../cli/recover.c', '../../../cli/recover_log.c',
   '../../../cli/recover_quorum.c', '../../../cli/format_voters.c',
   'rollback/lost_majority.c', 'rollback/lost_tails.c', 'rollback/rollback.c', 'rollback/scenario.c',
-  'journals.c', 'retention/waiting_topic.c', 'size/large_cluster.c',
+  'journals.c', 'retention/limited_disk.c', 'retention/waiting_topic.c', 'size/large_cluster.c',
   'snapshots.c', 'transactions/auditor.c', 'transactions/ledger.c', 'transactions/processor.c',
   'transactions/late_markers.c', 'late/late_node.c', 'late/lateness.c', 'late/requests.c',
   link_args: ['-Wl,--wrap=partition_log_append', '-Wl,--wrap=journal_submit_all',
@@ -38,7 +38,7 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=tier_log_appended', '-Wl,--wrap=local_tier_trim', '-Wl,--wrap=metadata_restore_topic',
     '-Wl,--wrap=write_cache_append', '-Wl,--wrap=journal_open',
     '-Wl,--wrap=checkpoint_store_remove', '-Wl,--wrap=log_dir_each_partition',
-    '-Wl,--wrap=unsaved_allow',
+    '-Wl,--wrap=unsaved_allow', '-Wl,--wrap=cluster_image_number',
     '-Wl,--wrap=group_removal_begin', '-Wl,--wrap=liveness_max_format_level',
     '-Wl,--wrap=move_epoch_allows_target', '-Wl,--wrap=metadata_rounds_init',
     '-Wl,--wrap=replicas_raft_message',
@@ -52,6 +52,8 @@ test('sim_cluster_tiers', sim_cluster, args: ['--tiers', '1', '150'], suite: ['s
 test('sim_cluster_balance', sim_cluster, args: ['--balance', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
 test('sim_cluster_caching', sim_cluster, args: ['--caching', '1', '150'], suite: ['sim', 'cluster'],
+  timeout: 900)
+test('sim_cluster_cached_pairs', sim_cluster, args: ['--pairs', '--caching', '1', '60'], suite: ['sim', 'cluster'],
   timeout: 900)
 test('sim_cluster_moves', sim_cluster, args: ['--moves', '1', '500'], suite: ['sim', 'cluster'],
   timeout: 900)
