@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/peer/peer_table.h"
 #include "broker/replica/core/shard_replicas.h"
@@ -181,9 +182,21 @@ static bool is_up(const struct node *node, int32_t to)
     return all;
 }
 
-static const char *said(const struct node *node, int32_t to)
+static char reasons[8][LOG_LINE_BYTES]; /* the last line about the link to each node */
+
+static void take_line(const char *line, size_t length)
 {
-    return peers_link(&node->broker.shards[0], to)->said;
+    static const char words[] = "No connection to node ";
+    const char *at = memmem(line, length, words, sizeof words - 1);
+    long to = at != NULL ? strtol(at + sizeof words - 1, NULL, 10) : -1;
+    if (to >= 0 && to < 8) {
+        (void)snprintf(reasons[to], LOG_LINE_BYTES, "%.*s", (int)length, line);
+    }
+}
+
+static const char *said(int32_t to)
+{
+    return reasons[to];
 }
 
 static struct world open_linked_world(void)
@@ -237,9 +250,9 @@ START_TEST(another_cluster_is_refused)
     struct world world = open_world("one", "two");
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 2);
     put(world.nodes[1], world.nodes[0], "127.0.0.1", 1);
-    RUN_UNTIL(&world, said(world.nodes[0], 2)[0] != '\0' && said(world.nodes[1], 1)[0] != '\0');
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 2), "node 2 belongs to cluster two"));
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[1], 1), "node 1 belongs to cluster one"));
+    RUN_UNTIL(&world, said(2)[0] != '\0' && said(1)[0] != '\0');
+    ck_assert_ptr_nonnull(strstr(said(2), "node 2 belongs to cluster two"));
+    ck_assert_ptr_nonnull(strstr(said(1), "node 1 belongs to cluster one"));
     ck_assert(!is_up(world.nodes[0], 2));
     ck_assert(!peers_is_alive(&world.nodes[1]->broker, 1));
     close_world(&world);
@@ -250,8 +263,8 @@ START_TEST(a_node_that_stands_alone_refuses)
 {
     struct world world = open_world("one", "one");
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 2);
-    RUN_UNTIL(&world, said(world.nodes[0], 2)[0] != '\0');
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 2), "single-node mode"));
+    RUN_UNTIL(&world, said(2)[0] != '\0');
+    ck_assert_ptr_nonnull(strstr(said(2), "single-node mode"));
     /* As soon as it knows the others and says hello itself, the refused link is tried again. */
     uint64_t began_ms = clock_monotonic_ms();
     put(world.nodes[1], world.nodes[0], "127.0.0.1", 1);
@@ -272,8 +285,8 @@ START_TEST(an_address_that_is_none_is_waited_with)
     put(world.nodes[0], &nowhere, "127.0.0.1", 2); /* the link that is up stays */
     ck_assert(is_up(world.nodes[0], 2));
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 7);
-    RUN_UNTIL(&world, said(world.nodes[0], 7)[0] != '\0');
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 7), "belongs to node 2"));
+    RUN_UNTIL(&world, said(7)[0] != '\0');
+    ck_assert_ptr_nonnull(strstr(said(7), "belongs to node 2"));
     close_world(&world);
 }
 END_TEST
@@ -283,9 +296,9 @@ START_TEST(the_wrong_node_is_noticed)
     struct world world = open_world("one", "one");
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 3);
     put(world.nodes[1], world.nodes[1], "127.0.0.1", 1); /* itself */
-    RUN_UNTIL(&world, said(world.nodes[0], 3)[0] != '\0' && said(world.nodes[1], 1)[0] != '\0');
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[0], 3), "belongs to node 2"));
-    ck_assert_ptr_nonnull(strstr(said(world.nodes[1], 1), "both nodes have node.id 2"));
+    RUN_UNTIL(&world, said(3)[0] != '\0' && said(1)[0] != '\0');
+    ck_assert_ptr_nonnull(strstr(said(3), "belongs to node 2"));
+    ck_assert_ptr_nonnull(strstr(said(1), "both nodes have node.id 2"));
     close_world(&world);
 }
 END_TEST
@@ -545,7 +558,7 @@ START_TEST(a_node_may_move)
     struct world world = open_world("one", "one");
     put(world.nodes[1], world.nodes[0], "127.0.0.1", 1);
     put(world.nodes[0], world.nodes[1], "nobody.invalid", 2);
-    RUN_UNTIL(&world, said(world.nodes[0], 2)[0] != '\0');
+    RUN_UNTIL(&world, said(2)[0] != '\0');
     put(world.nodes[0], world.nodes[1], "127.0.0.1", 2);
     RUN_UNTIL(&world, is_up(world.nodes[0], 2));
     /* A link that is up is not broken for another address: it is the next one's. */
@@ -734,6 +747,7 @@ END_TEST
 
 int main(void)
 {
+    log_set_output(take_line);
     Suite *suite = suite_create("link");
     TCase *tests = tcase_create("link");
     tcase_set_timeout(tests, 60);
