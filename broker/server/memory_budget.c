@@ -1,6 +1,6 @@
-/* The default budget is half of the memory limit, which leaves the other half to the page cache. It
- * is capped, because more buffering makes the broker no faster. The shares for the state of clients
- * are not, because a large cluster needs more of it. */
+/* By default the three accounts together fit the memory limit, with a tenth to spare. The budget is
+ * capped, because more buffering makes the broker no faster. The shares for the state of clients
+ * take what that leaves, up to half of the limit, because a large cluster needs more of them. */
 #include "broker/server/memory_budget.h"
 
 #include <assert.h>
@@ -33,6 +33,10 @@ enum {
     REPLAY_QUARTERS = 3,
     REUSE_PART = 32,
     LISTING_PART = 16,
+    DEFAULT_PERCENT = 29, /* of the memory limit; then the sum is at most 90 % */
+    SUM_PERCENT = 90,
+    SERVICE_PERCENT = 75, /* of the budget */
+    CLIENT_PERCENT = 133, /* of the shares' base: 17/16, and a quarter more for small clients */
     AGE_SECONDS = 10,
     FIRST_TRIM_SECONDS = 2,
     LAST_TRIM_SECONDS = 12, /* idle tails are dropped after 10 s */
@@ -59,9 +63,9 @@ static uint64_t total_bytes(const struct config *config, uint64_t limit_bytes, i
         uint64_t frames = explicit_bytes(config, CONFIG_QUEUED_MAX_REQUEST_BYTES);
         uint64_t tails = explicit_bytes(config, CONFIG_OTTLA_FETCH_TAIL_BYTES);
         total = max_u64(DEFAULT_MAX_BYTES, DEFAULT_SHARD_BYTES * (uint64_t)shard_count);
+        total = min_u64(total, limit_bytes / 100 * DEFAULT_PERCENT);
         total = max_u64(total, min_u64(frames, half / FRAME_PART) * FRAME_PART);
         total = max_u64(total, min_u64(tails, half / TAIL_PART) * TAIL_PART);
-        total = min_u64(total, half);
     }
     return max_u64(min_u64(total, limit_bytes), BUDGET_MIN_BYTES);
 }
@@ -90,10 +94,24 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
     bool has_frame_key = explicit_bytes(config, CONFIG_QUEUED_MAX_REQUEST_BYTES) > 0;
     uint64_t frame_part = has_frame_key ? FRAME_PART : DEFAULT_FRAME_PART;
     bool has_key = explicit_bytes(config, CONFIG_OTTLA_MEMORY_BYTES) > 0;
-    uint64_t uncapped = min_u64(limit_bytes / 2, CLIENT_MAX_BYTES);
+    uint64_t others = total + total / 100 * SERVICE_PERCENT;
+    uint64_t room = max_u64(limit_bytes / 100 * SUM_PERCENT, others) - others;
+    uint64_t left =
+        min_u64(room / CLIENT_PERCENT * 100, min_u64(limit_bytes / 2, CLIENT_MAX_BYTES));
+    uint64_t clients = has_key ? total : max_u64(total, left);
+    uint64_t sum = others + clients / 100 * CLIENT_PERCENT;
+    if (sum > limit_bytes) {
+        log_warn("config",
+                 "With a memory budget of %" PRIu64
+                 " MiB, traffic, services and the state of clients may take %" PRIu64
+                 " MiB together, but the memory limit is %" PRIu64
+                 " MiB. Raise that limit, or set ottla.memory.bytes to at most %d %% of it.",
+                 total / MIB, sum / MIB, limit_bytes / MIB, DEFAULT_PERCENT);
+    }
     return (struct memory_budget){
         .total_bytes = total,
-        .client_bytes = has_key ? total : max_u64(total, uncapped),
+        .client_bytes = clients,
+        .sum_bytes = sum,
         .frame_bytes = within_share(config, CONFIG_QUEUED_MAX_REQUEST_BYTES,
                                     "queued.max.request.bytes", total / frame_part),
         .response_bytes = total / RESPONSE_PART,

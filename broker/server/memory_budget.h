@@ -16,6 +16,7 @@
 struct memory_budget {
     uint64_t total_bytes;
     uint64_t client_bytes; /* the base of the shares in broker/net/clients/client_memory.h */
+    uint64_t sum_bytes;    /* the max of traffic, services and the state of clients together */
     uint64_t frame_bytes;
     uint64_t response_bytes;    /* encoded, and not yet sent to clients */
     uint64_t tail_bytes;        /* writers are held back at 1.5 times this */
@@ -28,7 +29,7 @@ struct memory_budget {
 };
 
 /* Divides the configured budget, or derives one from `limit_bytes`, the memory that the process may
- * use. Logs a warning for a setting that the budget overrides. */
+ * use. Logs a warning for a setting that the budget overrides, and if the sum exceeds the limit. */
 struct memory_budget memory_budget_divide(const struct config *config, uint64_t limit_bytes,
                                           int shard_count);
 

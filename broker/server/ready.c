@@ -29,6 +29,9 @@ void broker_admit_clients(struct broker *broker)
     }
     log_info("server", "Using %d shards and a memory budget of %" PRIu64 " MiB.",
              broker->shard_count, server_of(broker)->memory.total_bytes >> 20);
+    log_info("server",
+             "Traffic, services and the state of clients may take %" PRIu64 " MiB together.",
+             server_of(broker)->memory.sum_bytes >> 20);
     for (int i = METADATA_DIR + 1; i < broker->dir_count; i++) {
         if (!data_dir_is_offline(&broker->dirs[i])) {
             log_info("storage", "Also using the data directory %s%s.", broker->dirs[i].path,

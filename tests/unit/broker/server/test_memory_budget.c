@@ -21,11 +21,25 @@ static struct memory_budget divide(uint64_t limit_bytes, int shards, const char 
 
 START_TEST(the_default_follows_the_memory_limit)
 {
-    ck_assert_uint_eq(divide(256 * MIB, 2, NULL).total_bytes, 128 * MIB);
+    ck_assert_uint_eq(divide(256 * MIB, 2, NULL).total_bytes / MIB, 74);
     ck_assert_uint_eq(divide(16384 * MIB, 2, NULL).total_bytes, 512 * MIB);
     ck_assert_uint_eq(divide(16384 * MIB, 2, NULL).tail_bytes, 64 * MIB);
     ck_assert_uint_eq(divide(16384 * MIB, 32, NULL).total_bytes, 2048 * MIB);
     ck_assert_uint_eq(divide(20 * MIB, 1, NULL).total_bytes, 32 * MIB);
+}
+END_TEST
+
+START_TEST(the_default_accounts_fit_any_limit_together)
+{
+    for (uint64_t limit = 112 * MIB; limit < 1024 * 1024 * MIB; limit += limit / 7) {
+        for (int shards = 1; shards <= 64; shards *= 4) {
+            const struct memory_budget budget = divide(limit, shards, NULL);
+            uint64_t sum = budget.total_bytes / 4 * 7 + budget.client_bytes / 64 * 85;
+            ck_assert_uint_le(sum, budget.sum_bytes + 1024);
+            ck_assert_uint_le(budget.sum_bytes, limit / 10 * 9);
+        }
+    }
+    ck_assert_uint_eq(divide(16384 * MIB, 2, NULL).client_bytes, 8192 * MIB);
 }
 END_TEST
 
@@ -38,7 +52,7 @@ START_TEST(settings_hold_as_far_as_the_limit_allows)
     ck_assert_uint_eq(divide(16384 * MIB, 2, frames).frame_bytes, 1024 * MIB);
     ck_assert_uint_eq(divide(1024 * MIB, 2, frames).frame_bytes, 128 * MIB);
     ck_assert_uint_eq(divide(1024 * MIB, 2, "queued.max.request.bytes=1048576").frame_bytes, MIB);
-    ck_assert_uint_eq(divide(1024 * MIB, 2, NULL).frame_bytes, 64 * MIB);
+    ck_assert_uint_eq(divide(2048 * MIB, 2, NULL).frame_bytes, 64 * MIB);
     ck_assert_uint_eq(divide(16384 * MIB, 2, "ottla.fetch.tail.bytes=1073741824").tail_bytes,
                       1024 * MIB);
     ck_assert_uint_eq(divide(1024 * MIB, 2, "ottla.fetch.tail.bytes=0").tail_bytes, 0);
@@ -50,6 +64,7 @@ int main(void)
     Suite *suite = suite_create("memory_budget");
     TCase *tests = tcase_create("memory_budget");
     tcase_add_test(tests, the_default_follows_the_memory_limit);
+    tcase_add_test(tests, the_default_accounts_fit_any_limit_together);
     tcase_add_test(tests, settings_hold_as_far_as_the_limit_allows);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
