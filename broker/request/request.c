@@ -77,13 +77,14 @@ const struct client_origin *request_origin(const struct request *request,
 }
 
 bool request_admits(const struct request *request, struct shard *here, enum client_memory_kind kind,
-                    size_t bytes, bool is_brief)
+                    size_t bytes, enum growth growth)
 {
     struct client_origin origin;
     if (request == NULL || request_origin(request, &origin) == NULL) {
         return true;
     }
-    const struct client_demand demand = {kind, bytes, is_brief ? NULL : &origin};
+    const struct client_demand demand = {kind, bytes, growth == GROWTH_BRIEF ? NULL : &origin,
+                                         .is_member = growth == GROWTH_MEMBER};
     return client_memory_admit(here, &demand);
 }
 

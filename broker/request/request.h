@@ -19,6 +19,7 @@
 #include "base/list.h"
 #include "base/uuid.h"
 #include "broker/authorizer/acl_rules.h"
+#include "broker/coordinator/common/growth.h"
 #include "broker/net/connection.h"
 #include "broker/net/mailbox.h"
 #include "broker/net/shard.h"
@@ -176,10 +177,10 @@ void *request_elements(struct request *request, size_t count, const void *defaul
 const struct client_origin *request_origin(const struct request *request,
                                            struct client_origin *origin);
 
-/* Whether the request may add bytes to the state of a coordinator on the shard `here`. Memory that
- * `is_brief` does not count as its client's. A null request is a node's own. */
+/* Whether the request may add bytes to the state of a coordinator on the shard `here`. A null
+ * request is a node's own. */
 bool request_admits(const struct request *request, struct shard *here, enum client_memory_kind kind,
-                    size_t bytes, bool is_brief);
+                    size_t bytes, enum growth growth);
 
 /* The request whose mail this is. */
 static inline struct request *request_of_mail(struct mail *mail)

@@ -96,10 +96,10 @@ static bool host_passes_barrier(void *hosted)
     return metadata_barrier_pass(hosted_shard(hosted), hosted_barrier(hosted));
 }
 
-static bool host_admits(void *hosted, void *token, size_t bytes, bool is_brief)
+static bool host_admits(void *hosted, void *token, size_t bytes, enum growth growth)
 {
     return request_admits(((struct coordinator_call *)token)->client, hosted_shard(hosted),
-                          CLIENT_GROUPS, bytes, is_brief);
+                          CLIENT_GROUPS, bytes, growth);
 }
 
 static struct uuid host_new_uuid(void *context)

@@ -86,7 +86,7 @@ static bool admits(void *owner, struct transaction_request *request, size_t byte
 {
     const struct transaction_call *call = container_of(request, struct transaction_call, request);
     return request_admits(call->call.client, hosted_shard(hosted_of(owner)), CLIENT_TRANSACTIONS,
-                          bytes, is_brief);
+                          bytes, is_brief ? GROWTH_BRIEF : GROWTH_LASTING);
 }
 
 static bool is_full(void *owner)

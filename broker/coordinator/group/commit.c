@@ -428,8 +428,8 @@ static bool has_memory(const struct committing *committing, const struct stored_
             bytes += added_bytes(committing, stored, &committing->found[i], &open_bytes);
         }
     }
-    return coordinator_admits(request->coordinator, request->context, bytes, false) &&
-           coordinator_admits(request->coordinator, request->context, open_bytes, true);
+    return coordinator_admits(request->coordinator, request->context, bytes, GROWTH_LASTING) &&
+           coordinator_admits(request->coordinator, request->context, open_bytes, GROWTH_BRIEF);
 }
 
 /* The first versions of TxnOffsetCommit do not retry the usual error. */

@@ -32,6 +32,7 @@
 #include "base/uuid.h"
 #include "base/view.h"
 #include "broker/coordinator/common/exchange.h"
+#include "broker/coordinator/common/growth.h"
 #include "broker/metadata/lost_tails.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -121,9 +122,8 @@ struct coordinator_host {
     /* A lost tail has moved a group back. With `previous` -1 it has only removed the members. */
     void (*rewound)(void *owner, const struct offset_move *move);
 
-    /* Whether the request with this token may add about so many bytes to the state. Memory that
-     * `is_brief` ends with the member's transaction or next request. Null: yes. */
-    bool (*admits)(void *owner, void *token, size_t bytes, bool is_brief);
+    /* Whether the request with this token may add about so many bytes to the state. Null: yes. */
+    bool (*admits)(void *owner, void *token, size_t bytes, enum growth growth);
 };
 
 /* A follower's machine: it replays and answers nothing. `config` and `host` are copied. */

@@ -19,11 +19,17 @@ bool coordinator_has_open_batch(const struct coordinator *coordinator, struct vi
 }
 
 bool coordinator_admits(struct coordinator *coordinator, const struct coordinator_context *context,
-                        size_t bytes, bool is_brief)
+                        size_t bytes, enum growth growth)
 {
     const struct coordinator_host *host = &coordinator->host;
     return bytes == 0 || host->admits == NULL ||
-           host->admits(host->owner, context->token, bytes, is_brief);
+           host->admits(host->owner, context->token, bytes, growth);
+}
+
+enum growth coordinator_member_growth(struct coordinator *coordinator, struct view group)
+{
+    const struct stored_group *stored = offset_store_group(&coordinator->store, group);
+    return stored != NULL && stored->topics != NULL ? GROWTH_MEMBER : GROWTH_LASTING;
 }
 
 struct batch *coordinator_emit(struct coordinator *coordinator, struct batch *batch)

@@ -374,7 +374,8 @@ static enum kafka_error check_request(const struct joining *joining)
     if (seek_rejects_join(joining->coordinator, message)) {
         return KAFKA_REBALANCE_IN_PROGRESS;
     }
-    if (!coordinator_admits(joining->coordinator, joining->context, added_bytes(joining), false)) {
+    if (!coordinator_admits(joining->coordinator, joining->context, added_bytes(joining),
+                            coordinator_member_growth(joining->coordinator, message->group_id))) {
         return KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
     }
     return KAFKA_NONE;

@@ -76,7 +76,10 @@ void coordinator_group_runs(struct coordinator *coordinator, struct consumer_gro
 
 /* The host's `admits`. A request that adds nothing always passes. */
 bool coordinator_admits(struct coordinator *coordinator, const struct coordinator_context *context,
-                        size_t bytes, bool is_brief);
+                        size_t bytes, enum growth growth);
+
+/* The growth by a member of this group. */
+enum growth coordinator_member_growth(struct coordinator *coordinator, struct view group);
 
 /* Estimates for that, besides names and metadata. */
 enum { GROUP_BYTES = 768, MEMBER_BYTES = 768, TOPIC_BYTES = 256 };

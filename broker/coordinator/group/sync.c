@@ -78,7 +78,8 @@ static bool has_memory(const struct request_context *request, const struct sync_
         bytes += sync->assignments[i].assignment.length;
     }
     size_t added_bytes = bytes > old_bytes ? 2 * (bytes - old_bytes) : 0;
-    return coordinator_admits(request->coordinator, request->context, added_bytes, false);
+    return coordinator_admits(request->coordinator, request->context, added_bytes,
+                              coordinator_member_growth(request->coordinator, sync->group_id));
 }
 
 void coordinator_handle_sync(const struct request_context *request, const void *message)

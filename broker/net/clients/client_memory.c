@@ -298,7 +298,13 @@ static bool fits(const struct share *share, const struct client_demand *demand, 
     }
     bool is_small = own_bytes <= limit / SMALL_CLIENT_PART ||
                     own_bytes <= top_client(share)->bytes / TOP_CLIENT_PART;
-    size_t ceiling = max_u64(limit, share->loaded_bytes) + limit / RESERVE_PART;
+    size_t reserve = limit / RESERVE_PART;
+    if (demand->is_member) {
+        is_small = is_small || own_bytes <= limit / SMALL_DEMAND_PART;
+    } else if (demand->kind == CLIENT_GROUPS) {
+        reserve /= 2;
+    }
+    size_t ceiling = max_u64(limit, share->loaded_bytes) + reserve;
     return is_small && demand->bytes <= limit / SMALL_DEMAND_PART &&
            used_bytes + demand->bytes <= ceiling;
 }

@@ -53,7 +53,8 @@ struct client_demand {
     const struct client_origin *origin; /* null: they count as no client's */
     /* For memory that its owner returns. Without a claim, the client's count decays with time. */
     struct client_claim *claim;
-    bool is_full; /* a lower limit of the caller's is reached, so the share counts as full */
+    bool is_full;   /* a lower limit of the caller's is reached, so the share counts as full */
+    bool is_member; /* of a group that exists; half of the last quarter is kept for those */
 };
 
 /* A client as logs and metrics name it; longer names are cut. */

@@ -277,7 +277,7 @@ void modern_fail(struct modern_call *call, enum kafka_error error, const char *f
     __attribute__((format(printf, 3, 4)));
 
 /* Whether the call may add so many bytes to the state. If not, it has failed. */
-bool modern_admits(struct modern_call *call, size_t bytes, bool is_brief);
+bool modern_admits(struct modern_call *call, size_t bytes, enum growth growth);
 
 /* Fails the responses and requests that wait in the group. */
 void modern_fail_waiting(struct modern_group *group, enum kafka_error error);

@@ -180,14 +180,24 @@ static bool find_member(struct heartbeat *heartbeat)
     return true;
 }
 
-bool modern_admits(struct modern_call *call, size_t bytes, bool is_brief)
+bool modern_admits(struct modern_call *call, size_t bytes, enum growth growth)
 {
-    if (coordinator_admits(call->all->coordinator, &call->context, bytes, is_brief)) {
+    if (coordinator_admits(call->all->coordinator, &call->context, bytes, growth)) {
         return true;
     }
     modern_fail(call, KAFKA_COORDINATOR_LOAD_IN_PROGRESS,
                 "The memory for groups is full. Delete unused ones, or raise ottla.memory.bytes.");
     return false;
+}
+
+/* The progress of a share group is at other coordinators, so any that exists counts. */
+static enum growth member_growth(const struct heartbeat *heartbeat)
+{
+    const struct modern_group *group = heartbeat->group;
+    if (group != NULL && group->type == &share_group_type) {
+        return GROWTH_MEMBER;
+    }
+    return coordinator_member_growth(heartbeat->call->all->coordinator, heartbeat->group_id);
 }
 
 /* A member is kept encoded and decoded. Its later requests also list its partitions, so only a much
@@ -198,11 +208,11 @@ static bool has_memory(const struct heartbeat *heartbeat)
     size_t bytes = heartbeat->call->request_bytes;
     if (heartbeat->member == NULL) {
         size_t own_bytes = 2 * (size_t)MEMBER_BYTES + (heartbeat->group == NULL ? GROUP_BYTES : 0);
-        return modern_admits(heartbeat->call, own_bytes + COPIES * bytes, false);
+        return modern_admits(heartbeat->call, own_bytes + COPIES * bytes, member_growth(heartbeat));
     }
     size_t usual_bytes = heartbeat->member->record.bytes.length + USUAL_REQUEST_BYTES;
     return bytes <= usual_bytes || heartbeat->epoch < EPOCH_JOIN ||
-           modern_admits(heartbeat->call, COPIES * (bytes - usual_bytes), true);
+           modern_admits(heartbeat->call, COPIES * (bytes - usual_bytes), GROWTH_BRIEF);
 }
 
 bool heartbeat_find(struct heartbeat *heartbeat)

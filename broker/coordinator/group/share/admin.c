@@ -162,7 +162,7 @@ static struct modern_group *group_to_alter(struct modern_call *call, struct view
     }
     if (modern_find(call->all, id) == NULL &&
         coordinator_group(call->all->coordinator, id) == NULL) {
-        if (!modern_admits(call, GROUP_BYTES + 2 * id.length, false)) {
+        if (!modern_admits(call, GROUP_BYTES + 2 * id.length, GROWTH_LASTING)) {
             return NULL;
         }
         struct modern_group *created = migration_create(call->all, &share_group_type, id);
