@@ -3,9 +3,15 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "storage/producer_table.h"
 
 enum { EVICTION_STEPS = 16, EXPIRY_STEPS = 16384 }; /* in one table at a time */
+
+static bool is_idle(const struct producer_state *state, const struct producer *producer)
+{
+    return state->pool != NULL && state->pool->now_ms - producer->used_ms >= PRODUCER_IDLE_MS;
+}
 
 /* One step of eviction, at the least recently used producer. False if there is none to take. */
 static bool evict_oldest(struct producer_state *state, bool is_urgent)
@@ -16,8 +22,7 @@ static bool evict_oldest(struct producer_state *state, bool is_urgent)
         return false;
     }
     struct producer *producer = container_of(link, struct producer, by_use);
-    bool is_idle = pool != NULL && pool->now_ms - producer->used_ms >= PRODUCER_IDLE_MS;
-    if (!is_idle && !is_urgent) {
+    if (!is_idle(state, producer) && !is_urgent) {
         return false;
     }
     if (is_busy(producer)) {
@@ -26,7 +31,7 @@ static bool evict_oldest(struct producer_state *state, bool is_urgent)
         return true;
     }
     if (pool != NULL) {
-        (*(is_idle ? &pool->idle_evictions : &pool->early_evictions))++;
+        (*(is_idle(state, producer) ? &pool->idle_evictions : &pool->early_evictions))++;
     }
     remove_producer(state, producer);
     return true;
@@ -89,6 +94,60 @@ size_t producer_state_expire(struct producer_state *state, int64_t expire_ms, in
         }
     }
     return count;
+}
+
+/* The batches before an idle producer's last one are old too. But its idleness may be an estimate, so
+ * that never passes the last batch of an active one. */
+struct producer_horizon producer_state_horizon(const struct producer_state *state, int64_t end)
+{
+    struct producer_horizon horizon = {end, end};
+    int64_t idle_end = 0;
+    int64_t min_last = end; /* of active producers */
+    for (const struct producer *each = state->by_id; each != NULL; each = each->hh.next) {
+        if (each->kept_count == 0) {
+            continue;
+        }
+        horizon.known_from = min_i64(horizon.known_from, last_offset_of(&each));
+        if (is_idle(state, each)) {
+            idle_end = max_i64(idle_end, last_offset_of(&each) + 1);
+        } else {
+            horizon.active_from = min_i64(horizon.active_from, each->kept[0].base_offset);
+            min_last = min_i64(min_last, each->kept[each->kept_count - 1].base_offset);
+        }
+    }
+    horizon.active_from = max_i64(horizon.active_from, min_i64(idle_end, min_last));
+    return horizon;
+}
+
+/* It becomes the first in the order of eviction, which stops at an active producer. */
+void producer_state_set_idle(struct producer_state *state, int64_t producer_id, bool forgets)
+{
+    struct producer *producer;
+    HASH_FIND(hh, state->by_id, &producer_id, sizeof producer_id, producer);
+    if (producer == NULL || state->pool == NULL) {
+        return;
+    }
+    if (forgets && !is_busy(producer)) {
+        remove_producer(state, producer);
+        return;
+    }
+    producer->used_ms = state->pool->now_ms - PRODUCER_IDLE_MS;
+    list_remove(&producer->by_use);
+    producer->by_use =
+        (struct list_link){.next = state->by_use.head.next, .previous = &state->by_use.head};
+    state->by_use.head.next->previous = &producer->by_use;
+    state->by_use.head.next = &producer->by_use;
+}
+
+void producer_state_forget_below(struct producer_state *state, int64_t offset)
+{
+    struct producer *producer;
+    struct producer *next;
+    HASH_ITER(hh, state->by_id, producer, next) {
+        if (producer->kept_count > 0 && last_offset_of(&producer) < offset && !is_busy(producer)) {
+            remove_producer(state, producer);
+        }
+    }
 }
 
 static int compare_last_offsets(const void *a, const void *b)

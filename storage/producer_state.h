@@ -150,6 +150,22 @@ int64_t producer_state_first_open_id(const struct producer_state *state);
 size_t producer_state_expire(struct producer_state *state, int64_t expire_ms,
                              int64_t recent_offset);
 
+/* Where the producers of a log lie, for a replica that copies it. */
+struct producer_horizon {
+    int64_t known_from;  /* each producer with state has its last batch at or above this offset */
+    int64_t active_from; /* no batch below this one may still be retried */
+};
+
+/* The horizon of a log that ends at this offset. It visits every producer. */
+struct producer_horizon producer_state_horizon(const struct producer_state *state, int64_t end);
+
+/* Makes the producer idle, because its last batch is a copy of an old one. With `forgets` it goes at
+ * once, unless it has a transaction. */
+void producer_state_set_idle(struct producer_state *state, int64_t producer_id, bool forgets);
+
+/* Forgets the producers whose last batch is below the offset, unless they have a transaction. */
+void producer_state_forget_below(struct producer_state *state, int64_t offset);
+
 /* How many producer ids are known. */
 size_t producer_state_count(const struct producer_state *state);
 

@@ -15,6 +15,7 @@
 #include "messages/peer_placement.h"
 #include "raft/raft.h"
 #include "storage/log_prefetch.h"
+#include "storage/producer_state.h"
 
 struct cluster_broker;
 struct silent_shard;
@@ -66,6 +67,7 @@ struct install_partition {
     int64_t end_offset;
     struct view producers;      /* of a tiered partition: a snapshot as of end_offset; else empty */
     struct view past_producers; /* encoded; empty from a leader of release 0.3.0 or older */
+    struct producer_horizon horizon; /* zero from a leader of release 0.6.0 or older */
 };
 
 /* PeerInstall: the state that a follower must reach by reading the leader's logs. */

@@ -95,6 +95,13 @@ static bool fill_order(struct install_state *state)
         .lost_tail = take_field(&trailer),
         .done = install_done,
     };
+    for (size_t i = 0; i < partition_count; i++) {
+        const struct view field = take_field(&trailer);
+        if (field.length >= 2 * sizeof(uint64_t)) {
+            partitions[i].horizon = (struct producer_horizon){
+                (int64_t)load_be64(field.data), (int64_t)load_be64(field.data + sizeof(uint64_t))};
+        }
+    }
     return true;
 }
 

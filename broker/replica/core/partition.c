@@ -568,7 +568,7 @@ static enum status append_to_log(struct partition *partition, struct slice batch
     if (status != STATUS_OK) {
         return status;
     }
-    producer_memory_update(group->shard->replicas);
+    producer_memory_appended(partition, slice_view(batch), now_ms);
     if (log_role_of(partition->number) == LOG_TIERS) {
         return tier_log_appended(partition->tiers, slice_view(batch));
     }

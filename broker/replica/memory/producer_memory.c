@@ -4,10 +4,12 @@
 
 #include <inttypes.h>
 
+#include "broker/metadata/topic_image.h"
 #include "broker/net/clients/client_memory.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "io/problems.h"
+#include "protocol/records.h"
 
 enum { BATCH_STEPS = 8, TICK_STEPS = 4096 };
 
@@ -52,11 +54,29 @@ static void trim(struct replicas *replicas, size_t steps)
     trim_to(replicas, 3 * half, true, steps);
 }
 
-void producer_memory_update(struct replicas *replicas)
+static void update(struct replicas *replicas)
 {
     if (count(replicas)) {
         trim(replicas, BATCH_STEPS);
     }
+}
+
+/* A mirror or a restore appends the batches of producers that may have ended long ago. */
+static bool is_copy(const struct group *group)
+{
+    const struct mirror_image *mirrors = &group->shard->metadata->cluster->mirrors;
+    return group->is_restoring ||
+           (group->topic != NULL && mirror_image_topic(mirrors, group->topic->id) != NULL);
+}
+
+void producer_memory_appended(struct partition *partition, struct view batch, int64_t wall_ms)
+{
+    struct batch_header header;
+    if (is_copy(partition->group) && batch_read_header(batch, &header) == STATUS_OK &&
+        header.producer_id >= 0 && header.max_timestamp < wall_ms - PRODUCER_IDLE_MS) {
+        producer_state_set_idle(partition_log_producers(partition->log), header.producer_id, false);
+    }
+    update(partition->group->shard->replicas);
 }
 
 void producer_memory_opened(struct replicas *replicas)
@@ -95,6 +115,6 @@ bool producer_memory_admits(struct partition *partition, const struct client_ori
     size_t producers = producer_state_count(partition_log_producers(partition->log));
     const struct client_demand demand = {CLIENT_PRODUCERS, PRODUCER_ENTRY_BYTES, origin,
                                          .is_full = producers >= PRODUCER_TABLE_FULL};
-    producer_memory_update(shard->replicas);
+    update(shard->replicas);
     return client_memory_admit(shard, &demand);
 }

@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/view.h"
+
 struct client_origin;
 struct partition;
 struct replicas;
@@ -20,7 +22,7 @@ struct producer_memory {
 };
 
 /* Counts the state after a batch was applied, and evicts a few producers if it has grown. */
-void producer_memory_update(struct replicas *replicas);
+void producer_memory_appended(struct partition *partition, struct view batch, int64_t wall_ms);
 
 /* The same after a log was opened, with as many evictions as that needs. */
 void producer_memory_opened(struct replicas *replicas);

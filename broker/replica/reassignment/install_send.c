@@ -129,6 +129,19 @@ static void append_past_producers(const struct group *group, struct buffer *body
     }
 }
 
+static void append_horizons(const struct group *group, struct buffer *body)
+{
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            const struct producer_horizon horizon = producer_state_horizon(
+                partition_log_producers(at->log), partition_log_end(at->log));
+            buffer_append_be32(body, 2 * sizeof(uint64_t));
+            buffer_append_be64(body, (uint64_t)horizon.known_from);
+            buffer_append_be64(body, (uint64_t)horizon.active_from);
+        }
+    }
+}
+
 /* Returns the version of the request. */
 static int16_t encode(const struct group *group, struct buffer *body)
 {
@@ -166,6 +179,7 @@ static int16_t encode(const struct group *group, struct buffer *body)
     append_past_producers(group, body);
     buffer_append_be32(body, (uint32_t)group->lost_tail.event.length);
     lost_tail_save(group, body);
+    append_horizons(group, body);
     return version;
 }
 

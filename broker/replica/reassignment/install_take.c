@@ -177,6 +177,8 @@ static bool adopt_producers(struct install *install)
         }
         if (partition != NULL) {
             past_producers_merge(partition, wanted->past_producers);
+            producer_state_forget_below(partition_log_producers(partition->log),
+                                        wanted->horizon.known_from);
         }
     }
     return true;
@@ -314,6 +316,10 @@ static bool take_batches(struct install *install, struct partition *partition, s
         if (batch_validate(batch, &header) != STATUS_OK ||
             partition_take(partition, slice) != STATUS_OK) {
             return false;
+        }
+        if (header.producer_id >= 0 && batch_last_offset(&header) < wanted->horizon.active_from) {
+            producer_state_set_idle(partition_log_producers(partition->log), header.producer_id,
+                                    batch_last_offset(&header) < wanted->horizon.known_from);
         }
         install->unwritten_bytes += batch.length;
     }
