@@ -2,7 +2,17 @@
 
 import struct
 
-from client import NONE, PRODUCE, RETRIABLE, batch, produce_body, read_produce, text, wait_for
+from client import (
+    NONE,
+    PRODUCE,
+    RETRIABLE,
+    batch,
+    error_codes,
+    produce_body,
+    read_produce,
+    text,
+    wait_for,
+)
 
 OFFSET_COMMIT = 8
 IN_FLIGHT = 50
@@ -70,6 +80,25 @@ def write_all(cluster, topic, partition, batches):
         return not left
 
     wait_for("the writes", is_done, 600)
+
+
+def start_moves(cluster, topic, count, replicas):
+    """Reassigns the first `count` partitions."""
+    moves = [{"partitionIndex": partition, "replicas": replicas} for partition in range(count)]
+    with cluster.connect() as client:
+        response = client.call(
+            "AlterPartitionReassignments", 0, topics=[{"name": topic, "partitions": moves}]
+        )
+    assert not any(error_codes(response)), response
+
+
+def wait_moves(cluster):
+    def are_done():
+        with cluster.connect() as client:
+            response = client.call("ListPartitionReassignments", 0, topics=None)
+        return response["errorCode"] == NONE and not response["topics"]
+
+    wait_for("the reassignments", are_done, 300, 0.1)
 
 
 def write_segments(cluster, topic, count, first_ms):

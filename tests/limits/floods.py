@@ -151,7 +151,6 @@ def stall(client, body):
 
 def unread_responses(flood):
     """Each response has other batches, which the log tail drops soon after."""
-    flood.cluster.create_on("unread", *[[1]] * 8)
     writer = flood.connect()
     for _ in range(flood.amount // (8 * MIB)):
         stall(flood.connect(), write_unread(writer))
@@ -159,7 +158,6 @@ def unread_responses(flood):
 
 def unread_tls_responses(flood):
     """TLS reads files into memory."""
-    flood.cluster.create_on("unread", *[[1]] * 8)
     writer = flood.connect()
     body = write_unread(writer)
     for _ in range(flood.amount // (8 * MIB) // 5):

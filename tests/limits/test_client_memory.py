@@ -9,6 +9,7 @@ restart.
 import contextlib
 import functools
 import os
+import socket
 import struct
 import sys
 import tempfile
@@ -17,10 +18,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import floods
 
+import bulk
 import cases
 import metrics
 from certificates import Authority
-from client import NONE, RETRIABLE, Client, batch, until, wait_equal, wait_log
+from client import NONE, RETRIABLE, Client, batch, error_codes, until, wait_equal, wait_log
 from cluster import Cluster
 from faulty import HeldClock
 from hostile import MIB, open_files_suffice
@@ -28,6 +30,7 @@ from kcat import kcat
 from ottla import Broker, free_port
 
 TAGS = {"*_on_three_brokers": "slow", "transactional_ids*": "ci", "share_members*": "ci"}
+TAGS |= {"an_old_group*": "ci", "a_copy_of_a_log*": "ci"}
 SETTINGS = {
     "ottla.shards": 2,
     "group.initial.rebalance.delay.ms": 0,
@@ -53,6 +56,7 @@ def started(count, budget_mib, env=None):
         cluster[1].overrides["ssl.keystore.location"] = authority.issue("broker").pem
         with cluster:
             cluster.create_on("orders", list(cluster))
+            cluster.create_on("unread", *[[1]] * 8)
             cluster.create_on(floods.WIDE, *[list(cluster)] * floods.WIDE_PARTITIONS)
             yield cluster, (port, authority.client_context())
 
@@ -180,6 +184,48 @@ def test_stored_state_loads_into_a_smaller_budget():
         assert after.total(USED, kind="producers") < 1.6 * limit
         assert after.total("ottla_producer_early_evictions_total") > 0
         ordinary.check()
+
+
+def test_an_old_group_replaces_its_members_beside_dead_groups_from_many_hosts():
+    with started(1, 32) as (cluster, _):
+        ordinary = Ordinary(cluster)
+        for host in range(1, 255):
+            with cluster.connect() as client:
+                client.socket.close()
+                address = "127.0.0.1", cluster[1].port
+                client.socket = socket.create_connection(address, 30, (f"127.0.1.{host}", 0))
+                offset = {"partitionIndex": 0, "committedMetadata": "m" * 4000 * (host < 230)}
+                topics = [{"name": "orders", "partitions": [offset]}]
+                for n in range(20):
+                    last = client.call("OffsetCommit", 2, groupId=f"job-{host}-{n}", topics=topics)
+        assert LOADING in error_codes(last), "the share is full even for a small client"
+        kcat(cluster.bootstrap, "-P", "-t", "orders", lines=["next"])
+        assert kcat(cluster.bootstrap, "-c", "1", "-G", "old", "orders") == ["next"]
+        assert cluster.produce(floods.WIDE, 1, ordinary.last_batch) == ordinary.offset
+
+
+def test_a_copy_of_a_log_brings_only_the_producers_that_its_leader_has():
+    each = {node: metrics.listener() for node in (1, 2)}
+    each[1] |= {"producer.id.expiration.ms": 3000, "log.retention.check.interval.ms": 200}
+    each[1] |= {"log.initial.task.delay.ms": 0}
+    each[2] |= {"ottla.memory.bytes": 32 * MIB}
+    with Cluster(2, SETTINGS, each, voters=1) as cluster:
+        cluster.create_on(floods.WIDE, *[[1]] * floods.WIDE_PARTITIONS)
+        with floods.Flood(cluster, 24 * MIB) as flood:
+            floods.producers(flood)
+        until("the expiry", lambda: metrics.Scrape(cluster[1]).total("ottla_producer_ids") == 0)
+        cluster[1].overrides["producer.id.expiration.ms"] = 3_600_000
+        cluster.restart(1)
+        running = [batch([b"once"], (3 * 10**9, 0), sequence) for sequence in range(3)]
+        offsets = [cluster.produce(floods.WIDE, 0, one) for one in running]
+        known = metrics.Scrape(cluster[1]).total("ottla_producer_ids")
+        bulk.start_moves(cluster, floods.WIDE, floods.WIDE_PARTITIONS, [1, 2])
+        bulk.wait_moves(cluster)
+        target = metrics.Scrape(cluster[2])
+        assert target.total("ottla_producer_ids") == known == 1
+        assert target.total("ottla_producer_early_evictions_total") == 0
+        cluster.give_lead(floods.WIDE, 0, 2)
+        assert [cluster.produce(floods.WIDE, 0, one) for one in running] == offsets
 
 
 def test_a_group_whose_joins_exceed_the_frame_budget_forms():

@@ -28,7 +28,7 @@ from mirroring import Mirror
 from ottla import Broker, free_port
 
 CONTAINER = 512 * MIB
-BUDGET = CONTAINER // 2  # the default in that container
+BUDGET = CONTAINER // 2  # enough, as no client leaves state here
 PORTS = 4  # of the registry and of the proxy, beside the HTTP listener
 METRIC = "ottla_service_memory_bytes"
 ROUNDS = 8  # of the slowest load; the others go on until then
@@ -59,7 +59,10 @@ def request(port, method, path, body=None, media="application/json"):
 class Node:
     """A broker with every service. One round of a load returns whether it was served."""
 
-    def __init__(self, stack):
+    def __init__(self, stack, start=None, budget=BUDGET):
+        """`start` makes the running broker from its settings. The state is scaled to the budget."""
+        self.budget = min(budget, BUDGET)
+        self.schemas = SCHEMAS * self.budget // BUDGET
         store = stack.enter_context(tiering.directory())
         self.registries = [free_port() for _ in range(PORTS)]
         self.proxies = [free_port() for _ in range(PORTS)]
@@ -75,7 +78,7 @@ class Node:
         }
         settings |= store.settings | rest_proxy.QUICK_GROUPS
         self.source = stack.enter_context(Broker())
-        self.broker = stack.enter_context(mqtt.mqtt_broker(settings))
+        self.broker = start(settings) if start else stack.enter_context(mqtt.mqtt_broker(settings))
         self.http = metrics.address(self.broker)[1]
         self.turns = itertools.count()
         self.ends = Counter()
@@ -103,16 +106,19 @@ class Node:
     def fill_state(self):
         """Schemas, consumer instances, and as many retained messages as MQTT alone may have."""
         schemas = registry.of_broker(self.broker)
-        for n in range(SCHEMAS):
+        for n in range(self.schemas):
             schema = {"type": "record", "name": f"R{n}", "doc": "x" * 500000, "fields": []}
             schemas.register(f"s{n}", registry.compact(schema))
         proxy = rest_proxy.Proxy(self.proxies[0]).wait()
-        self.instances = [rest_proxy.Instance(proxy, f"g{n}") for n in range(200)]
+        count = 200 * self.budget // BUDGET
+        self.instances = [rest_proxy.Instance(proxy, f"g{n}") for n in range(count)]
         for instance in self.instances:
             instance.post("/assignments", partitions=TEXTS)
         device = mqtt.connect(self.broker)
-        for n in range(34):
-            device.publish(f"r/{n}", bytes(10**6), retain=True, reason=mqtt.QUOTA * (n == 33))
+        for n in range(self.budget // 8 // 10**6):
+            device.publish(f"r/{n}", bytes(10**6), retain=True)
+        if self.broker.overrides.get("ottla.memory.bytes") == BUDGET:
+            device.publish("r/more", bytes(10**6), retain=True, reason=mqtt.QUOTA)
         self.stalled = [mqtt.subscriber(self.broker, "big", options=0) for _ in range(20)]
 
     def produce(self, topic, count=1):
@@ -155,7 +161,7 @@ class Node:
 
     def list_schemas(self, port, prefix=""):
         found = request(port, "GET", prefix + "/schemas", media=registry.MEDIA_TYPE)
-        assert found is None or len(found) == SCHEMAS
+        assert found is None or len(found) == self.schemas
         return found
 
     def proxy_write(self, port):
