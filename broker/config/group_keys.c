@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "broker/config/syntax/duration.h"
 #include "broker/config/value.h"
-#include "protocol/search/where.h"
 
 #define KAFKA_GROUP_PACKAGE "org.apache.kafka.coordinator.group."
 #define NO_KEY CONFIG_KEY_COUNT
@@ -151,19 +150,6 @@ static const char *unmet_rule(enum config_key key, const struct config_value *va
     return NULL;
 }
 
-static bool is_filter(struct view text, struct arena *arena, struct view *why)
-{
-    struct arena scratch;
-    const struct where *where;
-    arena_init(&scratch, SIZE_MAX / 2);
-    const char *error = text.length > 0 ? where_parse_filter(&scratch, text, &where) : NULL;
-    if (error != NULL) {
-        *why = arena_format(arena, "Invalid value for configuration ottla.share.filter: %s", error);
-    }
-    arena_free(&scratch);
-    return error == NULL;
-}
-
 static bool is_number(enum config_key key)
 {
     return config_keys[key].type == CONFIG_TYPE_INT || config_keys[key].type == CONFIG_TYPE_LONG;
@@ -177,9 +163,6 @@ enum status group_value_parse(enum config_key key, struct view text, struct aren
     enum status status = config_value_parse(key, text, arena, &parsed, why);
     if (status != STATUS_OK) {
         return status;
-    }
-    if (key == GROUP_CONFIG_OTTLA_SHARE_FILTER && !is_filter(parsed.text, arena, why)) {
-        return STATUS_INVALID;
     }
     const char *rule = unmet_rule(key, &parsed);
     if (rule != NULL) {

@@ -22,7 +22,7 @@ bool group_key_is_within(const struct config *config, enum config_key key, int64
                          struct arena *arena, struct view *why);
 
 /* Parses one value of a group key into the form that is stored and shown. Statuses are those of
- * config_value_parse. */
+ * config_value_parse. The syntax of a filter is left to where_check_filter. */
 MUST_USE enum status group_value_parse(enum config_key key, struct view text, struct arena *arena,
                                        struct view *value, struct view *why);
 

@@ -9,6 +9,7 @@
 #include "broker/config/value.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/group_config_table.h"
+#include "protocol/search/where.h"
 
 #define REJECT(error, ...) ((struct refusal){(error), arena_format(command->arena, __VA_ARGS__)})
 
@@ -60,6 +61,28 @@ static struct refusal check_operation(const struct command *command, const struc
     return REFUSAL_NONE;
 }
 
+/* Only a new filter is checked: a stored one that an older release has accepted must still load. */
+static struct refusal check_filter(const struct command *command, struct view text)
+{
+    struct refusal refusal = REFUSAL_NONE;
+    struct arena scratch;
+    bool is_extended;
+    arena_init(&scratch, SIZE_MAX / 2);
+    const char *error = where_check_filter(&scratch, text, &is_extended);
+    if (error != NULL) {
+        refusal = REJECT(KAFKA_INVALID_CONFIG,
+                         "Invalid value for configuration ottla.share.filter: %s", error);
+    } else if (is_extended &&
+               image_format_level(command->controller->image) < FORMAT_LEVEL_CONDITIONS) {
+        refusal = REJECT(KAFKA_INVALID_CONFIG,
+                         "A filter with single quotes, in, not or <> needs cluster format level "
+                         "%d. Finish the upgrade first.",
+                         FORMAT_LEVEL_CONDITIONS);
+    }
+    arena_free(&scratch);
+    return refusal;
+}
+
 static enum status take_wish(const struct command *command, struct change *change,
                              const struct config_wish *wish, struct refusal *refusal)
 {
@@ -96,6 +119,9 @@ static enum status take_wish(const struct command *command, struct change *chang
                                  : group_value_parse(key, wish->value, command->arena,
                                                      &change->after[at], &refusal->why);
     refusal->error = status == STATUS_INVALID ? KAFKA_INVALID_CONFIG : KAFKA_NONE;
+    if (status == STATUS_OK && key == GROUP_CONFIG_OTTLA_SHARE_FILTER) {
+        *refusal = check_filter(command, change->after[at]);
+    }
     return status == STATUS_INVALID ? STATUS_OK : status;
 }
 

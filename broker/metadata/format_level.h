@@ -41,6 +41,7 @@ enum {
     FORMAT_LEVEL_LOGIN_TERMS = 9,    /* PeerForward version 3 */
     FORMAT_LEVEL_SNAPSHOT_PARTS = 9, /* metadata snapshots of several batches */
     FORMAT_LEVEL_IMPORTS = 9,        /* transactional ids and SCRAM keys of another cluster */
+    FORMAT_LEVEL_CONDITIONS = 10,    /* single quotes, in, not and <> in ottla.share.filter */
     FORMAT_LEVEL_ROUNDS = 10,        /* the shared file of checkpoints, and unsaved index entries */
     FORMAT_LEVEL_DISK_LIMIT = 10,    /* dynamic values of ottla.retention.disk.* */
     FORMAT_LEVEL_END,

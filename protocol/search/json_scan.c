@@ -20,8 +20,8 @@ struct scanner {
     int32_t step_count;
     int depth;
     struct view found;
-    bool (*test)(const void *context, struct view value); /* may be null */
-    const void *context;
+    bool (*test)(void *context, struct view value); /* may be null */
+    void *context;
     bool has_passed;
 };
 
@@ -208,12 +208,12 @@ struct view json_scan_find(struct view text, const struct json_step *path, int32
     return scan_all(&scanner) ? scanner.found : VIEW_NULL;
 }
 
-bool json_scan_any(struct view text, const struct json_step *path, int32_t step_count,
-                   bool (*test)(const void *context, struct view value), const void *context)
+bool json_scan_each(struct view text, const struct json_step *path, int32_t step_count,
+                    bool (*test)(void *context, struct view value), void *context)
 {
     struct scanner scanner = {text.data,    text.data + text.length, path, step_count,
                               .test = test, .context = context};
-    return scan_all(&scanner) && scanner.has_passed;
+    return scan_all(&scanner);
 }
 
 /* The UTF-16 unit of the \u escape at the start of the text, or -1. */

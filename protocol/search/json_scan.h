@@ -20,9 +20,9 @@ enum { JSON_STEP_ANY = -2 }; /* every element or member */
  * JSON object or array. Of members with one name, the last counts. */
 struct view json_scan_find(struct view text, const struct json_step *path, int32_t step_count);
 
-/* Whether the text is valid JSON with a value at the path that passes the test. */
-bool json_scan_any(struct view text, const struct json_step *path, int32_t step_count,
-                   bool (*test)(const void *context, struct view value), const void *context);
+/* Tests the values at the path until one passes. Returns whether the text is valid JSON. */
+bool json_scan_each(struct view text, const struct json_step *path, int32_t step_count,
+                    bool (*test)(void *context, struct view value), void *context);
 
 /* Moves the start of `*text` to `out` and decodes its JSON escapes, until fewer than four bytes of
  * room are left. A backslash that starts no escape stays. Returns the number of bytes written. */

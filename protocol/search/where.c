@@ -1,4 +1,5 @@
-/* A recursive descent parser, whose tree becomes a chain of comparisons. */
+/* A recursive descent parser, whose tree becomes a chain of comparisons. The parser moves each
+ * `not` down to the comparisons (De Morgan's laws), and turns a list into an `or`. */
 #include "protocol/search/where.h"
 
 #include <errno.h>
@@ -13,10 +14,16 @@
 #define SPACE " \t\r\n"
 #define DELIMITERS SPACE "()=!<>\""
 
-enum { NUMBER_MAX_BYTES = 64 };
+/* Syntax of SQL, CEL, jq and the shell. In an unquoted word it would silently never match. */
+#define FOREIGN "[]{},;|*`~"
+#define FOREIGN_IN_NAME FOREIGN "'?%+"
+#define FOREIGN_IN_OPERAND FOREIGN "$"
+
+enum { NUMBER_MAX_BYTES = 64, HEX_MAX_BYTES = 18, SCHEMA_ID_BYTES = 5 };
 
 /* A comparison is the set of the outcomes that satisfy it. */
-enum { LESS = 1, EQUAL = 2, GREATER = 4, UNORDERED = 8, ANY_OUTCOME = 15, CONTAINS = 16 };
+enum { LESS = 1, EQUAL = 2, GREATER = 4, UNORDERED = 8, ANY_OUTCOME = 15 };
+enum { CONTAINS = 16, IN_LIST = 32 };
 
 struct where {
     struct where *left; /* null in a comparison */
@@ -29,8 +36,10 @@ struct where {
     struct json_step *path; /* without steps, the part is plain text */
     int32_t step_count;
     int outcomes;
+    bool is_negated;
+    bool is_filter;
     struct needle operand;
-    bool is_quoted;
+    const char *keyword; /* "true", "false" or "null" for such a word in any case; else null */
     bool is_number;
     long double number; /* it holds every 64-bit integer */
 };
@@ -41,8 +50,18 @@ struct parser {
     const char *subject; /* of error messages */
     bool ignores_case;
     bool is_filter;
+    bool is_negated; /* by the enclosing `not`s */
+    bool is_extended;
     int terms;
     struct view error;
+};
+
+/* One comparison on one record. */
+struct trial {
+    const struct where *where;
+    bool has_field;
+    bool has_passed;
+    bool is_unreadable;
 };
 
 static bool read_number(struct view text, long double *number)
@@ -73,7 +92,7 @@ static bool take(struct parser *parser, const char *token)
     const char *at = parser->at + strspn(parser->at, SPACE);
     size_t length = strlen(token);
     bool is_next = strncasecmp(at, token, length) == 0 &&
-                   (token[0] < 'a' || strchr(DELIMITERS, at[length]) != NULL);
+                   (token[0] < 'a' || strchr(DELIMITERS "'[", at[length]) != NULL);
     parser->at = is_next ? at + length : parser->at;
     return is_next;
 }
@@ -97,6 +116,51 @@ static struct view take_text(struct parser *parser, const char *ends, bool *is_q
     }
     uint8_t *decoded = arena_take(parser->arena, length + 4, 1);
     return (struct view){decoded, json_scan_unescape(&text, decoded, length + 4)};
+}
+
+/* A string of SQL, in which '' is a quote. A backslash is an escape in CEL but not in SQL, so the
+ * result for a text with one is the null view. */
+static struct view take_single_quoted(struct parser *parser)
+{
+    size_t length = 0;
+    uint8_t *text = arena_take(parser->arena, strlen(parser->at), 1);
+    const char *at = parser->at + 1;
+    for (; at[0] != '\'' || at[1] == '\''; at += at[0] == '\'' ? 2 : 1) {
+        if (*at == 0 || *at == '\\') {
+            return VIEW_NULL;
+        }
+        text[length++] = (uint8_t)*at;
+    }
+    parser->at = at + 1;
+    parser->is_extended = true;
+    return (struct view){text, length};
+}
+
+static bool is_foreign(struct view word, const char *characters)
+{
+    /* Also a no-break space and typographic quotes, which come with pasted text. */
+    static const char *const marks[] = {"&&", "\u00a0", "\u2018", "\u2019", "\u201c", "\u201d"};
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
+        if (memmem(word.data, word.length, marks[i], strlen(marks[i])) != NULL) {
+            return true;
+        }
+    }
+    return strcspn((const char *)word.data, characters) < word.length;
+}
+
+/* The null view if there is no name. "$" is the root in JSONPath. */
+static struct view take_name(struct parser *parser, bool is_step, bool *is_quoted)
+{
+    const char *start = parser->at;
+    struct view name = take_text(parser, is_step ? DELIMITERS "." : DELIMITERS, is_quoted);
+    if (name.data == NULL || *is_quoted || (is_step && view_is(name, "*"))) {
+        return name;
+    }
+    if (is_foreign(name, FOREIGN_IN_NAME) || view_is(name, "$")) {
+        parser->at = start;
+        return VIEW_NULL;
+    }
+    return name;
 }
 
 static bool take_dot(struct parser *parser)
@@ -123,7 +187,7 @@ static bool take_path(struct parser *parser, struct where *where)
     struct json_step step;
     do {
         bool is_quoted;
-        step.name = take_text(parser, DELIMITERS ".", &is_quoted);
+        step.name = take_name(parser, true, &is_quoted);
         step.index = index_of(parser->arena, step.name, is_quoted);
         buffer_append(&steps, &step, sizeof step);
         where->step_count++;
@@ -144,29 +208,139 @@ static bool take_filter_field(struct parser *parser, struct where *where)
     }
     if (view_is(part, "headers") && take_dot(parser)) {
         where->part = IN_HEADER;
-        where->header = take_text(parser, DELIMITERS, &is_quoted);
+        where->header = take_name(parser, false, &is_quoted);
         return where->header.data != NULL;
     }
     parser->at = start;
     return false;
 }
 
-static struct where *parse_comparison(struct parser *parser)
+/* Its outcomes, or 0. */
+static int take_operator(struct parser *parser)
 {
     static const struct {
         const char *token;
         int outcomes;
+        bool is_extended;
     } operators[] = {{"<=", LESS | EQUAL},
                      {">=", GREATER | EQUAL},
                      {"!=", ANY_OUTCOME & ~EQUAL},
+                     {"<>", ANY_OUTCOME & ~EQUAL, true},
                      {"==", EQUAL},
                      {"=", EQUAL},
                      {"<", LESS},
                      {">", GREATER},
+                     {"in", IN_LIST, true},
                      {"contains", CONTAINS},
                      {"exists", ANY_OUTCOME}};
-    struct arena *arena = parser->arena;
-    struct where *where = arena_take(arena, 1, sizeof(struct where));
+    for (size_t i = 0; i < sizeof operators / sizeof *operators; i++) {
+        if (take(parser, operators[i].token)) {
+            parser->is_extended |= operators[i].is_extended;
+            return operators[i].outcomes;
+        }
+    }
+    return 0;
+}
+
+/* Such as 100L, 1.5f, 7u and 0x1F. */
+static bool is_foreign_number(struct view word)
+{
+    const char *text = (const char *)word.data;
+    long double number;
+    if (word.length > 2 && word.length <= HEX_MAX_BYTES && strncasecmp(text, "0x", 2) == 0) {
+        return 2 + strspn(text + 2, "0123456789abcdefABCDEF") == word.length;
+    }
+    return strchr("lLuUfFdD", text[word.length - 1]) != NULL &&
+           read_number(view_slice(word, 0, word.length - 1), &number);
+}
+
+static bool is_filter_field(struct view word)
+{
+    const struct view part = {word.data, strcspn((const char *)word.data, DELIMITERS ".,]")};
+    return view_is(part, "key") || view_is(part, "value") ||
+           view_starts_with(word, VIEW_LITERAL("headers."));
+}
+
+/* Interprets an unquoted operand. Returns what is needed in its place, or null. */
+static const char *read_word(struct where *where, struct view word)
+{
+    static const char *const keywords[] = {"true", "false", "null"};
+    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++) {
+        where->keyword = view_is_any_case(word, keywords[i]) ? keywords[i] : where->keyword;
+    }
+    where->is_number = read_number(word, &where->number);
+    if (is_foreign(word, FOREIGN_IN_OPERAND) || word.data[word.length - 1] == '\'' ||
+        (where->is_filter && is_filter_field(word))) {
+        return "a number, a plain word or a text in quotes";
+    }
+    if (where->step_count == 0 && where->outcomes == EQUAL && view_is_any_case(word, "null")) {
+        return "\"not exists\", or a text in quotes,";
+    }
+    return is_foreign_number(word) ? "a decimal number or a text in quotes" : NULL;
+}
+
+/* Completes a copy of the comparison. A word ends at one of `ends`. */
+static struct where *parse_operand(struct parser *parser, struct where comparison, const char *ends)
+{
+    const char *start = parser->at += strspn(parser->at, SPACE);
+    bool is_quoted = true;
+    struct view text =
+        *start == '\'' ? take_single_quoted(parser) : take_text(parser, ends, &is_quoted);
+    if (text.data == NULL) {
+        return expected(parser, *start == '\''
+                                    ? "a closing quote, or double quotes for a backslash,"
+                                    : "a number, a word or a text in double quotes");
+    }
+    const char *needed = is_quoted ? NULL : read_word(&comparison, text);
+    if (needed != NULL) {
+        parser->at = start;
+        return expected(parser, needed);
+    }
+    comparison.operand = needle_prepare(parser->arena, text, parser->ignores_case);
+    return memcpy(arena_take(parser->arena, 1, sizeof comparison), &comparison, sizeof comparison);
+}
+
+static bool count_term(struct parser *parser)
+{
+    if (++parser->terms > WHERE_MAX_TERMS) {
+        parser->error = arena_format(parser->arena, "%s has more than %d terms.", parser->subject,
+                                     WHERE_MAX_TERMS);
+    }
+    return parser->terms <= WHERE_MAX_TERMS;
+}
+
+/* Null if `right` is. */
+static struct where *join(struct parser *parser, struct where *left, struct where *right,
+                          bool needs_both)
+{
+    struct where *pair = arena_take(parser->arena, 1, sizeof(struct where));
+    *pair = (struct where){left, right, needs_both};
+    return right != NULL ? pair : NULL;
+}
+
+/* The values after `in`: (a, b) as in SQL, or [a, b] as in CEL. */
+static struct where *parse_values(struct parser *parser, struct where comparison)
+{
+    bool has_brackets = take(parser, "[");
+    if (!has_brackets && !take(parser, "(")) {
+        return expected(parser, "a list such as (a, b)");
+    }
+    comparison.outcomes = EQUAL;
+    struct where *any = parse_operand(parser, comparison, DELIMITERS ",]");
+    while (any != NULL && take(parser, ",")) {
+        struct where *next =
+            count_term(parser) ? parse_operand(parser, comparison, DELIMITERS ",]") : NULL;
+        any = join(parser, any, next, comparison.is_negated);
+    }
+    if (any == NULL || take(parser, has_brackets ? "]" : ")")) {
+        return any;
+    }
+    return expected(parser, "a comma or the end of the list");
+}
+
+static struct where *parse_comparison(struct parser *parser)
+{
+    struct where *where = arena_take(parser->arena, 1, sizeof(struct where));
     parser->at += strspn(parser->at, SPACE);
     if (parser->is_filter && !take_filter_field(parser, where)) {
         return expected(parser, "key, headers.NAME or value.PATH");
@@ -174,23 +348,28 @@ static struct where *parse_comparison(struct parser *parser)
     if (!parser->is_filter && !take_path(parser, where)) {
         return expected(parser, "a field");
     }
-    for (size_t i = 0; i < sizeof operators / sizeof *operators && where->outcomes == 0; i++) {
-        where->outcomes = take(parser, operators[i].token) ? operators[i].outcomes : 0;
-    }
-    if (where->outcomes == 0) {
-        return expected(parser, "one of = != < <= > >= contains exists");
-    }
-    if (where->outcomes == ANY_OUTCOME) {
+    bool has_not = take(parser, "not");
+    parser->is_extended |= has_not;
+    where->is_negated = parser->is_negated != has_not;
+    where->is_filter = parser->is_filter;
+    where->outcomes = take_operator(parser);
+    switch (where->outcomes) {
+    case 0:
+        return expected(parser, "one of = != < <= > >= in contains exists");
+    case ANY_OUTCOME:
         return where;
+    case IN_LIST:
+        return parse_values(parser, *where);
+    default:
+        return parse_operand(parser, *where, DELIMITERS);
     }
-    parser->at += strspn(parser->at, SPACE);
-    struct view text = take_text(parser, DELIMITERS, &where->is_quoted);
-    if (text.data == NULL) {
-        return expected(parser, "a number, a word or a text in double quotes");
-    }
-    where->operand = needle_prepare(arena, text, parser->ignores_case);
-    where->is_number = !where->is_quoted && read_number(text, &where->number);
-    return where;
+}
+
+/* Before an operator, "not" is the name of a field. */
+static bool take_not(struct parser *parser)
+{
+    struct parser ahead = *parser;
+    return take(&ahead, "not") && take_operator(&ahead) == 0 && take(parser, "not");
 }
 
 static struct where *parse_list(struct parser *parser, bool needs_both);
@@ -198,10 +377,15 @@ static struct where *parse_list(struct parser *parser, bool needs_both);
 // NOLINTNEXTLINE(misc-no-recursion): bounded by WHERE_MAX_TERMS
 static struct where *parse_term(struct parser *parser)
 {
-    if (++parser->terms > WHERE_MAX_TERMS) {
-        parser->error = arena_format(parser->arena, "%s has more than %d terms.", parser->subject,
-                                     WHERE_MAX_TERMS);
+    if (!count_term(parser)) {
         return NULL;
+    }
+    if (take_not(parser)) {
+        parser->is_extended = true;
+        parser->is_negated = !parser->is_negated;
+        struct where *negated = parse_term(parser);
+        parser->is_negated = !parser->is_negated;
+        return negated;
     }
     if (!take(parser, "(")) {
         return parse_comparison(parser);
@@ -218,9 +402,7 @@ static struct where *parse_list(struct parser *parser, bool needs_both)
     if (left == NULL || !take(parser, needs_both ? "and" : "or")) {
         return left;
     }
-    struct where *pair = arena_take(parser->arena, 1, sizeof(struct where));
-    *pair = (struct where){left, parse_list(parser, needs_both), needs_both};
-    return pair->right != NULL ? pair : NULL;
+    return join(parser, left, parse_list(parser, needs_both), needs_both != parser->is_negated);
 }
 
 /* Returns the tree's first comparison. */
@@ -237,30 +419,46 @@ static const struct where *chain(struct where *tree, const struct where *if_met,
     return tree->needs_both ? chain(tree->left, rest, if_unmet) : chain(tree->left, if_met, rest);
 }
 
-static const char *parse(struct parser parser, const struct where **where)
+static const char *parse(struct parser *parser, const struct where **where)
 {
-    struct where *tree = parse_list(&parser, false);
+    struct where *tree = parse_list(parser, false);
     *where = tree != NULL ? chain(tree, NULL, NULL) : NULL;
-    if (*where != NULL && parser.at[strspn(parser.at, SPACE)] != 0) {
-        *where = expected(&parser, "\"and\" or \"or\"");
+    if (*where != NULL && parser->at[strspn(parser->at, SPACE)] != 0) {
+        *where = expected(parser, "\"and\" or \"or\"");
     }
-    return (const char *)parser.error.data;
+    return (const char *)parser->error.data;
 }
 
 const char *where_parse(struct arena *arena, const char *text, bool ignores_case,
                         const struct where **where)
 {
-    return parse((struct parser){arena, text, "\"where\"", ignores_case}, where);
+    return parse(&(struct parser){arena, text, "\"where\"", ignores_case}, where);
+}
+
+static const char *parse_filter(struct parser *parser, struct view text, const struct where **where)
+{
+    parser->at = memcpy(arena_take(parser->arena, text.length + 1, 1), text.data, text.length);
+    parser->subject = "The filter";
+    parser->is_filter = true;
+    if (strlen(parser->at) < text.length) {
+        *where = NULL;
+        return "The filter has a zero byte.";
+    }
+    return parse(parser, where);
 }
 
 const char *where_parse_filter(struct arena *arena, struct view text, const struct where **where)
 {
-    const char *copy = memcpy(arena_take(arena, text.length + 1, 1), text.data, text.length);
-    if (strlen(copy) < text.length) {
-        *where = NULL;
-        return "The filter has a zero byte.";
-    }
-    return parse((struct parser){arena, copy, "The filter", .is_filter = true}, where);
+    return parse_filter(&(struct parser){arena}, text, where);
+}
+
+const char *where_check_filter(struct arena *arena, struct view text, bool *is_extended)
+{
+    struct parser parser = {arena};
+    const struct where *where;
+    const char *error = text.length > 0 ? parse_filter(&parser, text, &where) : NULL;
+    *is_extended = parser.is_extended;
+    return error;
 }
 
 static int outcome_of(int order)
@@ -271,9 +469,8 @@ static int outcome_of(int order)
     return order < 0 ? LESS : GREATER;
 }
 
-static bool passes(const void *context, struct view member)
+static bool passes(const struct where *where, struct view member)
 {
-    const struct where *where = context;
     bool is_plain = where->step_count == 0;
     bool is_string = !is_plain && member.data[0] == '"';
     struct view text = is_string ? view_slice(member, 1, member.length - 2) : member;
@@ -290,35 +487,75 @@ static bool passes(const void *context, struct view member)
         if (read_number(text, &number)) {
             outcome = outcome_of((number > where->number) - (number < where->number));
         }
+    } else if (where->keyword != NULL && view_is(text, where->keyword)) {
+        outcome = EQUAL;
     } else if (is_plain) {
         outcome = outcome_of(view_compare(text, where->operand.text));
     } else if (is_string) {
         outcome = outcome_of(needle_order_of_string(&where->operand, text));
-    } else if (!where->is_quoted && view_equal(text, where->operand.text)) {
-        outcome = EQUAL;
     }
     return (where->outcomes & outcome) != 0;
 }
 
-static bool part_passes(const struct where *where, struct view bytes)
+static bool try_member(void *context, struct view member)
 {
-    if (bytes.data == NULL) {
-        return false;
-    }
-    return where->step_count == 0
-               ? passes(where, bytes)
-               : json_scan_any(bytes, where->path, where->step_count, passes, where);
+    struct trial *trial = context;
+    trial->has_field = true;
+    trial->has_passed = trial->has_passed || passes(trial->where, member);
+    return trial->has_passed;
 }
 
-const struct where *where_step(const struct where *where, const struct record *record, bool *is_met)
+/* A schema id starts with a zero byte, and so do most binary numbers. */
+static bool is_binary(struct view bytes)
 {
+    return bytes.length > 0 && bytes.data[0] == 0;
+}
+
+/* The JSON object or array behind a schema id; else all the bytes. */
+static struct view without_schema_id(struct view bytes)
+{
+    bool has_id = is_binary(bytes) && bytes.length > SCHEMA_ID_BYTES &&
+                  (bytes.data[SCHEMA_ID_BYTES] == '{' || bytes.data[SCHEMA_ID_BYTES] == '[');
+    return has_id ? view_slice(bytes, SCHEMA_ID_BYTES, bytes.length - SCHEMA_ID_BYTES) : bytes;
+}
+
+static void try_part(struct trial *trial, struct view bytes)
+{
+    const struct where *where = trial->where;
+    if (bytes.data == NULL) {
+        trial->is_unreadable |= !where->is_filter;
+    } else if (where->step_count > 0) {
+        trial->is_unreadable |= !json_scan_each(where->is_filter ? without_schema_id(bytes) : bytes,
+                                                where->path, where->step_count, try_member, trial);
+    } else {
+        bool compares = where->outcomes != ANY_OUTCOME && where->outcomes != CONTAINS;
+        trial->is_unreadable |= compares && is_binary(bytes) && !is_binary(where->operand.text);
+        try_member(trial, bytes);
+    }
+}
+
+const struct where *where_step(const struct where *where, const struct record *record, bool *is_met,
+                               bool *has_unreadable)
+{
+    struct trial trial = {where};
     struct view rest = record->headers;
     struct record_header header;
-    *is_met = where->part != IN_HEADER &&
-              part_passes(where, where->part == IN_KEY ? record->key : record->value);
-    while (where->part == IN_HEADER && !*is_met &&
-           record_next_header(&rest, &header) == STATUS_OK) {
-        *is_met = view_equal(header.key, where->header) && part_passes(where, header.value);
+    if (where->part != IN_HEADER) {
+        try_part(&trial, where->part == IN_KEY ? record->key : record->value);
+    }
+    while (where->part == IN_HEADER && record_next_header(&rest, &header) == STATUS_OK) {
+        if (view_equal(header.key, where->header)) {
+            try_part(&trial, header.value);
+        }
+    }
+    if (trial.is_unreadable) {
+        *has_unreadable = true;
+        *is_met = where->is_filter;
+    } else if (where->is_negated) {
+        /* As in SQL, a comparison with a missing field is not met under `not` either. */
+        *is_met = !trial.has_passed && (trial.has_field || where->outcomes == ANY_OUTCOME);
+    } else {
+        *is_met = trial.has_passed;
     }
     return *is_met ? where->if_met : where->if_unmet;
 }
@@ -326,8 +563,9 @@ const struct where *where_step(const struct where *where, const struct record *r
 bool where_matches(const struct where *where, const struct record *record)
 {
     bool is_met = true;
+    bool has_unreadable = false;
     while (where != NULL) {
-        where = where_step(where, record, &is_met);
+        where = where_step(where, record, &is_met, &has_unreadable);
     }
     return is_met;
 }

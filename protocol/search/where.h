@@ -1,4 +1,4 @@
-/* A condition on a record: comparisons of fields, joined by `and` and `or`. It is the search's
+/* A condition on a record: comparisons of fields, with `and`, `or` and `not`. It is the search's
  * `where` (docs/http-api.md), and a share group's filter (docs/queues.md). */
 #ifndef OTTLA_PROTOCOL_SEARCH_WHERE_H
 #define OTTLA_PROTOCOL_SEARCH_WHERE_H
@@ -6,7 +6,7 @@
 #include "base/arena.h"
 #include "protocol/records.h"
 
-enum { WHERE_MAX_TERMS = 32 }; /* comparisons and pairs of parentheses */
+enum { WHERE_MAX_TERMS = 32 }; /* comparisons, values of lists, `not`s and pairs of parentheses */
 
 struct where;
 
@@ -19,11 +19,17 @@ MUST_USE const char *where_parse(struct arena *arena, const char *text, bool ign
 MUST_USE const char *where_parse_filter(struct arena *arena, struct view text,
                                         const struct where **where);
 
-/* Each comparison is one pass over a part of the record. */
+/* The error message of where_parse_filter, or null; the empty text is valid. `is_extended`: the
+ * filter has syntax that release 0.6.0 rejects or reads differently. */
+MUST_USE const char *where_check_filter(struct arena *arena, struct view text, bool *is_extended);
+
+/* Each comparison is one pass over a part of the record. If it cannot read that part, it is met in
+ * a filter, so that no job is dropped unread, and not met in a search. */
 bool where_matches(const struct where *where, const struct record *record);
 
-/* Makes one comparison, and returns the rest of the condition. Null: `is_met` is the result. */
-const struct where *where_step(const struct where *where, const struct record *record,
-                               bool *is_met);
+/* Makes one comparison, and returns the rest of the condition. Null: `is_met` is the result.
+ * `has_unreadable` is set if the comparison cannot read its part, and is never cleared. */
+const struct where *where_step(const struct where *where, const struct record *record, bool *is_met,
+                               bool *has_unreadable);
 
 #endif

@@ -301,6 +301,9 @@ def test_where_compares_fields():
         'items.0.sku = "St\\u00fchl"': [],
         "items.*.sku contains s": [1],
         "* = paid": [1],
+        "state = 'open'": [0],
+        "state in ('open', paid) and not total > 50": [0],
+        "not day exists": [0, 2],
         '"a.b c" = true': [2],
     }.items():
         assert found(where) == expected, where
@@ -309,6 +312,7 @@ def test_where_compares_fields():
         "": "a field at its end",
         "total 5": "contains exists before: 5",
         'state = "open': 'double quotes before: "open',
+        "items[0].sku = lamp": "a field before: items[0]",
         "(n = 1": '")" at its end',
         "n = 1 n = 2": '"and" or "or" before: n = 2',
         "(" * 5000: "more than 32 terms",

@@ -175,7 +175,7 @@ def test_a_filter_completes_the_other_records_without_dead_letters():
     configs = {FILTER: "headers.region = eu and value.total > 100"}
     configs["errors.deadletterqueue.topic.name"] = "dlq.absent"
     queue = Queue.create(broker(), "filtered", configs=configs)
-    values = [b'{"total": 100}', b'{"total": 101}', b"no JSON", None]
+    values = [b'{"total": 100}', b'{"total": 101}', b'"no field"', None]
     for region in b"us", b"eu":
         queue.cluster.produce(queue.topic, 0, wire.batch(values, headers=[("region", region)]))
     with queue.member() as member:
@@ -186,6 +186,19 @@ def test_a_filter_completes_the_other_records_without_dead_letters():
         )
     assert result["errorCode"] == INVALID_CONFIG
     assert "needs key, headers.NAME or value.PATH before: total" in result["errorMessage"]
+
+
+def test_a_filter_reads_json_behind_a_schema_id_and_delivers_unreadable_records():
+    configs = {FILTER: "headers.region in ('eu', 'uk') and not value.total <= 100"}
+    queue = Queue.create(broker(), "typed", configs=configs)
+    schema_id = b"\0\0\0\0\7"
+    values = [schema_id + one for one in (b'{"total": 1}', b'{"total": 101}', b"\x02\x06tea")]
+    for region in b"us", b"eu":
+        batch = wire.batch([*values, b"no JSON", b"{}"], headers=[("region", region)])
+        queue.cluster.produce(queue.topic, 0, batch)
+    with queue.member() as member:
+        assert sum(drain(member, 3), []) == [6, 7, 8]
+        queue.wait_start(10)
 
 
 @cases.tag("slow", "uninstrumented")

@@ -36,6 +36,17 @@ static void compare_with_jansson(const struct filter *filter, struct view value)
     json_decref(root);
 }
 
+/* No record meets both a condition and its negation. */
+static void check_negation(struct arena *arena, const char *condition, const struct record *record)
+{
+    const struct where *plain;
+    const struct where *negated;
+    if (where_parse(arena, condition, false, &plain) == NULL &&
+        where_parse(arena, text_format(arena, "not (%s)", condition), false, &negated) == NULL) {
+        assert(!where_matches(plain, record) || !where_matches(negated, record));
+    }
+}
+
 /* Any text may be a condition, and every part of a JSON string is found in it. */
 static void check_texts(struct exchange *exchange, const char *condition, struct view value)
 {
@@ -51,6 +62,7 @@ static void check_texts(struct exchange *exchange, const char *condition, struct
         assert((where != NULL) == (error == NULL));
         (void)(where != NULL && where_matches(where, &record));
     }
+    check_negation(exchange->arena, condition, &record);
     json_t *string = json_stringn((const char *)value.data, value.length);
     char *escaped = json_dumps(string, JSON_ENCODE_ANY | JSON_ENSURE_ASCII | JSON_ESCAPE_SLASH);
     if (escaped != NULL) {

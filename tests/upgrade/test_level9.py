@@ -11,8 +11,9 @@ import acls
 import cases
 import level9
 import releases
+import share
 import token_users
-from client import NONE, batch, until, wait_equal
+from client import NONE, SHARE_KEY, batch, until, wait_equal
 from cluster import Cluster
 from deployment import Deployment
 from histories import SNAPSHOTS
@@ -101,8 +102,35 @@ def offsets_without_compaction(release):
         expect(committed(cluster, "g", "t"), 1)
 
 
+def older_filters(release):
+    """The release accepted a filter that matched nothing, and cannot load today's syntax."""
+    key = "ottla.share.filter"
+    with new_cluster(1, release, HELD | share.SETTINGS) as cluster:
+        with cluster.connect() as client:
+            client.wait_coordinator(share.ANY_KEY, SHARE_KEY)
+        invalid = share.Queue.create(cluster, "invalid", configs={key: "key = a|b"})
+        quoted = share.Queue.create(cluster, "quoted", configs={key: "key = 'a'"})
+        for queue in (invalid, quoted):
+            queue.produce(2, key=b"a")
+        restart_all(cluster, Cluster.stop, None)
+        with quoted.member() as member:
+            expect(member.take(), [(0, 1, 1)])
+        with invalid.member() as member:
+            expect(share.ranges_of(member.fetch(maxWaitMs=2000)), [])
+            expect(invalid.summary()["startOffset"], 0)
+            for text in ("key in (a, b)", "not key = c", "key = 'a'", "key <> c"):
+                result = member.client.alter_configs(
+                    share.GROUP_RESOURCE, invalid.group, {key: text}
+                )
+                assert "needs cluster format level 10" in result["errorMessage"], result
+            share.configure(cluster, invalid.group, {"ottla.share.order": "none"})
+            share.configure(cluster, invalid.group, {key: "key = a or key = b"})
+            expect(member.take(), [(0, 1, 1)])
+
+
 if __name__ == "__main__":
     own = {one.__name__: one for one in (snapshot_parts, demoted_broker)}
     chosen = releases.for_levels(9, login_terms=login_terms, **scenarios(level9, **own))
     chosen |= releases.for_levels(9, 9, offsets_without_compaction=offsets_without_compaction)
+    chosen |= releases.for_levels(9, 9, older_filters=older_filters)
     cases.main("upgrade", chosen)

@@ -59,7 +59,7 @@ enum read_outcome share_part_start_examining(struct share_part *part, struct sha
                                            leader->group, GROUP_CONFIG_OTTLA_SHARE_FILTER);
     if (filter.length > 0) {
         const char *error = where_parse_filter(&job->arena, filter, &job->scan.filter);
-        assert(error == NULL); /* an image has only values that group_value_parse accepts */
+        assert(error == NULL); /* share_leader_next offers nothing under an invalid one */
         (void)error;
     }
     part->examination = job;

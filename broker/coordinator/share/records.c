@@ -13,7 +13,8 @@ static void examine(struct share_scan *scan, const struct where *condition)
 {
     const struct record *record = &scan->record;
     bool is_met = true;
-    scan->undecided = condition != NULL ? where_step(condition, record, &is_met) : NULL;
+    scan->undecided =
+        condition != NULL ? where_step(condition, record, &is_met, &scan->has_unreadable) : NULL;
     if (scan->undecided != NULL) {
         return;
     }

@@ -19,6 +19,7 @@ struct share_scan {
     const struct where *filter; /* may be null */
     uint64_t seed;              /* of the hashes */
 
+    bool has_unreadable;   /* the filter could not read a part of a record */
     struct buffer entries; /* struct share_entry: the records that match */
     size_t filtered_bytes; /* of the others */
 

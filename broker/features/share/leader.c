@@ -20,6 +20,7 @@
 #include "broker/metadata/topic_image.h"
 #include "io/clock.h"
 #include "protocol/api_table.h"
+#include "protocol/search/where.h"
 
 enum {
     /* The state can be reset only while the group is empty, and a new member has it checked. This
@@ -92,6 +93,17 @@ static struct view text_of(const struct share_leader *leader, enum config_key ke
     return group_config_text(leader->cluster, leader->shard->broker->config, leader->group, key);
 }
 
+static void check_filter(struct share_leader *leader)
+{
+    struct arena arena;
+    bool is_extended;
+    arena_init(&arena, SIZE_MAX / 2);
+    const char *error =
+        where_check_filter(&arena, text_of(leader, GROUP_CONFIG_OTTLA_SHARE_FILTER), &is_extended);
+    leader->has_invalid_filter = error != NULL;
+    arena_free(&arena);
+}
+
 static void update_settings(struct share_leader *leader)
 {
     struct cluster_image *cluster = leader->shard->metadata->cluster;
@@ -100,6 +112,7 @@ static void update_settings(struct share_leader *leader)
     }
     cluster_image_unref(leader->cluster);
     leader->cluster = cluster_image_ref(cluster);
+    check_filter(leader);
     leader->machine.settings = (struct share_settings){
         .lock_ms = number_of(leader, GROUP_CONFIG_SHARE_RECORD_LOCK_DURATION_MS),
         .backoff_ms = number_of(leader, GROUP_CONFIG_OTTLA_SHARE_RETRY_BACKOFF_MS),
@@ -345,7 +358,8 @@ int64_t share_leader_next(struct share_leader *leader, const struct partition *p
     }
     int64_t end = share_leader_end(leader, partition);
     int64_t first = share_partition_next(machine, max_records, below);
-    if (first < 0 || first >= end || list_contains(&leader->pause.link)) {
+    if (first < 0 || first >= end || list_contains(&leader->pause.link) ||
+        leader->has_invalid_filter) {
         return -1;
     }
     *below = *below < end ? *below : end;

@@ -56,7 +56,8 @@ struct share_leader {
     struct list checkers;
     struct list writers; /* in the order of their versions */
     struct replica_reader seeker;
-    struct watch pause; /* no record is offered while it waits */
+    struct watch pause;      /* no record is offered while it waits */
+    bool has_invalid_filter; /* nor while an older release's filter is not valid in this one */
 
     /* The call to the coordinator; there is one at a time. Each successful one also shows that the
      * state was current when it began. */

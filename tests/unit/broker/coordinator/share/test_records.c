@@ -16,7 +16,7 @@ START_TEST(a_filter_compares_keys_headers_and_values)
                  {"key = \"a\\n\"", NO},
                  {"key > a and key < b", YES},
                  {"key contains n", YES},
-                 {"key.id exists", NO},
+                 {"value.id exists", NO},
                  {"headers.my.region = eu", YES},
                  {"headers.\"my.region\" = us", YES},
                  {"headers.my exists", NO},
