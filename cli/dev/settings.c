@@ -26,6 +26,7 @@ static const char *const test_settings[] = {
     "share.coordinator.state.topic.num.partitions=3",
     "group.initial.rebalance.delay.ms=0",
     "group.streams.initial.rebalance.delay.ms=0",
+    "group.share.min.record.lock.duration.ms=1000",
     NULL,
 };
 

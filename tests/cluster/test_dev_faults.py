@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
 """The injected faults of `ottla dev`."""
 
+import json
 import os
 import random
 import subprocess
 import sys
 import time
+import types
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import cases
+import share
 import toolchains
 from client import LOST, Client, batch, by_partition, produce_body, read_produce, wait_for
 from commands import run_ottla
@@ -60,6 +63,53 @@ def test_a_lost_produce_response_doubles_only_a_plain_producers_record():
             )
             assert values(dev.connect(), topic) == [b"x"] * copies, topic
         assert dev.hits() == [1, 1, 1]
+
+
+def test_a_worker_loses_acknowledgements_and_locks():
+    def deliver(value):
+        """A new member, with the only open job and its acceptance."""
+        member = share.Member(queue, dev.connect())
+        offset = member.client.produce("jobs", 0, batch([value]))[1]
+        assert member.take() == [(offset, offset, 1)]
+        return member, (offset, offset, share.ACCEPT)
+
+    def lock_for(milliseconds):
+        group = {"name": "g", "config": {"share.record.lock.duration.ms": milliseconds}}
+        run_ottla("apply", "-f", "-", *dev.target, stdin=json.dumps({"groups": [group]}))
+
+    invalid_state, session_lost = 121, 122
+    with Dev("--topic", "jobs") as dev:
+        seek = ("group", "seek", "g", "--share", "-t", "jobs", "--to", "earliest")
+        run_ottla(*seek, "-b", dev.bootstrap)
+        queue = types.SimpleNamespace(group="g", id=topic_id(dev.connect(), "jobs"))
+        dev.inject("ShareAcknowledge", group="other", error="INVALID_RECORD_STATE")
+        dev.inject("ShareAcknowledge", topic="jobs", error="INVALID_RECORD_STATE", count=2)
+        member, accept = deliver(b"skipped twice, then applied")
+        assert member.acknowledge(accept) == invalid_state
+        (carried,) = share.partitions_of(member.fetch([accept]))
+        assert (carried["errorCode"], carried["acknowledgeErrorCode"]) == (0, invalid_state)
+        assert member.acknowledge(accept) == 0
+
+        dev.inject("ShareAcknowledge", error="REQUEST_TIMED_OUT")
+        member, accept = deliver(b"applied in spite of the error")
+        assert member.acknowledge(accept) == ERRORS["REQUEST_TIMED_OUT"]
+        described = run_ottla("group", "describe", "g", "--json", "-b", dev.bootstrap).stdout
+        assert json.loads(described)["lag"] == 0
+
+        dev.inject("ShareAcknowledge", disconnect="before")
+        member, accept = deliver(b"lost with the connection")
+        assert is_lost(lambda: member.fetch([accept]))
+        member = share.Member(queue, dev.connect())
+        assert share.offsets_of(member.take()) == [accept[0]]
+        assert member.acknowledge(accept) == 0
+
+        dev.inject("ShareFetch", group="g", error="SHARE_SESSION_NOT_FOUND")
+        assert member.fetch()["errorCode"] == session_lost
+
+        lock_for(1000)
+        member, accept = deliver(b"its lock expires")
+        assert member.take() == [(accept[0], accept[0], 2)]
+        assert dev.hits() == [0, 2, 1, 1, 1]
 
 
 def send_produce(client, ids, parts, _):

@@ -1,8 +1,8 @@
 /* Faults are chosen when a request begins, the oldest first. A fault hits only if it adds an
  * effect, so two errors for one partition form a sequence over two requests.
  *
- * Produce and Fetch look their errors up where they check a partition. The coordinators know
- * nothing of faults, so their requests and responses are edited here. */
+ * Produce, Fetch and acknowledgements look their errors up where they check a partition. The
+ * coordinators know nothing of faults, so their requests and responses are edited here. */
 #include "broker/api/faults/injection.h"
 
 #include <string.h>
@@ -61,7 +61,8 @@ static bool selects(const char *selector, struct view value)
 
 static bool selects_target(const struct fault *fault, const struct fault_target *target)
 {
-    return selects(fault->topic, target->topic) &&
+    bool has_partitions = (fault_subject_kinds(fault->api_key) & SUBJECT_PARTITIONS) != 0;
+    return has_partitions == (target->topic.length > 0) && selects(fault->topic, target->topic) &&
            (fault->partition == FAULT_ANY || fault->partition == target->partition) &&
            (fault->error == KAFKA_NONE || target->error == KAFKA_NONE);
 }
@@ -72,6 +73,10 @@ static bool is_for_whole(const struct fault *fault)
         return fault->error == KAFKA_FETCH_SESSION_ID_NOT_FOUND ||
                fault->error == KAFKA_INVALID_FETCH_SESSION_EPOCH ||
                fault->error == KAFKA_FETCH_SESSION_TOPIC_ID_ERROR;
+    }
+    if (fault->api_key == API_SHARE_ACKNOWLEDGE) {
+        return fault->error == KAFKA_SHARE_SESSION_NOT_FOUND ||
+               fault->error == KAFKA_INVALID_SHARE_SESSION_EPOCH;
     }
     return (fault_subject_kinds(fault->api_key) & SUBJECT_PARTITIONS) == 0;
 }
@@ -90,7 +95,10 @@ static bool matches(const struct injection *injection, const struct fault *fault
 {
     const struct request *request = injection->request;
     const struct fault_subject *subject = &injection->subject;
-    if (fault->api_key != request->api_key ||
+    /* Clients send most acknowledgements with their next fetch. */
+    bool is_carried =
+        fault->api_key == API_SHARE_ACKNOWLEDGE && request->api_key == API_SHARE_FETCH;
+    if ((fault->api_key != request->api_key && !is_carried) ||
         (fault->node != FAULT_ANY && fault->node != request->home->broker->node_id) ||
         !selects(fault->client_id, request->client_id) || !selects(fault->group, subject->group) ||
         !selects(fault->transactional_id, subject->transactional_id)) {

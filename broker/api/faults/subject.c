@@ -11,6 +11,8 @@
 #include "broker/metadata/topic_image.h"
 #include "messages/offset_commit.h"
 #include "messages/produce.h"
+#include "messages/share_acknowledge.h"
+#include "messages/share_fetch.h"
 #include "protocol/api_table.h"
 
 /* Of several mentions of a partition, a forgotten one sorts first. */
@@ -92,6 +94,21 @@ static void list_fetch(struct listing *listing, const struct fetch_request *mess
     }
 }
 
+/* The topics of a ShareFetch have the same layout (broker/api/share/fetch_request.c). */
+static void list_acknowledged(struct listing *listing,
+                              const struct share_acknowledge_request_acknowledge_topic *topics,
+                              int32_t count)
+{
+    for (int32_t t = 0; t < count; t++) {
+        for (int32_t p = 0; p < topics[t].partitions_count; p++) {
+            if (topics[t].partitions[p].acknowledgement_batches_count > 0) {
+                mention(listing, VIEW_EMPTY, topics[t].topic_id,
+                        topics[t].partitions[p].partition_index);
+            }
+        }
+    }
+}
+
 static int compare_targets(const void *left, const void *right)
 {
     const struct fault_target *a = left;
@@ -125,7 +142,14 @@ struct fault_subject fault_subject_of(struct request *request)
         list_fetch(&listing, request->message);
     } else if (request->api_key == API_OFFSET_COMMIT) {
         list_commit(&listing, request->message);
-    } else {
+    } else if (request->api_key == API_SHARE_ACKNOWLEDGE) {
+        const struct share_acknowledge_request *message = request->message;
+        list_acknowledged(&listing, message->topics, message->topics_count);
+    } else if (request->api_key == API_SHARE_FETCH) {
+        const struct share_fetch_request *message = request->message;
+        list_acknowledged(&listing, (const void *)message->topics, message->topics_count);
+    }
+    if ((fault_subject_kinds(request->api_key) & SUBJECT_PARTITIONS) == 0) {
         buffer_append(&listing.mentions, &(struct mention){{VIEW_EMPTY}}, sizeof(struct mention));
     }
     struct mention *all = (void *)listing.mentions.data;

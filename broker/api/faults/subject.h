@@ -16,7 +16,9 @@ static inline unsigned fault_subject_kinds(int api_key)
     case API_FETCH:
         return SUBJECT_PARTITIONS;
     case API_OFFSET_COMMIT:
+    case API_SHARE_ACKNOWLEDGE:
         return SUBJECT_PARTITIONS | SUBJECT_GROUP;
+    case API_SHARE_FETCH:
     case API_HEARTBEAT:
     case API_CONSUMER_GROUP_HEARTBEAT:
     case API_SHARE_GROUP_HEARTBEAT:
@@ -39,7 +41,8 @@ struct fault_subject {
     struct view group;
     struct view transactional_id;
     /* The request's existing partitions, sorted and distinct. For an API without partitions, one
-     * target stands for the request. */
+     * target with an empty topic stands for the request. A ShareFetch has that one, and the
+     * partitions that it acknowledges. */
     struct fault_target *targets;
     size_t target_count;
 };

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "broker/api/access.h"
+#include "broker/api/faults/injection.h"
 #include "broker/api/share/fetch_state.h"
 #include "broker/api/share/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -154,6 +155,11 @@ static void find_topics(struct share_fetch *fetch)
         }
         if (error == KAFKA_NONE) {
             part->topic = topic_image_ref(topic);
+            error = injected_error(request, topic->name, part->key.partition, FAULT_BEFORE);
+            if (error != KAFKA_NONE) {
+                part->acknowledge_error = error;
+                part->acknowledgement_count = 0;
+            }
             continue;
         }
         part->part.error = part->is_fetched ? error : (int16_t)KAFKA_NONE;

@@ -2,6 +2,7 @@
  * without a copy. */
 #include <assert.h>
 
+#include "broker/api/faults/injection.h"
 #include "broker/api/node_endpoint.h"
 #include "broker/api/records/splice.h"
 #include "broker/api/share/fetch_state.h"
@@ -155,6 +156,13 @@ static void respond_to_acknowledge(struct share_fetch *fetch)
 void share_fetch_respond(struct share_fetch *fetch)
 {
     assert(!fetch->wake.set && !fetch->deadline.set);
+    for (size_t i = 0; fetch->request->injection != NULL && i < fetch->part_count; i++) {
+        struct share_part *part = &fetch->parts[i];
+        if (part->is_acknowledged && part->acknowledge_error == KAFKA_NONE) {
+            part->acknowledge_error =
+                injected_error(fetch->request, part->topic->name, part->key.partition, FAULT_AFTER);
+        }
+    }
     if (fetch->request->api_key == API_SHARE_FETCH) {
         respond_to_fetch(fetch);
     } else {

@@ -23,6 +23,8 @@ export interface FaultOptions {
     | "Produce"
     | "Fetch"
     | "OffsetCommit"
+    | "ShareFetch"
+    | "ShareAcknowledge"
     | "Heartbeat"
     | "ConsumerGroupHeartbeat"
     | "ShareGroupHeartbeat"
