@@ -126,6 +126,8 @@ static void report(struct apply *apply, enum apply_event event, const char *plac
         log_error("init", "%s: %s", place, text);
     } else if (event == APPLY_CHANGE) {
         log_info("init", "%s: %s", place, text);
+    } else if (event == APPLY_WARNING) {
+        log_warn("init", "%s: %s", place, text);
     } else if (event == APPLY_DIFFERENCE) {
         log_warn("init", "%s: %s. A start changes nothing that exists; use ottla apply.", place,
                  text);

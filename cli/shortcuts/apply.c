@@ -57,7 +57,7 @@ static void report(struct apply *apply, enum apply_event event, const char *plac
 {
     const struct output *output = apply->context;
     (void)code;
-    if (event == APPLY_DIFFERENCE) {
+    if (event == APPLY_DIFFERENCE || event == APPLY_WARNING) {
         if (apply->is_check) { /* the real pass would repeat it */
             print_error(apply->arena, text_format(apply->arena, "WARN %s: %s", place, text));
         }
@@ -154,6 +154,7 @@ static int run_export(struct command *command)
 {
     struct remote_registry registry;
     struct buffer text = {0};
+    struct strings warnings = {0};
     if (!people_expect_words(command, 0, 0, "")) {
         return 2;
     }
@@ -166,9 +167,12 @@ static int run_export(struct command *command)
         registry.urls.count = 0;
         command_error("WARN Schemas are left out. Name their --registry, or give --no-schemas.");
     }
-    bool is_done =
-        export_cluster(command->client, command->arena, registry_access_of(&registry), &text);
+    bool is_done = export_cluster(command->client, command->arena, registry_access_of(&registry),
+                                  &text, &warnings);
     if (is_done) {
+        EACH(warning, warnings) {
+            print_error(command->arena, text_format(command->arena, "WARN %s", *warning));
+        }
         fwrite(text.data, 1, text.length, stdout);
     }
     buffer_free(&text);
@@ -197,7 +201,7 @@ int people_export_main(int count, char **words)
 {
     static const struct command_spec spec = {
         "ottla export",
-        "Prints a cluster's topics, users, ACLs and schemas as a file for `ottla apply`.",
+        "Prints a cluster's topics, groups, users, ACLs and schemas as a file for `ottla apply`.",
         export_options,
         run_export,
         NULL,

@@ -11,6 +11,7 @@
 enum apply_event {
     APPLY_CHANGE,     /* made, or in a check one that is due */
     APPLY_DIFFERENCE, /* left as it is, because of `only_creates` or `keeps_partitions` */
+    APPLY_WARNING,    /* a valid setting that will not work as it is */
     APPLY_FAILURE,
 };
 

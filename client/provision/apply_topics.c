@@ -193,6 +193,67 @@ static void reconcile(struct apply *apply, const struct manifest_topic *topic)
     }
 }
 
+/* Null if it is unset or cannot be read. */
+static const char *setting_of(struct apply *apply, enum admin_resource type, const char *name,
+                              const char *key, int *code)
+{
+    struct resource_configs configs;
+    bool is_read = admin_describe_configs(apply->client, apply->arena, type,
+                                          (struct strings){&name, 1}, false, &configs);
+    *code = is_read ? configs.items->failure.code : client_failure(apply->client).code;
+    return is_read ? admin_config_value(configs.items, key) : NULL;
+}
+
+static const char *broker_setting(struct apply *apply, const char *key)
+{
+    struct cluster_info cluster;
+    int code;
+    if (!client_cluster(apply->client, apply->arena, &cluster) || cluster.nodes.count == 0) {
+        return NULL;
+    }
+    return setting_of(apply, ADMIN_BROKER, text_number(apply->arena, cluster.nodes.items->id), key,
+                      &code);
+}
+
+/* Why brokers will not write dead letters to the topic. Null if they will, or if unknown. */
+static const char *dead_letter_problem(struct apply *apply, const char *name)
+{
+    static const char key[] = "errors.deadletterqueue.group.enable";
+    const char *prefix = broker_setting(apply, "errors.deadletterqueue.topic.name.prefix");
+    if (prefix != NULL && !text_starts_with(name, prefix)) {
+        return text_format(apply->arena, "does not start with %s", prefix);
+    }
+    struct manifest_topic *declared = ARRAY_FIND(apply->manifest->topics, name);
+    const char *enabled = declared != NULL ? props_take(&declared->config, key) : NULL;
+    int code = KAFKA_NONE;
+    if (enabled == NULL) {
+        enabled = setting_of(apply, ADMIN_TOPIC, name, key, &code);
+    }
+    if (code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION && declared == NULL) {
+        const char *creates =
+            broker_setting(apply, "errors.deadletterqueue.auto.create.topics.enable");
+        return same_text(creates, "true") ? NULL : "does not exist";
+    }
+    bool is_known = code == KAFKA_NONE || code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    if (is_known && (enabled == NULL || !is_same_value(apply->arena, enabled, "true"))) {
+        return text_format(apply->arena, "lacks %s=true", key);
+    }
+    return NULL;
+}
+
+static void check_dead_letters(struct apply *apply, const struct manifest_topic *group)
+{
+    struct props config = group->config;
+    const char *name = props_take(&config, "errors.deadletterqueue.topic.name");
+    const char *problem = name != NULL && name[0] != '\0' ? dead_letter_problem(apply, name) : NULL;
+    if (problem != NULL) {
+        apply_report(apply, APPLY_WARNING, group->place,
+                     "the dead-letter topic %s of group %s %s. Until that is fixed, failed jobs "
+                     "stay open and block their keys.",
+                     name, group->name, problem);
+    }
+}
+
 static void apply_entry(struct apply *apply, enum admin_resource type,
                         const struct manifest_topic *topic)
 {
@@ -204,6 +265,7 @@ static void apply_entry(struct apply *apply, enum admin_resource type,
         reconcile(apply, topic);
     } else if (!apply->is_cut_off) {
         update_config(apply, type, topic);
+        check_dead_letters(apply, topic);
     }
     apply->arena = outer;
     arena_free(&scratch);

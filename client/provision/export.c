@@ -5,20 +5,23 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "base/min_max.h"
 #include "client/admin/configs.h"
 #include "client/admin/guards.h"
 #include "client/admin/topics.h"
 #include "client/provision/manifest.h"
 #include "client/schemas/remote_registry.h"
 
-enum { ROOT = 1 };
+enum { ROOT = 1, GROUPS_PER_REQUEST = 100 };
 
 struct exporter {
     struct client *client;
     struct arena *arena;
     struct registry_access registry;
+    struct strings *warnings;
     yaml_document_t document;
     const char *invalid; /* a text that is not UTF-8 */
+    int groups;          /* 0 until the first one */
     int schemas;
     struct strings subjects;
     const char *subject;
@@ -68,9 +71,32 @@ static int add_entry(struct exporter *out, int list, yaml_mapping_style_t style)
 /* Throttles and the source of a restore belong to a running operation. */
 static bool is_exported(const struct admin_config *setting)
 {
-    return setting->source == ADMIN_SOURCE_TOPIC && setting->value != NULL &&
+    return (setting->source == ADMIN_SOURCE_TOPIC || setting->source == ADMIN_SOURCE_GROUP) &&
+           setting->value != NULL &&
            !text_ends_with(setting->name, ".replication.throttled.replicas") &&
            !same_text(setting->name, "ottla.restore.source");
+}
+
+static bool has_settings(const struct resource_config *resource)
+{
+    EACH(setting, resource->entries) {
+        if (is_exported(setting)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_settings(struct exporter *out, int entry, const struct resource_config *resource)
+{
+    if (!has_settings(resource)) {
+        return;
+    }
+    int config = set(out, entry, "config",
+                     yaml_document_add_mapping(&out->document, NULL, YAML_BLOCK_MAPPING_STYLE));
+    EACH(setting, resource->entries) {
+        set_text(out, config, setting->name, is_exported(setting) ? setting->value : NULL, NULL);
+    }
 }
 
 static bool add_topic(struct exporter *out, int list, const struct topic_info *topic)
@@ -86,18 +112,11 @@ static bool add_topic(struct exporter *out, int list, const struct topic_info *t
         return failure_set(failure, failure->code, "Topic %s: %s", name, failure->message);
     }
     int entry = add_entry(out, list, YAML_BLOCK_MAPPING_STYLE);
-    int config = 0;
     set_text(out, entry, "name", name, NULL);
     set_text(out, entry, "partitions", text_number(out->arena, topic->partitions.count), NULL);
     set_text(out, entry, "replicationFactor",
              text_number(out->arena, admin_replication_factor(topic)), NULL);
-    EACH(setting, configs.items->entries) {
-        if (is_exported(setting) && config == 0) {
-            config = set(out, entry, "config",
-                         yaml_document_add_mapping(&out->document, NULL, YAML_BLOCK_MAPPING_STYLE));
-        }
-        set_text(out, config, setting->name, is_exported(setting) ? setting->value : NULL, NULL);
-    }
+    add_settings(out, entry, configs.items);
     return true;
 }
 
@@ -116,6 +135,53 @@ static bool add_topics(struct exporter *out)
         }
     }
     return true;
+}
+
+static bool add_group(struct exporter *out, const struct resource_config *group)
+{
+    if (group->failure.code == KAFKA_GROUP_AUTHORIZATION_FAILED) {
+        strings_add(out->arena, out->warnings,
+                    text_format(out->arena, "Group %s is left out: it needs DescribeConfigs.",
+                                group->name));
+        return true;
+    }
+    if (has_settings(group)) {
+        out->groups = out->groups != 0 ? out->groups : set_list(out, ROOT, "groups");
+        int entry = add_entry(out, out->groups, YAML_BLOCK_MAPPING_STYLE);
+        set_text(out, entry, "name", group->name, NULL);
+        add_settings(out, entry, group);
+    }
+    return group->failure.code == KAFKA_NONE ||
+           failure_set(client_last_failure(out->client), group->failure.code, "Group %s: %s",
+                       group->name, group->failure.message);
+}
+
+/* Kafka before 4.1 cannot list the groups' settings. */
+static bool add_groups(struct exporter *out)
+{
+    struct strings names;
+    if (!admin_list_config_resources(out->client, out->arena, ADMIN_GROUP, &names)) {
+        struct failure failure = client_failure(out->client);
+        strings_add(out->arena, out->warnings,
+                    text_format(out->arena, "Group settings are left out: %s", failure.message));
+        return failure.code == KAFKA_UNSUPPORTED_VERSION ||
+               failure.code == KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    }
+    bool is_done = true;
+    for (int32_t at = 0; is_done && at < names.count; at += GROUPS_PER_REQUEST) {
+        struct strings some = {names.items + at,
+                               (int32_t)min_i64(names.count - at, GROUPS_PER_REQUEST)};
+        struct resource_configs groups = {0};
+        struct arena scratch;
+        array_arena_init(&scratch);
+        is_done = admin_describe_configs(out->client, &scratch, ADMIN_GROUP, some, false, &groups);
+        EACH(group, groups) {
+            /* The empty id of an old consumer can have no settings. */
+            is_done = is_done && (group->name[0] == '\0' || add_group(out, group));
+        }
+        arena_free(&scratch);
+    }
+    return is_done;
 }
 
 /* Orders the entries of a file, each of which has several operations. */
@@ -267,9 +333,9 @@ static int write_text(void *text, unsigned char *bytes, size_t length)
 }
 
 bool export_cluster(struct client *client, struct arena *arena, struct registry_access registry,
-                    struct buffer *text)
+                    struct buffer *text, struct strings *warnings)
 {
-    struct exporter out = {client, arena, registry};
+    struct exporter out = {client, arena, registry, warnings};
     struct last_failure *failure = client_last_failure(client);
     yaml_emitter_t emitter;
     if (yaml_emitter_initialize(&emitter) == 0 ||
@@ -281,7 +347,8 @@ bool export_cluster(struct client *client, struct arena *arena, struct registry_
     yaml_emitter_set_unicode(&emitter, 1);
     yaml_emitter_set_width(&emitter, -1);
     bool is_done =
-        add_topics(&out) && add_users(&out) && (registry.call == NULL || add_schemas(&out)) &&
+        add_topics(&out) && add_groups(&out) && add_users(&out) &&
+        (registry.call == NULL || add_schemas(&out)) &&
         (out.invalid == NULL ||
          failure_set(failure, FAILURE_ARGUMENT, "A file cannot hold the name %s.", out.invalid));
     if (is_done) { /* the emitter frees the document */

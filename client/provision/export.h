@@ -6,8 +6,10 @@
 #include "client/client.h"
 #include "client/provision/registry_access.h"
 
-/* Appends the YAML text. A failure, also one of the registry, is the client's. */
+/* Appends the YAML text. A failure, also one of the registry, is the client's. A warning
+ * says what was left out for want of a right or an API. */
 MUST_USE bool export_cluster(struct client *client, struct arena *arena,
-                             struct registry_access registry, struct buffer *text);
+                             struct registry_access registry, struct buffer *text,
+                             struct strings *warnings);
 
 #endif

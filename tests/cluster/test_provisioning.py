@@ -130,6 +130,38 @@ def test_a_file_is_applied_once_and_its_export_rebuilds_the_cluster():
         assert output("export", *other.target) == exported
 
 
+def test_an_export_has_the_settings_of_groups():
+    config = {"ottla.share.order": "key", "ottla.share.filter": "headers.region in ('eu', \"#1\")"}
+    groups = [{"name": f"workers: {number:03}", "config": config} for number in range(101)]
+    with Dev("--topic", "t") as dev, Dev() as other:
+        output("apply", "-f", "-", *dev.target, stdin=json.dumps({"groups": groups}))
+        output("group", "seek", "plain", "-t", "t", "--to", "earliest", "-b", dev.bootstrap)
+        exported = output("export", *dev.target)
+        assert yaml.safe_load(exported)["groups"] == groups
+        output("apply", "-f", "-", *other.target, stdin=exported)
+        assert output("export", *other.target) == exported
+
+
+def test_an_unusable_dead_letter_topic_gets_a_warning():
+    def warning(name, *topics):
+        group = {"name": "g", "config": {"errors.deadletterqueue.topic.name": name}}
+        text = json.dumps({"topics": topics, "groups": [group]})
+        done = ottla("apply", "-f", "-", *dev.target, stdin=text)
+        assert done.returncode == 0 and done.stderr.count("WARN") <= 1, done
+        return done.stderr
+
+    enabled = {"config": {"errors.deadletterqueue.group.enable": True}}
+    with Dev() as dev:
+        assert "topic dlq.a of group g does not exist" in warning("dlq.a")
+        assert "does not start with dlq." in warning("a", {"name": "a", **enabled})
+        for topics in ([{"name": "dlq.a"}], []):
+            assert "lacks errors.deadletterqueue.group.enable=true" in warning("dlq.a", *topics)
+        assert warning("dlq.b", {"name": "dlq.b", **enabled}) == warning("dlq.b") == ""
+        assert warning("") == ""
+    with Dev("--override", "errors.deadletterqueue.auto.create.topics.enable=true") as dev:
+        assert warning("dlq.a") == ""
+
+
 def test_any_names_survive_the_way_through_a_file():
     pieces = [*"a :#-'\"\\\n\t*&!|>%@`[]{},?~é€\x1b\x85", "null", "<<", "no"]
     names = sorted({"".join(random.choices(pieces, k=random.randint(1, 4))) for _ in range(80)})
