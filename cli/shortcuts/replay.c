@@ -3,7 +3,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <string.h>
+#include <stdio.h>
 
 #include "cli/shortcuts/people.h"
 #include "cli/shortcuts/report.h"
@@ -12,10 +12,14 @@
 enum { PROGRESS_RECORDS = 1000, MAX_WARNINGS = 20 };
 
 static const struct option_spec options[] = {
+    {"source|s", "topic",
+     "Replay only the dead letters from this topic. Those of Spring, Connect, Streams and Quarkus "
+     "need this or --target."},
     {"target|t", "topic", "Produce to this topic instead of each record's source topic."},
-    {"group|g", "id", "Replay only the dead letters of this share group."},
+    {"group|g", "id", "Replay only the dead letters of this group."},
+    {"record", "partition:offset", "Replay only this dead letter, and leave the progress alone."},
     {"again", NULL, "Also replay the dead letters that earlier runs have replayed or skipped."},
-    {"dry-run", NULL, "Only count the records."},
+    {"dry-run", NULL, "Only count the records, and list their sources and reasons."},
     OPTION_JSON,
     OPTIONS_PEOPLE,
     {0},
@@ -50,40 +54,77 @@ static void warn(void *context, int32_t partition, int64_t offset, const char *r
     }
 }
 
+static const char *shown(struct arena *arena, struct view text)
+{
+    return text.length > 0 ? text_printable(arena, text) : "-";
+}
+
+static void list(struct arena *arena, const struct replay_kinds *kinds, bool has_reasons)
+{
+    if (kinds->count == 0) {
+        return;
+    }
+    puts(has_reasons ? "  COUNT  SOURCE, GROUP: REASON" : "  COUNT  SOURCE");
+    EACH(kind, *kinds) {
+        printf("%7" PRId64 "  %s", kind->count, shown(arena, kind->source));
+        if (has_reasons) {
+            printf(", %s: %s", shown(arena, kind->group), shown(arena, kind->reason));
+        }
+        putchar('\n');
+    }
+    if (kinds->unlisted > 0) {
+        printf("%7" PRId64 "  (others)\n", kinds->unlisted);
+    }
+    putchar('\n');
+}
+
+static const char *summary_of(struct arena *arena, const struct replay_request *request,
+                              const struct replay_result *result)
+{
+    const struct {
+        const char *label;
+        int64_t count;
+    } counts[] = {{"Copies in place of their original", result->copies},
+                  {"Skipped", result->skipped},
+                  {"Of other groups", result->other_groups},
+                  {"Of other sources", result->other_sources},
+                  {"Waiting for --source or --target", result->need_source},
+                  {"Offsets that an open transaction hides", result->behind_transaction}};
+    const char *text =
+        text_format(arena, "%s %" PRId64 " record%s from %s.",
+                    request->is_dry_run ? "Would replay" : "Replayed", result->replayed,
+                    result->replayed == 1 ? "" : "s", request->topic);
+    EACH_OF(one, counts, (int)(sizeof counts / sizeof *counts)) {
+        if (one->count > 0) {
+            text = text_format(arena, "%s %s: %" PRId64 ".", text, one->label, one->count);
+        }
+    }
+    bool has_rest = !result->is_complete || result->behind_transaction > 0;
+    return has_rest ? text_format(arena, "%s Run the command again for the rest.", text) : text;
+}
+
 static void report(struct command *command, const struct replay_request *request,
                    const struct replay_result *result)
 {
     struct arena *arena = command->arena;
-    int64_t count = result->replayed;
-    struct strings parts = {0};
-    strings_add(arena, &parts,
-                text_format(arena, "%s %" PRId64 " record%s from %s.",
-                            request->is_dry_run ? "Would replay" : "Replayed", count,
-                            count == 1 ? "" : "s", request->topic));
-    if (result->copies > 0) {
-        strings_add(arena, &parts,
-                    text_format(arena, "Copies without their original's headers: %" PRId64 ".",
-                                result->copies));
-    }
-    if (result->skipped > 0) {
-        strings_add(arena, &parts, text_format(arena, "Skipped: %" PRId64 ".", result->skipped));
-    }
-    if (result->other_groups > 0) {
-        strings_add(arena, &parts,
-                    text_format(arena, "Of other groups: %" PRId64 ".", result->other_groups));
-    }
-    if (!result->is_complete) {
-        strings_add(arena, &parts, "Run the command again for the rest.");
-    }
+    json_t *json = replay_result_json(result);
+    json_object_set_new(json, "dry_run", json_boolean(request->is_dry_run));
+    json_object_set_new(json, "progress_group", json_of_string(result->progress_group));
     people_progress("%s", "");
-    report_done(command,
-                json_pack("{sososososbsbso}", "replayed", json_of_number(count), "copies",
-                          json_of_number(result->copies), "skipped",
-                          json_of_number(result->skipped), "other_groups",
-                          json_of_number(result->other_groups), "complete", result->is_complete,
-                          "dry_run", request->is_dry_run, "progress_group",
-                          json_of_string(result->progress_group)),
-                strings_join(arena, parts, " "));
+    if (result->compacted != NULL) {
+        command_error("WARN Topic %s is compacted: a replayed record replaces newer values of its "
+                      "key.",
+                      result->compacted);
+    }
+    if (result->skipped > 0 && !request->is_dry_run && request->record == NULL) {
+        command_error("The next run starts behind the skipped dead letters. --record takes one of "
+                      "them. --again takes all, and repeats those that were replayed.");
+    }
+    if (request->is_dry_run && !options_has(command->options, "json")) {
+        list(arena, &result->sources, false);
+        list(arena, &result->reasons, true);
+    }
+    report_done(command, json, summary_of(arena, request, result));
 }
 
 static const char *read_settings(struct command *command, struct producer_settings *settings)
@@ -104,6 +145,8 @@ static int run(struct command *command)
 {
     struct watch watch = {0};
     struct replay_request request = {.group = options_value(command->options, "group"),
+                                     .source = options_value(command->options, "source"),
+                                     .record = options_value(command->options, "record"),
                                      .target = options_value(command->options, "target"),
                                      .is_again = options_has(command->options, "again"),
                                      .is_dry_run = options_has(command->options, "dry-run"),
@@ -117,9 +160,8 @@ static int run(struct command *command)
         return 1;
     }
     request.topic = watch.topic = command->options->words.items[0];
-    const char *error = request.target != NULL && strcmp(request.target, request.topic) == 0
-                            ? "The target must not be the dead-letter topic."
-                            : read_settings(command, &request.settings);
+    const char *error = replay_request_problem(command->arena, &request);
+    error = error != NULL ? error : read_settings(command, &request.settings);
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
@@ -128,10 +170,14 @@ static int run(struct command *command)
     }
     watch.interrupt = interrupt_open();
     struct replay_result result;
-    int code = !admin_replay(command->client, command->arena, &request, &result)
-                   ? people_error(command, "replay %s", request.topic)
-               : watch.signal_code != 0 ? watch.signal_code
-                                        : result.skipped > 0;
+    int code;
+    if (!admin_replay(command->client, command->arena, &request, &result)) {
+        code = people_error(command, "replay %s", request.topic);
+    } else if (watch.signal_code != 0) {
+        code = watch.signal_code;
+    } else {
+        code = result.skipped > 0 || (request.record != NULL && result.replayed == 0);
+    }
     if (result.has_started) {
         report(command, &request, &result);
     }
@@ -142,8 +188,8 @@ int people_replay_main(int count, char **words)
 {
     static const struct command_spec spec = {
         .name = "ottla replay",
-        .description = "Produces the records of a share group's dead-letter topic to their source "
-                       "topic again.\nIt continues where the last run stopped.",
+        .description = "Produces the records of a dead-letter topic to their source topic again.\n"
+                       "It continues where the last run stopped.",
         .options = options,
         .run = run,
         .words = "<dead-letter topic>",

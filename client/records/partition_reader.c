@@ -53,6 +53,7 @@ static enum status fetch(struct partition_reader *reader, const char *topic, int
     struct fetch_request request = fetch_request_default;
     request.topics = &of_topic;
     request.topics_count = 1;
+    request.isolation_level = (int8_t)reader->reads_committed;
     struct fetch_response response;
     const struct call call = {TO_LEADER(topic, partition),
                               {API_FETCH, &request, 0, LAST_FETCH_WITH_NAMES},
@@ -73,7 +74,7 @@ static enum status fetch(struct partition_reader *reader, const char *topic, int
     }
     reader->topic = text_of(&reader->arena, view_text(topic));
     reader->partition = partition;
-    fetched_start(&reader->fetched, data, false);
+    fetched_start(&reader->fetched, data, reader->reads_committed);
     return STATUS_OK;
 }
 

@@ -1,5 +1,5 @@
 /* Reads records at given offsets with synchronous Fetch requests, beside a producer or a consumer
- * on the same client. Transactions are read uncommitted. */
+ * on the same client. Transactions are read uncommitted, unless `reads_committed` is set. */
 #ifndef OTTLA_CLIENT_RECORDS_PARTITION_READER_H
 #define OTTLA_CLIENT_RECORDS_PARTITION_READER_H
 
@@ -9,6 +9,7 @@
 struct partition_reader {
     struct client *client;
     int32_t max_bytes;
+    bool reads_committed;
     struct arena arena; /* for the topic name and the response */
     const char *topic;  /* null: there is no response */
     int32_t partition;

@@ -109,8 +109,8 @@ static const char *take_headers(struct arena *arena, json_t *list, struct produc
 
 const char *record_json_take(struct arena *arena, json_t *object, struct producer_record *record)
 {
-    static const char *const others[] = {"topic",   "partition",   "offset",       "timestamp",
-                                         "headers", "key_decoded", "value_decoded"};
+    static const char *const others[] = {"topic",   "partition",   "offset",        "timestamp",
+                                         "headers", "key_decoded", "value_decoded", "origin"};
     if (!json_is_object(object)) {
         return "A JSON object is expected";
     }

@@ -343,6 +343,13 @@ def read_records() -> Json:
         "value_base64_": TEXT,
     }
     decoded = members(schema_id_=INT, schema_type_=TEXT, json_=TEXT, error_=TEXT)
+    origin = members(
+        topic=TEXT,
+        partition=nullable(INT),
+        offset=nullable(INT),
+        group=nullable(TEXT),
+        reason=nullable(TEXT),
+    )
     record = members(
         **PARTITION,
         offset=INT,
@@ -351,6 +358,7 @@ def read_records() -> Json:
         headers=array(members(**pair)),
         key_decoded_=decoded,
         value_decoded_=decoded,
+        origin_=about(origin, "Where a dead letter says that it failed; only in JSON."),
     )
     result = members(
         items=array(record),
@@ -423,6 +431,7 @@ def record_paths() -> Json:
         headers_=array(members(**pair)),
         key_decoded_=ignored,
         value_decoded_=ignored,
+        origin_=ignored,
         topic_=ignored,
         offset_=ignored,
     )
@@ -457,16 +466,27 @@ def record_paths() -> Json:
 def queue_paths() -> Json:
     """Dead letters and delayed records."""
     replay = body(
-        group_=about(TEXT, "Only the dead letters of this share group."),
+        group_=about(TEXT, "Only the dead letters of this group."),
+        source_=about(TEXT, "Only those from this topic. A framework's need this or `target`."),
+        record_=about(TEXT, "Only this one, as `PARTITION:OFFSET`. It keeps no progress."),
         target_=about(TEXT, "Produce to this topic instead of each record's source topic."),
         again_=about(FLAG, "Also those that earlier requests have replayed or skipped."),
         dry_run_=about(FLAG, "Only count. It keeps no progress, so a repeat counts the same."),
     )
+    source = {"source": nullable(TEXT), "count": INT}
+    reason = members(**source, group=nullable(TEXT), reason=nullable(TEXT))
+    unlisted = about(INT, "The dead letters beyond the 20 items.")
     replayed = members(
         replayed=INT,
-        copies=about(INT, "Of these, the ones that lack the headers of their original."),
+        copies=about(INT, "Of these, the dead letters' copies in place of their original."),
         skipped=INT,
         other_groups=INT,
+        other_sources=INT,
+        need_source=about(INT, "In a dry run: the ones that need `source` or `target`."),
+        behind_transaction=about(INT, "Offsets that an open transaction hides."),
+        compacted=about(nullable(TEXT), "A destination in which newer values are replaced."),
+        sources=members(items=array(members(**source)), unlisted=unlisted),
+        reasons=members(items=array(reason), unlisted=unlisted),
         complete=about(FLAG, "If false, repeat the request without `again`."),
     )
     delayed = partial_page(

@@ -11,6 +11,7 @@
 #include "services/http_api/search/filter.h"
 #include "services/http_api/handlers.h"
 #include "services/http_api/schemas.h"
+#include "client/records/dead_letter.h"
 #include "client/records/record_json.h"
 #include "client/util/text.h"
 #include "io/clock.h"
@@ -203,6 +204,10 @@ static bool take(struct reading *reading, struct lane *lane, const struct consum
         }
         json_t *item = record_json_of(one);
         conversions_describe(&reading->conversions, item);
+        json_t *origin = reading->format == EXPORT_JSON ? dead_letter_json(record) : NULL;
+        if (origin != NULL) {
+            json_object_set_new(item, "origin", origin);
+        }
         export_record(reading->format, item, reading->count++ == 0,
                       &reading->exchange->call->response);
         json_decref(item);

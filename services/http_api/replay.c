@@ -48,6 +48,8 @@ json_t *api_replay(struct exchange *exchange)
                                      .context = &work,
                                      .should_stop = is_late};
     request.group = api_text(exchange, exchange->body, "group", false);
+    request.source = api_text(exchange, exchange->body, "source", false);
+    request.record = api_text(exchange, exchange->body, "record", false);
     request.target = api_text(exchange, exchange->body, "target", false);
     request.is_again = api_flag(exchange, exchange->body, "again");
     request.is_dry_run = api_flag(exchange, exchange->body, "dry_run");
@@ -60,8 +62,5 @@ json_t *api_replay(struct exchange *exchange)
     if (!admin_replay(exchange->client, exchange->arena, &request, &result)) {
         return NULL;
     }
-    return json_pack("{sIsIsIsIsb}", "replayed", (json_int_t)result.replayed, "copies",
-                     (json_int_t)result.copies, "skipped", (json_int_t)result.skipped,
-                     "other_groups", (json_int_t)result.other_groups, "complete",
-                     result.is_complete);
+    return replay_result_json(&result);
 }
