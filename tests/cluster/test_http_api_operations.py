@@ -2,7 +2,9 @@
 """The JSON API's load figures, delayed records, rebalances, replay and reassignment plans."""
 
 import os
+import random
 import sys
+import time
 from collections import Counter
 from contextlib import contextmanager
 
@@ -10,9 +12,11 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import acls
 import cases
+import dead_letters
 import delayed
 import group_members as groups
 import metrics
+import wire
 from client import NONE, batch, wait_equal, wait_for
 from cluster import Cluster
 from http_api import Api
@@ -218,7 +222,11 @@ def test_dead_letters_are_replayed_once():
 
         preview = {**counts(2, 1, 1, 1), "complete": True}
         body = {"group": "g", "dry_run": True}
-        wait_equal("the dry run", lambda: api.post("/topics/dlq/replay", **body), preview)
+        wait_for(
+            "the dry run",
+            lambda: api.post("/topics/dlq/replay", **body).items() >= preview.items(),
+            DEADLINE_S,
+        )
         assert values(api, "jobs") == ["a", "b"]
         assert replay(api, group="g")[0] == counts(2, 1, 1, 1)
         found = [(one["value"], one["headers"]) for one in api.read_all("jobs")]
@@ -232,6 +240,40 @@ def test_dead_letters_are_replayed_once():
         assert api.error("POST", "/topics/dlq/replay", {"target": "none"}) == missing
         for body in ({"target": "dlq"}, {"target": groups.OFFSETS}, {"again": 1}, {"to": "x"}):
             assert api.error("POST", "/topics/dlq/replay", body) == INVALID, body
+
+
+def test_dead_letters_of_frameworks_need_a_source_and_take_any_headers():
+    with started() as (cluster, api), coordinator(cluster):
+        for topic in ("orders", "dlq", "elsewhere"):
+            cluster.create_topic(topic, 1, 3)
+        cluster.produce("orders", 0, batch([b"a", b"b"]))
+        for offset, dialect in enumerate(("spring", "connect")):
+            headers = dead_letters.headers(dialect, "orders", 0, offset, reason=b"why\ntrace")
+            cluster.produce("dlq", 0, wire.batch([b"ab"[offset : offset + 1]], headers=headers))
+        origin = {"topic": "orders", "partition": 0, "reason": "why"}
+        letters = api.read_all("dlq")
+        assert [one["origin"] for one in letters] == [
+            origin | {"offset": 0, "group": "billing"},
+            origin | {"offset": 1, "group": None},
+        ]
+        api.post("/topics/elsewhere/records", records=letters)
+        for body in ({}, {"record": "0:0"}, {"record": "0:2"}, {"record": "x"}, {"source": "dlq"}):
+            assert api.error("POST", "/topics/dlq/replay", body) == INVALID, body
+        assert replay(api, source="orders", record="0:1")[0] == counts(1)
+        assert replay(api, source="orders")[0] == counts(2)
+        assert values(api, "orders") == ["a", "b", "b", "a", "b"]
+
+        draw = random.Random(1)
+        for _ in range(20):
+            some = [wire.record(i, b"v", None, 0, dead_letters.malformed(draw)) for i in range(20)]
+            cluster.produce("dlq", 0, wire.seal(b"".join(some), [int(time.time() * 1000)], 20))
+        assert len(api.read_all("dlq")) == 402
+        for body in ({"source": "orders"}, {"target": "elsewhere"}):
+            sums = replay(api, again=True, **body)[0]
+            assert 2 < sums["replayed"] <= 402 - sums["skipped"], sums
+        assert sums["replayed"] == 402
+        listed = api.post("/topics/dlq/replay", dry_run=True, again=True)["reasons"]
+        assert len(listed["items"]) == 20 and listed["unlisted"] > 0, listed
 
 
 @cases.tag("slow")

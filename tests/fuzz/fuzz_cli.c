@@ -1,4 +1,5 @@
 /* The text parsers of the command-line tools: options, times, lists, CSV, JSON and records. */
+#include "client/records/dead_letter.h"
 #include "tests/unit/cli/parser_properties.h"
 #include "tests/unit/cli/record_properties.h"
 
@@ -8,5 +9,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     check_parsers((struct view){data, size});
     check_record_parsers((struct view){data, size});
+    json_decref(dead_letter_json(&(struct record){.headers = {data, size}}));
     return 0;
 }

@@ -96,6 +96,9 @@ def cli_seeds():
                  '{"version":1,"partitions":[{"topic":"a","partition":0,"offset":1,'
                  '"replicas":[1,2],"log_dirs":["any","/a"]}]}'):
         yield text.encode()
+    for prefix, number in ((b'x-original-', b'\0\0\0\1'), (b'dead-letter-', b'1')):
+        fields = (prefix + b'topic', b't', prefix + b'partition', number, prefix + b'reason', b'r')
+        yield b''.join(bytes([2 * len(field)]) + field for field in fields)
 
 
 def security_seeds():
@@ -136,6 +139,7 @@ def search_seeds():
     for field, equals in ((b'a.b.1', b'5'), (b'a.c', b's/t'), (b'a.d', b'true'), (b'a.e', b'5')):
         yield b'\0'.join((field, equals, value))
     yield b'a\0(a.b.* > 1 or a."c" contains s) and a.d exists\0' + value
+    yield b"a\0not (a.c in ('it''s', 5) or a.e not in [TRUE, 0x1F]) and a.d <> ''\0" + value
     yield from (b'n\0-5\0{"n":-5}', b'n\0 5\0{"n":5}', b'n\x000\0{"n":-0}')
 
 

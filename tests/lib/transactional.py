@@ -28,20 +28,21 @@ class TransactionalProducer:
         (result,) = response["resultsByTopicV3AndBelow"][0]["resultsByPartition"]
         return result["partitionErrorCode"]
 
-    def write(self, topic, partition, values, key=None):
+    def write(self, topic, partition, values, key=None, **options):
         """Produces without adding the partition; returns the base offset."""
         sequence = self.sequences.get((topic, partition), 0)
         self.sequences[topic, partition] = sequence + len(values)
-        data = batch(values, (self.id, self.epoch), sequence, key=key, flags=TRANSACTIONAL)
+        data = batch(values, (self.id, self.epoch), sequence, key=key, flags=TRANSACTIONAL,
+                     **options)
         fields = {"transactionalId": self.name}
         result = produce_one(self.client, 9, topic, data, partition, **fields)
         assert result["errorCode"] == NONE, result
         return result["baseOffset"]
 
-    def send(self, topic, partition, values, key=None):
+    def send(self, topic, partition, values, key=None, **options):
         wait_for(f"{topic}-{partition} in the transaction",
                  lambda: self.add(topic, partition) == NONE)
-        return self.write(topic, partition, values, key)
+        return self.write(topic, partition, values, key, **options)
 
     def state(self):
         response = self.client.call("DescribeTransactions", 0, transactionalIds=[self.name])

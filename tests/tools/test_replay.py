@@ -8,8 +8,11 @@ import subprocess
 from harness import BINARY, connect, fails, main, ours, server, succeeds
 from members import TIMEOUT_S, configure, topic_with
 
+import dead_letters
+import wire
 from client import wait_for
 from leash import on_leash
+from transactional import TransactionalProducer
 
 
 def records(topic):
@@ -105,6 +108,110 @@ def test_a_rejected_record_is_not_passed_over():
     succeeds("topic", "alter", "small", *server(), "--config", "max.message.bytes=9000")
     wait_for("the replay", lambda: ours("replay", "dlq.large", *server()).code == 0, TIMEOUT_S)
     assert values("small") == ["x" * 2000]
+
+
+def add(topic, value, headers, **fields):
+    with connect() as client:
+        assert client.produce(topic, 0, wire.batch([value], headers=headers, **fields))[0] == 0
+
+
+def content(record):
+    headers = [(one["key"], one["value"]) for one in record["headers"]]
+    return record["partition"], record["key"], record["value"], headers
+
+
+def test_each_dialect_gives_the_original_or_a_copy_with_the_applications_headers():
+    own = [("trace", b"7")]
+    for dialect in dead_letters.FRAMEWORKS:
+        source, dlt = f"of-{dialect}", f"of-{dialect}-dlt"
+        topic_with(source, [b"original"], [])
+        topic_with(dlt, [])
+        written_ms = records(source)[0]["timestamp"]
+        later = dead_letters.headers(dialect, "retry-topic", 0, 5)
+        for value, place in (
+            (b"original", (0, 0)),
+            (b"serialized again", (0, 0, written_ms)),
+            (b"of a recreated topic", (0, 0, written_ms - 1)),
+            (None, (1, 1234)),
+            (b"without a place", (None, None)),
+        ):
+            add(dlt, value, own + dead_letters.headers(dialect, source, *place) + later)
+        said = fails(f"--source {source}", "replay", dlt, *server())
+        assert "Offset 0 " in said.err and len(records(source)) == 1, said
+        has_time = dead_letters.FRAMEWORKS[dialect].is_binary
+        done = replay(dlt, "--source", source)
+        assert (done["replayed"], done["copies"]) == (5, 4 - has_time), done
+        found = [content(one) for one in records(source)]
+        assert found.count((0, None, "original", [])) == 2 + has_time, found
+        assert (0, None, "of a recreated topic", [("trace", "7")]) in found
+        assert (1, None, None, [("trace", "7")]) in found
+        assert replay(dlt, "--source", source)["replayed"] == 0
+
+
+def test_two_sources_share_a_topic_and_a_forged_origin_writes_nothing():
+    for name in ("shop", "refunds", "payments", "shared-dlt", "inspection"):
+        topic_with(name, [])
+    add("payments", b"secret", [])
+    forged = dead_letters.headers("share", "payments", 0, 0)
+    forged += dead_letters.headers("binder", "payments", 0, 0)
+    add("shared-dlt", b"a", dead_letters.headers("spring", "shop", 0, 9, reason=b"\x1b[2J\nat x"))
+    add("shared-dlt", b"b", dead_letters.headers("streams", "refunds", 0, 9))
+    add("shared-dlt", b"c", forged + dead_letters.headers("connect", "shop", 0, 9))
+    add("shared-dlt", b"d", dead_letters.headers("spring", "payments", 0, 0) + forged[:4])
+    add("shared-dlt", b"e", [])
+    listed = ours("replay", "shared-dlt", *server(), "--dry-run").out
+    assert "  2  shop\n" in listed and "  1  shop, billing: \\x1b[2J\n" in listed, listed
+    assert "Waiting for --source or --target: 4." in listed, listed
+    for source, expected in (("shop", ["a", "c"]), ("refunds", ["b"])):
+        done = replay("shared-dlt", "--source", source)
+        assert values(source) == expected and done["other_sources"] == 5 - len(expected), done
+    assert replay("shared-dlt", "--source", "shop", "--group", "billing")["replayed"] == 1
+    assert replay("shared-dlt", "--source", "shop", "--record", "0:3", code=1)["replayed"] == 0
+    assert replay("shared-dlt", "--target", "inspection")["copies"] == 5
+    assert values("inspection") == list("abcde") and values("payments") == ["secret"]
+    fails("Topic shpo does not exist", "replay", "shared-dlt", *server(), "--source", "shpo")
+
+
+def test_letters_are_read_committed_and_one_can_be_picked():
+    topic_with("table", [], configs=["cleanup.policy=compact"])
+    topic_with("table-dlt", [])
+    headers = dead_letters.headers("spring", "table", 0, 99)
+    source = ("--source", "table")
+    with connect() as client:
+        producer = TransactionalProducer(client, "letters")
+        for value, commits in ((b"aborted", False), (b"committed", True), (b"open", None)):
+            producer.send("table-dlt", 0, [value], records=wire.record(0, value, b"k", 0, headers))
+            if commits is not None:
+                producer.end(commits)
+        add("table-dlt", b"hidden", headers, key=b"k")
+        for words in (["--dry-run"], []):
+            said = ours("replay", "table-dlt", *server(), *source, *words)
+            assert "open transaction hides: 2." in said.out and "is compacted" in said.err, said
+        for place in ("0:0", "0:1", "0:4", "0:99", "1:0"):
+            fails("no committed record", "replay", "table-dlt", *server(), "--record", place)
+        producer.end(False)
+    assert replay("table-dlt", *source, "--record", "0:5")["replayed"] == 1
+    assert replay("table-dlt", *source)["replayed"] == 1
+    assert values("table") == ["committed", "hidden", "hidden"]
+    for words in (["--record", "5"], ["--record", "0:-1"], ["--record", "0:5", "--again"]):
+        assert ours("replay", "table-dlt", *server(), *words).code == 2
+
+
+def test_a_rejection_stops_the_run_exactly_before_its_letter():
+    for partitions in (1, 3):
+        name = f"strict-{partitions}"
+        topic_with(name, *[[]] * partitions, configs=["max.message.bytes=1000"])
+        topic_with(f"dlq.{name}", [])
+        texts = [str(number) for number in range(30)]
+        texts[20] = "x" * 2000
+        add_letters(f"dlq.{name}", [("absent", 0, text, "g") for text in texts])
+        command = ("replay", f"dlq.{name}", *server(), "--target", name)
+        for _ in range(2):
+            fails(f"Stopped at offset 20 of dlq.{name}-0", *command)
+            assert sorted(values(name)) == sorted(texts[:20])
+        succeeds("topic", "alter", name, *server(), "--config", "max.message.bytes=9000")
+        wait_for("the replay", lambda words=command: ours(*words).code == 0, TIMEOUT_S)
+        assert sorted(values(name)) == sorted(texts)
 
 
 def test_an_interrupted_replay_continues():

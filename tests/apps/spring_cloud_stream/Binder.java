@@ -15,8 +15,14 @@ public class Binder {
     @Bean
     Function<String, String> bill() {
         return order -> {
-            if (order.startsWith("poison")) throw new IllegalStateException(order);
+            if (isPoison(order)) throw new IllegalStateException(order);
             return order.toUpperCase();
         };
+    }
+
+    /** The file that POISON_CURE names stands for a fix of the application. */
+    private static boolean isPoison(String order) {
+        String cure = System.getenv("POISON_CURE");
+        return order.startsWith("poison") && (cure == null || !new java.io.File(cure).exists());
     }
 }

@@ -39,8 +39,14 @@ public class Transactions {
     @KafkaListener(id = "billing", topics = "orders")
     void bill(String order) {
         template.send("invoices", order).join();
-        if (order.startsWith("poison") || order.startsWith("flaky") && seen.add(order)) {
+        if (isPoison(order) || order.startsWith("flaky") && seen.add(order)) {
             throw new IllegalStateException(order);
         }
+    }
+
+    /** The file that POISON_CURE names stands for a fix of the application. */
+    private static boolean isPoison(String order) {
+        String cure = System.getenv("POISON_CURE");
+        return order.startsWith("poison") && (cure == null || !new java.io.File(cure).exists());
     }
 }
