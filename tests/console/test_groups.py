@@ -9,6 +9,7 @@ from harness import LOGIN, MARKUP, OPEN, expect, flow, main, segment, tag
 import workload
 from confluent_kafka import AcknowledgeType
 
+import dead_letters
 import delayed
 import share
 import wire
@@ -205,6 +206,40 @@ def test_dead_letters_are_listed_and_replayed(tab):
     assert sorted(delayed.values(cluster, "inspection")) == [MARKUP.encode(), b"bad"]
     tab.row(MARKUP).get_by_role("link").first.click()
     expect(page.get_by_role("main")).to_contain_text("__dlq.errors.delivery.count")
+
+
+@flow(OPEN)
+def test_an_applications_dead_letters_are_decoded_and_replayed(tab):
+    cluster = tab.cluster
+    for topic in ("bills", "bills-dlt"):
+        cluster.create_topic(topic)
+    for offset, value in enumerate((b"first", b"second")):
+        cluster.produce("bills", 0, wire.batch([value]))
+        headers = dead_letters.headers("spring", "bills", 0, offset, reason=MARKUP.encode())
+        cluster.produce("bills-dlt", 0, wire.batch([value], headers=headers))
+    page = tab.open("/topics/bills-dlt/messages?record=0:1")
+    origin = page.get_by_role("region", name="Dead letter")
+    expect(origin).to_contain_text(MARKUP)
+    tab.screenshot("dead-letter")
+    tab.button("Replay", origin).click()
+    expect(tab.dialog).to_contain_text("Name the source topic or a target")
+    expect(tab.button("Replay", tab.dialog)).to_be_disabled()
+    tab.fill({"Source topic": "bills"})
+    expect(tab.dialog).to_contain_text("1 record will be replayed")
+    tab.submit("Replay")
+    assert delayed.values(cluster, "bills")[2:] == [b"second"]
+
+    tab.button("Replay dead letters").click()
+    expect(tab.dialog.get_by_role("table", name="Reasons")).to_contain_text(MARKUP)
+    tab.screenshot("topic-replay")
+    tab.fill({"Source topic": "bills"})
+    expect(tab.dialog).to_contain_text(re.compile("(2 records|At least 1 record) will be"))
+    tab.submit("Replay")
+    assert delayed.values(cluster, "bills")[3:] == [b"first", b"second"]
+    origin.get_by_role("link", name="Partition 0, offset 1").click()
+    expect(page).to_have_url(re.compile("/topics/bills/messages"))
+    expect(page.get_by_role("complementary", name="Record")).to_contain_text("second")
+    expect(origin).to_have_count(0)
 
 
 @flow(OPEN, LOGIN)

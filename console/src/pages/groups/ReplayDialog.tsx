@@ -3,21 +3,56 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { FormDialog } from "../../components/Dialog";
 import { Checkbox, TextField } from "../../components/Fields";
+import { Name } from "../../components/Layout";
 import { Preview, usePreview } from "../../components/Preview";
 import { Progress } from "../../components/Progress";
 import { Notice } from "../../components/States";
+import { type Column, Table } from "../../components/Table";
 import { toast } from "../../components/Toasts";
-import { formatCount, formatNumber } from "../../lib/format";
+import { formatCount, formatNumber, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
+
+interface Kind {
+  source: string | null;
+  group?: string | null;
+  reason?: string | null;
+  count: number;
+}
+
+interface Kinds {
+  items: Kind[];
+  unlisted: number;
+}
 
 interface Outcome {
   replayed: number;
   copies: number;
   skipped: number;
+  need_source: number;
+  behind_transaction: number;
+  compacted: string | null;
+  sources: Kinds;
+  reasons: Kinds;
   complete: boolean;
 }
 
-function Forecast({ outcome: { replayed, copies, skipped, complete } }: { outcome: Outcome }) {
+const COLUMNS: Column<Kind>[] = [
+  { title: "Source", cell: ({ source }) => <Name text={source ?? UNKNOWN} /> },
+  { title: "Group", cell: ({ group }) => <Name text={group ?? UNKNOWN} /> },
+  { title: "Reason", kind: "wide", cell: ({ reason }) => <Name text={reason ?? UNKNOWN} /> },
+  { title: "Count", kind: "number", cell: ({ count }) => formatNumber(count) },
+];
+
+function Counts({ outcome }: { outcome: Outcome }) {
+  const { replayed, copies, skipped, need_source, complete } = outcome;
+  if (need_source > 0) {
+    return (
+      <Notice tone="warn">
+        <strong>Name the source topic or a target.</strong> The source in an application's dead
+        letter can be forged, so check it first.
+      </Notice>
+    );
+  }
   if (replayed === 0 && skipped === 0 && complete) {
     return <Notice>No dead letters are waiting for a replay.</Notice>;
   }
@@ -29,26 +64,71 @@ function Forecast({ outcome: { replayed, copies, skipped, complete } }: { outcom
       </strong>
       {copies > 0 && ` For ${formatNumber(copies)}, the dead letter's copy replaces the original.`}
       {skipped > 0 &&
-        ` ${formatCount(skipped, "dead letter")} without an original or a copy will be skipped.`}
+        ` ${formatCount(skipped, "dead letter")} without a source, an original or a copy will be skipped.`}
     </Notice>
   );
 }
 
+function Forecast({ outcome }: { outcome: Outcome }) {
+  const { compacted, behind_transaction, reasons } = outcome;
+  return (
+    <>
+      <Counts outcome={outcome} />
+      {compacted !== null && (
+        <Notice tone="warn">
+          {compacted} is compacted: a replayed record replaces newer values of its key.
+        </Notice>
+      )}
+      {behind_transaction > 0 && (
+        <Notice tone="warn">
+          An open transaction hides {formatCount(behind_transaction, "offset")}.
+        </Notice>
+      )}
+      {reasons.items.length > 0 && (
+        <Table
+          label="Reasons"
+          columns={COLUMNS}
+          rows={reasons.items}
+          rowKey={({ source, group, reason }) => JSON.stringify([source, group, reason])}
+        />
+      )}
+      {reasons.unlisted > 0 && (
+        <p class="field-hint">{formatNumber(reasons.unlisted)} more have other reasons.</p>
+      )}
+    </>
+  );
+}
+
+function sourcesHint(outcome: Outcome | undefined): string | undefined {
+  const named = outcome?.sources.items.filter(({ source }) => source !== null) ?? [];
+  const list = named.map(({ source, count }) => `${source} (${formatNumber(count)})`).join(", ");
+  return list ? `The dead letters name ${list}.` : undefined;
+}
+
 interface ReplayDialogProps {
-  groupId: string;
+  /** Only the dead letters of this group. */
+  groupId?: string;
+  /** Only this one, as PARTITION:OFFSET. */
+  record?: string;
   /** The dead-letter topic. */
   topic: string;
   onClose: () => void;
 }
 
-export function ReplayDialog({ groupId, topic, onClose }: ReplayDialogProps) {
+export function ReplayDialog({ groupId, record, topic, onClose }: ReplayDialogProps) {
+  const [source, setSource] = useState("");
   const [target, setTarget] = useState("");
   const [again, setAgain] = useState(false);
   const [replayed, setReplayed] = useState<number>();
   const isOpen = useRef(true);
   useEffect(() => () => void (isOpen.current = false), []);
   const endpoint = path`/topics/${topic}/replay`;
-  const request = { group: groupId, target: target.trim() || undefined };
+  const request = {
+    group: groupId,
+    record,
+    source: source.trim() || undefined,
+    target: target.trim() || undefined,
+  };
   const preview = usePreview<Outcome>(endpoint, { ...request, again });
   const forecast = preview.loading ? undefined : preview.data;
 
@@ -82,9 +162,9 @@ export function ReplayDialog({ groupId, topic, onClose }: ReplayDialogProps) {
   const isRunning = replayed !== undefined;
   return (
     <FormDialog
-      title="Replay dead letters"
+      title={record === undefined ? "Replay dead letters" : "Replay this dead letter"}
       submitLabel="Replay"
-      canSubmit={forecast !== undefined && (forecast.replayed > 0 || !forecast.complete)}
+      canSubmit={forecast?.need_source === 0 && (forecast.replayed > 0 || !forecast.complete)}
       onSubmit={replay}
       onClose={onClose}
     >
@@ -92,6 +172,15 @@ export function ReplayDialog({ groupId, topic, onClose }: ReplayDialogProps) {
         The records are produced again, so <strong>every group that reads their topic</strong> gets
         them.
       </p>
+      {groupId === undefined && (
+        <TextField
+          label="Source topic"
+          hint={sourcesHint(preview.data)}
+          disabled={isRunning}
+          value={source}
+          onChange={setSource}
+        />
+      )}
       <TextField
         label="Target topic"
         placeholder="The topic that each record came from"
@@ -99,12 +188,14 @@ export function ReplayDialog({ groupId, topic, onClose }: ReplayDialogProps) {
         value={target}
         onChange={setTarget}
       />
-      <Checkbox
-        label="Include dead letters that were replayed before"
-        disabled={isRunning}
-        value={again}
-        onChange={setAgain}
-      />
+      {record === undefined && (
+        <Checkbox
+          label="Include dead letters that were replayed before"
+          disabled={isRunning}
+          value={again}
+          onChange={setAgain}
+        />
+      )}
       {isRunning ? (
         <div class="field" role="status">
           <Progress

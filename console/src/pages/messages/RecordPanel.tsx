@@ -15,6 +15,7 @@ import { href, setQuery } from "../../lib/router";
 import { Consumers } from "./Consumers";
 import { CopyRecordDialog } from "./CopyDialogs";
 import { guessOf } from "./guess";
+import { Origin } from "./Origin";
 import { PayloadView } from "./PayloadView";
 import { isEditable, ProduceDialog, TombstoneDialog } from "./ProduceDialog";
 import { type ReadResult, recordsPath } from "./reading";
@@ -152,6 +153,7 @@ function Details({ topic, record, onChanged }: DetailsProps) {
             ],
           ]}
         />
+        <Origin topic={topic.name} record={record} />
         <Part topic={topic.name} record={record} part="key" />
         <Part topic={topic.name} record={record} part="value" />
         <Headers headers={record.headers} />

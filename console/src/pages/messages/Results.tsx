@@ -12,6 +12,7 @@ import { type Job, useJob } from "../../lib/job";
 import { useRoute } from "../../lib/router";
 import { useTrail } from "../../lib/trail";
 import { clearSearch } from "./Filters";
+import { ReplayNotice } from "./Origin";
 import { readPage, type RecordPage } from "./paging";
 import type { StoredRecord } from "./record";
 import { RecordTable } from "./RecordTable";
@@ -114,6 +115,7 @@ export function PagedResults({ selection, hasOffsets, revision, panel }: Results
       <Card>
         {selection.isSearch && <SearchStatus job={job} />}
         <LeftOut messages={page?.tooLarge} />
+        <ReplayNotice topic={selection.topic} records={records} />
         {records.length > 0 && (
           <div aria-busy={isStale}>
             <RecordTable records={records} />

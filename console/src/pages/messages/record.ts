@@ -25,7 +25,17 @@ export interface Decoded {
   error?: string;
 }
 
+/** Where a dead letter says that it failed. */
+export interface Origin {
+  topic: string;
+  partition: number | null;
+  offset: number | null;
+  group: string | null;
+  reason: string | null;
+}
+
 export interface StoredRecord extends KeyValue {
+  origin?: Origin;
   key_decoded?: Decoded;
   value_decoded?: Decoded;
   partition: number;

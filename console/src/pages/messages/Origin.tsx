@@ -1,0 +1,63 @@
+// Where a dead letter failed, and the buttons that replay it or its whole topic.
+import { DialogButton } from "../../components/DialogButton";
+import { Facts, Name } from "../../components/Layout";
+import { TopicLink } from "../../components/links";
+import { Notice } from "../../components/States";
+import { path } from "../../lib/query";
+import { href } from "../../lib/router";
+import { ReplayDialog } from "../groups/ReplayDialog";
+import { idOf, type StoredRecord } from "./record";
+import { withVisibleControls } from "./render";
+
+function ReplayButton({ topic, record }: { topic: string; record?: string }) {
+  return (
+    <DialogButton
+      needs={["WRITE", "TOPIC"]}
+      small
+      icon="play"
+      dialog={(close) => <ReplayDialog topic={topic} record={record} onClose={close} />}
+    >
+      {record === undefined ? "Replay dead letters" : "Replay"}
+    </DialogButton>
+  );
+}
+
+/** Offers a replay of the topic if one of the listed records is a dead letter. */
+export function ReplayNotice({ topic, records }: { topic: string; records: StoredRecord[] }) {
+  return records.some(({ origin }) => origin) ? (
+    <Notice action={<ReplayButton topic={topic} />}>This topic has dead letters.</Notice>
+  ) : null;
+}
+
+export function Origin({ topic, record }: { topic: string; record: StoredRecord }) {
+  if (!record.origin) {
+    return null;
+  }
+  const { topic: source, partition, offset, group, reason } = record.origin;
+  const original =
+    partition === null || offset === null ? (
+      <span class="muted">unknown</span>
+    ) : (
+      <a href={href(path`/topics/${source}/messages`, { record: idOf({ partition, offset }) })}>
+        Partition {partition}, offset {offset}
+      </a>
+    );
+  return (
+    <section class="record-part" aria-label="Dead letter">
+      <header class="row">
+        <h3>Dead letter</h3>
+        <div class="push">
+          <ReplayButton topic={topic} record={idOf(record)} />
+        </div>
+      </header>
+      <Facts
+        items={[
+          ["Source", <TopicLink name={source} />],
+          ["Original", original],
+          ["Group", group ? <Name text={group} /> : <span class="muted">unknown</span>],
+        ]}
+      />
+      {reason && <div class="payload mono">{withVisibleControls(reason)}</div>}
+    </section>
+  );
+}
