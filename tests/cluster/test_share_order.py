@@ -199,6 +199,7 @@ def test_a_filter_reads_json_behind_a_schema_id_and_delivers_unreadable_records(
     with queue.member() as member:
         assert sum(drain(member, 3), []) == [6, 7, 8]
         queue.wait_start(10)
+    wait_log(queue.cluster[1], "typed-workers cannot read records of topic typed")
 
 
 @cases.tag("slow", "uninstrumented")

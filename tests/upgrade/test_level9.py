@@ -13,8 +13,9 @@ import level9
 import releases
 import share
 import token_users
-from client import NONE, SHARE_KEY, batch, until, wait_equal
+from client import NONE, SHARE_KEY, batch, until, wait_equal, wait_log
 from cluster import Cluster
+from commands import run_ottla
 from deployment import Deployment
 from histories import SNAPSHOTS
 from identity_providers import unsigned_token
@@ -104,6 +105,11 @@ def offsets_without_compaction(release):
 
 def older_filters(release):
     """The release accepted a filter that matched nothing, and cannot load today's syntax."""
+
+    def has_finding():
+        report = run_ottla("doctor", "--json", "-b", cluster.bootstrap, status=None).stdout
+        return "has an invalid filter" in report
+
     key = "ottla.share.filter"
     with new_cluster(1, release, HELD | share.SETTINGS) as cluster:
         with cluster.connect() as client:
@@ -118,6 +124,8 @@ def older_filters(release):
         with invalid.member() as member:
             expect(share.ranges_of(member.fetch(maxWaitMs=2000)), [])
             expect(invalid.summary()["startOffset"], 0)
+            wait_log(cluster[1], "invalid-workers has an invalid filter")
+            until("the finding", has_finding)
             for text in ("key in (a, b)", "not key = c", "key = 'a'", "key <> c"):
                 result = member.client.alter_configs(
                     share.GROUP_RESOURCE, invalid.group, {key: text}
@@ -126,6 +134,7 @@ def older_filters(release):
             share.configure(cluster, invalid.group, {"ottla.share.order": "none"})
             share.configure(cluster, invalid.group, {key: "key = a or key = b"})
             expect(member.take(), [(0, 1, 1)])
+            until("the end of the finding", lambda: not has_finding())
 
 
 if __name__ == "__main__":

@@ -8,6 +8,8 @@
 #include "broker/coordinator/share/records.h"
 #include "broker/features/share/shard_state.h"
 #include "broker/metadata/group_config.h"
+#include "broker/metadata/topic_image.h"
+#include "io/problems.h"
 #include "io/random.h"
 
 /* Small steps keep the stored state small, because a filter makes two runs for each match. */
@@ -84,6 +86,14 @@ bool share_part_examine(struct share_part *part, struct share_leader *leader)
         share_leader_changed(leader);
     }
     part->fetch->filtered_bytes += scan->filtered_bytes;
+    if (scan->has_unreadable) {
+        struct view group = part->fetch->group;
+        problem_note(PROBLEM_QUEUE_UNREADABLE,
+                     ABOUT(.subject = group, .topic = part->topic->name, .group = group),
+                     "The filter of share group %.*s cannot read records of topic %.*s, and lets "
+                     "them pass.",
+                     VIEW_PRINT(group), VIEW_PRINT(part->topic->name));
+    }
     share_scan_free(scan);
     arena_free(&job->arena);
     buffer_free(&job->copy.batches);

@@ -19,6 +19,7 @@
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/topic_image.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "protocol/api_table.h"
 #include "protocol/search/where.h"
 
@@ -102,6 +103,14 @@ static void check_filter(struct share_leader *leader)
         where_check_filter(&arena, text_of(leader, GROUP_CONFIG_OTTLA_SHARE_FILTER), &is_extended);
     leader->has_invalid_filter = error != NULL;
     arena_free(&arena);
+    if (leader->has_invalid_filter) {
+        problem_hold(PROBLEM_QUEUE_INVALID_FILTER,
+                     ABOUT(leader, leader->group, .group = leader->group),
+                     "Share group %.*s has an invalid filter, and gets no records.",
+                     VIEW_PRINT(leader->group));
+    } else {
+        problem_clear(PROBLEM_QUEUE_INVALID_FILTER, leader);
+    }
 }
 
 static void update_settings(struct share_leader *leader)
@@ -437,6 +446,7 @@ static void run_closed(struct share_leader *leader)
         arena_free(&leader->arena);
         client_memory_add(leader->shard, CLIENT_SESSIONS,
                           -(int64_t)leader_bytes(sizeof(struct key_prefix) + leader->group.length));
+        problem_clear(PROBLEM_QUEUE_INVALID_FILTER, leader);
         free(leader);
     }
 }
