@@ -78,7 +78,7 @@ static void thin(struct share_part *part, struct partition *partition)
     buffer_free(&out);
 }
 
-/* Acquires from part->read, which begins at offset `from`. False if it does not fit. */
+/* Acquires from part->read, which begins at offset `from`. False if nothing has changed. */
 static bool take(struct share_part *part, struct share_leader *leader, struct partition *partition,
                  struct scan *scan, int64_t from)
 {
@@ -95,7 +95,9 @@ static bool take(struct share_part *part, struct share_leader *leader, struct pa
         .holder = fetch->session->holder,
         .max_records = (int32_t)(fetch->max_records - fetch->record_count),
         .batch_size = fetch->batch_size,
-        .is_record_limit = fetch->is_record_limit || is_ordered};
+        .is_record_limit = fetch->is_record_limit || is_ordered,
+        .has_others = fetch->record_count > 0};
+    uint64_t version = leader->machine.version;
     share_partition_acquire(&leader->machine, &part->acquisition, from, (void *)scan->batches.data,
                             scan->batches.length / sizeof(struct share_log_batch),
                             (int64_t)clock_monotonic_ms());
@@ -107,7 +109,10 @@ static bool take(struct share_part *part, struct share_leader *leader, struct pa
         fetch->record_count += part->acquisition.record_count;
         fetch->byte_count += part->record_bytes;
     }
-    return true;
+    if (part->acquisition.is_throttled) {
+        fetch->max_records = (int32_t)fetch->record_count;
+    }
+    return part->acquisition.record_count > 0 || leader->machine.version != version;
 }
 
 static void read_woken(struct replica_reader *reader)

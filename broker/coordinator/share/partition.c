@@ -78,7 +78,29 @@ static struct share_run *isolate(struct share_partition *partition, int64_t firs
 static bool are_alike(const struct share_run *a, const struct share_run *b)
 {
     return a->state == b->state && a->deliveries == b->deliveries && a->holder == b->holder &&
-           a->due_ms == b->due_ms && a->width == b->width && a->is_rejected == b->is_rejected;
+           a->due_ms == b->due_ms && a->width == b->width && a->is_rejected == b->is_rejected &&
+           a->is_abandoned == b->is_abandoned;
+}
+
+/* As in Kafka, records that have used half of their deliveries come in ever smaller numbers, and
+ * alone at last. So a record that crashes its consumer does not use up its neighbours' deliveries.
+ * Returns that number; -1: no limit. */
+static int64_t throttle_of(const struct share_settings *settings, const struct share_run *run)
+{
+    enum { MAX_HALVINGS = 30 };
+    int64_t threshold = max_i64(2, (settings->delivery_limit + 1) / 2);
+    if (run->deliveries < threshold) {
+        return -1;
+    }
+    if (run->deliveries + 1 >= settings->delivery_limit) {
+        return 1;
+    }
+    return max_i64(1, run->width >> min_i64(run->deliveries - threshold + 1, MAX_HALVINGS));
+}
+
+static bool is_suspect(const struct share_partition *partition, const struct share_run *run)
+{
+    return run->is_abandoned && run->due_ms == 0 && throttle_of(&partition->settings, run) >= 0;
 }
 
 static void recount(struct share_partition *partition)
@@ -87,6 +109,7 @@ static void recount(struct share_partition *partition)
     partition->open_count = 0;
     partition->locked_count = 0;
     partition->archiving_count = 0;
+    partition->suspect_count = 0;
     partition->complete_count = 0;
     partition->deadline_ms = INT64_MAX;
     for (size_t i = 0; i < partition->run_count; i++) {
@@ -96,6 +119,7 @@ static void recount(struct share_partition *partition)
         partition->open_count += !is_complete(run) && run->deliveries > 0 ? length_of(run) : 0;
         partition->locked_count += run->state == SHARE_ACQUIRED ? length_of(run) : 0;
         partition->archiving_count += run->state == SHARE_ARCHIVING ? length_of(run) : 0;
+        partition->suspect_count += is_suspect(partition, run) ? length_of(run) : 0;
         partition->complete_count += is_complete(run) ? length_of(run) : 0;
         if (run->due_ms != 0) {
             partition->deadline_ms = min_i64(partition->deadline_ms, run->due_ms);
@@ -165,6 +189,12 @@ static void unlock(struct share_partition *partition, struct share_run *run, int
         set_state(partition, run, SHARE_AVAILABLE);
         run->due_ms = due_ms;
     }
+}
+
+static void abandon(struct share_partition *partition, struct share_run *run)
+{
+    unlock(partition, run, 0);
+    run->is_abandoned = run->state == SHARE_AVAILABLE;
 }
 
 void share_partition_load(struct share_partition *partition, int64_t start_offset,
@@ -377,6 +407,16 @@ static void archive(struct share_partition *partition, int64_t first, int64_t la
     }
 }
 
+void share_partition_postpone_suspects(struct share_partition *partition, int64_t due_ms)
+{
+    for (size_t i = 0; i < partition->run_count; i++) {
+        if (is_suspect(partition, &partition->runs[i])) {
+            partition->runs[i].due_ms = due_ms;
+        }
+    }
+    settle(partition);
+}
+
 void share_partition_skip(struct share_partition *partition, int64_t from, int64_t below)
 {
     archive(partition, from, below - 1, SHARE_AVAILABLE);
@@ -398,22 +438,6 @@ struct taking {
     bool is_end_closed;
     bool is_done;
 };
-
-/* As in Kafka, records that have used half of their deliveries come in ever smaller numbers, and
- * alone at last. So a record that crashes its consumer does not use up its neighbours' deliveries.
- * Returns that number; -1: no limit. */
-static int64_t throttle_of(const struct share_settings *settings, const struct share_run *run)
-{
-    enum { MAX_HALVINGS = 30 };
-    int64_t threshold = max_i64(2, (settings->delivery_limit + 1) / 2);
-    if (run->deliveries < threshold) {
-        return -1;
-    }
-    if (run->deliveries + 1 >= settings->delivery_limit) {
-        return 1;
-    }
-    return max_i64(1, run->width >> min_i64(run->deliveries - threshold + 1, MAX_HALVINGS));
-}
 
 static void add_range(struct share_acquisition *acquisition, const struct share_run *run)
 {
@@ -438,7 +462,7 @@ static int64_t allowance(const struct share_partition *partition, struct taking 
 {
     const struct share_acquisition *acquisition = taking->acquisition;
     int64_t throttle = throttle_of(&partition->settings, run);
-    if (acquisition->record_count == 0) {
+    if (acquisition->record_count == 0 && !acquisition->has_others) {
         taking->quota = throttle;
     } else if ((throttle < 0) != (taking->quota < 0) || throttle == 1) {
         return 0;
@@ -471,6 +495,7 @@ static void take_batch(struct share_partition *partition, struct taking *taking,
             run->state = SHARE_ACQUIRED;
             run->holder = taking->acquisition->holder;
             run->due_ms = taking->due_ms;
+            run->is_abandoned = false;
             run->deliveries++;
             add_range(taking->acquisition, run);
         }
@@ -505,6 +530,7 @@ void share_partition_acquire(struct share_partition *partition,
             run->width = (int32_t)min_i64(acquisition->record_count, INT32_MAX);
         }
     }
+    acquisition->is_throttled = acquisition->record_count > 0 && taking.quota >= 0;
     partition->counters->acquired += (uint64_t)acquisition->record_count;
     settle(partition);
 }
@@ -633,7 +659,7 @@ void share_partition_release(struct share_partition *partition, uint64_t holder)
         struct share_run *run = &partition->runs[i];
         if (run->holder == holder) {
             partition->counters->released += (uint64_t)length_of(run);
-            unlock(partition, run, 0);
+            abandon(partition, run);
         }
     }
     settle(partition);
@@ -649,7 +675,7 @@ void share_partition_expire(struct share_partition *partition, int64_t now_ms)
         run->due_ms = 0;
         if (run->state == SHARE_ACQUIRED) {
             partition->counters->lock_timeouts += (uint64_t)length_of(run);
-            unlock(partition, run, 0);
+            abandon(partition, run);
         }
     }
     settle(partition);

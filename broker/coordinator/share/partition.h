@@ -54,6 +54,7 @@ struct share_run {
     int16_t deliveries;
     int8_t state;     /* enum share_record_state */
     bool is_rejected; /* SHARE_ARCHIVING: by a member, not by the delivery limit */
+    bool is_abandoned; /* SHARE_AVAILABLE: its last delivery ended without an acknowledgement */
 };
 
 /* The host may read all fields, and may change `settings` between calls. */
@@ -70,6 +71,7 @@ struct share_partition {
     int64_t open_count; /* records that count towards max_locks */
     int64_t locked_count;
     int64_t archiving_count;
+    int64_t suspect_count;  /* available, abandoned, and with half of their deliveries used */
     int64_t complete_count; /* above the start offset */
     int64_t deadline_ms;    /* for share_partition_expire; INT64_MAX: none */
 };
@@ -87,7 +89,9 @@ struct share_acquisition {
     int32_t max_records;
     int32_t batch_size;   /* a range ends with the log batch in which it reaches this size */
     bool is_record_limit; /* max_records is exact; else it is rounded up to whole log batches */
+    bool has_others;      /* the response has records of other partitions */
     /* The result. */
+    bool is_throttled; /* they have used half of their deliveries, and must stay alone */
     struct buffer ranges; /* struct SHARE_ACQUIRED_RANGE, ascending */
     int64_t record_count;
 };
@@ -133,6 +137,9 @@ int64_t share_partition_next(const struct share_partition *partition, int32_t ma
 void share_partition_acquire(struct share_partition *partition,
                              struct share_acquisition *acquisition, int64_t from,
                              const struct share_log_batch *batches, size_t count, int64_t now_ms);
+
+/* The records of `suspect_count` are not delivered before that time. */
+void share_partition_postpone_suspects(struct share_partition *partition, int64_t due_ms);
 
 /* Archives the available offsets in [from, below), which the log no longer has. */
 void share_partition_skip(struct share_partition *partition, int64_t from, int64_t below);

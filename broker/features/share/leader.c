@@ -8,6 +8,7 @@
 
 #include "base/list_each.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/net/clients/client_memory.h"
 #include "broker/replica/read.h"
@@ -348,6 +349,28 @@ int64_t share_leader_end(const struct share_leader *leader, const struct partiti
     return replica_synced_end(partition, leader->isolation);
 }
 
+/* Java's consumer fetches from all brokers at once, so a record that crashes it would use up the
+ * last deliveries of other brokers' records. The brokers therefore take turns by the clock. The
+ * pause after a turn outlasts a fetch with the default wait, and its odd length keeps a client that
+ * visits the brokers one by one from always missing a turn. */
+static void await_turn(struct share_leader *leader)
+{
+    enum { TURN_MS = 500, PAUSE_MS = 630, MAX_TURNS = 9 };
+    const struct cluster_image *cluster = leader->cluster;
+    const struct cluster_broker *self = cluster_image_find(cluster, leader->shard->broker->node_id);
+    if (self == NULL || cluster->broker_count == 1) {
+        return;
+    }
+    int64_t cycle_ms = min_i64(cluster->broker_count, MAX_TURNS) * (TURN_MS + PAUSE_MS);
+    int64_t start_ms = (self - cluster->brokers) % MAX_TURNS * (TURN_MS + PAUSE_MS);
+    int64_t elapsed_ms = (clock_wall_ms() + cycle_ms - start_ms) % cycle_ms;
+    if (elapsed_ms >= TURN_MS) {
+        share_partition_postpone_suspects(&leader->machine,
+                                          (int64_t)clock_monotonic_ms() + cycle_ms - elapsed_ms);
+        share_leader_changed(leader);
+    }
+}
+
 int64_t share_leader_next(struct share_leader *leader, const struct partition *partition,
                           int32_t max_records, int64_t *below)
 {
@@ -360,6 +383,9 @@ int64_t share_leader_next(struct share_leader *leader, const struct partition *p
         if (machine->version != version) {
             share_leader_changed(leader);
         }
+    }
+    if (machine->suspect_count > 0) {
+        await_turn(leader);
     }
     if (machine->window != NULL) {
         bool is_tight = client_memory_is_tight(leader->shard, CLIENT_SESSIONS);
