@@ -8,6 +8,7 @@
 #include "cli/shortcuts/report.h"
 #include "client/admin/steering/ages.h"
 #include "client/admin/steering/open_transactions.h"
+#include "client/admin/steering/queue.h"
 #include "io/clock.h"
 
 static const struct option_spec options[] = {
@@ -144,6 +145,7 @@ static int describe(struct command *command)
         json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
         json_of_number(admin_total_lag(&status)), "partitions", rows, "members", members_of(group));
     json_object_set_new(report, "lag_seconds", json_of_number(ages.max_seconds));
+    admin_add_outcomes(command->client, command->arena, &status, report);
     admin_add_waits(command->arena, ages, report);
     return report_print(command, report, "");
 }

@@ -70,6 +70,7 @@ bool admin_share_offsets(struct client *client, struct arena *arena, const char 
                 offset->start = found->start_offset;
                 offset->leader_epoch = found->leader_epoch;
                 offset->lag = found->lag;
+                SHARE_OUTCOMES_COPY(offset->outcomes, found->outcomes);
             }
         }
     }

@@ -3,6 +3,7 @@
 #define OTTLA_CLIENT_ADMIN_SHARE_GROUPS_H
 
 #include "client/admin/group_offsets.h"
+#include "protocol/share_outcomes.h"
 
 struct share_offset {
     struct topic_partition key;
@@ -10,6 +11,7 @@ struct share_offset {
     int32_t leader_epoch;
     int64_t lag; /* the records from the start offset on that await delivery */
     int16_t error_code;
+    struct share_outcomes outcomes; /* zeros from Kafka and from release 0.6.0 */
 };
 
 struct share_offsets {

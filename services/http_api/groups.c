@@ -5,6 +5,7 @@
 #include "client/admin/any_group.h"
 #include "client/admin/steering/ages.h"
 #include "client/admin/steering/open_transactions.h"
+#include "client/admin/steering/queue.h"
 #include "client/admin/topics.h"
 #include "services/http_api/handlers.h"
 #include "io/clock.h"
@@ -230,6 +231,7 @@ json_t *api_get_group(struct exchange *exchange)
         json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
         json_of_number(admin_total_lag(&status)), "lag_seconds", json_of_number(ages.max_seconds),
         "members", members_of(group), "offsets", offsets, "complete", !group->lacks_partitions);
+    admin_add_outcomes(exchange->client, exchange->arena, &status, result);
     admin_add_waits(exchange->arena, ages, result);
     return result;
 }

@@ -526,6 +526,7 @@ def group_paths() -> Json:
         oldest=about(FLAG, "It is the oldest open record of its partition."),
         window_full=about(FLAG, "A limit makes all later records of the partition wait."),
     )
+    outcomes = dict.fromkeys("accepted filtered rejected given_up skipped deleted".split(), INT)
     group = members(
         **summary,
         assignor=nullable(TEXT),
@@ -533,6 +534,10 @@ def group_paths() -> Json:
         **lag,
         members=array(member),
         offsets=array(members(**PARTITION, offset=KNOWN_INT, **lag, held_by_=HOLDER)),
+        outcomes_=about(array(members(topic=TEXT, **outcomes)), "A share group's complete records."),
+        filter_=about(TEXT, "A share group's filter. It needs DescribeConfigs."),
+        matched_=about(INT, "With `filter`: the records that were delivered and are complete."),
+        filtered_=INT,
         waits_for_=about(array(wait), "Open records of an ordered or filtered share group."),
         complete=about(FLAG, "False if members have more partitions than are shown."),
     )

@@ -9,6 +9,7 @@
 #include "broker/request/node_call.h"
 #include "messages/list_offsets.h"
 #include "messages/read_share_group_state_summary.h"
+#include "protocol/share_outcomes.h"
 
 #define OUT_GROUP describe_share_group_offsets_response_describe_share_group_offsets_response_group
 #define OUT_TOPIC describe_share_group_offsets_response_describe_share_group_offsets_response_topic
@@ -134,6 +135,7 @@ static void summary_done(struct share_state_call *call, const void *message)
             }
             at->out->start_offset = state->start_offset;
             at->out->leader_epoch = state->leader_epoch;
+            SHARE_OUTCOMES_COPY(at->out->outcomes, state->outcomes);
             at->complete_count =
                 state->delivery_complete_count > 0 ? state->delivery_complete_count : 0;
             if (state->start_offset >= 0 && topic != NULL &&

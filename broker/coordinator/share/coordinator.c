@@ -7,6 +7,7 @@
 #include <uthash.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
 #include "protocol/records.h"
@@ -181,12 +182,26 @@ static void check(const struct share_coordinator *coordinator, const struct entr
 static void initialize(struct entry *entry, const struct share_operation *operation)
 {
     struct share_snapshot_value *value = &entry->value;
+    if (entry->is_deleted) {
+        memset(&value->outcomes, 0, sizeof value->outcomes);
+    }
     entry->is_deleted = false;
     value->state_epoch = operation->state_epoch;
     value->leader_epoch = 0;
     value->start_offset = operation->start_offset;
     value->delivery_complete_count = operation->start_offset == -1 ? -1 : 0;
     value->state_batches_count = 0;
+}
+
+/* A leader writes the counts that it has read plus its own, so a late write has lower ones. */
+static void merge_outcomes(struct share_snapshot_value *value, const struct share_outcomes *written)
+{
+    struct share_outcomes merged;
+    SHARE_OUTCOMES_COPY(merged, value->outcomes);
+    for (int i = 0; i < SHARE_OUTCOMES; i++) {
+        merged.counts[i] = max_i64(merged.counts[i], written->counts[i]);
+    }
+    SHARE_OUTCOMES_COPY(value->outcomes, merged);
 }
 
 static void write_state(struct share_snapshot_value *value, struct share_operation *operation)
@@ -205,6 +220,7 @@ static void write_state(struct share_snapshot_value *value, struct share_operati
         value->delivery_complete_count = operation->delivery_complete_count;
     }
     value->start_offset = start;
+    merge_outcomes(value, &operation->outcomes);
 }
 
 static void read_state(const struct entry *entry, struct share_operation *operation)
@@ -216,6 +232,7 @@ static void read_state(const struct entry *entry, struct share_operation *operat
     operation->leader_epoch = value->leader_epoch;
     operation->start_offset = value->start_offset;
     operation->delivery_complete_count = value->delivery_complete_count;
+    SHARE_OUTCOMES_COPY(operation->outcomes, value->outcomes);
     operation->batch_count = 0;
     if (operation->api == API_READ_SHARE_GROUP_STATE && value->state_batches_count > 0) {
         size_t count = (size_t)value->state_batches_count;
@@ -450,15 +467,16 @@ void share_coordinator_committed(struct share_coordinator *coordinator, uint64_t
 }
 
 bool share_coordinator_next(struct share_coordinator *coordinator, bool is_first,
-                            struct share_snapshot_key *key, int64_t *start_offset)
+                            struct share_sample *sample)
 {
     const struct entry *entry = is_first ? coordinator->entries : coordinator->next_sampled;
     if (entry == NULL) {
         return false;
     }
     coordinator->next_sampled = entry->hh.next;
-    *start_offset = entry->is_deleted ? -1 : entry->value.start_offset;
-    return share_key_read(entry->key, key);
+    sample->start_offset = entry->is_deleted ? -1 : entry->value.start_offset;
+    SHARE_OUTCOMES_COPY(sample->outcomes, entry->value.outcomes);
+    return share_key_read(entry->key, &sample->key);
 }
 
 static bool is_orphan(const struct share_coordinator *coordinator, const struct entry *entry)

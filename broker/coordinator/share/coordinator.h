@@ -25,6 +25,7 @@ struct share_operation {
     int32_t leader_epoch;
     int64_t start_offset;
     int32_t delivery_complete_count;
+    struct share_outcomes outcomes;
     struct SHARE_STATE_BATCH *batches;
     int32_t batch_count;
     struct lost_tail *tails; /* of a read: those that the leader knows, oldest first */
@@ -41,6 +42,12 @@ struct share_operation {
     /* Private to the coordinator. */
     struct list_link link;
     uint64_t batch_id; /* whose commit it waits for */
+};
+
+struct share_sample {
+    struct share_snapshot_key key;
+    int64_t start_offset; /* -1: none */
+    struct share_outcomes outcomes;
 };
 
 /* The services of the host. */
@@ -87,7 +94,7 @@ void share_coordinator_committed(struct share_coordinator *coordinator, uint64_t
 /* For metrics: the first share partition, or the one after that of the last call; false at the end.
  * The state may change between calls. The group id is valid until it does. */
 bool share_coordinator_next(struct share_coordinator *coordinator, bool is_first,
-                            struct share_snapshot_key *key, int64_t *start_offset);
+                            struct share_sample *sample);
 
 /* Whether it holds state for a partition that the host does not know. */
 bool share_coordinator_has_orphans(const struct share_coordinator *coordinator);

@@ -162,11 +162,21 @@ static void set_state(struct share_partition *partition, struct share_run *run,
     }
 }
 
-static void give_up(struct share_partition *partition, struct share_run *run, bool is_rejected)
+/* Every record ends here, once. Offsets without a record do not. */
+static void finish(struct share_partition *partition, struct share_run *run,
+                   enum share_outcome outcome)
 {
-    bool has_dead_letters = partition->settings.has_dead_letters;
-    set_state(partition, run, has_dead_letters ? SHARE_ARCHIVING : SHARE_ARCHIVED);
-    run->is_rejected = has_dead_letters && is_rejected;
+    int64_t *count = &partition->outcomes.counts[outcome];
+    *count = min_i64(*count, MAX_OFFSET) + length_of(run);
+    bool has_failed = outcome == SHARE_OUTCOME_REJECTED || outcome == SHARE_OUTCOME_GIVEN_UP;
+    if (has_failed && partition->settings.has_dead_letters) {
+        set_state(partition, run, SHARE_ARCHIVING);
+        run->is_rejected = outcome == SHARE_OUTCOME_REJECTED;
+    } else if (outcome == SHARE_OUTCOME_ACCEPTED || outcome == SHARE_OUTCOME_FILTERED) {
+        set_state(partition, run, SHARE_ACKNOWLEDGED);
+    } else {
+        set_state(partition, run, SHARE_ARCHIVED);
+    }
 }
 
 /* The time at which a record with so many deliveries is available again; 0: at once. */
@@ -184,7 +194,7 @@ static void unlock(struct share_partition *partition, struct share_run *run, int
 {
     assert(run->state == SHARE_ACQUIRED);
     if (run->deliveries >= partition->settings.delivery_limit) {
-        give_up(partition, run, false);
+        finish(partition, run, SHARE_OUTCOME_GIVEN_UP);
     } else {
         set_state(partition, run, SHARE_AVAILABLE);
         run->due_ms = due_ms;
@@ -288,18 +298,33 @@ int64_t share_partition_unexamined(const struct share_partition *partition)
     return max_i64(run->first, partition->window->end);
 }
 
+/* Completes the first offsets of the span, which begins with an available one. */
+static void pass_available(struct share_partition *partition, const struct buffer *filtered,
+                           struct share_span span)
+{
+    const struct share_span records = share_spans_first_in(filtered, span);
+    bool is_filtered = records.first == span.first;
+    int64_t last = is_filtered ? records.last : min_i64(span.last, records.first - 1);
+    struct share_run *run = isolate(partition, span.first, last);
+    run->deliveries = (int16_t)max_i64(run->deliveries, 1);
+    if (is_filtered) {
+        finish(partition, run, SHARE_OUTCOME_FILTERED);
+    } else {
+        set_state(partition, run, SHARE_ACKNOWLEDGED);
+    }
+    partition->window->end = run->last + 1;
+}
+
 /* Moves the window's end over offsets that have nothing to deliver. They are stored as accepted at
  * the first delivery, so that they join their neighbours' runs. One that is out already stays. */
-static void pass_over(struct share_partition *partition, int64_t below)
+static void pass_over(struct share_partition *partition, const struct buffer *filtered,
+                      int64_t below)
 {
     struct share_window *window = partition->window;
     for (int64_t offset;
          window->end < below && (offset = share_partition_unexamined(partition)) < below;) {
         if (share_partition_run(partition, offset)->state == SHARE_AVAILABLE) {
-            struct share_run *run = isolate(partition, offset, below - 1);
-            run->deliveries = (int16_t)max_i64(run->deliveries, 1);
-            set_state(partition, run, SHARE_ACKNOWLEDGED);
-            window->end = run->last + 1;
+            pass_available(partition, filtered, (struct share_span){offset, below - 1});
         } else {
             const struct share_entry entry = {offset, SHARE_UNKNOWN_KEY, window->fence};
             buffer_append(&window->entries, &entry, sizeof entry);
@@ -308,13 +333,15 @@ static void pass_over(struct share_partition *partition, int64_t below)
     }
 }
 
-void share_partition_examine(struct share_partition *partition, const struct share_entry *entries,
-                             size_t count, int64_t below)
+void share_partition_examine(struct share_partition *partition,
+                             const struct share_examined *examined)
 {
     struct share_window *window = partition->window;
+    const struct share_entry *entries = (void *)examined->entries.data;
+    size_t count = examined->entries.length / sizeof *entries;
     for (size_t i = 0; i < count && entries[i].offset < MAX_OFFSET; i++) {
         struct share_entry entry = entries[i];
-        pass_over(partition, entry.offset);
+        pass_over(partition, &examined->filtered, entry.offset);
         window->end = share_partition_unexamined(partition);
         if (window->end == entry.offset) {
             entry.version = window->fence;
@@ -322,7 +349,7 @@ void share_partition_examine(struct share_partition *partition, const struct sha
             window->end++;
         }
     }
-    pass_over(partition, min_i64(below, MAX_OFFSET));
+    pass_over(partition, &examined->filtered, min_i64(examined->below, MAX_OFFSET));
     settle(partition);
     share_window_refresh(window, partition->durable_version);
 }
@@ -342,7 +369,7 @@ static struct share_span candidates_in(const struct share_partition *partition, 
     if (window == NULL) {
         return span;
     }
-    span = share_window_free_in(window, span);
+    span = share_spans_first_in(&window->free, span);
     if (span.first > span.last && !window->is_fenced &&
         share_window_count(window) < partition->settings.look_ahead) {
         return (struct share_span){max_i64(first, window->end), last};
@@ -423,6 +450,18 @@ void share_partition_skip(struct share_partition *partition, int64_t from, int64
     settle(partition);
 }
 
+void share_partition_truncate(struct share_partition *partition, int64_t log_start)
+{
+    int64_t last = min_i64(log_start - 1, MAX_OFFSET);
+    for (size_t i = 0; partition->runs[i].first <= last; i++) {
+        if (partition->runs[i].state == SHARE_AVAILABLE) {
+            finish(partition, isolate(partition, partition->runs[i].first, last),
+                   SHARE_OUTCOME_DELETED);
+        }
+    }
+    settle(partition);
+}
+
 void share_partition_archive(struct share_partition *partition, int64_t first, int64_t last)
 {
     archive(partition, first, last, SHARE_ARCHIVING);
@@ -482,7 +521,7 @@ static void take_batch(struct share_partition *partition, struct taking *taking,
         struct share_run *run = &partition->runs[index_of(partition, offset)];
         struct share_span span = {offset, min_i64(last, run->last)};
         if (partition->window != NULL) {
-            span = share_window_free_in(partition->window, span);
+            span = share_spans_first_in(&partition->window->free, span);
         }
         if (span.first <= span.last && can_acquire(run, taking->room, taking->is_end_closed)) {
             int64_t count = allowance(partition, taking, run);
@@ -593,7 +632,7 @@ static void apply(struct share_partition *partition, struct share_run *run,
         break;
     case SHARE_ACCEPT:
         partition->counters->accepted += count;
-        set_state(partition, run, SHARE_ACKNOWLEDGED);
+        finish(partition, run, SHARE_OUTCOME_ACCEPTED);
         break;
     case SHARE_RELEASE:
         partition->counters->released += count;
@@ -601,7 +640,7 @@ static void apply(struct share_partition *partition, struct share_run *run,
         break;
     case SHARE_REJECT:
         partition->counters->rejected += count;
-        give_up(partition, run, true);
+        finish(partition, run, SHARE_OUTCOME_REJECTED);
         break;
     case SHARE_RENEW:
         run->due_ms = now_ms + partition->settings.lock_ms;

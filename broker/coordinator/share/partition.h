@@ -61,6 +61,7 @@ struct share_run {
 struct share_partition {
     struct share_settings settings;
     struct share_counters *counters;
+    struct share_outcomes outcomes; /* they are stored with each write */
     struct share_window *window; /* null without an order or a filter */
     /* From the start offset on, without holes. The last run is available and has no end. */
     struct share_run *runs;
@@ -83,6 +84,13 @@ struct share_log_batch {
     bool is_skipped; /* a control batch, an empty one, or one of an aborted transaction */
 };
 
+/* The result of examining the log from share_partition_unexamined up to `below`. */
+struct share_examined {
+    struct buffer entries;  /* struct share_entry: the records to deliver */
+    struct buffer filtered; /* struct share_span, ascending: the records that do not match */
+    int64_t below;
+};
+
 /* One member's attempt to acquire records. */
 struct share_acquisition {
     uint64_t holder;
@@ -96,8 +104,8 @@ struct share_acquisition {
     int64_t record_count;
 };
 
-/* Starts from the stored state, whose batches are valid. `settings` and `counters` are set and the
- * other fields zero. A stored record that was delivered before waits for its backoff again. */
+/* Starts from the stored state, whose batches are valid. `settings`, `counters` and `outcomes` are
+ * set and the other fields zero. A record that was delivered before waits for its backoff again. */
 void share_partition_load(struct share_partition *partition, int64_t start_offset,
                           const struct SHARE_STATE_BATCH *batches, int32_t count, int64_t now_ms);
 
@@ -114,10 +122,9 @@ void share_partition_configure(struct share_partition *partition, enum share_ord
 /* The first open offset that is not examined yet; INT64_MAX without a window. */
 int64_t share_partition_unexamined(const struct share_partition *partition);
 
-/* Adds the records to deliver from that offset up to `below` to the window, and completes the other
- * available offsets. */
-void share_partition_examine(struct share_partition *partition, const struct share_entry *entries,
-                             size_t count, int64_t below);
+/* Adds the records to deliver to the window, and completes the other available offsets. */
+void share_partition_examine(struct share_partition *partition,
+                             const struct share_examined *examined);
 
 /* Whether a limit keeps it from examining new records. It has a window. */
 bool share_partition_is_full(const struct share_partition *partition);
@@ -141,8 +148,11 @@ void share_partition_acquire(struct share_partition *partition,
 /* The records of `suspect_count` are not delivered before that time. */
 void share_partition_postpone_suspects(struct share_partition *partition, int64_t due_ms);
 
-/* Archives the available offsets in [from, below), which the log no longer has. */
+/* Archives the available offsets in [from, below), which have no records. */
 void share_partition_skip(struct share_partition *partition, int64_t from, int64_t below);
+
+/* Archives the available records below the log start offset. */
+void share_partition_truncate(struct share_partition *partition, int64_t log_start);
 
 /* Whether the batches are ascending, and each has one type or one for each offset. */
 bool share_acknowledgements_are_valid(const struct SHARE_ACKNOWLEDGEMENT *batches, int32_t count,

@@ -9,6 +9,19 @@
 
 enum { THIN_MAX_UNPACKED_BYTES = 8 * 1024 * 1024 };
 
+static void add_filtered(struct share_scan *scan, const struct record *record)
+{
+    struct share_span *spans = (void *)scan->filtered.data;
+    size_t count = scan->filtered.length / sizeof *spans;
+    if (count > 0 && spans[count - 1].last + 1 == record->offset) {
+        spans[count - 1].last++;
+    } else {
+        const struct share_span span = {record->offset, record->offset};
+        buffer_append(&scan->filtered, &span, sizeof span);
+    }
+    scan->filtered_bytes += record->body.length;
+}
+
 static void examine(struct share_scan *scan, const struct where *condition)
 {
     const struct record *record = &scan->record;
@@ -20,7 +33,7 @@ static void examine(struct share_scan *scan, const struct where *condition)
     }
     scan->next = record->offset + 1;
     if (!is_met) {
-        scan->filtered_bytes += record->body.length;
+        add_filtered(scan, record);
         return;
     }
     struct share_entry entry = {record->offset, SHARE_NO_KEY};
@@ -105,7 +118,8 @@ bool share_scan_step(struct share_scan *scan)
         scan->iterator.left_count = 0;
     }
     return scan->next < scan->below &&
-           scan->entries.length / sizeof(struct share_entry) < scan->max_entries;
+           scan->entries.length / sizeof(struct share_entry) < scan->max_entries &&
+           scan->filtered.length / sizeof(struct share_span) <= scan->max_entries;
 }
 
 void share_scan_free(struct share_scan *scan)
@@ -113,6 +127,7 @@ void share_scan_free(struct share_scan *scan)
     record_stream_free(&scan->stream);
     buffer_free(&scan->unpacked);
     buffer_free(&scan->entries);
+    buffer_free(&scan->filtered);
 }
 
 /* As after compaction, the header keeps its offsets and times, so the records keep their bytes.

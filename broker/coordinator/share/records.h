@@ -21,7 +21,8 @@ struct share_scan {
 
     bool has_unreadable;   /* the filter could not read a part of a record */
     struct buffer entries; /* struct share_entry: the records that match */
-    size_t filtered_bytes; /* of the others */
+    struct buffer filtered; /* struct share_span: the others */
+    size_t filtered_bytes;
 
     /* Private. */
     struct record_stream stream;

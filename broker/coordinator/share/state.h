@@ -9,6 +9,7 @@
 #include "base/buffer.h"
 #include "base/uuid.h"
 #include "messages/coordinator_share.h"
+#include "protocol/share_outcomes.h"
 
 /* The values are Kafka's. */
 enum share_record_state {

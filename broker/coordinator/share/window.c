@@ -105,12 +105,12 @@ void share_window_refresh(struct share_window *window, uint64_t durable_version)
     }
 }
 
-struct share_span share_window_free_in(const struct share_window *window, struct share_span span)
+struct share_span share_spans_first_in(const struct buffer *ascending, struct share_span span)
 {
-    const struct share_span *spans = (void *)window->free.data;
-    size_t at = lower_bound(&window->free, sizeof span, span.first);
+    const struct share_span *spans = (void *)ascending->data;
+    size_t at = lower_bound(ascending, sizeof span, span.first);
     at -= at > 0 && spans[at - 1].last >= span.first;
-    if (at == window->free.length / sizeof span) {
+    if (at == ascending->length / sizeof span) {
         return (struct share_span){span.last + 1, span.last};
     }
     return (struct share_span){max_i64(span.first, spans[at].first),

@@ -50,8 +50,8 @@ void share_window_complete(struct share_window *window, struct share_span span, 
 /* Drops the durably complete entries and finds the free ones, in one pass. */
 void share_window_refresh(struct share_window *window, uint64_t durable_version);
 
-/* The first consecutive free offsets within the span. */
-struct share_span share_window_free_in(const struct share_window *window, struct share_span span);
+/* The first consecutive offsets within the span that the ascending spans have. */
+struct share_span share_spans_first_in(const struct buffer *ascending, struct share_span span);
 
 /* Finds the oldest open entry, and then those with the most records behind them. Returns their
  * number. */

@@ -177,6 +177,7 @@ static void take_state(struct share_leader *leader, const struct share_operation
 {
     assert(leader->state == SHARE_LEADER_LOADING);
     leader->state_epoch = result->state_epoch;
+    leader->machine.outcomes = result->outcomes;
     if (!share_batches_are_valid(result->batches, result->batch_count)) {
         close_leader(leader, KAFKA_UNKNOWN_SERVER_ERROR);
     } else if (result->start_offset < 0) {
@@ -265,6 +266,7 @@ static void start_call(struct share_leader *leader, enum api_key api)
         memcpy(operation.batches, buffer_view(&batches).data, batches.length);
         operation.batch_count = (int32_t)(batches.length / sizeof *operation.batches);
         operation.start_offset = share_partition_start_offset(machine);
+        operation.outcomes = machine->outcomes;
         operation.delivery_complete_count =
             machine->complete_count < INT32_MAX ? (int32_t)machine->complete_count : INT32_MAX;
         buffer_free(&batches);
@@ -379,7 +381,7 @@ int64_t share_leader_next(struct share_leader *leader, const struct partition *p
     int64_t log_start = partition_start_offset(partition);
     if (share_partition_start_offset(machine) < log_start) {
         uint64_t version = machine->version;
-        share_partition_skip(machine, 0, log_start);
+        share_partition_truncate(machine, log_start);
         if (machine->version != version) {
             share_leader_changed(leader);
         }

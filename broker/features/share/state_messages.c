@@ -48,6 +48,7 @@ static const struct binding bindings[] = {
     BIND("leaderEpoch", leader_epoch, sizeof(int32_t), false),
     BIND("startOffset", start_offset, sizeof(int64_t), false),
     BIND("deliveryCompleteCount", delivery_complete_count, sizeof(int32_t), false),
+    BIND("outcomes", outcomes, sizeof(struct share_outcomes), false),
     BIND("stateBatches", batches, ARRAY_BYTES, false),
     BIND("lostTails", tails, ARRAY_BYTES, false),
 };

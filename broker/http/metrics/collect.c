@@ -309,9 +309,10 @@ static bool consumers_slice(struct shard_sample *sample)
     return sample->next_coordinator < count;
 }
 
-static void sample_share(struct shard_sample *sample, const struct share_snapshot_key *key,
-                         int64_t start_offset)
+static void sample_share(struct shard_sample *sample, const struct share_sample *share)
 {
+    const struct share_snapshot_key *key = &share->key;
+    int64_t start_offset = share->start_offset;
     const struct topic_image *image =
         metadata_topic_by_id(sample->job.shard->metadata, key->topic_id);
     struct topic_sample *topic =
@@ -320,10 +321,16 @@ static void sample_share(struct shard_sample *sample, const struct share_snapsho
         return;
     }
     size_t bytes = MAX_ESCAPE_BYTES * key->group_id.length + image->name.length + SAMPLE_TEXT_BYTES;
-    if (!reserve_text(sample->job.snapshot, 2 * (int64_t)bytes, false)) {
+    int64_t lines = 2;
+    for (int i = 0; i < SHARE_OUTCOMES; i++) {
+        lines += share->outcomes.counts[i] > 0;
+    }
+    if (!reserve_text(sample->job.snapshot, lines * (int64_t)bytes, false)) {
         sample->omitted_consumers++;
         return;
     }
+    struct share_outcomes *outcomes = arena_require(&sample->arena, 1, sizeof *outcomes);
+    *outcomes = share->outcomes;
     struct consumer_sample *consumer = arena_take(&sample->arena, 1, sizeof *consumer);
     struct consumed_topic *consumed =
         arena_take(&sample->arena, 1, sizeof *consumed + sizeof consumed->offsets[0]);
@@ -334,6 +341,7 @@ static void sample_share(struct shard_sample *sample, const struct share_snapsho
     *consumer = (struct consumer_sample){.next = sample->consumers,
                                          .id = arena_copy(&sample->arena, key->group_id),
                                          .is_share = true,
+                                         .outcomes = outcomes,
                                          .topics = consumed};
     sample->consumers = consumer;
 }
@@ -348,13 +356,12 @@ static bool shares_slice(struct shard_sample *sample)
         int32_t number = sample->next_share_coordinator;
         struct share_coordinator *coordinator =
             share_coordinator_at(shard, topic_image_group(topic, number)->id, number);
-        struct share_snapshot_key key;
-        int64_t start_offset;
+        struct share_sample share;
         sample->is_in_coordinator =
             coordinator != NULL &&
-            share_coordinator_next(coordinator, !sample->is_in_coordinator, &key, &start_offset);
+            share_coordinator_next(coordinator, !sample->is_in_coordinator, &share);
         if (sample->is_in_coordinator) {
-            sample_share(sample, &key, start_offset);
+            sample_share(sample, &share);
         } else {
             sample->next_share_coordinator++;
         }

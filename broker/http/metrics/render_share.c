@@ -1,7 +1,9 @@
-/* Metrics of the share partitions that this node leads, and of its share sessions. */
+/* Metrics of the share partitions that this node leads or coordinates, and of its sessions. */
 #include "broker/http/metrics/render.h"
 
 #include <assert.h>
+
+#include "protocol/share_outcomes.h"
 
 static struct share_stats sum_shards(const struct snapshot *snapshot)
 {
@@ -19,6 +21,37 @@ static struct share_stats sum_shards(const struct snapshot *snapshot)
         all.in_flight += shard->in_flight;
     }
     return all;
+}
+
+static void render_partition(struct exposition *out, struct buffer *labels,
+                             const struct consumer_sample *share)
+{
+    for (int i = 0; i < SHARE_OUTCOMES; i++) {
+        if (share->outcomes->counts[i] > 0) {
+            labels->length = 0;
+            metric_label(labels, "group", share->id);
+            metric_label(labels, "outcome", view_text(share_outcome_name(i)));
+            metric_label(labels, "topic", share->topics->topic->image->name);
+            metric_partition_sample(out, buffer_view(labels), share->topics->offsets[0].partition,
+                                    share->outcomes->counts[i]);
+        }
+    }
+}
+
+static void render_outcomes(struct exposition *out, const struct snapshot *snapshot)
+{
+    struct buffer labels = {0};
+    metric_family(out, "ottla_share_group_records_total", METRIC_COUNTER,
+                  "Records that a share group has completed, by outcome. Zeros are left out.");
+    for (int i = 0; i < snapshot->shard_count; i++) {
+        const struct consumer_sample *consumer = snapshot->shards[i].consumers;
+        for (; consumer != NULL; consumer = consumer->next) {
+            if (consumer->is_share) {
+                render_partition(out, &labels, consumer);
+            }
+        }
+    }
+    buffer_free(&labels);
 }
 
 void render_share(struct exposition *out, const struct snapshot *snapshot)
@@ -39,4 +72,5 @@ void render_share(struct exposition *out, const struct snapshot *snapshot)
     metric_gauge(out, "ottla_share_records_in_flight", (double)all.in_flight,
                  "Records that share consumers have acquired and not acknowledged.");
     metric_gauge(out, "ottla_share_sessions", (double)all.sessions, "Open share sessions.");
+    render_outcomes(out, snapshot);
 }

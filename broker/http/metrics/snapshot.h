@@ -83,6 +83,7 @@ struct consumer_sample {
     struct view id;
     struct view label;
     bool is_share;
+    const struct share_outcomes *outcomes; /* of a share partition */
     int64_t members;
     struct consumed_topic *topics;
 };

@@ -21,6 +21,7 @@ import {
 import { path } from "../../lib/query";
 import { href, useQueryState } from "../../lib/router";
 import { type Sample, seriesOf } from "./lagHistory";
+import { Outcomes } from "./Outcomes";
 import { ResetDialog } from "./ResetDialog";
 import { type Group, type GroupOffset, type Holder, type Member } from "./types";
 import { Waits } from "./Waits";
@@ -187,6 +188,7 @@ export function Lag({ group, samples }: { group: Group; samples: Sample[] }) {
       <HeldNotices offsets={group.offsets} />
       <Partitions group={group} />
       {group.waits_for && <Waits waits={group.waits_for} />}
+      <Outcomes group={group} />
       {samples.length > 1 && (
         <Card title="Lag over time" description="Sampled while this page is open." padded>
           <Chart

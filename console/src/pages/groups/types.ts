@@ -48,6 +48,17 @@ export interface Wait extends TopicPartition {
   window_full: boolean;
 }
 
+/** How the records of a share group in one topic have ended. */
+export interface Outcome {
+  topic: string;
+  accepted: number;
+  filtered: number;
+  rejected: number;
+  given_up: number;
+  skipped: number;
+  deleted: number;
+}
+
 export interface Group {
   id: string;
   type: GroupType;
@@ -58,6 +69,10 @@ export interface Group {
   lag_seconds: number | null;
   members: Member[];
   offsets: GroupOffset[];
+  outcomes?: Outcome[];
+  filter?: string;
+  matched?: number;
+  filtered?: number;
   waits_for?: Wait[];
   /** False if members have more partitions than are shown. */
   complete: boolean;

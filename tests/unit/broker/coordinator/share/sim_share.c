@@ -4,8 +4,9 @@
  *
  * Checks that no record has two holders under one leader, that no record is delivered after its
  * acceptance or rejection was confirmed, and that in the end each record was accepted or has a
- * dead letter. Odd seeds have an order and a filter, which may change: no record is delivered until
- * the coordinator has committed the completion of all earlier ones with its key.
+ * dead letter, and is counted once. Odd seeds have an order and a filter, which may change: no
+ * record is delivered until the coordinator has committed the completion of all earlier ones with
+ * its key.
  *
  * usage: sim_share FIRST_SEED COUNT */
 #include <inttypes.h>
@@ -221,6 +222,7 @@ static void send_call(struct sim *sim, struct leader *leader, struct call *call)
         share_partition_changes(machine, &batches);
         call->operation.api = API_WRITE_SHARE_GROUP_STATE;
         call->operation.start_offset = share_partition_start_offset(machine);
+        call->operation.outcomes = machine->outcomes;
         call->operation.batches = arena_take(&call->arena, batches.length, 1);
         memcpy(call->operation.batches, buffer_view(&batches).data, batches.length);
         call->operation.batch_count = (int32_t)(batches.length / sizeof(struct SHARE_STATE_BATCH));
@@ -243,6 +245,7 @@ static void take_response(struct sim *sim, struct leader *leader,
         leader->is_loaded = true;
         leader->machine.settings = sim->settings;
         leader->machine.counters = &sim->counters;
+        leader->machine.outcomes = result->outcomes;
         share_partition_load(&leader->machine, result->start_offset, result->batches,
                              result->batch_count, sim->now_ms);
     } else {
@@ -345,18 +348,23 @@ static void check_order(const struct sim *sim, int64_t offset)
 static void examine(struct sim *sim, struct share_partition *machine)
 {
     enum { MAX_STEP = 30 };
-    struct share_entry entries[MAX_STEP];
-    size_t count = 0;
+    struct share_examined examined = {0};
     int64_t offset = share_partition_unexamined(machine);
     for (int left = pick(sim, MAX_STEP); left >= 0 && offset < sim->log_end; left--, offset++) {
         struct record_fate *fate = &sim->fates[offset];
         if (sim->filter != 0 && offset % sim->filter == 0) {
+            const struct share_span span = {offset, offset};
             fate->was_filtered = true;
+            buffer_append(&examined.filtered, &span, fate->exists ? sizeof span : 0);
         } else if (fate->exists) {
-            entries[count++] = (struct share_entry){offset, fate->hash};
+            const struct share_entry entry = {offset, fate->hash};
+            buffer_append(&examined.entries, &entry, sizeof entry);
         }
     }
-    share_partition_examine(machine, entries, count, offset);
+    examined.below = offset;
+    share_partition_examine(machine, &examined);
+    buffer_free(&examined.entries);
+    buffer_free(&examined.filtered);
 }
 
 static void choose_rules(struct sim *sim)
@@ -565,6 +573,20 @@ static void begin(struct sim *sim)
     elect(sim);
 }
 
+static void check_outcomes(const struct sim *sim)
+{
+    struct share_sample stored;
+    require(sim, share_coordinator_next(sim->coordinator, true, &stored), "no state", -1);
+    int64_t uncounted = 0;
+    for (int64_t offset = 0; offset < sim->log_end; offset++) {
+        uncounted += sim->fates[offset].exists;
+    }
+    for (int i = 0; i < SHARE_OUTCOMES; i++) {
+        uncounted -= stored.outcomes.counts[i];
+    }
+    require(sim, uncounted == 0, "the outcomes do not count each record once", uncounted);
+}
+
 static void end(struct sim *sim)
 {
     share_coordinator_free(sim->coordinator);
@@ -601,6 +623,7 @@ static uint64_t run_seed(uint64_t seed)
                 !fate->exists || fate->was_accepted || fate->has_dead_letter || fate->was_filtered,
                 "a record is lost", offset);
     }
+    check_outcomes(sim);
     end(sim);
     uint64_t deliveries = sim->counters.acquired;
     free(sim);
