@@ -21,10 +21,10 @@ struct share_outcomes {
 };
 
 /* Copies between that struct and a message's. */
-#define SHARE_OUTCOMES_COPY(to, from)                                     \
-    do {                                                                  \
-        _Static_assert(sizeof(to) == sizeof(from), "one layout");         \
-        memcpy(&(to), &(from), sizeof(struct share_outcomes));            \
+#define SHARE_OUTCOMES_COPY(to, from)                             \
+    do {                                                          \
+        _Static_assert(sizeof(to) == sizeof(from), "one layout"); \
+        memcpy(&(to), &(from), sizeof(struct share_outcomes));    \
     } while (0)
 
 /* Its name in metrics and JSON. */

@@ -222,6 +222,8 @@ static const struct service services[] = {
     {API_READ_DELAYED, ON_BROKER, EACH(READ, TOPIC), read_delayed_handle},
     {API_LIST_SLOW_REQUESTS, ON_BROKER, CLUSTER(DESCRIBE), list_slow_requests_handle},
     {API_LIST_CHANGES, ON_BROKER, CLUSTER(ALTER), list_changes_handle},
+    {API_SKIP_SHARE_RECORD, ON_BROKER, NAMED(READ, GROUP), skip_share_record_handle,
+     .changes = true},
     {API_START_BACKUP_OPERATION, ON_BROKER | INSIDE, CLUSTER(ALTER), backup_operations_handle,
      access_respond_with_error, backup_operations_check, .changes = true},
     {API_DESCRIBE_BACKUP_OPERATIONS, ON_BROKER | INSIDE, CLUSTER(DESCRIBE),

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/min_max.h"
 #include "client/admin/any_group.h"
 #include "cli/shortcuts/position_offsets.h"
 #include "cli/shortcuts/report.h"
@@ -14,8 +15,9 @@
 static const struct option_spec options[] = {
     {"to", "position", "Where the group continues: " POSITION_HELP ".", 0, "seek"},
     {"topic|t", "topic", "The topics; the default is those with committed offsets.", OPTION_REPEATS,
-     "seek"},
-    {"partition|p", "index", "Only this partition of the topics.", OPTION_INT32, "seek"},
+     "seek|skip"},
+    {"partition|p", "index", "Only this partition of the topics.", OPTION_INT32, "seek|skip"},
+    {"offset", "offset", "The record to skip.", OPTION_INT64, "skip"},
     {"dry-run", NULL, "Show the new offsets without committing them.", 0, "seek"},
     {"force", NULL, "Move a running consumer group. Its members rejoin as after a session timeout.",
      0, "seek"},
@@ -150,6 +152,24 @@ static int describe(struct command *command)
     return report_print(command, report, "");
 }
 
+/* Says how many acknowledgements the move forgets, and asks on a terminal. */
+static bool confirm_reopening(struct command *command, struct reset_plan plan)
+{
+    int64_t count = 0;
+    EACH(step, plan) {
+        count += min_i64(step->reopened, INT64_MAX - count);
+    }
+    if (count == 0) {
+        return true;
+    }
+    command_error("WARN This move reopens %" PRId64 " complete records, which are then delivered "
+                  "again. `ottla group skip` drops a single record.",
+                  count);
+    return options_has(command->options, "dry-run") || people_confirm(command, "Move the group?") ||
+           failure_set(client_last_failure(command->client), FAILURE_ARGUMENT,
+                       "It was not confirmed.");
+}
+
 static bool seek_group(struct command *command, const char *id, struct position to,
                        struct reset_plan *plan)
 {
@@ -171,19 +191,20 @@ static bool seek_group(struct command *command, const char *id, struct position 
         .is_dry_run = true};
     struct reset_plan trial = {0};
     struct partition_offsets offsets;
-    if (to.kind == POSITION_OFFSET &&
-        (!admin_seek_group(command->client, command->arena, &seek, &trial) ||
+    if (!admin_seek_group(command->client, command->arena, &seek, &trial) ||
+        (to.kind == POSITION_OFFSET &&
          !position_offsets(command, ADMIN_KEYS(command->arena, trial), to, &offsets))) {
         return false;
     }
     EACH(step, trial) {
-        if (step->offset > to.value) {
+        if (to.kind == POSITION_OFFSET && step->offset > to.value) {
             command_error("WARN %s starts at offset %" PRId64 ".",
                           admin_partition_name(command->arena, step->key), step->offset);
         }
     }
     seek.is_dry_run = options_has(command->options, "dry-run");
-    return admin_seek_group(command->client, command->arena, &seek, plan);
+    return confirm_reopening(command, trial) &&
+           admin_seek_group(command->client, command->arena, &seek, plan);
 }
 
 static int seek(struct command *command)
@@ -227,6 +248,36 @@ static int seek(struct command *command)
     return report_print(command, rows, "");
 }
 
+static int skip(struct command *command)
+{
+    if (!command_require(command, "topic") || !command_require(command, "partition") ||
+        !command_require(command, "offset")) {
+        return 2;
+    }
+    const struct topic_partition key = {options_value(command->options, "topic"),
+                                        (int32_t)options_number(command->options, "partition", 0)};
+    int64_t offset = options_number(command->options, "offset", 0);
+    int code = options_values(command->options, "topic").count > 1 || offset < 0
+                   ? command_usage_error(command, "Give one topic, and an offset from 0 on.")
+                   : people_begin(command, 1, 1, "group");
+    if (code != 0) {
+        return code;
+    }
+    const char *record = text_format(command->arena, "offset %" PRId64 " of %s", offset,
+                                     admin_partition_name(command->arena, key));
+    if (!people_confirm(command, text_format(command->arena, "Never deliver %s?", record))) {
+        return 1;
+    }
+    if (!admin_skip_record(command->client, command->arena, command->options->words.items[0], key,
+                           offset)) {
+        return people_error(command, "skip %s", record);
+    }
+    return report_done(command,
+                       json_pack("{sosiso}", "topic", json_of_string(key.topic), "partition",
+                                 key.partition, "offset", json_of_number(offset)),
+                       text_format(command->arena, "Skipped %s.", record));
+}
+
 static int delete_groups(struct command *command)
 {
     struct strings ids = command->options->words;
@@ -259,6 +310,7 @@ int people_group_main(int count, char **words)
         {"list", "List the groups with their lag.", list},
         {"describe", "Show a group's members, offsets and lag.", describe},
         {"seek", "Choose where a group continues.", seek},
+        {"skip", "Drop one record of a share group, also while it runs.", skip},
         {"delete", "Delete groups that have no members.", delete_groups},
         {0},
     };

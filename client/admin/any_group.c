@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "client/admin/steering/forced_seek.h"
+#include "client/admin/steering/queue.h"
 #include "client/admin/streams_groups.h"
 #include "client/admin/topics.h"
 
@@ -170,7 +171,8 @@ bool admin_seek_group(struct client *client, struct arena *arena, const struct g
                              : admin_committed_offsets(client, arena, seek->id, &offsets))) {
         return false;
     }
-    if (!plan_seek(client, arena, seek, offsets, plan)) {
+    if (!plan_seek(client, arena, seek, offsets, plan) ||
+        (exists && is_share && !admin_count_reopened(client, arena, seek->id, *plan))) {
         return false;
     }
     if (seek->is_dry_run || (is_share ? admin_alter_share_offsets(client, arena, seek->id, *plan)

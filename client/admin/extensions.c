@@ -15,6 +15,30 @@ bool admin_call_broker(struct client *client, const struct call *call, uint64_t 
     return now < end && client_call_once(client, call, deadline < end ? deadline : end);
 }
 
+/* A broker without the request closes the connection, as one that crashes does. Only the first
+ * accepts new connections and does it again. */
+bool admin_call_extension(struct client *client, const struct call *call, const char *inability)
+{
+    enum { MAX_CLOSED_CONNECTIONS = 3 };
+    struct retry retry = client_retry_start(client);
+    int closed = 0;
+    do {
+        if (client_connect(client, call->target, 0, retry.deadline) == NULL) {
+            continue;
+        }
+        if (client_call_once(client, call, retry.deadline)) {
+            return true;
+        }
+        int code = client_failure(client).code;
+        if (code == KAFKA_UNSUPPORTED_VERSION ||
+            (code == KAFKA_NETWORK_EXCEPTION && ++closed == MAX_CLOSED_CONNECTIONS)) {
+            return failure_set(client_last_failure(client), KAFKA_UNSUPPORTED_VERSION,
+                               "%s: it is Apache Kafka or an older Ottla.", inability);
+        }
+    } while (client_backoff(client, &retry));
+    return false;
+}
+
 bool admin_lacks_extension(const struct client *client)
 {
     int code = client_failure(client).code;

@@ -40,6 +40,10 @@ enum { ADMIN_BROKER_WAIT_MS = 2000, ADMIN_BROKERS_WAIT_MS = 8000 };
 /* One attempt, which ends at `end` or after the broker's share of the time. */
 MUST_USE bool admin_call_broker(struct client *client, const struct call *call, uint64_t end);
 
+/* A call with retries. If the broker lacks the request, the message begins with `inability`. */
+MUST_USE bool admin_call_extension(struct client *client, const struct call *call,
+                                   const char *inability);
+
 /* Whether the last failure may mean that the broker is Apache Kafka or an older Ottla. */
 bool admin_lacks_extension(const struct client *client);
 

@@ -32,6 +32,7 @@ struct reset_step {
     int64_t requested; /* before clamping to the log; -1 if no record is as new as the time */
     int64_t offset;    /* the offset to commit */
     int64_t committed; /* the offset before the reset; -1: none */
+    int64_t reopened;  /* admin_seek_group: a share group's complete offsets that it forgets */
 };
 
 struct reset_plan {

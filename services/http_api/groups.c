@@ -299,6 +299,22 @@ static void read_seek(struct exchange *exchange, struct group_seek *seek)
     }
 }
 
+json_t *api_skip_record(struct exchange *exchange)
+{
+    json_t *body = exchange->body;
+    const struct topic_partition key = {
+        api_text(exchange, body, "topic", true),
+        (int32_t)api_number(exchange, body, "partition", 0, INT32_MAX, -1)};
+    int64_t offset = api_number(exchange, body, "offset", 0, INT64_MAX, -1);
+    if (key.partition < 0 || offset < 0) {
+        api_complain(exchange, "\"partition\" and \"offset\" are required.");
+    }
+    return api_ready(exchange) &&
+                   admin_skip_record(exchange->client, exchange->arena, exchange->name, key, offset)
+               ? json_object()
+               : NULL;
+}
+
 json_t *api_reset_group(struct exchange *exchange)
 {
     struct group_seek seek = {exchange->name, .topics_name = "\"topics\""};
@@ -314,6 +330,9 @@ json_t *api_reset_group(struct exchange *exchange)
         json_t *item = api_json_partition(step->key);
         json_object_set_new(item, "old_offset", json_of_number(step->committed));
         json_object_set_new(item, "new_offset", json_of_number(step->offset));
+        if (step->reopened > 0) {
+            json_object_set_new(item, "reopened", json_integer(step->reopened));
+        }
         json_array_append_new(items, item);
     }
     return json_pack("{so}", "items", items);

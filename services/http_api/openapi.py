@@ -525,6 +525,7 @@ def group_paths() -> Json:
         behind=about(INT, "The examined records that wait for it."),
         oldest=about(FLAG, "It is the oldest open record of its partition."),
         window_full=about(FLAG, "A limit makes all later records of the partition wait."),
+        at_limit=about(FLAG, "It is available, but such a limit holds it back too."),
     )
     outcomes = dict.fromkeys("accepted filtered rejected given_up skipped deleted".split(), INT)
     group = members(
@@ -550,6 +551,8 @@ def group_paths() -> Json:
         force_=FORCE,
         dry_run_=FLAG,
     )
+    reopened = about(INT, "A share group's complete records that become open again.")
+    step = members(**PARTITION, old_offset=KNOWN_INT, new_offset=KNOWN_INT, reopened_=reopened)
     readers = members(
         items=array(members(**summary, members=INT, **lag)),
         complete=about(FLAG, "False if a coordinator is offline, or checking took over 3 s."),
@@ -582,8 +585,14 @@ def group_paths() -> Json:
         "/groups/{group}/reset": {
             "post": operation(
                 "Resets the offsets of a group. Without `force`, it must have no members.",
-                items(members(**PARTITION, old_offset=KNOWN_INT, new_offset=KNOWN_INT)),
+                items(step),
                 takes=reset,
+            )
+        },
+        "/groups/{group}/skip": {
+            "post": operation(
+                "Completes one record of a share group, also while it has members.",
+                takes=body(topic=TEXT, partition=between(0), offset=OFFSET),
             )
         },
     }

@@ -58,6 +58,7 @@ static void find_waits(struct shard *shard, struct age_part *part, struct partit
         struct describe_ages_response_wait *out = &waits->items[i];
         *out = (struct describe_ages_response_wait){entry->offset, view_text(state_of(run)),
                                                     run->deliveries, entry->behind};
+        out->is_at_limit = share_partition_is_at_limit(&leader->machine, run);
         if (part->may_read && entry->hash >= SHARE_MIN_HASH) {
             out->key = (struct view){entry->key, min_u64(entry->key_length, sizeof entry->key)};
             out->is_key_cut = entry->key_length > sizeof entry->key;

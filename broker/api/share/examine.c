@@ -81,8 +81,8 @@ bool share_part_examine(struct share_part *part, struct share_leader *leader)
                 return false;
             }
         }
-        share_partition_examine(&leader->machine, 
-                                &(struct share_examined){scan->entries, scan->filtered, scan->next});
+        share_partition_examine(
+            &leader->machine, &(struct share_examined){scan->entries, scan->filtered, scan->next});
         share_leader_changed(leader);
     }
     part->fetch->filtered_bytes += scan->filtered_bytes;

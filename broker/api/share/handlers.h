@@ -12,6 +12,9 @@ void share_fetch_handle(struct request *request);
 /* ShareAcknowledge. */
 void share_acknowledge_handle(struct request *request);
 
+/* SkipShareRecord. */
+void skip_share_record_handle(struct request *request);
+
 /* InitializeShareGroupState, ReadShareGroupState, WriteShareGroupState, DeleteShareGroupState and
  * ReadShareGroupStateSummary. */
 void share_state_handle(struct request *request);

@@ -79,7 +79,7 @@ static bool are_alike(const struct share_run *a, const struct share_run *b)
 {
     return a->state == b->state && a->deliveries == b->deliveries && a->holder == b->holder &&
            a->due_ms == b->due_ms && a->width == b->width && a->is_rejected == b->is_rejected &&
-           a->is_abandoned == b->is_abandoned;
+           a->is_abandoned == b->is_abandoned && a->is_skipped == b->is_skipped;
 }
 
 /* As in Kafka, records that have used half of their deliveries come in ever smaller numbers, and
@@ -176,6 +176,7 @@ static void finish(struct share_partition *partition, struct share_run *run,
         set_state(partition, run, SHARE_ACKNOWLEDGED);
     } else {
         set_state(partition, run, SHARE_ARCHIVED);
+        run->is_skipped = outcome == SHARE_OUTCOME_SKIPPED;
     }
 }
 
@@ -389,6 +390,13 @@ static int64_t room_of(const struct share_partition *partition)
     return candidates_in(partition, oldest->first, oldest->first).first == oldest->first;
 }
 
+bool share_partition_is_at_limit(const struct share_partition *partition,
+                                 const struct share_run *run)
+{
+    return run->state == SHARE_AVAILABLE && run->due_ms == 0 &&
+           !can_acquire(run, room_of(partition), is_fragmented(partition));
+}
+
 int64_t share_partition_next(const struct share_partition *partition, int32_t max_records,
                              int64_t *below)
 {
@@ -460,6 +468,34 @@ void share_partition_truncate(struct share_partition *partition, int64_t log_sta
         }
     }
     settle(partition);
+}
+
+const char *share_partition_skip_record(struct share_partition *partition, int64_t offset)
+{
+    const struct share_run *run = share_partition_run(partition, offset);
+    if (offset < run->first || offset > MAX_OFFSET || is_complete(run)) {
+        return "The record is complete already.";
+    }
+    if (run->state == SHARE_ARCHIVING) {
+        return "The record has failed, and waits for its dead letter. Repair the dead-letter "
+               "topic.";
+    }
+    if (offset > partition->runs[0].first && partition->run_count > SHARE_STATE_MAX_BATCHES / 2) {
+        return "Too many records are complete out of order. Skip the oldest one first.";
+    }
+    finish(partition, isolate(partition, offset, offset), SHARE_OUTCOME_SKIPPED);
+    settle(partition);
+    return NULL;
+}
+
+int64_t share_partition_complete_from(const struct share_partition *partition, int64_t offset)
+{
+    int64_t count = max_i64(0, share_partition_start_offset(partition) - offset);
+    for (size_t i = index_of(partition, offset); i < partition->run_count; i++) {
+        const struct share_run *run = &partition->runs[i];
+        count += is_complete(run) ? run->last + 1 - max_i64(run->first, offset) : 0;
+    }
+    return count;
 }
 
 void share_partition_archive(struct share_partition *partition, int64_t first, int64_t last)
@@ -608,7 +644,7 @@ static enum kafka_error check_batch(const struct share_partition *partition, uin
     }
     for (size_t i = index_of(partition, batch->first_offset);
          i < partition->run_count && partition->runs[i].first <= batch->last_offset; i++) {
-        if (partition->runs[i].holder != holder) {
+        if (partition->runs[i].holder != holder && !partition->runs[i].is_skipped) {
             *message = "The member does not hold the record. Its lock may have expired.";
             return KAFKA_INVALID_RECORD_STATE;
         }
@@ -662,7 +698,9 @@ static void apply_batch(struct share_partition *partition,
         }
         while (offset <= last) {
             struct share_run *run = isolate(partition, offset, last);
-            apply(partition, run, (enum share_acknowledge_type)type, now_ms);
+            if (!run->is_skipped) {
+                apply(partition, run, (enum share_acknowledge_type)type, now_ms);
+            }
             offset = run->last + 1;
         }
     }

@@ -52,9 +52,10 @@ struct share_run {
     uint64_t version; /* of its last change that has to be stored */
     int32_t width;    /* the number of records that were first delivered together with it */
     int16_t deliveries;
-    int8_t state;     /* enum share_record_state */
-    bool is_rejected; /* SHARE_ARCHIVING: by a member, not by the delivery limit */
+    int8_t state;      /* enum share_record_state */
+    bool is_rejected;  /* SHARE_ARCHIVING: by a member, not by the delivery limit */
     bool is_abandoned; /* SHARE_AVAILABLE: its last delivery ended without an acknowledgement */
+    bool is_skipped;   /* SHARE_ARCHIVED: by an operator, so a member may still acknowledge it */
 };
 
 /* The host may read all fields, and may change `settings` between calls. */
@@ -62,7 +63,7 @@ struct share_partition {
     struct share_settings settings;
     struct share_counters *counters;
     struct share_outcomes outcomes; /* they are stored with each write */
-    struct share_window *window; /* null without an order or a filter */
+    struct share_window *window;    /* null without an order or a filter */
     /* From the start offset on, without holes. The last run is available and has no end. */
     struct share_run *runs;
     size_t run_count;
@@ -99,7 +100,7 @@ struct share_acquisition {
     bool is_record_limit; /* max_records is exact; else it is rounded up to whole log batches */
     bool has_others;      /* the response has records of other partitions */
     /* The result. */
-    bool is_throttled; /* they have used half of their deliveries, and must stay alone */
+    bool is_throttled;    /* they have used half of their deliveries, and must stay alone */
     struct buffer ranges; /* struct SHARE_ACQUIRED_RANGE, ascending */
     int64_t record_count;
 };
@@ -133,6 +134,10 @@ bool share_partition_is_full(const struct share_partition *partition);
 const struct share_run *share_partition_run(const struct share_partition *partition,
                                             int64_t offset);
 
+/* Whether only a limit keeps a run's free records from being acquired. */
+bool share_partition_is_at_limit(const struct share_partition *partition,
+                                 const struct share_run *run);
+
 /* The first offset that can be acquired now, which may be past the log end; -1: none. `below` gets
  * the offset up to which the log has to be read for `max_records` records. Both count
  * offsets that have to be examined first. */
@@ -153,6 +158,12 @@ void share_partition_skip(struct share_partition *partition, int64_t from, int64
 
 /* Archives the available records below the log start offset. */
 void share_partition_truncate(struct share_partition *partition, int64_t log_start);
+
+/* An operator completes one record of the log, also a locked one. Returns why not, or null. */
+const char *share_partition_skip_record(struct share_partition *partition, int64_t offset);
+
+/* The number of complete offsets from this one on, which is not negative. */
+int64_t share_partition_complete_from(const struct share_partition *partition, int64_t offset);
 
 /* Whether the batches are ascending, and each has one type or one for each offset. */
 bool share_acknowledgements_are_valid(const struct SHARE_ACKNOWLEDGEMENT *batches, int32_t count,

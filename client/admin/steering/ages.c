@@ -137,7 +137,7 @@ void admin_add_waits(struct arena *arena, struct group_ages ages, json_t *descri
         const struct describe_ages_response_wait *record = wait->record;
         const char *key = text_format(arena, "%s%s", text_printable(arena, record->key),
                                       record->is_key_cut ? "..." : "");
-        json_array_append_new(rows, json_pack("{sosisosososisisbsb}", "topic",
+        json_array_append_new(rows, json_pack("{sosisosososisisbsbsb}", "topic",
                                               json_of_text(wait->question.place.topic), "partition",
                                               wait->question.place.partition, "offset",
                                               json_of_number(record->offset), "key",
@@ -145,7 +145,7 @@ void admin_add_waits(struct arena *arena, struct group_ages ages, json_t *descri
                                               "state", json_of_text(record->state), "deliveries",
                                               record->deliveries, "behind", record->behind,
                                               "oldest", record == wait->age->waits, "window_full",
-                                              wait->age->is_full));
+                                              wait->age->is_full, "at_limit", record->is_at_limit));
     }
     json_object_set_new(description, "waits_for", rows);
 }

@@ -10,6 +10,7 @@ import { Lines } from "../clients/columns";
 const ACTS: Record<string, string | undefined> = {
   OffsetCommit: "Offset reset",
   SeekGroup: "Offset reset",
+  SkipShareRecord: "Record skip",
   InitProducerId: "Transaction abort",
   FindCoordinator: "Automatic topic creation",
   Metadata: "Automatic topic creation",

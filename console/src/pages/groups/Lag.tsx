@@ -23,6 +23,7 @@ import { href, useQueryState } from "../../lib/router";
 import { type Sample, seriesOf } from "./lagHistory";
 import { Outcomes } from "./Outcomes";
 import { ResetDialog } from "./ResetDialog";
+import { SkipDialog } from "./SkipDialog";
 import { type Group, type GroupOffset, type Holder, type Member } from "./types";
 import { Waits } from "./Waits";
 
@@ -136,7 +137,13 @@ function columnsOf(group: Group): Column<GroupOffset>[] {
           needs={["READ", "GROUP", id]}
           small
           disabled={whyNoSkip(row)}
-          dialog={(onClose) => <ResetDialog group={group} skipped={row} onClose={onClose} />}
+          dialog={(onClose) =>
+            type === "share" ? (
+              <SkipDialog groupId={id} record={row} onClose={onClose} />
+            ) : (
+              <ResetDialog group={group} skipped={row} onClose={onClose} />
+            )
+          }
         >
           Skip one
         </DialogButton>
@@ -187,7 +194,7 @@ export function Lag({ group, samples }: { group: Group; samples: Sample[] }) {
     <>
       <HeldNotices offsets={group.offsets} />
       <Partitions group={group} />
-      {group.waits_for && <Waits waits={group.waits_for} />}
+      {group.waits_for && <Waits groupId={group.id} waits={group.waits_for} />}
       <Outcomes group={group} />
       {samples.length > 1 && (
         <Card title="Lag over time" description="Sampled while this page is open." padded>

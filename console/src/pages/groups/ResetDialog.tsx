@@ -34,6 +34,8 @@ interface Choice {
 interface Step extends TopicPartition {
   old_offset: number | null;
   new_offset: number;
+  /** A share group's complete records that become open again. */
+  reopened?: number;
 }
 
 /** Undefined while the choice is incomplete. */
@@ -55,7 +57,11 @@ function requestOf({ to, topic, partition, offset, time }: Choice, topics: strin
   };
 }
 
-function describeChange({ old_offset, new_offset }: Step): string {
+function describeChange({ old_offset, new_offset, reopened }: Step): string {
+  if (old_offset !== null && reopened !== undefined) {
+    const skips = new_offset > old_offset ? `Skips ${formatNumber(new_offset - old_offset)}. ` : "";
+    return `${skips}Repeats ${formatNumber(reopened)}`;
+  }
   if (old_offset === null || old_offset === new_offset) {
     return old_offset === null ? UNKNOWN : "No change";
   }

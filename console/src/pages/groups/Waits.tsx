@@ -1,5 +1,6 @@
 // The open records that an ordered or filtered share group waits for.
 import { partitionKey } from "../../api/partitions";
+import { DialogButton } from "../../components/DialogButton";
 import { Card, Name } from "../../components/Layout";
 import { LongTable } from "../../components/Pager";
 import { Notice } from "../../components/States";
@@ -8,6 +9,7 @@ import { formatNumber, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { idOf } from "../messages/record";
+import { SkipDialog } from "./SkipDialog";
 import type { Wait } from "./types";
 
 const STATES = {
@@ -16,6 +18,9 @@ const STATES = {
   backoff: "Waits for a retry",
   "dead-letter": "Waits for its dead letter",
 };
+
+const stateOf = ({ state, at_limit }: Wait) =>
+  at_limit ? "Waits for room in the window" : STATES[state];
 
 const placeOf = ({ topic, partition }: Wait) => `${topic}-${partition}`;
 
@@ -29,16 +34,41 @@ function Offset({ topic, partition, offset, oldest }: Wait) {
   );
 }
 
-const COLUMNS: Column<Wait>[] = [
-  { title: "Key", kind: "wide", cell: ({ key }) => <Name text={key ?? UNKNOWN} /> },
-  { title: "Partition", minor: true, cell: (wait) => <Name text={placeOf(wait)} /> },
-  { title: "Offset", kind: "number", cell: Offset },
-  { title: "State", minor: true, cell: ({ state }) => STATES[state] },
-  { title: "Deliveries", kind: "number", minor: true, cell: ({ deliveries }) => deliveries },
-  { title: "Behind it", kind: "number", cell: ({ behind }) => formatNumber(behind) },
-];
+function Key(wait: Wait) {
+  return (
+    <>
+      <Name text={wait.key ?? UNKNOWN} />
+      <div class="muted">{stateOf(wait)}</div>
+    </>
+  );
+}
 
-export function Waits({ waits }: { waits: Wait[] }) {
+function columnsOf(groupId: string): Column<Wait>[] {
+  return [
+    { title: "Key", kind: "wide", cell: Key },
+    { title: "Partition", minor: true, cell: (wait) => <Name text={placeOf(wait)} /> },
+    { title: "Offset", kind: "number", cell: Offset },
+    { title: "Deliveries", kind: "number", minor: true, cell: ({ deliveries }) => deliveries },
+    { title: "Behind it", kind: "number", cell: ({ behind }) => formatNumber(behind) },
+    {
+      title: "Actions",
+      minor: true,
+      kind: "actions",
+      cell: (wait) => (
+        <DialogButton
+          needs={["READ", "GROUP", groupId]}
+          small
+          disabled={wait.state === "dead-letter" && "Repair the dead-letter topic instead."}
+          dialog={(onClose) => <SkipDialog groupId={groupId} record={wait} onClose={onClose} />}
+        >
+          Skip
+        </DialogButton>
+      ),
+    },
+  ];
+}
+
+export function Waits({ groupId, waits }: { groupId: string; waits: Wait[] }) {
   const full = [...new Set(waits.filter((wait) => wait.window_full).map(placeOf))];
   return (
     <Card
@@ -52,7 +82,7 @@ export function Waits({ waits }: { waits: Wait[] }) {
       )}
       <LongTable
         label="Waiting for"
-        columns={COLUMNS}
+        columns={columnsOf(groupId)}
         rows={waits}
         rowKey={(wait) => `${partitionKey(wait)} ${wait.offset}`}
       />

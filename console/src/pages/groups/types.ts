@@ -46,6 +46,7 @@ export interface Wait extends TopicPartition {
   behind: number;
   oldest: boolean;
   window_full: boolean;
+  at_limit: boolean;
 }
 
 /** How the records of a share group in one topic have ended. */
