@@ -203,6 +203,7 @@ static const struct service services[] = {
     {API_PEER_SURVEY, INSIDE, CLUSTER(CLUSTER_ACTION), peer_survey_handle},
     {API_PEER_REWIND, INSIDE, CLUSTER(CLUSTER_ACTION), peer_rewind_handle},
     {API_PEER_LOST_TAILS, INSIDE, CLUSTER(CLUSTER_ACTION), peer_lost_tails_handle},
+    {API_PEER_SHARE_WAKEUP, INSIDE, CLUSTER(CLUSTER_ACTION), peer_share_wakeup_handle},
     {API_DESCRIBE_LOAD, ON_BROKER, CLUSTER(DESCRIBE), describe_load_handle},
     {API_LIST_DELAYED, ON_BROKER, EACH(DESCRIBE, TOPIC), list_delayed_handle},
     {API_DESCRIBE_REBALANCE, ON_BROKER, NAMED(DESCRIBE, GROUP), describe_rebalance_handle},

@@ -183,6 +183,7 @@ void peer_forward_handle(struct request *request)
                             message->api_key == API_LIST_OFFSETS ||
                             message->api_key == API_DESCRIBE_AGES ||
                             message->api_key == API_PEER_REWIND ||
+                            message->api_key == API_PEER_SHARE_WAKEUP ||
                             message->api_key == API_ADD_PARTITIONS_TO_TXN ||
                             message->api_key == API_WRITE_TXN_MARKERS ||
                             (message->api_key >= API_MQTT_STATE &&

@@ -44,6 +44,7 @@ enum {
     FORMAT_LEVEL_CONDITIONS = 10,    /* single quotes, in, not and <> in ottla.share.filter */
     FORMAT_LEVEL_ROUNDS = 10,        /* the shared file of checkpoints, and unsaved index entries */
     FORMAT_LEVEL_DISK_LIMIT = 10,    /* dynamic values of ottla.retention.disk.* */
+    FORMAT_LEVEL_SHARE_WAKEUP = 10,  /* PeerShareWakeup */
     FORMAT_LEVEL_END,
     FORMAT_LEVEL_LATEST = FORMAT_LEVEL_END - 1
 };

@@ -90,7 +90,7 @@ static bool take(struct share_part *part, struct share_leader *leader, struct pa
     }
     /* With a whole batch, one member would hold all of its keys. */
     const struct share_window *window = leader->machine.window;
-    bool is_ordered = window != NULL && window->order != SHARE_ORDER_NONE;
+    bool is_ordered = share_partition_is_ordered(&leader->machine);
     part->acquisition = (struct share_acquisition){
         .holder = fetch->session->holder,
         .max_records = (int32_t)(fetch->max_records - fetch->record_count),

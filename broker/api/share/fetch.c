@@ -162,6 +162,17 @@ static bool estimate(struct shard *shard, struct share_part *part)
     return share_leader_await_current(leader, &part->waiter);
 }
 
+static bool has_ordered_records(struct shard *shard, struct share_part *part)
+{
+    struct partition *partition;
+    int16_t error;
+    int64_t below;
+    struct share_leader *leader = share_part_leader(shard, part, false, &partition, &error);
+    return leader != NULL && leader->state == SHARE_LEADER_ACTIVE &&
+           share_partition_is_ordered(&leader->machine) &&
+           share_leader_next(leader, partition, 1, &below) >= 0;
+}
+
 static void probe_part(struct shard *shard, struct part *base)
 {
     struct share_part *part = container_of(base, struct share_part, part);
@@ -176,6 +187,7 @@ static void probe_part(struct shard *shard, struct part *base)
     if (part->acknowledgement_count > 0 && !part->is_acknowledged && acknowledge(shard, part)) {
         return;
     }
+    part->has_freed = part->has_written && !part->is_fetched && has_ordered_records(shard, part);
     if (part->wait_error != KAFKA_NONE) {
         base->error = part->wait_error;
     }
@@ -288,6 +300,8 @@ static void wait_or_respond(struct share_fetch *fetch)
     if (fetch->record_count > 0 || !may_wait(fetch) ||
         (!fetch->has_waited && !waiting_admits(fetch->request))) {
         shard_timer_stop(&fetch->deadline);
+        list_unlink(&fetch->waiting);
+        share_fetch_wake_member(fetch);
         fetch->request->cancel = NULL;
         /* The end of the session may have overtaken this request's acquisitions. */
         if (atomic_load(&fetch->session->state) == SHARE_SESSION_CLOSED) {
@@ -298,7 +312,7 @@ static void wait_or_respond(struct share_fetch *fetch)
     }
     if (!fetch->has_waited) {
         fetch->has_waited = true;
-        shard_timer_set(home, &fetch->deadline, (uint64_t)fetch->max_wait_ms);
+        share_fetch_begin_wait(fetch);
     }
     fan_out_reset(fetch->fan, watch_part, watch_done);
     for (size_t i = 0; i < fetch->part_count; i++) {

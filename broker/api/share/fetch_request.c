@@ -257,6 +257,7 @@ static void start(struct share_fetch *fetch, const struct share_acknowledge_requ
     }
     assert(step.session != NULL);
     fetch->group = message->group_id;
+    fetch->member = message->member_id;
     fetch->session = step.session;
     fetch->opens_session = step.epoch == SHARE_EPOCH_OPEN;
     fetch->has_acknowledgements =

@@ -40,6 +40,7 @@ struct share_part {
     bool has_written;     /* and have changed its state */
     bool is_fetched;      /* it is in the session, and the request wants records */
     bool has_loaded;      /* it has waited for the share partition to load */
+    bool has_freed;       /* records of an ordered partition wait after the acknowledgements */
     bool is_confirmed;    /* this node has just proven to be the leader */
 
     struct share_watch *watch; /* held if it is fetched; else null */
@@ -62,6 +63,7 @@ struct share_part {
 struct share_fetch {
     struct request *request;
     struct view group;
+    struct view member;
     struct share_session *session; /* a reference */
     struct share_part *parts;      /* sorted by their keys */
     size_t part_count;
@@ -87,6 +89,7 @@ struct share_fetch {
     struct shard_timer deadline;
     struct shard_task woken;
     struct shard_timer wake;
+    struct list_link waiting; /* in its shard's list */
     bool has_waited;
     bool is_timed_out;
     struct share_part **sent; /* the parts behind the response's gaps */
@@ -118,6 +121,12 @@ bool share_part_examine(struct share_part *part, struct share_leader *leader);
 
 /* Drops the records that the part has acquired from the response. */
 void share_part_drop_records(struct share_part *part);
+
+/* Lets the request wait for records until its deadline, which a wakeup brings forward. */
+void share_fetch_begin_wait(struct share_fetch *fetch);
+
+/* If the request leaves records behind that it has freed, ends the member's waits elsewhere. */
+void share_fetch_wake_member(struct share_fetch *fetch);
 
 /* Responds with the results of the parts. */
 void share_fetch_respond(struct share_fetch *fetch);

@@ -12,6 +12,9 @@ void share_fetch_handle(struct request *request);
 /* ShareAcknowledge. */
 void share_acknowledge_handle(struct request *request);
 
+/* PeerShareWakeup. */
+void peer_share_wakeup_handle(struct request *request);
+
 /* SkipShareRecord. */
 void skip_share_record_handle(struct request *request);
 

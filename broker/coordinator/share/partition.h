@@ -120,6 +120,12 @@ void share_partition_free(struct share_partition *partition);
 void share_partition_configure(struct share_partition *partition, enum share_order order,
                                bool has_filter);
 
+/* Whether its records wait for earlier ones. */
+static inline bool share_partition_is_ordered(const struct share_partition *partition)
+{
+    return partition->window != NULL && partition->window->order != SHARE_ORDER_NONE;
+}
+
 /* The first open offset that is not examined yet; INT64_MAX without a window. */
 int64_t share_partition_unexamined(const struct share_partition *partition);
 

@@ -200,12 +200,28 @@ int16_t share_session_step(struct request *request, struct share_session_step *s
         step->session = NULL;
     } else if (step->epoch != SHARE_EPOCH_CLOSE) {
         atomic_fetch_add(&step->session->references, 1);
+        atomic_store(&step->session->home, request->home);
         if (step->fetches) {
             copy_partitions(request, step);
         }
     }
     pthread_mutex_unlock(&sessions->lock);
     return error;
+}
+
+struct share_session *share_session_find(struct request *request, struct view group,
+                                         struct view member)
+{
+    struct share_sessions *sessions = share_sessions_of(request->home);
+    struct view key = key_of(request, &(struct share_session_step){group, member});
+    struct share_session *session;
+    pthread_mutex_lock(&sessions->lock);
+    HASH_FIND(hh, sessions->table, key.data, key.length, session);
+    if (session != NULL) {
+        atomic_fetch_add(&session->references, 1);
+    }
+    pthread_mutex_unlock(&sessions->lock);
+    return session;
 }
 
 void share_sessions_connection_closed(struct connection *connection)

@@ -40,6 +40,10 @@ enum share_session_state {
 struct share_session {
     uint64_t holder;  /* of its acquisition locks; constant */
     atomic_int state; /* enum share_session_state */
+    /* Monotonic times, for broker/api/share/wakeup.c. */
+    _Atomic uint64_t woken_until_ms;
+    _Atomic uint64_t next_wakeup_ms;
+    struct shard *_Atomic home; /* of its latest request */
 
     /* Private. */
     atomic_uint references;
@@ -81,6 +85,10 @@ int share_session_partition_compare(const void *left, const void *right);
 /* Opens, advances or closes the session, and returns a Kafka error code. After a close, the caller
  * releases the session's locks. */
 int16_t share_session_step(struct request *request, struct share_session_step *step);
+
+/* A reference to the member's session, or null. The ids are as in a step. */
+struct share_session *share_session_find(struct request *request, struct view group,
+                                         struct view member);
 
 /* Drops a reference. Null is allowed. */
 void share_session_unref(struct share_session *session);

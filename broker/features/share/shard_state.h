@@ -18,6 +18,7 @@ struct share_shard {
     uint64_t dead_lettered;
     uint64_t hash_seed;    /* of record keys, so that no producer can choose collisions */
     struct list examiners; /* the tasks of fetches that wait while `is_examining` */
+    struct list waiting;   /* struct share_fetch: those that wait for records */
     bool is_examining;
     bool is_stopped;
 };

@@ -19,6 +19,7 @@ void share_shard_open(struct shard *shard)
     shard->share = memory_new_zero(1, sizeof *shard->share);
     list_init(&shard->share->retries);
     list_init(&shard->share->examiners);
+    list_init(&shard->share->waiting);
     if (shard->number == 0) {
         shard->share->sessions = share_sessions_new();
     }
