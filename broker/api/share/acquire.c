@@ -6,6 +6,7 @@
 #include "base/min_max.h"
 #include "broker/api/share/fetch_state.h"
 #include "broker/coordinator/share/records.h"
+#include "broker/features/share/handover.h"
 #include "io/clock.h"
 
 enum { MAX_ATTEMPTS = 8 }; /* reads that examine or find only hidden batches, in one visit */
@@ -102,6 +103,7 @@ static bool take(struct share_part *part, struct share_leader *leader, struct pa
                             scan->batches.length / sizeof(struct share_log_batch),
                             (int64_t)clock_monotonic_ms());
     if (part->acquisition.record_count > 0) {
+        share_handover_hold(leader, partition);
         int64_t offsets = trim(part, scan);
         if (window != NULL && part->acquisition.record_count < offsets - offsets / 4) {
             thin(part, partition);

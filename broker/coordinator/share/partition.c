@@ -230,6 +230,10 @@ void share_partition_load(struct share_partition *partition, int64_t start_offse
             run->width = (int32_t)min_i64(length_of(run), INT32_MAX);
             run->due_ms = backoff_end_ms(&partition->settings, run->deliveries, now_ms);
         }
+        if (batches[i].is_locked && run->state == SHARE_AVAILABLE &&
+            share_partition_is_ordered(partition)) {
+            run->due_ms = now_ms + partition->settings.lock_ms;
+        }
         next = last + 1;
     }
     settle(partition);
@@ -605,6 +609,7 @@ void share_partition_acquire(struct share_partition *partition,
             run->width = (int32_t)min_i64(acquisition->record_count, INT32_MAX);
         }
     }
+    partition->stores_locks = false;
     acquisition->is_throttled = acquisition->record_count > 0 && taking.quota >= 0;
     partition->counters->acquired += (uint64_t)acquisition->record_count;
     settle(partition);
@@ -742,6 +747,16 @@ void share_partition_release(struct share_partition *partition, uint64_t holder)
     settle(partition);
 }
 
+void share_partition_store_locks(struct share_partition *partition)
+{
+    partition->stores_locks = true;
+    for (size_t i = 0; i < partition->run_count; i++) {
+        if (partition->runs[i].state == SHARE_ACQUIRED) {
+            partition->runs[i].version = ++partition->version;
+        }
+    }
+}
+
 void share_partition_expire(struct share_partition *partition, int64_t now_ms)
 {
     for (size_t i = 0; i < partition->run_count; i++) {
@@ -781,7 +796,7 @@ void share_partition_changes(const struct share_partition *partition, struct buf
             assert(run->last < ENDLESS);
             const struct SHARE_STATE_BATCH batch = {
                 run->first, run->last, (int8_t)(is_locked ? SHARE_AVAILABLE : run->state),
-                (int16_t)(run->deliveries - is_locked)};
+                (int16_t)(run->deliveries - is_locked), is_locked && partition->stores_locks};
             buffer_append(batches, &batch, sizeof batch);
         }
     }

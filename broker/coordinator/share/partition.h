@@ -75,6 +75,7 @@ struct share_partition {
     int64_t archiving_count;
     int64_t suspect_count;  /* available, abandoned, and with half of their deliveries used */
     int64_t complete_count; /* above the start offset */
+    bool stores_locks;      /* from share_partition_store_locks until the next acquisition */
     int64_t deadline_ms;    /* for share_partition_expire; INT64_MAX: none */
 };
 
@@ -183,6 +184,10 @@ enum kafka_error share_partition_acknowledge(struct share_partition *partition, 
 
 /* Releases all locks of the holder, without a backoff. */
 void share_partition_release(struct share_partition *partition, uint64_t holder);
+
+/* Before a leadership transfer: stores which records are locked. Under an order, a share partition
+ * that loads them waits for one lock duration, because their members may still be at work. */
+void share_partition_store_locks(struct share_partition *partition);
 
 /* Ends the locks and backoffs that are due. */
 void share_partition_expire(struct share_partition *partition, int64_t now_ms);

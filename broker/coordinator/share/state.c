@@ -86,7 +86,8 @@ struct sorted {
 
 static int32_t rank_of(const struct SHARE_STATE_BATCH *batch)
 {
-    return batch->delivery_count * (SHARE_ARCHIVED + 1) + batch->delivery_state;
+    int32_t rank = batch->delivery_count * (SHARE_ARCHIVED + 1) + batch->delivery_state;
+    return 2 * rank + batch->is_locked;
 }
 
 static void append_range(struct sorted *out, const struct SHARE_STATE_BATCH *like, int64_t first,
@@ -97,8 +98,8 @@ static void append_range(struct sorted *out, const struct SHARE_STATE_BATCH *lik
     if (tail != NULL && tail->last_offset + 1 == first && rank_of(tail) == rank_of(like)) {
         tail->last_offset = last;
     } else {
-        out->batches[out->count++] =
-            (struct SHARE_STATE_BATCH){first, last, like->delivery_state, like->delivery_count};
+        out->batches[out->count++] = (struct SHARE_STATE_BATCH){
+            first, last, like->delivery_state, like->delivery_count, like->is_locked};
     }
 }
 

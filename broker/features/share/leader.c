@@ -14,6 +14,7 @@
 #include "broker/replica/read.h"
 #include "broker/replica/status.h"
 #include "broker/features/share/dead_letters.h"
+#include "broker/features/share/handover.h"
 #include "broker/features/share/shard_state.h"
 #include "broker/features/share/state_messages.h"
 #include "broker/config/syntax/duration.h"
@@ -399,6 +400,12 @@ int64_t share_leader_next(struct share_leader *leader, const struct partition *p
         leader->has_invalid_filter) {
         return -1;
     }
+    if (share_handover_has_begun(leader, partition)) {
+        if (!leader->is_handing_over) {
+            share_leader_changed(leader);
+        }
+        return -1;
+    }
     *below = *below < end ? *below : end;
     return first;
 }
@@ -417,9 +424,9 @@ static void timer_due(struct shard_timer *timer)
 }
 
 /* A timer that is set for an earlier time stays, which saves most updates. */
-static void set_timer(struct share_leader *leader, uint64_t now_ms)
+static void set_timer(struct share_leader *leader, uint64_t now_ms, uint64_t handover_ms)
 {
-    uint64_t due_ms = leader->used_ms + IDLE_MS;
+    uint64_t due_ms = min_u64(leader->used_ms + IDLE_MS, handover_ms);
     if (leader->state == SHARE_LEADER_ACTIVE && (uint64_t)leader->machine.deadline_ms < due_ms) {
         due_ms = (uint64_t)leader->machine.deadline_ms;
     }
@@ -463,6 +470,7 @@ static size_t leader_bytes(size_t key_bytes)
 static void run_closed(struct share_leader *leader)
 {
     assert(leader->dead_letters == NULL && !leader->timer.set);
+    share_handover_release(leader);
     wake_all(&leader->writers,
              leader->error != KAFKA_NONE ? leader->error : (int16_t)KAFKA_NOT_LEADER_OR_FOLLOWER);
     wake_all(&leader->checkers, leader->error);
@@ -506,13 +514,19 @@ static void run(struct shard_task *task)
     if (leader->state == SHARE_LEADER_ACTIVE && leader->machine.deadline_ms <= (int64_t)now_ms) {
         share_partition_expire(&leader->machine, (int64_t)now_ms);
     }
+    uint64_t handover_ms = share_handover_run(leader, partition, now_ms);
+    leader->is_handing_over = handover_ms != UINT64_MAX;
+    if (share_leader_partition(leader) == NULL) {
+        close_leader(leader, KAFKA_NONE);
+        return;
+    }
     if (!leader->is_calling) {
         call_if_needed(leader);
     }
     if (leader->machine.archiving_count > 0 && leader->dead_letters == NULL) {
         dead_letters_write(leader);
     }
-    set_timer(leader, now_ms);
+    set_timer(leader, now_ms, handover_ms);
     notify(leader, partition, now_ms);
 }
 
@@ -627,7 +641,8 @@ static void release_here(struct shard *shard, struct mail *mail)
     struct share_leader *leader = shard->share->leaders;
     for (; leader != NULL; leader = leader->hh.next) {
         uint64_t version = leader->machine.version;
-        if (leader->machine.locked_count > 0) {
+        /* In a handover, a client may close its session only because this broker stops. */
+        if (leader->machine.locked_count > 0 && !leader->is_handing_over) {
             update_settings(leader);
             share_partition_release(&leader->machine, release->holder);
         }

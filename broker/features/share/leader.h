@@ -37,12 +37,13 @@ struct share_leader {
     struct uuid topic_id;
     int32_t partition;
     uint64_t partition_group;
+    int32_t leader_epoch;
+    bool holds_leadership; /* handover.h */
     enum isolation_level isolation;
     struct dead_letters *dead_letters; /* the write in progress (dead_letters.h), or null */
 
     /* Private. */
     UT_hash_handle hh;
-    int32_t leader_epoch;
     int32_t state_epoch;
     int16_t error;                 /* that closed it */
     struct cluster_image *cluster; /* that its settings are from; a reference */
@@ -51,7 +52,8 @@ struct share_leader {
     struct shard_timer timer;
     uint64_t timer_ms; /* when the timer is due; all times are monotonic */
     uint64_t used_ms;
-    size_t window_bytes; /* in the account of client memory */
+    bool is_handing_over; /* its task knows of the planned transfer */
+    size_t window_bytes;  /* in the account of client memory */
     struct list watchers;
     struct list checkers;
     struct list writers; /* in the order of their versions */

@@ -35,6 +35,7 @@
 #include "broker/replica/core/group_role.h"
 #include "broker/replica/core/group_state.h"
 #include "broker/replica/core/proposals.h"
+#include "broker/replica/leadership/planned_transfer.h"
 #include "broker/replica/leadership/preference.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/reassignment/catch_up_slots.h"
@@ -117,6 +118,7 @@ struct group {
     struct group_journal journal;
     struct group_move move;
     struct group_preference preference;
+    struct planned_transfer transfer;
     struct move_epoch move_epoch;
     struct unassigned *unassigned; /* reassignment/unassigned.h; null as a rule */
     struct group_recovery recovery;

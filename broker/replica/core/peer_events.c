@@ -191,8 +191,7 @@ void replicas_hand_over(struct replicas *replicas)
 {
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         if (raft_role(group->raft) == RAFT_LEADER && group_is_replicated(group)) {
-            group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TRANSFER,
-                                                   .node = preference_successor(group)});
+            planned_transfer_start(group, preference_successor(group));
         }
     }
 }

@@ -173,11 +173,13 @@ static void take_step(struct group *group)
         return;
     }
     bool all_near = true;
+    bool stays = false;
     for (int32_t i = 0; i < target_count; i++) {
         voters[i] = (struct raft_member){.id = target[i], .flags = RAFT_VOTER};
         all_near = all_near && voters_admit(group, target[i]);
+        stays |= target[i] == raft_id(group->raft);
     }
-    if (all_near && move_epoch_allows_target(group)) {
+    if (all_near && move_epoch_allows_target(group) && (stays || planned_transfer_prepare(group))) {
         change(group, voters, (size_t)target_count);
     }
 }
@@ -235,7 +237,7 @@ int16_t group_hand_to(struct group *group, int32_t node)
         return KAFKA_PREFERRED_LEADER_NOT_AVAILABLE;
     }
     log_debug("replica", "Transferring the leadership of %s to node %d.", GROUP_LABEL(group), node);
-    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_TRANSFER, .node = node});
+    planned_transfer_start(group, node);
     return KAFKA_NONE;
 }
 
@@ -286,7 +288,6 @@ void group_balance_tick(struct replicas *replicas, uint64_t now_ms)
 void group_leave_tick(struct replicas *replicas, uint64_t now_ms)
 {
     const struct broker *broker = replicas->shard->broker;
-    struct raft_event transfer = {.kind = RAFT_EVENT_TRANSFER, .node = RAFT_NO_NODE};
     if (!replicas->is_struck_off || now_ms < replicas->next_leave_ms ||
         atomic_load(&broker->stopping)) {
         return;
@@ -300,7 +301,7 @@ void group_leave_tick(struct replicas *replicas, uint64_t now_ms)
     replicas->next_leave_ms = now_ms + LEAVE_AGAIN_MS;
     for (struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
         if (group->leads && group_place(group) != NULL && group_is_replicated(group)) {
-            group_step(group, &transfer);
+            planned_transfer_start(group, RAFT_NO_NODE);
         }
     }
 }
