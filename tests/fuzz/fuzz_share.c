@@ -1,6 +1,7 @@
 /* A share partition's passes over any batch: a scan ends with ascending offsets, and thinning gives
  * a valid batch that is no larger. */
 #include "broker/coordinator/share/records.h"
+#include "broker/coordinator/share/thinning.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -26,10 +27,12 @@ static void check_scan(struct view batch)
 static void check_thinning(struct view batch)
 {
     struct SHARE_ACQUIRED_RANGE ranges[] = {{0, 0}, {2, 3}};
-    const struct share_acquisition acquisition = {.ranges = {(void *)ranges, sizeof ranges}};
-    struct buffer out = {0};
+    struct share_batch_cache cache = {0};
+    struct share_thinning thinning = {&cache, ranges, ranges + 2};
     struct batch_header header;
-    share_batches_thin(batch, &acquisition, &out);
+    share_thinning_add(&thinning, batch);
+    share_batch_cache_trim(&cache, 0, 0);
+    struct buffer out = thinning.out;
     enum status status = batch_validate(buffer_view(&out), &header);
     assert(status == STATUS_OK && out.length <= batch.length);
     buffer_free(&out);

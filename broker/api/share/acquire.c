@@ -5,7 +5,6 @@
 
 #include "base/min_max.h"
 #include "broker/api/share/fetch_state.h"
-#include "broker/coordinator/share/records.h"
 #include "broker/features/share/handover.h"
 #include "io/clock.h"
 
@@ -50,23 +49,43 @@ static int64_t trim(struct share_part *part, const struct scan *scan)
     return batches[index].last - first + 1;
 }
 
+/* False if the batch cannot be read without a wait. */
+static bool thin_from_log(struct share_part *part, struct partition *partition,
+                          struct share_thinning *thinning, const struct share_log_batch *batch)
+{
+    const struct read_request request = {.offset =
+                                             max_i64(batch->first, thinning->range->first_offset),
+                                         .max_bytes = 1,
+                                         .whole_first = true};
+    struct read_copy copy = {0};
+    bool is_read = replica_read_copy(&part->reader, partition, &request, &copy) == READ_OK &&
+                   copy.batches.length > 0 && copy.next_offset == batch->last + 1;
+    replica_reader_cancel(&part->reader);
+    if (is_read) {
+        share_thinning_add(thinning, buffer_view(&copy.batches));
+    }
+    buffer_free(&copy.batches);
+    return is_read;
+}
+
 /* Replaces the batches with a copy of their acquired records, unless that needs a wait. */
-static void thin(struct share_part *part, struct partition *partition)
+static void thin(struct share_part *part, struct share_leader *leader, struct partition *partition,
+                 const struct scan *scan)
 {
     const struct SHARE_ACQUIRED_RANGE *ranges = (void *)part->acquisition.ranges.data;
-    const struct read_request request = {
-        .offset = ranges->first_offset,
-        .max_bytes = part->record_bytes,
-        .whole_first = true,
-        .below = ranges[part->acquisition.ranges.length / sizeof *ranges - 1].last_offset + 1};
-    struct read_copy copy = {0};
-    struct buffer out = {0};
-    if (replica_read_copy(&part->reader, partition, &request, &copy) == READ_OK &&
-        copy.next_offset >= request.below) {
-        share_batches_thin(buffer_view(&copy.batches), &part->acquisition, &out);
+    const struct share_log_batch *batches = (void *)scan->batches.data;
+    const size_t *ends = (void *)scan->ends.data;
+    struct share_thinning thinning = {&leader->unpacked, ranges,
+                                      ranges + part->acquisition.ranges.length / sizeof *ranges};
+    bool is_whole = true;
+    for (size_t i = 0; is_whole && i < scan->ends.length / sizeof *ends; i++) {
+        size_t size = ends[i] - (i > 0 ? ends[i - 1] : 0);
+        is_whole = !share_thinning_needs(&thinning, &batches[i]) ||
+                   share_thinning_add_cached(&thinning, batches[i].first, size) ||
+                   thin_from_log(part, partition, &thinning, &batches[i]);
     }
-    replica_reader_cancel(&part->reader);
-    if (out.length > 0 && out.length < part->record_bytes) {
+    struct buffer out = thinning.out;
+    if (is_whole && out.length < part->record_bytes) {
         struct log_read *read = &part->read.batches;
         const struct log_part only = {slice_of(block_copy(buffer_view(&out)), 0, out.length),
                                       .length_bytes = out.length};
@@ -75,7 +94,6 @@ static void thin(struct share_part *part, struct partition *partition)
         part->skipped_bytes = 0;
         part->record_bytes = out.length;
     }
-    buffer_free(&copy.batches);
     buffer_free(&out);
 }
 
@@ -106,7 +124,7 @@ static bool take(struct share_part *part, struct share_leader *leader, struct pa
         share_handover_hold(leader, partition);
         int64_t offsets = trim(part, scan);
         if (window != NULL && part->acquisition.record_count < offsets - offsets / 4) {
-            thin(part, partition);
+            thin(part, leader, partition, scan);
         }
         fetch->record_count += part->acquisition.record_count;
         fetch->byte_count += part->record_bytes;

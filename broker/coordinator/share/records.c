@@ -7,8 +7,6 @@
 
 #include "base/min_max.h"
 
-enum { THIN_MAX_UNPACKED_BYTES = 8 * 1024 * 1024 };
-
 static void add_filtered(struct share_scan *scan, const struct record *record)
 {
     struct share_span *spans = (void *)scan->filtered.data;
@@ -128,64 +126,4 @@ void share_scan_free(struct share_scan *scan)
     buffer_free(&scan->unpacked);
     buffer_free(&scan->entries);
     buffer_free(&scan->filtered);
-}
-
-/* As after compaction, the header keeps its offsets and times, so the records keep their bytes.
- * False, with no change, if the batch is better sent whole. */
-static bool thin(struct record_iterator iterator, const struct SHARE_ACQUIRED_RANGE *range,
-                 const struct SHARE_ACQUIRED_RANGE *end, struct buffer *out)
-{
-    struct batch_header header = iterator.header;
-    size_t start = out->length;
-    buffer_extend(out, BATCH_HEADER_BYTES);
-    header.record_count = 0;
-    struct record record;
-    enum status status = STATUS_OK;
-    for (const uint8_t *at = iterator.left.data;
-         range < end && iterator.left_count > 0 &&
-         (status = record_next(&iterator, &record)) == STATUS_OK;
-         at = iterator.left.data) {
-        while (range < end && range->last_offset < record.offset) {
-            range++;
-        }
-        if (range < end && range->first_offset <= record.offset) {
-            buffer_append(out, at, (size_t)(iterator.left.data - at));
-            header.record_count++;
-        }
-    }
-    if (status != STATUS_OK || header.record_count == 0 ||
-        out->length - start >= batch_size_bytes(&header)) {
-        out->length = start;
-        return false;
-    }
-    header.attributes &= ~BATCH_COMPRESSION_MASK;
-    batch_seal(out->data + start, out->length - start, &header);
-    return true;
-}
-
-void share_batches_thin(struct view batches, const struct share_acquisition *acquisition,
-                        struct buffer *out)
-{
-    const struct SHARE_ACQUIRED_RANGE *range = (void *)acquisition->ranges.data;
-    const struct SHARE_ACQUIRED_RANGE *end = range + acquisition->ranges.length / sizeof *range;
-    size_t credit = THIN_MAX_UNPACKED_BYTES;
-    struct buffer unpacked = {0};
-    struct view batch;
-    struct batch_header header;
-    while (batch_next(&batches, &batch, &header) == STATUS_OK) {
-        while (range < end && range->last_offset < header.base_offset) {
-            range++;
-        }
-        if (range == end || range->first_offset > batch_last_offset(&header)) {
-            continue;
-        }
-        struct view records;
-        bool is_unpacked =
-            credit > 0 && batch_unpack(batch, &header, credit, &unpacked, &records) == STATUS_OK;
-        credit = is_unpacked ? credit - records.length : 0;
-        if (!is_unpacked || !thin(record_iterator_start(&header, records), range, end, out)) {
-            buffer_append(out, batch.data, batch.length);
-        }
-    }
-    buffer_free(&unpacked);
 }

@@ -1,5 +1,4 @@
-/* The two passes of an ordered or filtered share partition over the records of verified batches:
- * the scan for its window, and the thinning of a response. */
+/* The scan of verified batches for the window of an ordered or filtered share partition. */
 #ifndef OTTLA_BROKER_COORDINATOR_SHARE_RECORDS_H
 #define OTTLA_BROKER_COORDINATOR_SHARE_RECORDS_H
 
@@ -38,10 +37,5 @@ bool share_scan_step(struct share_scan *scan);
 
 /* Releases its memory, also the entries. */
 void share_scan_free(struct share_scan *scan);
-
-/* Appends the batches that have offsets of the acquisition. Each keeps only those records, without
- * compression, if that makes it smaller. At most 8 MiB are unpacked; further batches stay whole. */
-void share_batches_thin(struct view batches, const struct share_acquisition *acquisition,
-                        struct buffer *out);
 
 #endif

@@ -32,6 +32,7 @@ enum {
     SLOW_COORDINATOR_MS =
         1000, /* requests stop waiting for the state, and serve other partitions */
     IDLE_MS = 60000,
+    MAX_CACHED_BYTES = 2 * SHARE_MAX_UNPACKED_BYTES,
     LOOK_AHEAD = 10000,
     TIGHT_LOOK_AHEAD = 100, /* while the memory for sessions is short */
 };
@@ -41,10 +42,25 @@ struct key_prefix {
     int32_t partition;
 };
 
+/* Unpacked batches take only memory that no window needs. */
+static void trim_unpacked(struct share_leader *leader)
+{
+    const struct share_partition *machine = &leader->machine;
+    bool keeps = machine->window != NULL && share_window_count(machine->window) > 0 &&
+                 client_memory_used(leader->shard, CLIENT_SESSIONS) <=
+                     client_memory_limit(leader->shard, CLIENT_SESSIONS) / 4;
+    share_batch_cache_trim(&leader->unpacked, keeps ? share_partition_start_offset(machine) : 0,
+                           keeps ? MAX_CACHED_BYTES : 0);
+}
+
 static void count_window(struct share_leader *leader)
 {
     const struct share_window *window = leader->machine.window;
+    if (leader->unpacked.bytes > 0) {
+        trim_unpacked(leader);
+    }
     size_t bytes = window != NULL ? window->entries.capacity + window->free.capacity : 0;
+    bytes += leader->unpacked.bytes;
     if (bytes != leader->window_bytes) {
         client_memory_add(leader->shard, CLIENT_SESSIONS,
                           (int64_t)bytes - (int64_t)leader->window_bytes);

@@ -11,6 +11,7 @@
 #include "broker/replica/read.h"
 #include "broker/features/share/state_call.h"
 #include "broker/coordinator/share/partition.h"
+#include "broker/coordinator/share/thinning.h"
 
 struct partition;
 
@@ -33,7 +34,8 @@ struct share_leader {
     struct shard *shard;
     enum share_leader_state state;
     struct share_partition machine; /* when active */
-    struct view group;              /* the share group */
+    struct share_batch_cache unpacked;
+    struct view group; /* the share group */
     struct uuid topic_id;
     int32_t partition;
     uint64_t partition_group;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "broker/coordinator/share/records.h"
+#include "broker/coordinator/share/thinning.h"
 #include "tests/unit/runner.h"
 
 enum { OFFSETS = 200, LARGE_BYTES = 150000 };
@@ -131,21 +132,35 @@ START_TEST(scans_find_each_match_once)
 }
 END_TEST
 
-START_TEST(thinned_batches_keep_the_acquired_records)
+static struct buffer thin_all(struct view batches, const struct buffer *ranges,
+                              struct share_batch_cache *cache)
 {
-    struct log log = {_i};
+    struct share_thinning thinning = {cache, (void *)ranges->data,
+                                      (void *)(ranges->data + ranges->length)};
+    struct view batch;
+    struct batch_header header;
+    while (batch_next(&batches, &batch, &header) == STATUS_OK) {
+        const struct share_log_batch offsets = {header.base_offset, batch_last_offset(&header)};
+        if (share_thinning_needs(&thinning, &offsets) &&
+            !share_thinning_add_cached(&thinning, offsets.first, batch.length)) {
+            share_thinning_add(&thinning, batch);
+        }
+    }
+    return thinning.out;
+}
+
+static void check_thinning(struct log *log, struct share_batch_cache *cache)
+{
     struct share_acquisition acquisition = {0};
     bool is_missing[OFFSETS] = {0};
-    fill(&log);
-    for (int i = pick(&log, 30); i + 1 < OFFSETS; i += 2 + pick(&log, 30)) {
-        const struct SHARE_ACQUIRED_RANGE range = {i, i + pick(&log, 2)};
+    for (int i = pick(log, 30); i + 1 < OFFSETS; i += 2 + pick(log, 30)) {
+        const struct SHARE_ACQUIRED_RANGE range = {i, i + pick(log, 2)};
         buffer_append(&acquisition.ranges, &range, sizeof range);
         is_missing[i] = is_missing[range.last_offset] = true;
     }
-    struct buffer out = {0};
+    struct buffer out = thin_all(buffer_view(&log->batches), &acquisition.ranges, cache);
     struct buffer scratch = {0};
-    share_batches_thin(buffer_view(&log.batches), &acquisition, &out);
-    ck_assert_uint_lt(out.length, log.batches.length);
+    ck_assert_uint_lt(out.length, log->batches.length);
     struct view batch;
     struct batch_header header;
     for (struct view rest = buffer_view(&out); batch_next(&rest, &batch, &header) == STATUS_OK;) {
@@ -156,17 +171,32 @@ START_TEST(thinned_batches_keep_the_acquired_records)
         struct record_iterator iterator = record_iterator_start(&header, records);
         while (record_next(&iterator, &record) == STATUS_OK) {
             ck_assert(record.timestamp == record.offset &&
-                      view_equal(record.value, log.values[record.offset]));
+                      view_equal(record.value, log->values[record.offset]));
             is_missing[record.offset] = false;
         }
         ck_assert(iterator.left_count == 0 && iterator.left.length == 0);
     }
     for (int i = 0; i < OFFSETS; i++) {
-        ck_assert(!is_missing[i] || log.keys[i] == 0);
+        ck_assert(!is_missing[i] || log->keys[i] == 0);
     }
     buffer_free(&out);
     buffer_free(&scratch);
     buffer_free(&acquisition.ranges);
+}
+
+START_TEST(thinned_batches_keep_the_acquired_records)
+{
+    struct log log = {_i};
+    struct share_batch_cache cache = {0};
+    fill(&log);
+    for (int round = 0; round < 8; round++) {
+        check_thinning(&log, &cache);
+        size_t max_bytes = (size_t)pick(&log, 8 * LARGE_BYTES);
+        share_batch_cache_trim(&cache, pick(&log, OFFSETS / 4), max_bytes);
+        ck_assert_uint_le(cache.bytes, max_bytes);
+    }
+    share_batch_cache_trim(&cache, 0, 0);
+    ck_assert_ptr_null(cache.newest);
     buffer_free(&log.batches);
 }
 END_TEST
