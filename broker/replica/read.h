@@ -180,6 +180,19 @@ MUST_USE enum read_outcome replica_read_copy(struct replica_reader *reader,
                                              const struct read_request *request,
                                              struct read_copy *copy);
 
+/* The place of one batch in a result. */
+struct read_span {
+    int64_t base_offset;
+    size_t position;
+    size_t length;
+};
+
+/* Appends a verified copy of one batch of a result that has just been read, without a wait. */
+MUST_USE enum read_outcome replica_copy_batch(struct replica_reader *reader,
+                                              struct partition *partition,
+                                              const struct read_result *result,
+                                              struct read_span batch, struct buffer *out);
+
 enum { READ_MAX_TIMESTAMP = -3 };
 
 /* On the leader: finds the first record at or after a timestamp, or the first with the largest one

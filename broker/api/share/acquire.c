@@ -49,26 +49,7 @@ static int64_t trim(struct share_part *part, const struct scan *scan)
     return batches[index].last - first + 1;
 }
 
-/* False if the batch cannot be read without a wait. */
-static bool thin_from_log(struct share_part *part, struct partition *partition,
-                          struct share_thinning *thinning, const struct share_log_batch *batch)
-{
-    const struct read_request request = {.offset =
-                                             max_i64(batch->first, thinning->range->first_offset),
-                                         .max_bytes = 1,
-                                         .whole_first = true};
-    struct read_copy copy = {0};
-    bool is_read = replica_read_copy(&part->reader, partition, &request, &copy) == READ_OK &&
-                   copy.batches.length > 0 && copy.next_offset == batch->last + 1;
-    replica_reader_cancel(&part->reader);
-    if (is_read) {
-        share_thinning_add(thinning, buffer_view(&copy.batches));
-    }
-    buffer_free(&copy.batches);
-    return is_read;
-}
-
-/* Replaces the batches with a copy of their acquired records, unless that needs a wait. */
+/* Replaces the batches with a copy of their acquired records. */
 static void thin(struct share_part *part, struct share_leader *leader, struct partition *partition,
                  const struct scan *scan)
 {
@@ -77,12 +58,21 @@ static void thin(struct share_part *part, struct share_leader *leader, struct pa
     const size_t *ends = (void *)scan->ends.data;
     struct share_thinning thinning = {&leader->unpacked, ranges,
                                       ranges + part->acquisition.ranges.length / sizeof *ranges};
+    struct buffer copy = {0};
     bool is_whole = true;
     for (size_t i = 0; is_whole && i < scan->ends.length / sizeof *ends; i++) {
-        size_t size = ends[i] - (i > 0 ? ends[i - 1] : 0);
-        is_whole = !share_thinning_needs(&thinning, &batches[i]) ||
-                   share_thinning_add_cached(&thinning, batches[i].first, size) ||
-                   thin_from_log(part, partition, &thinning, &batches[i]);
+        size_t position = i > 0 ? ends[i - 1] : 0;
+        const struct read_span span = {batches[i].first, position, ends[i] - position};
+        if (!share_thinning_needs(&thinning, &batches[i]) ||
+            share_thinning_add_cached(&thinning, span.base_offset, span.length)) {
+            continue;
+        }
+        copy.length = 0;
+        is_whole =
+            replica_copy_batch(&part->reader, partition, &part->read, span, &copy) == READ_OK;
+        if (is_whole) {
+            share_thinning_add(&thinning, buffer_view(&copy));
+        }
     }
     struct buffer out = thinning.out;
     if (is_whole && out.length < part->record_bytes) {
@@ -94,6 +84,7 @@ static void thin(struct share_part *part, struct share_leader *leader, struct pa
         part->skipped_bytes = 0;
         part->record_bytes = out.length;
     }
+    buffer_free(&copy);
     buffer_free(&out);
 }
 

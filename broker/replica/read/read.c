@@ -215,6 +215,26 @@ enum read_outcome replica_read_copy(struct replica_reader *reader, struct partit
     return local_outcome(reader, partition, status);
 }
 
+enum read_outcome replica_copy_batch(struct replica_reader *reader, struct partition *partition,
+                                     const struct read_result *result, struct read_span batch,
+                                     struct buffer *out)
+{
+    const struct log_part *whole = result->batches.parts;
+    for (; batch.position >= whole->length_bytes; whole++) {
+        batch.position -= whole->length_bytes;
+    }
+    assert(batch.position + batch.length <= whole->length_bytes);
+    struct log_part part = *whole;
+    part.position += batch.position;
+    part.length_bytes = batch.length;
+    if (part.slice.block != NULL) {
+        part.slice.data += batch.position;
+        part.slice.length = batch.length;
+    }
+    const struct log_read one = {&part, 1, batch.length, batch.base_offset};
+    return local_outcome(reader, partition, copy_batches(partition, batch.base_offset, &one, out));
+}
+
 enum read_outcome replica_find_time(struct replica_reader *reader, struct partition *partition,
                                     int64_t timestamp_ms, struct log_time_offset *found)
 {
