@@ -8,7 +8,7 @@
 
 struct partition;
 
-enum { TRANSFER_MAX_HOLD_MS = 6000 };
+enum { TRANSFER_MAX_HOLD_MS = 4000 };
 
 /* On the leader. A hold ends with its leader epoch. */
 void transfer_hold(struct partition *partition);

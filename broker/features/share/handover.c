@@ -5,8 +5,8 @@
 #include "broker/features/share/shard_state.h"
 #include "broker/replica/transfer_hold.h"
 
-/* A controlled shutdown has 700 ms for all transfers. */
-enum { DRAIN_MS = 5000, STOP_DRAIN_MS = 200, STOP_MAX_HOLD_MS = 400, POLL_MS = 50 };
+/* ElectLeaders waits 5 s, and a controlled shutdown has 700 ms for all transfers. */
+enum { DRAIN_MS = 3000, STOP_DRAIN_MS = 200, STOP_MAX_HOLD_MS = 400, POLL_MS = 50 };
 
 bool share_handover_has_begun(const struct share_leader *leader, const struct partition *partition)
 {
