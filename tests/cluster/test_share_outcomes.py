@@ -11,7 +11,7 @@ import acls
 import cases
 import metrics
 import share
-from client import NONE, SHARE_KEY, until, wait_equal
+from client import NONE, SHARE_KEY, until, wait_equal, wait_for
 from cluster import Cluster
 from commands import run_ottla
 from http_api import Api
@@ -24,9 +24,9 @@ LIMIT = "share.delivery.count.limit"
 TOPIC_DENIED, GROUP_DENIED = 29, 30
 
 
-def started(count=1):
+def started(count=1, settings=None):
     each = {node: metrics.listener() for node in range(1, count + 1)}
-    return Cluster(count, share.SETTINGS | SETTINGS, each)
+    return Cluster(count, share.SETTINGS | SETTINGS | (settings or {}), each)
 
 
 def known_queue(cluster, configs, partitions=1):
@@ -51,12 +51,16 @@ def outcomes(queue):
 
 
 def test_each_end_is_counted_once_through_a_failover():
-    with started(3) as cluster, cluster.connect() as client:
+    with started(3) as cluster:
         queue = known_queue(cluster, {FILTER: "key != x", LIMIT: 2})
         send(queue, "d" * 6)
-        with cluster.connect(cluster.wait_leader("t")) as leader:
+        node = cluster.wait_leader("t")
+        with cluster.connect(node) as leader:
             assert leader.delete_records("t", 0, 6) == (6, NONE)
-            producer = TransactionalProducer(client, "marker")
+            leader.call("FindCoordinator", 1, key="marker", keyType=1)
+            cluster.wait_led("__transaction_state", 1)
+            cluster.give_lead("__transaction_state", 0, node)
+            producer = TransactionalProducer(leader, "marker")
             producer.send("t", 0, [b"no key"])
             producer.end(commit=True)
         until("the marker", lambda: json.loads(describe(queue, "--json"))["lag"] == 8)
@@ -82,6 +86,36 @@ def test_each_end_is_counted_once_through_a_failover():
         for name, count in counts.items():
             labels = dict(group=queue.group, topic="t", partition="0", outcome=name)
             assert scrape.values("ottla_share_group_records_total", **labels) == [count]
+
+
+def test_only_a_group_that_drops_every_partition_is_a_finding():
+    with started(1, {"ottla.findings.stuck.ms": 1000}) as cluster:
+        queue = known_queue(cluster, {FILTER: "key = wanted"}, 2)
+        sound = Queue(cluster, "t", "sound")
+        for partition in 0, 1:
+            sound.initialize(0, partition=partition)
+        share.configure(cluster, "sound", {FILTER: "key = other"})
+        queue.produce(30)
+        queue.produce(1, 1, key=b"other")
+
+        def found():
+            items = Api(cluster[1]).get("/findings")["items"]
+            return [one["problem"] for one in items if one["check"] == "queue"]
+
+        with sound.member([1, 0]) as first, queue.member([1, 0]) as second:
+            assert take(first) == [0]
+            settle(first, [0])
+
+            def is_found():
+                assert ranges_of(first.fetch()) == ranges_of(second.fetch()) == []
+                return found()
+
+            (problem,) = wait_for("the finding", is_found, share.DEADLINE_S)
+            assert "t-workers has accepted none of the last 31 records" in problem
+            queue.produce(1, 1, key=b"wanted")
+            assert take(second) == [1]
+            settle(second, [1])
+            wait_equal("the findings", found, [])
 
 
 def test_a_skip_completes_only_its_record_while_a_member_has_it():

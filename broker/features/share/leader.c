@@ -14,6 +14,7 @@
 #include "broker/replica/read.h"
 #include "broker/replica/status.h"
 #include "broker/features/share/dead_letters.h"
+#include "broker/features/share/drop_watch.h"
 #include "broker/features/share/handover.h"
 #include "broker/features/share/shard_state.h"
 #include "broker/features/share/state_messages.h"
@@ -86,6 +87,7 @@ static void close_leader(struct share_leader *leader, int16_t error)
         shard_timer_stop(&leader->timer);
         replica_reader_cancel(&leader->seeker);
         dead_letters_cancel(leader);
+        drop_watch_end(leader->drop_watch);
         list_unlink(&leader->pause.link);
         list_unlink(&leader->watch.link);
     }
@@ -193,6 +195,7 @@ static void wake_all(struct list *waiters, int16_t error)
 static void take_state(struct share_leader *leader, const struct share_operation *result)
 {
     assert(leader->state == SHARE_LEADER_LOADING);
+    leader->drop_watch = drop_watch_start(leader);
     leader->state_epoch = result->state_epoch;
     leader->machine.outcomes = result->outcomes;
     if (!share_batches_are_valid(result->batches, result->batch_count)) {

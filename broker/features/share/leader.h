@@ -59,6 +59,7 @@ struct share_leader {
     struct list watchers;
     struct list checkers;
     struct list writers; /* in the order of their versions */
+    struct drop_watch *drop_watch;
     struct replica_reader seeker;
     struct watch pause;      /* no record is offered while it waits */
     bool has_invalid_filter; /* nor while an older release's filter is not valid in this one */
