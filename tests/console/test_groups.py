@@ -160,10 +160,20 @@ def test_an_ordered_queue_shows_what_it_waits_for(tab):
             idle.send_fetch(maxWaitMs=60_000)
             page = tab.open(route("cooks"))
             table = page.get_by_role("table", name="Waiting for")
-            expect_column(table, 1, ["carol", "<b>bob</b>", "alice"])
+            keys = [re.compile(f"^{key}(With|Waits for) a") for key in ("carol", "<b>bob</b>", "alice")]
+            expect_column(table, 1, keys)
             expect_column(table, 3, ["4", "1", "oldest 0"])
             expect(page.get_by_text("The window is full in ordered-0")).to_be_visible()
             tab.screenshot("group-waits")
+
+            tab.button("Skip one").click()
+            expect(tab.dialog).to_contain_text("offset 0 of ordered-0")
+            tab.submit("Skip")
+            expect_column(table, 3, ["4", "oldest 1"])
+            expect(tab.row("Skipped")).to_have_text("Skipped1")
+            page.set_viewport_size({"width": 390, "height": 844})
+            expect(table.get_by_text("a member").first).to_be_visible()
+            tab.screenshot("group-waits-phone")
 
 
 @flow(OPEN, LOGIN)
