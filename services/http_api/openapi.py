@@ -535,7 +535,7 @@ def group_paths() -> Json:
         **lag,
         members=array(member),
         offsets=array(members(**PARTITION, offset=KNOWN_INT, **lag, held_by_=HOLDER)),
-        outcomes_=about(array(members(topic=TEXT, **outcomes)), "A share group's complete records."),
+        outcomes_=about(array(members(topic=TEXT, **outcomes)), "A share group's ended records."),
         filter_=about(TEXT, "A share group's filter. It needs DescribeConfigs."),
         matched_=about(INT, "With `filter`: the records that were delivered and are complete."),
         filtered_=INT,

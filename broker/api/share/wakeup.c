@@ -29,10 +29,9 @@ void share_fetch_begin_wait(struct share_fetch *fetch)
                     min_u64((uint64_t)fetch->max_wait_ms, is_woken ? WOKEN_WAIT_MS : UINT64_MAX));
 }
 
-/* A lost wakeup only costs a wait. */
 static void sent(struct node_call *call, const void *response)
 {
-    (void)response;
+    (void)response; /* a lost wakeup only costs a wait */
     free(call);
 }
 

@@ -176,6 +176,12 @@ int64_t share_partition_complete_from(const struct share_partition *partition, i
 bool share_acknowledgements_are_valid(const struct SHARE_ACKNOWLEDGEMENT *batches, int32_t count,
                                       bool has_renewals);
 
+/* The error with which share_partition_acknowledge would reject the valid batches. */
+enum kafka_error share_acknowledgements_check(const struct share_partition *partition,
+                                              uint64_t holder,
+                                              const struct SHARE_ACKNOWLEDGEMENT *batches,
+                                              int32_t count, const char **message);
+
 /* Applies all of the valid batches, or none; then `message` says why. Offsets below the start
  * offset are ignored. */
 enum kafka_error share_partition_acknowledge(struct share_partition *partition, uint64_t holder,
