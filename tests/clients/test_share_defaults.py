@@ -19,31 +19,46 @@ from share_workers import CLIENTS, SETTINGS, Workers
 DEADLINE_S = 300
 
 
-def check_crashes(client):
-    chance = random.Random(OPTIONS.seed)
+def check_crashes(client, choose_jobs):
     configs = {"share.session.timeout.ms": 2000, "share.heartbeat.interval.ms": 500}
     with share.started(3, SETTINGS) as cluster, Workers(cluster, configs) as workers:
-        poison = {f"k{number}" for number in chance.sample(range(120), 2)}
-        workers.produce((f"k{n}", "crash" if f"k{n}" in poison else 0) for n in range(120))
+        jobs = choose_jobs(workers)
+        sound = {key for key, value in jobs.items() if value != "crash"}
+        workers.produce(jobs.items())
         workers.start(client)
 
         def is_drained():
             workers.restart_crashed()
-            return workers.outcome("accepted") + workers.outcome("given_up") == 120
+            return workers.outcome("accepted") + workers.outcome("given_up") == len(jobs)
 
         wait_for("the end of all jobs", is_drained, DEADLINE_S, 0.5)
-        assert workers.ended() == {job for job in workers.jobs if job[0] not in poison}
-        assert workers.outcome("given_up") == len(poison)
+        assert {key for key, _ in workers.ended()} == sound
+        assert workers.outcome("accepted") == len(sound)
+
+
+def many_jobs(_):
+    poison = random.Random(OPTIONS.seed).sample(range(120), 2)
+    return {f"k{number}": "crash" if number in poison else 0 for number in range(120)}
+
+
+def one_job_for_each_broker(workers):
+    keys = {workers.cluster.leader(*workers.place_of(f"k{n}")): f"k{n}" for n in range(30)}
+    return {keys[node]: "crash" if node == 1 else 20 for node in workers.cluster}
 
 
 @cases.tag("jvm", "slow")
 def test_a_job_that_crashes_a_java_worker_takes_no_other_with_it():
-    check_crashes("java")
+    check_crashes("java", many_jobs)
+
+
+@cases.tag("jvm", "slow")
+def test_a_crashing_job_takes_no_job_of_another_broker_with_it():
+    check_crashes("java", one_job_for_each_broker)
 
 
 @cases.tag("slow")
 def test_a_job_that_crashes_a_librdkafka_worker_takes_no_other_with_it():
-    check_crashes("librdkafka")
+    check_crashes("librdkafka", many_jobs)
 
 
 def check_order(events):

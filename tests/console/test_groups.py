@@ -160,8 +160,8 @@ def test_an_ordered_queue_shows_what_it_waits_for(tab):
             idle.send_fetch(maxWaitMs=60_000)
             page = tab.open(route("cooks"))
             table = page.get_by_role("table", name="Waiting for")
-            keys = [re.compile(f"^{key}(With|Waits for) a") for key in ("carol", "<b>bob</b>", "alice")]
-            expect_column(table, 1, keys)
+            keys = ("carol", "<b>bob</b>", "alice")
+            expect_column(table, 1, [re.compile(f"^{key}(With|Waits for) a") for key in keys])
             expect_column(table, 3, ["4", "1", "oldest 0"])
             expect(page.get_by_text("The window is full in ordered-0")).to_be_visible()
             tab.screenshot("group-waits")

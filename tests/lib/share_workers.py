@@ -1,8 +1,8 @@
 """A queue of the ordinary shape: two topics of 12 partitions, and stock workers at their defaults.
 
 A worker program takes BROKERS GROUP TOPIC... A job's value is its duration in milliseconds, or
-"crash", which ends the worker. Before and after each job it appends "begin|end CLIENT KEY OFFSET"
-to a file that all share.
+"crash", which ends the worker after 300 ms. Before and after each job it appends
+"begin|end CLIENT KEY OFFSET" to a file that all share.
 """
 
 import json
@@ -60,22 +60,29 @@ class Workers:
         self.processes.append((client, process))
 
     def restart_crashed(self):
+        """Only when the group is empty, so that the new worker gets all partitions at once."""
         for client, process in list(self.processes):
-            if process.poll() is not None:
+            if process.poll() is not None and not self.describe()["members"]:
                 assert process.returncode == CRASHED
                 self.processes.remove((client, process))
                 self.start(client)
+
+    def place_of(self, key):
+        topic, partition = divmod(zlib.crc32(key.encode()) % (len(TOPICS) * PARTITIONS), PARTITIONS)
+        return self.topics[topic], partition
 
     def produce(self, jobs):
         """Each (key, value) goes to the topic and partition of its key."""
         places = {}
         for key, value in jobs:
-            place = zlib.crc32(key.encode()) % (len(TOPICS) * PARTITIONS)
-            places.setdefault(divmod(place, PARTITIONS), []).append((key, str(value)))
+            places.setdefault(self.place_of(key), []).append((key, str(value)))
         for (topic, partition), own in places.items():
-            records = (wire.record(i, v.encode(), k.encode(), 0, ()) for i, (k, v) in enumerate(own))
+            records = (
+                wire.record(i, value.encode(), key.encode(), 0, ())
+                for i, (key, value) in enumerate(own)
+            )
             batch = wire.seal(b"".join(records), [int(time.time() * 1000)], len(own))
-            base = self.cluster.produce(self.topics[topic], partition, batch)
+            base = self.cluster.produce(topic, partition, batch)
             self.jobs += [(key, base + i) for i, (key, _) in enumerate(own)]
 
     def events(self):
@@ -86,8 +93,10 @@ class Workers:
     def ended(self):
         return {(key, offset) for event, _, key, offset in self.events() if event == "end"}
 
-    def outcome(self, name):
-        """Its count in all topics; 0 before the group exists."""
+    def describe(self):
+        """Empty before the group exists."""
         words = ("group", "describe", self.group, "--json", "-b", self.cluster.bootstrap)
-        shown = json.loads(run_ottla(*words, status=None).stdout or "{}")
-        return sum(row[name] for row in shown.get("outcomes", []))
+        return json.loads(run_ottla(*words, status=None).stdout or "{}")
+
+    def outcome(self, name):
+        return sum(row[name] for row in self.describe().get("outcomes", []))

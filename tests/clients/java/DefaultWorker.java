@@ -16,6 +16,7 @@ public final class DefaultWorker {
                 String name = " java " + job.key() + " " + job.offset() + "\n";
                 System.out.print("begin" + name);
                 if (job.value().equals("crash")) {
+                    Thread.sleep(300);
                     Runtime.getRuntime().halt(3);
                 }
                 Thread.sleep(Integer.parseInt(job.value()));

@@ -16,6 +16,7 @@ while True:
         name = b" librdkafka %s %d\n" % (job.key(), job.offset())
         os.write(1, b"begin" + name)
         if job.value() == b"crash":
+            time.sleep(0.3)
             os._exit(3)
         time.sleep(int(job.value()) / 1000)
         os.write(1, b"end" + name)
