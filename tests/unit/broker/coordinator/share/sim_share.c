@@ -26,6 +26,7 @@ struct record_fate {
     bool exists;   /* it is a record to deliver */
     uint64_t hash; /* of its key */
     bool was_filtered;
+    bool was_skipped;
     bool was_accepted;
     bool is_confirmed; /* a member got a success for its acceptance or rejection */
     bool has_dead_letter;
@@ -246,6 +247,7 @@ static void take_response(struct sim *sim, struct leader *leader,
         leader->machine.settings = sim->settings;
         leader->machine.counters = &sim->counters;
         leader->machine.outcomes = result->outcomes;
+        share_partition_configure(&leader->machine, sim->order, sim->filter != 0);
         share_partition_load(&leader->machine, result->start_offset, result->batches,
                              result->batch_count, sim->now_ms);
     } else {
@@ -493,6 +495,17 @@ static void replace_member(struct sim *sim, struct leader *leader, uint64_t *mem
     *member = ++sim->last_holder;
 }
 
+/* An operator's, of a record in any state. */
+static void skip(struct sim *sim, struct leader *leader)
+{
+    int64_t offset = share_partition_start_offset(&leader->machine) + pick(sim, 30);
+    if (offset < sim->log_end && sim->fates[offset].exists &&
+        share_partition_skip_record(&leader->machine, offset) == NULL) {
+        sim->fates[offset].was_skipped = true;
+        leader->awaited[offset] = leader->machine.version;
+    }
+}
+
 static void step_leader(struct sim *sim, struct leader *leader)
 {
     uint64_t *member = &sim->members[pick(sim, MEMBERS)];
@@ -507,6 +520,12 @@ static void step_leader(struct sim *sim, struct leader *leader)
     }
     if (fault(sim, 60)) {
         replace_member(sim, leader, member);
+    } else if (fault(sim, 60)) {
+        skip(sim, leader);
+    } else if (fault(sim, 60)) {
+        share_partition_store_locks(&leader->machine);
+    } else if (fault(sim, 60)) {
+        share_partition_postpone_suspects(&leader->machine, sim->now_ms + LOCK_MS);
     } else if (choice < 2) {
         fetch(sim, leader, *member);
     } else if (choice < 7) {
@@ -620,7 +639,8 @@ static uint64_t run_seed(uint64_t seed)
     for (int64_t offset = 0; offset < sim->log_end; offset++) {
         const struct record_fate *fate = &sim->fates[offset];
         require(sim,
-                !fate->exists || fate->was_accepted || fate->has_dead_letter || fate->was_filtered,
+                !fate->exists || fate->was_accepted || fate->has_dead_letter ||
+                    fate->was_filtered || fate->was_skipped,
                 "a record is lost", offset);
     }
     check_outcomes(sim);
