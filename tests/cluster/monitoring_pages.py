@@ -35,6 +35,7 @@ SECTIONS = {
 SOURCES = {
     "^kafka_(broker|topic_partitions$)|_kafkacontroller_|^ottla_backup_": "controller",
     "^kafka_(topic|cluster)_partition_|_uncleanleader|_remote_(size|backlog)_": "leader",
+    "^ottla_share_group_": "coordinator",
     "^ottla_(partition_transactions|retention_held|delayed|mirror_lag|share)_": "leader",
     "^kafka_consumergroup_|^ottla_(consumer_groups|transaction)": "coordinator",
     "^ottla_mqtt_(wills|sessions|retained|state)": "coordinator",
@@ -48,6 +49,7 @@ LABELS = {
     "ottla_mirror_lag_offsets": "mirror topic",
     "ottla_client_memory_top_bytes": "kind client user host",
     "ottla_longest_job_cpu_seconds": "thread work",
+    "ottla_share_group_records_total": "group outcome topic partition",
     "^ottla_application_": "application user software version",
     "_group_lag_seconds": "cluster_name group topic partition",
     "_group_max_lag_seconds": "cluster_name group",
