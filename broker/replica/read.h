@@ -33,6 +33,21 @@ bool partition_lags(const struct partition *partition);
 /* On the leader: a caught-up follower in that rack that surely has the offset, or -1. */
 int32_t replica_in_rack(const struct partition *partition, struct view rack, int64_t offset);
 
+/* ---- Holds on the leadership ----------------------------------------------------------------- */
+
+/* A planned leadership transfer waits for a reader's hold. It runs the partition's watches first,
+ * and the holder then releases within this time. An election or a failure waits for nobody. */
+enum { TRANSFER_MAX_HOLD_MS = 4000 };
+
+/* On the leader. A hold ends with its leader epoch. */
+void transfer_hold(struct partition *partition);
+
+/* Releases a hold of that epoch. `partition` may be null. */
+void transfer_release(struct partition *partition, int32_t epoch);
+
+/* The monotonic time since which a planned transfer is waiting or in progress; 0: there is none. */
+uint64_t transfer_planned_ms(const struct partition *partition);
+
 /* ---- Offsets and epochs --------------------------------------------------------------------- */
 
 /* The values are those of Kafka's protocol. */

@@ -18,8 +18,8 @@ struct share_scan {
     const struct where *filter; /* may be null */
     uint64_t seed;              /* of the hashes */
 
-    bool has_unreadable;   /* the filter could not read a part of a record */
-    struct buffer entries; /* struct share_entry: the records that match */
+    bool has_unreadable;    /* the filter could not read a part of a record */
+    struct buffer entries;  /* struct share_entry: the records that match */
     struct buffer filtered; /* struct share_span: the others */
     size_t filtered_bytes;
 

@@ -3,7 +3,7 @@
 
 #include "broker/features/share/leader.h"
 #include "broker/features/share/shard_state.h"
-#include "broker/replica/transfer_hold.h"
+#include "broker/replica/read.h"
 
 /* ElectLeaders waits 5 s, and a controlled shutdown has 700 ms for all transfers. */
 enum { DRAIN_MS = 3000, STOP_DRAIN_MS = 200, STOP_MAX_HOLD_MS = 400, POLL_MS = 50 };

@@ -4,7 +4,7 @@
 #include "broker/replica/core/group.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/core/partition.h"
-#include "broker/replica/transfer_hold.h"
+#include "broker/replica/read.h"
 #include "io/clock.h"
 
 enum { TRANSFER_MS = 1000 };

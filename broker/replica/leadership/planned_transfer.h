@@ -1,4 +1,4 @@
-/* Planned leadership transfers, which wait for the holds of broker/replica/transfer_hold.h. */
+/* Planned leadership transfers, which wait for the holds of broker/replica/read.h. */
 #ifndef OTTLA_BROKER_REPLICA_LEADERSHIP_PLANNED_TRANSFER_H
 #define OTTLA_BROKER_REPLICA_LEADERSHIP_PLANNED_TRANSFER_H
 
