@@ -28,6 +28,8 @@ struct shard;
 enum {
     RESPONSE_LARGE_BYTES = 16 * 1024,
     RESPONSE_HELD_BYTES = 4 * 1024, /* a connection with a smaller charge is never closed */
+    RESPONSE_GAP_BYTES =
+        2560, /* libevent's two chains for a partition's records, and their range */
 };
 
 struct response_budget {

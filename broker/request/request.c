@@ -393,8 +393,8 @@ void request_write_answer(struct request *request, struct evbuffer *out)
     assert(request->answer.length >= 4);
     struct buffer *answer = &request->answer;
     struct connection *connection = request->connection;
-    response_budget_charge(connection, request->api_key, answer->length,
-                           answer->length >= RESPONSE_LARGE_BYTES);
+    size_t bytes = answer->length + request->gap_count * RESPONSE_GAP_BYTES;
+    response_budget_charge(connection, request->api_key, bytes, bytes >= RESPONSE_LARGE_BYTES);
     connection->spliced &= evbuffer_get_length(out) > 0;
     if (request->gap_count > 0) {
         connection->spliced = true;
