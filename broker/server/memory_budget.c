@@ -1,4 +1,4 @@
-/* By default the three accounts together fit the memory limit, with a tenth to spare. The budget is
+/* By default the three accounts together fit the memory limit, with a fifth to spare. The budget is
  * capped, because more buffering makes the broker no faster. The shares for the state of clients
  * take what that leaves, up to half of the limit, because a large cluster needs more of them. */
 #include "broker/server/memory_budget.h"
@@ -33,8 +33,8 @@ enum {
     REPLAY_QUARTERS = 3,
     REUSE_PART = 32,
     LISTING_PART = 16,
-    DEFAULT_PERCENT = 29, /* of the memory limit; then the sum is at most 90 % */
-    SUM_PERCENT = 90,
+    DEFAULT_PERCENT = 25, /* of the memory limit; then the sum is at most 80 % */
+    SUM_PERCENT = 80,
     SERVICE_PERCENT = 75, /* of the budget */
     CLIENT_PERCENT = 133, /* of the shares' base: 17/16, and a quarter more for small clients */
     AGE_SECONDS = 10,
@@ -63,7 +63,7 @@ static uint64_t total_bytes(const struct config *config, uint64_t limit_bytes, i
         uint64_t frames = explicit_bytes(config, CONFIG_QUEUED_MAX_REQUEST_BYTES);
         uint64_t tails = explicit_bytes(config, CONFIG_OTTLA_FETCH_TAIL_BYTES);
         total = max_u64(DEFAULT_MAX_BYTES, DEFAULT_SHARD_BYTES * (uint64_t)shard_count);
-        total = min_u64(total, limit_bytes / 100 * DEFAULT_PERCENT);
+        total = min_u64(total, limit_bytes / (100 / DEFAULT_PERCENT));
         total = max_u64(total, min_u64(frames, half / FRAME_PART) * FRAME_PART);
         total = max_u64(total, min_u64(tails, half / TAIL_PART) * TAIL_PART);
     }

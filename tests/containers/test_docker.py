@@ -151,11 +151,11 @@ def test_the_kernel_enforces_both_limits():
 def check_sizes(broker, memory_mib, cpus, shards):
     assert broker.cgroup("memory.limit_in_bytes") == memory_mib * MIB
     assert broker.cgroup("cpu.cfs_quota_us") == cpus * broker.cgroup("cpu.cfs_period_us")
-    assert f"Using {shards} shards and a memory budget of {memory_mib * 29 // 100} MiB" in broker.log()
+    assert f"Using {shards} shards and a memory budget of {memory_mib // 4} MiB" in broker.log()
     scrape = Scrape(broker.http_port)
     assert len(scrape.values("ottla_shard_cpu_seconds_total")) == shards
     (total,) = re.findall(r"may take (\d+) MiB together", broker.log())[-1:]
-    assert 0.89 * memory_mib <= int(total) + 1 <= 0.91 * memory_mib
+    assert 0.79 * memory_mib <= int(total) + 1 <= 0.81 * memory_mib
 
 
 def on_each_partition(project, *words):

@@ -114,7 +114,7 @@ def flood_all(cluster, stack, amount, tls):
 
 
 def check_limit(limit_mib):
-    budget = limit_mib * MIB // 100 * 29
+    budget = limit_mib * MIB // 4
     with contextlib.ExitStack() as stack:
         found = []
 

@@ -39,7 +39,7 @@ SCHEMAS = 60  # of 500 kB
 BATCH = zero_batch(10**6)
 LOG_BATCHES = 48  # in each of the four partitions that are read
 TEXTS = [{"topic": "text", "partition": n} for n in range(4)]
-OBJECTS = b'{"records":[{"value":[' + b",".join([b"{}"] * 70000) + b"]}]}"  # large once parsed
+OBJECTS = 70000  # in a record, which is large once parsed
 
 
 def request(port, method, path, body=None, media="application/json"):
@@ -62,6 +62,8 @@ class Node:
     def __init__(self, stack, start=None, budget=BUDGET):
         """`start` makes the running broker from its settings. The state is scaled to the budget."""
         self.budget = min(budget, BUDGET)
+        objects = b",".join([b"{}"] * (OBJECTS * self.budget // BUDGET))
+        self.objects = b'{"records":[{"value":[' + objects + b"]}]}"
         self.schemas = SCHEMAS * self.budget // BUDGET
         store = stack.enter_context(tiering.directory())
         self.registries = [free_port() for _ in range(PORTS)]
@@ -154,7 +156,7 @@ class Node:
         return end > before
 
     def api_write(self):
-        return request(self.http, "POST", "/api/v1/topics/posted/records", OBJECTS)
+        return request(self.http, "POST", "/api/v1/topics/posted/records", self.objects)
 
     def api_read(self):
         return request(self.http, "GET", "/api/v1/topics/text/records?offset=0")
@@ -165,7 +167,7 @@ class Node:
         return found
 
     def proxy_write(self, port):
-        return request(port, "POST", "/topics/posted", OBJECTS, rest_proxy.media_type("json"))
+        return request(port, "POST", "/topics/posted", self.objects, rest_proxy.media_type("json"))
 
     def proxy_read(self, port, number):
         path, media = self.instances[number].path, rest_proxy.media_type

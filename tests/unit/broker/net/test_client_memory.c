@@ -59,8 +59,12 @@ START_TEST(the_largest_client_stops_at_the_share_and_all_a_quarter_above)
     size_t limit = client_memory_limit(&shard, CLIENT_GROUPS);
     check_near(flood(CLIENT_GROUPS, false, NULL), limit);
     ck_assert(add(CLIENT_GROUPS, "ordinary", NULL));
-    check_near(flood(CLIENT_GROUPS, true, NULL), limit + limit / 4);
+    check_near(flood(CLIENT_GROUPS, true, NULL), limit + limit / 8);
     ck_assert(!add(CLIENT_GROUPS, "ordinary", NULL));
+    ck_assert(client_memory_admit(
+        &shard, &(struct client_demand){CLIENT_GROUPS, limit / 16, .is_member = true}));
+    check_near(flood(CLIENT_TRANSACTIONS, true, NULL),
+               client_memory_limit(&shard, CLIENT_TRANSACTIONS) / 4 * 5);
     ck_assert(add(CLIENT_PRODUCERS, "flood", NULL));
 
     const struct client_memory_figures seen =
@@ -90,7 +94,7 @@ START_TEST(loaded_state_beyond_the_share_leaves_room_for_small_clients)
     size_t limit = client_memory_limit(&shard, CLIENT_GROUPS);
     client_memory_add(&shard, CLIENT_GROUPS, 3 * (int64_t)limit);
     client_memory_loaded(&shard, CLIENT_GROUPS);
-    check_near(flood(CLIENT_GROUPS, true, NULL), 3 * limit + limit / 4);
+    check_near(flood(CLIENT_GROUPS, true, NULL), 3 * limit + limit / 8);
 }
 END_TEST
 

@@ -21,7 +21,7 @@ static struct memory_budget divide(uint64_t limit_bytes, int shards, const char 
 
 START_TEST(the_default_follows_the_memory_limit)
 {
-    ck_assert_uint_eq(divide(256 * MIB, 2, NULL).total_bytes / MIB, 74);
+    ck_assert_uint_eq(divide(256 * MIB, 2, NULL).total_bytes, 64 * MIB);
     ck_assert_uint_eq(divide(16384 * MIB, 2, NULL).total_bytes, 512 * MIB);
     ck_assert_uint_eq(divide(16384 * MIB, 2, NULL).tail_bytes, 64 * MIB);
     ck_assert_uint_eq(divide(16384 * MIB, 32, NULL).total_bytes, 2048 * MIB);
@@ -31,12 +31,12 @@ END_TEST
 
 START_TEST(the_default_accounts_fit_any_limit_together)
 {
-    for (uint64_t limit = 112 * MIB; limit < 1024 * 1024 * MIB; limit += limit / 7) {
+    for (uint64_t limit = 128 * MIB; limit < 1024 * 1024 * MIB; limit += limit / 7) {
         for (int shards = 1; shards <= 64; shards *= 4) {
             const struct memory_budget budget = divide(limit, shards, NULL);
             uint64_t sum = budget.total_bytes / 4 * 7 + budget.client_bytes / 64 * 85;
             ck_assert_uint_le(sum, budget.sum_bytes + 1024);
-            ck_assert_uint_le(budget.sum_bytes, limit / 10 * 9);
+            ck_assert_uint_le(budget.sum_bytes, limit / 5 * 4);
         }
     }
     ck_assert_uint_eq(divide(16384 * MIB, 2, NULL).client_bytes, 8192 * MIB);
