@@ -96,8 +96,8 @@ size_t producer_state_expire(struct producer_state *state, int64_t expire_ms, in
     return count;
 }
 
-/* The batches before an idle producer's last one are old too. But its idleness may be an estimate, so
- * that never passes the last batch of an active one. */
+/* The batches before an idle producer's last one are old too. But its idleness may be an estimate,
+ * so that never passes the last batch of an active one. */
 struct producer_horizon producer_state_horizon(const struct producer_state *state, int64_t end)
 {
     struct producer_horizon horizon = {end, end};

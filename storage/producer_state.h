@@ -159,8 +159,8 @@ struct producer_horizon {
 /* The horizon of a log that ends at this offset. It visits every producer. */
 struct producer_horizon producer_state_horizon(const struct producer_state *state, int64_t end);
 
-/* Makes the producer idle, because its last batch is a copy of an old one. With `forgets` it goes at
- * once, unless it has a transaction. */
+/* Makes the producer idle, because its last batch is a copy of an old one. With `forgets` it goes
+ * at once, unless it has a transaction. */
 void producer_state_set_idle(struct producer_state *state, int64_t producer_id, bool forgets);
 
 /* Forgets the producers whose last batch is below the offset, unless they have a transaction. */

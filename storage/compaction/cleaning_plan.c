@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "storage/cache/log_cache.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/compaction/log_cleaner.h"
@@ -192,6 +193,7 @@ struct cleaning_plan log_cleaner_plan(struct partition_log *log, int64_t now_ms)
     if (state->failure == STATUS_CORRUPT && partition_log_segment_count(log) > 0 &&
         cleaner_state_first_place(log).offset > state->first_offset) {
         cleaner_state_of(log)->failure = STATUS_OK; /* the corrupt batch may be deleted now */
+        problem_clear(PROBLEM_COMPACTION_FAILED, log);
     }
     if (content == NULL || content->segment_count == 0 || !log->settings->compact ||
         log->status != STATUS_OK || state->cleaning != NULL || log_place_exists(log, 0) ||

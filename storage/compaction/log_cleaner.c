@@ -80,13 +80,17 @@ static void note_failure(struct partition_log *log, enum status status)
     state->backoff_ms = state->backoff_ms < MAX_RETRY_MS ? state->backoff_ms : MAX_RETRY_MS;
     state->retry_ms = is_permanent ? UINT64_MAX : clock_monotonic_ms() + state->backoff_ms;
     const struct view topic = view_text(log->identity.topic);
-    problem_hold(
-        PROBLEM_COMPACTION_FAILED, ABOUT(log, topic, .topic = topic),
-        "Cannot compact the log of %s-%d: %s. %s", log->identity.topic,
-        (int)log->identity.partition, status_text(status),
-        is_permanent
-            ? "It stays readable, but is not compacted until it is repaired or the broker restarts."
-            : "Retrying within a minute.");
+    const struct problem_about about = {log, topic, .topic = topic};
+    if (is_permanent) {
+        problem_hold(PROBLEM_COMPACTION_FAILED, about,
+                     "Cannot compact the log of %s-%d: %s. It stays readable, but is not compacted "
+                     "until it is repaired or the broker restarts.",
+                     log->identity.topic, (int)log->identity.partition, status_text(status));
+    } else {
+        problem_note(PROBLEM_COMPACTION_FAILED, about,
+                     "Cannot compact the log of %s-%d: %s. Retrying within a minute.",
+                     log->identity.topic, (int)log->identity.partition, status_text(status));
+    }
 }
 
 static void cleaned_up(struct log_job *job, enum status status)

@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "io/problems.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/verify/segment_check.h"
 
@@ -139,6 +140,7 @@ static void note_repaired(struct partition_log *log, struct log_segment *segment
     struct cleaner_state *cleaner = log->content->cleaner;
     if (cleaner != NULL && cleaner->failure == STATUS_CORRUPT) {
         cleaner->failure = STATUS_OK;
+        problem_clear(PROBLEM_COMPACTION_FAILED, log);
     }
     log->shard->stats.repairs++;
     log_warn("log", "Repaired offsets %" PRId64 " to %" PRId64 " in %s from another replica.",

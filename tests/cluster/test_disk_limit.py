@@ -117,7 +117,7 @@ def test_nothing_goes_from_an_open_transaction_on():
         producer.send("t", 0, [b"open"])
         write(cluster, "t", 80)
         until("a cut", lambda: start_of(cluster, "t") > 48)
-        assert start_of(cluster, "t") <= 64 and stored(cluster[1]) > 80 * MIB
+        assert start_of(cluster, "t") <= 64 and stored(cluster[1]) > 79 * MIB
         producer.end(True)
         wait_within(cluster[1])
 

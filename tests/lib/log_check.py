@@ -27,6 +27,7 @@ MAX_REPEATS = 4
 EVENTS = (
     " file: Cannot ",  # one system call; its caller reports what follows from it
     "is unreachable: ",
+    "Skipping the rule in line",  # a file may have many in one line
     '"event":',  # the audit log
 )
 

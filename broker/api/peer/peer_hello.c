@@ -215,7 +215,8 @@ void peer_hello_handle(struct request *request)
                         response.error_code != KAFKA_BROKER_NOT_AVAILABLE;
         if (is_wrong) {
             problem_note(PROBLEM_LINK_REJECTED,
-                         ABOUT(.subject = view_text(node_name_of(hello->node_id).text)),
+                         ABOUT(.subject = view_text(node_name_of(hello->node_id).text),
+                               .number = (int64_t)view_hash(0, response.error_message)),
                          "Rejected a peer connection from %s: %.*s.", request->connection->address,
                          VIEW_PRINT(response.error_message));
         } else {

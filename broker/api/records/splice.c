@@ -41,7 +41,7 @@ static void add_file_copy(struct evbuffer *out, const struct log_part *part, siz
 static void range_unreadable(const struct file_range_error *failure)
 {
     struct shard *shard = failure->connection->shard;
-    problem_note(PROBLEM_DISK_READ, ABOUT(.subject = view_text(file_path(failure->file))),
+    problem_note(PROBLEM_DISK_SEND, ABOUT(.subject = view_text(file_path(failure->file))),
                  "Cannot read %s at position %" PRIu64
                  " for the client at %s: %s. Dropping the connection.",
                  file_path(failure->file), failure->position, failure->connection->address,

@@ -93,13 +93,20 @@ void operation_fail_for_losses(struct operation *operation)
                VIEW_PRINT(first));
 }
 
+/* The node retries a failed operation of its own, so that report repeats. */
 static void log_report(const struct operation *operation, const struct losses *lines)
 {
+    bool repeats = operation->type >= OPERATION_CLEANUP && operation->error.text[0] != '\0';
+    const char *name = types[operation->type].name;
     for (int32_t i = 0; i < lines->count; i++) {
         struct store_error line;
         store_fail(&line, STATUS_CORRUPT, "%.*s", VIEW_PRINT(lines->items[i]));
-        log_warn("backup", "Report of backup operation %s: %s", types[operation->type].name,
-                 line.text);
+        if (repeats && !operation->verification.is_damaged) {
+            problem_note(PROBLEM_BACKUP_REPORT, ABOUT(.subject = lines->items[i]),
+                         "Report of backup operation %s: %s", name, line.text);
+        } else {
+            log_warn("backup", "Report of backup operation %s: %s", name, line.text);
+        }
     }
 }
 
@@ -111,8 +118,7 @@ void operation_end(struct operation *operation)
     assert(backups->is_running && next_in(&backups->queue, NULL) == operation);
     backups->is_running = false;
     bool has_failed = operation->error.text[0] != '\0';
-    if (!operation->is_dry_run &&
-        (is_listed || !has_failed || operation->verification.is_damaged)) {
+    if (!operation->is_dry_run) {
         log_report(operation, &operation->losses);
         log_report(operation, &operation->notes);
     }

@@ -30,7 +30,7 @@ void unread_log(struct group *group, enum status status)
         return;
     }
     group->read_failed_ms = now_ms;
-    problem_note(PROBLEM_DISK_READ, ABOUT(.subject = view_text(GROUP_LABEL(group))),
+    problem_note(PROBLEM_DISK_HANDOVER, ABOUT_GROUP(group),
                  "Cannot read the log of %s; transferring its leadership to another replica.",
                  GROUP_LABEL(group));
     group_step(group, &transfer);
