@@ -34,3 +34,18 @@ struct view client_application_name(struct view client_id)
     bool has_number = digits > 1 && digits < length && name[digits - 1] == '-';
     return (struct view){name, has_number ? digits - 1 : length};
 }
+
+struct view address_host(struct view address)
+{
+    for (size_t at = address.length; at-- > 0;) {
+        if (address.data[at] == ':') {
+            return (struct view){address.data, at};
+        }
+    }
+    return address;
+}
+
+int64_t reader_id(struct view client_id, struct view host)
+{
+    return (int64_t)view_hash(view_hash(0, client_id.data != NULL ? client_id : VIEW_EMPTY), host);
+}

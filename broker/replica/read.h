@@ -237,6 +237,22 @@ MUST_USE enum read_outcome replica_record_age(struct replica_reader *reader,
 MUST_USE enum read_outcome replica_skip_hidden(struct replica_reader *reader,
                                                struct partition *partition, int64_t *offset);
 
+struct describe_ages_response_age;
+
+struct fetch_note {
+    int64_t reader;      /* reader_id of protocol/steering.h */
+    uint64_t started_ns; /* of the request, which may read several times */
+    int64_t offset;
+    int64_t next_offset; /* behind the records that it got */
+};
+
+/* Keeps a consumer's position. Beyond AGES_MAX_READERS, the least recent one is forgotten. */
+void replica_note_fetch(struct partition *partition, struct fetch_note note);
+
+/* Fills `age->readers`, which has room for AGES_MAX_READERS, and the log start offset. */
+void replica_describe_readers(const struct partition *partition,
+                              struct describe_ages_response_age *age);
+
 /* Whether the reader's callback is yet to run. */
 bool replica_reader_is_pending(const struct replica_reader *reader);
 

@@ -25,6 +25,7 @@ struct age_part {
     struct part part;
     int64_t offset;
     bool may_read;
+    bool skips_age;
     struct describe_ages_response_age *out;
     struct waits *waits; /* null: not requested */
     struct replica_reader reader;
@@ -87,8 +88,13 @@ static void search(struct shard *shard, struct part *base)
     if (leads && part->waits != NULL) {
         find_waits(shard, part, partition);
     }
-    enum read_outcome outcome =
-        leads ? replica_record_age(&part->reader, partition, part->offset, &age) : READ_FAILED;
+    if (leads && part->out->readers != NULL) {
+        replica_describe_readers(partition, part->out);
+    }
+    enum read_outcome outcome = READ_FAILED;
+    if (leads && !part->skips_age) {
+        outcome = replica_record_age(&part->reader, partition, part->offset, &age);
+    }
     if (outcome == READ_OK) {
         part->out->age_ms = age.age_ms;
         part->out->producer_id = part->may_read ? age.producer_id : ANY_PRODUCER_ID;
@@ -131,6 +137,9 @@ void describe_ages_handle(struct request *request)
     bool has_group =
         message->share_group.length > 0 &&
         request_may_quietly(request, home, ACL_DESCRIBE, ACL_GROUP, message->share_group);
+    bool has_readers =
+        message->include_readers &&
+        request_may_quietly(request, home, ACL_CLUSTER_ACTION, ACL_CLUSTER, ACL_CLUSTER_NAME);
     for (size_t i = 0; i < count; i++) {
         const struct describe_ages_request_offset *asked = &message->offsets[i];
         const struct topic_image *topic = metadata_topic(home->metadata, asked->topic);
@@ -142,6 +151,11 @@ void describe_ages_handle(struct request *request)
         part->offset = asked->offset;
         part->may_read = request_may_quietly(request, home, ACL_READ, ACL_TOPIC, topic->name);
         part->out = &response->ages[i];
+        part->skips_age = asked->skips_age;
+        if (has_readers) {
+            part->out->readers =
+                request_take(request, AGES_MAX_READERS, sizeof *part->out->readers);
+        }
         if (has_group) {
             part->waits = request_take(request, 1, sizeof *part->waits);
             part->waits->group = message->share_group;

@@ -1,6 +1,7 @@
 /* A pass lists the committed offsets of the running groups, one coordinator in a turn. It then asks
- * the leaders whether a record waits at each offset that the last pass saw too. An offset is stuck
- * from the first pass that finds such a record, so producers' timestamps do not matter. */
+ * the leaders how far the members have fetched, and whether a record waits at each offset that the
+ * last pass saw too. An offset is stuck from the first pass that finds such a record, so producers'
+ * timestamps do not matter. */
 #include "broker/api/groups/group_watch.h"
 
 #include <inttypes.h>
@@ -26,6 +27,7 @@ enum {
     CALL_TIMEOUT_MS = 2000,
     MAX_ITEMS = 20000, /* of a shard */
     CURRENT_TOPIC_MS = 3600 * 1000,
+    RECENT_LOSS_MS = 3 * MAX_INTERVAL_MS,
 };
 
 /* The state that outlasts a pass: of an offset, or of a group's run of rebalances. */
@@ -33,8 +35,10 @@ struct mark {
     uint64_t key;
     uint64_t since_ms;   /* monotonic; 0: no record waits, or no run has begun */
     uint32_t rebalances; /* the group's count by then */
-    bool is_held;        /* of an offset, like the next */
+    bool is_held;        /* of an offset, like the next three */
     int64_t holder_id;
+    int64_t offset;
+    uint64_t excused_ms;      /* when the group last was empty, or read on without a commit */
     uint32_t last_rebalances; /* of a group, like the next */
     uint64_t rebalanced_ms;
 };
@@ -43,6 +47,9 @@ struct watched_offset {
     size_t mark; /* its index */
     struct view group;
     struct describe_ages_request_offset place;
+    int64_t last_offset; /* in the last pass, or 0 */
+    int64_t *readers;    /* of the members, sorted */
+    size_t members;
     uint32_t rebalances;
     int32_t leader;
 };
@@ -69,6 +76,13 @@ static int by_key(const void *left, const void *right)
 {
     uint64_t a = ((const struct mark *)left)->key;
     uint64_t b = ((const struct mark *)right)->key;
+    return (a > b) - (a < b);
+}
+
+static int by_value(const void *left, const void *right)
+{
+    int64_t a = *(const int64_t *)left;
+    int64_t b = *(const int64_t *)right;
     return (a > b) - (a < b);
 }
 
@@ -148,16 +162,23 @@ static void add_topic(struct group_watch *watch, struct watched_offset watched,
     uint64_t topic_key = view_hash(view_hash(0, watched.group), stored->name);
     watched.place.topic = arena_copy(&watch->arena, stored->name);
     for (size_t i = 0; topic != NULL && i < stored->count && mark_count(watch) < MAX_ITEMS; i++) {
-        const int64_t place[] = {stored->offsets[i].partition, stored->offsets[i].offset};
-        const struct view bytes = {(const uint8_t *)place, sizeof place};
-        watched.mark = mark_count(watch);
-        watched.place.partition = (int32_t)place[0];
-        watched.place.offset = place[1];
-        if (topic_image_has(topic, watched.place.partition) && place[1] >= 0 &&
-            add_mark(watch, (struct mark){view_hash(topic_key, bytes)})) {
-            watched.leader = node_call_leader(watch->shard, topic, watched.place.partition);
-            buffer_append(&watch->offsets, &watched, sizeof watched);
+        const struct stored_offset *commit = &stored->offsets[i];
+        const struct view number = {(const uint8_t *)&commit->partition, sizeof commit->partition};
+        if (!topic_image_has(topic, commit->partition) || commit->offset < 0) {
+            continue;
         }
+        watched.mark = mark_count(watch);
+        bool is_known = add_mark(watch, (struct mark){view_hash(topic_key, number)});
+        struct mark *mark = mark_at(watch, watched.mark);
+        watched.last_offset = mark->offset;
+        watched.place.partition = commit->partition;
+        watched.place.offset = commit->offset;
+        watched.place.skips_age = !is_known || mark->offset != commit->offset;
+        if (watched.place.skips_age) {
+            *mark = (struct mark){mark->key, .offset = commit->offset};
+        }
+        watched.leader = node_call_leader(watch->shard, topic, commit->partition);
+        buffer_append(&watch->offsets, &watched, sizeof watched);
     }
 }
 
@@ -175,8 +196,13 @@ static void add_group(void *context, struct view id, bool is_running)
     size_t members;
     const struct stored_group *stored = coordinator_stored_group(watch->coordinator, id, &members);
     const struct stored_topic *topics = stored != NULL ? stored->topics : NULL;
-    const struct watched_offset watched = {.group = arena_copy(&watch->arena, id),
-                                           .rebalances = activity.rebalances};
+    const struct watched_offset watched = {
+        .group = arena_copy(&watch->arena, id),
+        .readers = arena_require(&watch->arena, members + 1, sizeof *watched.readers),
+        .members = members,
+        .rebalances = activity.rebalances};
+    coordinator_group_readers(watch->coordinator, id, watched.readers);
+    qsort(watched.readers, members, sizeof *watched.readers, by_value);
     int64_t last_ms = 0;
     for (const struct stored_topic *at = topics; at != NULL && members == 0; at = at->hh.next) {
         last_ms = max_i64(last_ms, last_commit_ms(at));
@@ -189,10 +215,57 @@ static void add_group(void *context, struct view id, bool is_running)
     }
 }
 
-static void check_offset(struct group_watch *watch, const struct watched_offset *watched)
+static void report_loss(const struct watched_offset *watched, int64_t first, int64_t end)
 {
-    const struct mark *mark = mark_at(watch, watched->mark);
-    uint64_t lasted_ms = clock_monotonic_ms() - mark->since_ms;
+    problem_note(
+        PROBLEM_RETENTION_UNREAD,
+        ABOUT(.subject = watched->group, .topic = watched->place.topic, .group = watched->group),
+        "Group %.*s has lost unread records: offsets %" PRId64 " to %" PRId64
+        " of %.*s-%d were deleted before it fetched them.",
+        VIEW_PRINT(watched->group), first, end - 1, VIEW_PRINT(watched->place.topic),
+        watched->place.partition);
+}
+
+/* Another group's consumer may have the same id as a member, but its loss lies below this group's
+ * offset. Returns how far the members have fetched. */
+static int64_t check_readers(const struct group_watch *watch, const struct watched_offset *watched,
+                             const struct describe_ages_response_age *age)
+{
+    int64_t position = watched->place.offset;
+    for (int32_t i = 0; i < age->readers_count; i++) {
+        const struct describe_ages_response_reader *reader = &age->readers[i];
+        if (bsearch(&reader->id, watched->readers, watched->members, sizeof reader->id, by_value) ==
+            NULL) {
+            continue;
+        }
+        position = max_i64(position, reader->position);
+        if (reader->lost_ms < RECENT_LOSS_MS && reader->lost_offset >= watched->last_offset) {
+            report_loss(watched, reader->lost_offset, reader->lost_end);
+        }
+        if (reader->position > watched->place.offset &&
+            (uint64_t)reader->stopped_ms < watch->stuck_ms / 5 + MIN_INTERVAL_MS &&
+            (uint64_t)reader->repeated_ms > watch->stuck_ms / 2) {
+            mark_at(watch, watched->mark)->excused_ms = clock_monotonic_ms();
+        }
+    }
+    return position;
+}
+
+static void check_offset(struct group_watch *watch, const struct watched_offset *watched,
+                         const struct describe_ages_response_age *age)
+{
+    struct mark *mark = mark_at(watch, watched->mark);
+    int64_t position = check_readers(watch, watched, age);
+    uint64_t now_ms = clock_monotonic_ms();
+    uint32_t rebalances =
+        watched->rebalances - (uint32_t)min_u64(watched->rebalances, mark->rebalances);
+    bool restarts = rebalances >= GROUP_RESTART_REBALANCES && !mark->is_held;
+    if (watched->members == 0) {
+        mark->excused_ms = now_ms;
+        /* The next run of a finished job gets the whole time for its first commit. */
+        mark->since_ms = rebalances == 0 && mark->since_ms != 0 ? now_ms : mark->since_ms;
+    }
+    uint64_t lasted_ms = now_ms - max_u64(mark->since_ms, restarts ? 0 : mark->excused_ms);
     if (mark->since_ms == 0 || lasted_ms < watch->stuck_ms) {
         return;
     }
@@ -201,8 +274,9 @@ static void check_offset(struct group_watch *watch, const struct watched_offset 
     const struct view place =
         arena_format(&watch->arena, "offset %" PRId64 " of %.*s-%d", watched->place.offset,
                      VIEW_PRINT(watched->place.topic), watched->place.partition);
-    uint32_t rebalances =
-        watched->rebalances - (uint32_t)min_u64(watched->rebalances, mark->rebalances);
+    if (position < age->log_start_offset - 1) {
+        report_loss(watched, position, age->log_start_offset);
+    }
     if (mark->is_held) {
         about.number = mark->holder_id;
         problem_find(PROBLEM_TRANSACTION_OPEN, about,
@@ -210,7 +284,7 @@ static void check_offset(struct group_watch *watch, const struct watched_offset 
                      VIEW_PRINT(watched->group), VIEW_PRINT(place), mark->holder_id);
         return;
     }
-    if (rebalances >= GROUP_RESTART_REBALANCES) {
+    if (restarts) {
         problem_find(PROBLEM_GROUP_STUCK, about,
                      "The consumers of group %.*s keep restarting at %.*s: %" PRIu32
                      " rebalances without progress.",
@@ -245,8 +319,9 @@ static void responded(struct node_call *call, const void *message)
     bool is_known = response != NULL && response->ages_count == watch->sent_count;
     for (int32_t i = 0; i < watch->sent_count; i++) {
         struct mark *mark = mark_at(watch, sent[i].mark);
-        const struct describe_ages_response_age *age = is_known ? &response->ages[i] : NULL;
-        if (age != NULL && age->age_ms >= 0) {
+        const struct describe_ages_response_age *age =
+            is_known ? &response->ages[i] : &describe_ages_response_age_default;
+        if (age->age_ms >= 0 && !sent[i].place.skips_age) {
             if (age->age_ms == 0 || mark->since_ms == 0 || age->is_held != mark->is_held) {
                 mark->since_ms = age->age_ms > 0 ? clock_monotonic_ms() : 0;
                 mark->rebalances = sent[i].rebalances;
@@ -254,7 +329,7 @@ static void responded(struct node_call *call, const void *message)
             mark->is_held = age->is_held;
             mark->holder_id = age->holder_id;
         }
-        check_offset(watch, &sent[i]);
+        check_offset(watch, &sent[i], age);
     }
     watch->next_offset += (size_t)watch->sent_count;
     if (!atomic_load(&watch->shard->broker->stopping)) {
@@ -284,7 +359,7 @@ static void ask_next_leader(struct group_watch *watch)
     watch->call =
         (struct node_call){first->leader, API_DESCRIBE_AGES, 0, CALL_TIMEOUT_MS, responded};
     node_call(watch->shard, &watch->call,
-              &(struct describe_ages_request){places, watch->sent_count});
+              &(struct describe_ages_request){places, watch->sent_count, .include_readers = true});
 }
 
 static void step(struct shard_task *task)

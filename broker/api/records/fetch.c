@@ -31,6 +31,7 @@
 #include "broker/metadata/topic_image.h"
 #include "io/clock.h"
 #include "messages/errors.h"
+#include "protocol/steering.h"
 
 static void read_round(struct fetch *fetch);
 
@@ -149,6 +150,16 @@ static bool wants_confirming(struct shard *shard, struct fetch_part *part,
     return true;
 }
 
+static void note_reader(const struct fetch_part *part, struct partition *partition)
+{
+    const struct log_read *batches = &part->read->batches;
+    int64_t offset = part->asked.fetch_offset;
+    int64_t next_offset = batches->total_bytes > 0 ? batches->next_offset : offset;
+    const struct fetch *fetch = part->fetch;
+    replica_note_fetch(partition, (struct fetch_note){fetch->reader, fetch->request->started_ns,
+                                                      offset, next_offset});
+}
+
 /* Reads the partition into `part`. False if that is pending and has to be repeated. */
 static bool try_read(struct fetch_leg *leg, struct fetch_part *part, struct partition *partition)
 {
@@ -160,6 +171,7 @@ static bool try_read(struct fetch_leg *leg, struct fetch_part *part, struct part
             return false;
         }
     }
+    note_reader(part, partition);
     part->mark = replica_mark(partition, part->mark.is_slow);
     return true;
 }
@@ -251,6 +263,7 @@ static void read_early(struct shard_task *task, struct standing_watch *watch)
         read_batches(part, partition, leg) && part->part.error == KAFKA_NONE && !part->mark.is_slow;
     replica_reader_cancel(&leg->reader);
     if (part->is_visited) {
+        note_reader(part, partition);
         part->mark = replica_mark(partition, false);
         note_offsets(part, partition);
         fetch_watch_arm(part, partition);
@@ -667,6 +680,8 @@ void fetch_handle(struct request *request)
     }
     fetch->request = request;
     fetch->reads_committed = message->isolation_level == READ_COMMITTED;
+    fetch->reader =
+        reader_id(request->client_id, address_host(view_text(request->connection->address)));
     fetch->wake.run = wake_deferred;
     fetch->early.read = request_take(request, 1, sizeof *fetch->early.read);
     request->state = fetch;

@@ -59,6 +59,7 @@ struct fetch {
     struct fetch_session *session; /* null: none, or none yet */
     size_t max_bytes;              /* of the response: the request's limit or the broker's */
     size_t room_bytes;             /* response_budget_room, at the start of the read round */
+    int64_t reader;                /* reader_id of the client */
     bool any_replica;              /* a follower may serve it (fetch_replica.h) */
     bool nearer;                   /* it wants a replica in its own rack */
     bool reads_committed;          /* the isolation level */

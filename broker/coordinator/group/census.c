@@ -8,6 +8,8 @@
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/group.h"
 #include "broker/coordinator/group/modern/modern.h"
+#include "broker/coordinator/group/streams/streams.h"
+#include "protocol/steering.h"
 
 enum { COMMITTING_MS = 5 * 60 * 1000, RESTARTING_MS = 10 * 60 * 1000 };
 
@@ -56,6 +58,33 @@ struct group_activity coordinator_group_activity(const struct coordinator *coord
     const struct last_rebalance *last = last_rebalance_of(coordinator, group);
     return (struct group_activity){member_count(coordinator, id), last->count, last->reason,
                                    restarts(last, now_ms)};
+}
+
+/* A member's host begins with a slash. */
+static int64_t member_reader(struct view client_id, struct view host)
+{
+    return reader_id(client_id,
+                     host.length > 0 ? (struct view){host.data + 1, host.length - 1} : VIEW_EMPTY);
+}
+
+void coordinator_group_readers(const struct coordinator *coordinator, struct view id,
+                               int64_t *readers)
+{
+    const struct modern_group *modern = modern_find(coordinator->modern, id);
+    if (modern != NULL) {
+        for (const struct modern_member *at = modern->members; at != NULL; at = at->hh.next) {
+            *readers++ =
+                at->streams != NULL
+                    ? member_reader(at->streams->value.client_id, at->streams->value.client_host)
+                    : member_reader(at->metadata.client_id, at->metadata.client_host);
+        }
+        return;
+    }
+    const struct consumer_group *classic = coordinator_group(coordinator, id);
+    for (const struct consumer_member *at = consumer_group_first(classic); at != NULL;
+         at = consumer_group_next(classic, at)) {
+        *readers++ = member_reader(at->client_id, at->client_host);
+    }
 }
 
 bool coordinator_is_subscribed(const struct coordinator *coordinator, struct view id,

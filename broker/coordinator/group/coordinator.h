@@ -245,6 +245,10 @@ struct group_activity {
 struct group_activity coordinator_group_activity(const struct coordinator *coordinator,
                                                  struct view id, int64_t now_ms);
 
+/* Of such a group too: writes each member's reader_id (protocol/steering.h). */
+void coordinator_group_readers(const struct coordinator *coordinator, struct view id,
+                               int64_t *readers);
+
 /* Whether a member of the group may read the topic by its subscription. */
 bool coordinator_is_subscribed(const struct coordinator *coordinator, struct view id,
                                struct view topic);

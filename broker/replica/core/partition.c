@@ -90,6 +90,7 @@ void partition_free(struct partition *partition)
     refused_free(&partition->refused);
     id_ranges_free(&partition->past_producers);
     free(partition->ages);
+    free(partition->readers);
     free(partition->hold);
     free(partition);
 }

@@ -35,6 +35,7 @@ struct partition {
     struct delay_store *delay;   /* delay/delay_store.h; null as a rule */
     struct tier_log *tiers;      /* tiering/tier_log.h; null as a rule */
     struct age_cache *ages;      /* read/record_age.c; null until a group lags */
+    struct readers *readers;     /* read/readers.c; null before the first Fetch */
     struct retention_hold *hold; /* retention/hold.h; null as a rule */
     struct partition *next_log;  /* the next log of the delay store, the tier log, or null */
     uint64_t recent_bytes;       /* appended since replicas_take_written */

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/memory.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
@@ -109,7 +108,7 @@ static void propose_start(struct partition *partition, int64_t offset)
     }
 }
 
-/* Logs the deletion of unconsumed records since the last check. Returns the new safe offset. */
+/* Reports the deletion of unconsumed records since the last check. Returns the new safe offset. */
 static int64_t report_loss(const struct partition *partition, struct slowest_group slowest)
 {
     const struct retention_hold *hold = current_hold(partition);
@@ -119,12 +118,14 @@ static int64_t report_loss(const struct partition *partition, struct slowest_gro
         return safe;
     }
     int64_t first = safe > slowest.offset ? safe : slowest.offset;
-    if (first < start && log_event_admit(LOG_EVENT_TOPIC)) {
-        log_warn("storage",
-                 "Unconsumed records of %.*s-%d were deleted by retention.bytes or DeleteRecords: "
-                 "group %.*s had not consumed offsets %" PRId64 " to %" PRId64 ".",
-                 VIEW_PRINT(partition->group->topic->name), partition->number,
-                 VIEW_PRINT(slowest.id), first, start - 1);
+    if (first < start) {
+        const struct view topic = partition->group->topic->name;
+        problem_note(
+            PROBLEM_RETENTION_OVERRUN,
+            ABOUT(partition, slowest.id, .topic = topic, .group = slowest.id, .number = first),
+            "Unconsumed records of %.*s-%d were deleted by retention.bytes or DeleteRecords: "
+            "group %.*s had not consumed offsets %" PRId64 " to %" PRId64 ".",
+            VIEW_PRINT(topic), partition->number, VIEW_PRINT(slowest.id), first, start - 1);
     }
     return start > slowest.offset ? start : slowest.offset;
 }

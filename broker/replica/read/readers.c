@@ -1,0 +1,97 @@
+/* How far the last consumers of a partition have fetched. A group's commits alone do not show
+ * whether it reads on, or has missed records.
+ *
+ * Consumers with the same client id and host share an entry, so its position may jump back and
+ * forth. Only a consumer that retries a record returns to the same offset again and again. */
+#include "base/memory.h"
+#include "broker/replica/core/partition.h"
+#include "broker/replica/read.h"
+#include "io/clock.h"
+#include "messages/steering.h"
+#include "protocol/steering.h"
+
+/* Times are the starts of requests, and 0 is never. */
+struct reader {
+    int64_t id;
+    int64_t position;
+    int64_t back_offset; /* of its last fetch below its position */
+    int64_t lost_offset;
+    int64_t lost_end;
+    uint64_t fetched_ns;
+    uint64_t moved_ns;
+    uint64_t repeated_ns;
+    uint64_t lost_ns;
+};
+
+struct readers {
+    int count;
+    struct reader items[];
+};
+
+static struct reader *find_or_add(struct partition *partition, int64_t id)
+{
+    int count = partition->readers != NULL ? partition->readers->count : 0;
+    struct reader *oldest = NULL;
+    for (int i = 0; i < count; i++) {
+        struct reader *at = &partition->readers->items[i];
+        if (at->id == id) {
+            return at;
+        }
+        oldest = oldest == NULL || at->fetched_ns < oldest->fetched_ns ? at : oldest;
+    }
+    if (count < AGES_MAX_READERS) {
+        size_t bytes = sizeof(struct readers) + (size_t)(count + 1) * sizeof *oldest;
+        partition->readers = memory_resize(partition->readers, 1, bytes);
+        partition->readers->count = count + 1;
+        oldest = &partition->readers->items[count];
+    }
+    *oldest = (struct reader){id, .back_offset = -1};
+    return oldest;
+}
+
+void replica_note_fetch(struct partition *partition, struct fetch_note note)
+{
+    struct reader *reader = find_or_add(partition, note.reader);
+    int64_t start = partition_start_offset(partition);
+    /* A single offset may be that of a transaction's marker, behind a commit. */
+    if (note.offset >= 0 && note.offset < start - 1) {
+        reader->lost_offset = note.offset;
+        reader->lost_end = start;
+        reader->lost_ns = note.started_ns;
+    }
+    if (note.offset < reader->position && note.started_ns != reader->fetched_ns) {
+        if (note.offset == reader->back_offset) {
+            reader->repeated_ns = note.started_ns;
+        }
+        reader->back_offset = note.offset;
+    }
+    if (note.next_offset > reader->position) {
+        reader->moved_ns = note.started_ns;
+    }
+    reader->position = note.next_offset;
+    reader->fetched_ns = note.started_ns;
+}
+
+static int64_t ms_since(uint64_t time_ns)
+{
+    return time_ns != 0 ? (int64_t)((clock_monotonic_ns() - time_ns) / 1000000) : INT64_MAX;
+}
+
+void replica_describe_readers(const struct partition *partition,
+                              struct describe_ages_response_age *age)
+{
+    age->log_start_offset = partition_start_offset(partition);
+    age->readers_count = partition->readers != NULL ? partition->readers->count : 0;
+    for (int32_t i = 0; i < age->readers_count; i++) {
+        const struct reader *reader = &partition->readers->items[i];
+        bool is_at_end = reader->position >= replica_end(partition, READ_COMMITTED);
+        age->readers[i] = (struct describe_ages_response_reader){
+            .id = reader->id,
+            .position = reader->position,
+            .stopped_ms = is_at_end ? 0 : ms_since(reader->moved_ns),
+            .repeated_ms = ms_since(reader->repeated_ns),
+            .lost_ms = ms_since(reader->lost_ns),
+            .lost_offset = reader->lost_offset,
+            .lost_end = reader->lost_end};
+    }
+}
