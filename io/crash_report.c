@@ -22,6 +22,7 @@
 #include "io/file.h"
 #include "io/file_whole.h"
 #include "io/log_output.h"
+#include "io/problems.h"
 #include "io/threads.h"
 
 enum { LINE_BYTES = 960, FRAME_BYTES = 80, BUILD_ID_BYTES = 20, REPORT_S = 3 };
@@ -195,10 +196,8 @@ static void log_previous(const char *path)
     if (gmtime_r(&seconds, &utc) != NULL) {
         (void)strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &utc);
     }
-    log_warn("crash",
-             "This node crashed at %s. Please report it with the next lines, which are also in %s "
-             "(docs/failures.md, A crash).",
-             when, path);
+    problem_note(PROBLEM_SYSTEM_CRASH, ABOUT(.subject = VIEW_LITERAL("crash")),
+                 "This node crashed at %s. The report is in %s.", when, path);
     FILE *file = fopen(path, "re");
     for (int i = 0; file != NULL && i < 2 && fgets(line, sizeof line, file) != NULL; i++) {
         log_warn("crash", "Earlier: %.*s", (int)strcspn(line, "\n"), line);

@@ -64,6 +64,7 @@ static void created(struct controller_call *call, int16_t error, struct view bod
     for (int32_t i = 0; i < create->count; i++) {
         /* Retriable: the client asks again. */
         create->errors[i] = is_made ? response.error_codes[i] : KAFKA_LEADER_NOT_AVAILABLE;
+        auto_create_report(create->names[i], create->errors[i]);
         if (create->errors[i] == KAFKA_NONE ||
             create->errors[i] == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
             change_audit_named(request, "name", create->names[i]);

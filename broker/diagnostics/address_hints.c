@@ -11,19 +11,25 @@
 #include "base/memory.h"
 #include "broker/config/endpoint.h"
 #include "broker/net/connection.h"
+#include "io/problems.h"
 
-enum { MAX_HOSTS = 32, SILENCE_MS = 5000, KEPT_MS = 10 * 60000, HINT_BYTES = 4096 };
+#define HINT                                                                                    \
+    "A client at %s was told to connect to %.*s, and sent nothing more. If it runs on another " \
+    "host or in another container, give listener %.*s an address in advertised.listeners that " \
+    "the client can reach."
+
+enum { MAX_HOSTS = 32, SILENCE_MS = 5000, KEPT_MS = 10 * 60000 };
 
 struct client_host {
     const struct listener *listener; /* null: unused */
     char name[CONNECTION_ADDRESS_BYTES];
     uint64_t first_ms;
     uint64_t last_ms;
-    bool has_arrived;
+    enum client_step step; /* its furthest */
+    bool is_hinted;
 };
 
 struct address_hints {
-    bool has_logged;
     pthread_mutex_t lock; /* for the hosts */
     struct client_host hosts[MAX_HOSTS];
 };
@@ -64,16 +70,32 @@ static struct client_host *find_or_add(struct address_hints *hints, const struct
 }
 
 void address_hints_note(struct address_hints *hints, const struct listener *listener,
-                        const char *address, bool has_arrived, uint64_t now_ms)
+                        const char *address, enum client_step step, uint64_t now_ms)
 {
-    if (!host_is_loopback(listener->advertised_host) || host_is_loopback(host_of(address))) {
-        return;
-    }
+    const struct view name = host_of(address);
     pthread_mutex_lock(&hints->lock);
-    struct client_host *host = find_or_add(hints, listener, host_of(address), now_ms);
+    struct client_host *host = find_or_add(hints, listener, name, now_ms);
     host->last_ms = now_ms;
-    host->has_arrived |= has_arrived;
+    host->step = step > host->step ? step : host->step;
+    bool has_arrived = host->step == CLIENT_USES_RECORDS;
     pthread_mutex_unlock(&hints->lock);
+    if (step == CLIENT_IS_SENT_HERE && !has_arrived && listener->advertised_host.data != NULL) {
+        problem_note(PROBLEM_ADDRESS_UNUSED,
+                     ABOUT(.subject = listener->name, .number = (int64_t)view_hash(0, name)),
+                     "A client at %.*s was told to connect to %.*s:%d on listener %.*s. It keeps "
+                     "asking for this broker's address, but never comes for records.",
+                     VIEW_PRINT(name), VIEW_PRINT(listener->advertised_host),
+                     listener->advertised_port != 0 ? listener->advertised_port : listener->port,
+                     VIEW_PRINT(listener->name));
+    }
+}
+
+static bool is_silent(const struct client_host *host, uint64_t now_ms)
+{
+    return host->listener != NULL && host->step < CLIENT_ADMINISTERS &&
+           now_ms >= host->first_ms + SILENCE_MS && now_ms < host->last_ms + KEPT_MS &&
+           host_is_loopback(host->listener->advertised_host) &&
+           !host_is_loopback(view_text(host->name));
 }
 
 struct view address_hints_find(struct address_hints *hints, struct arena *arena, uint64_t now_ms)
@@ -81,8 +103,7 @@ struct view address_hints_find(struct address_hints *hints, struct arena *arena,
     struct client_host latest = {0};
     pthread_mutex_lock(&hints->lock);
     for (const struct client_host *at = hints->hosts; at < hints->hosts + MAX_HOSTS; at++) {
-        if (!at->has_arrived && at->last_ms > latest.last_ms &&
-            now_ms >= at->first_ms + SILENCE_MS && now_ms < at->last_ms + KEPT_MS) {
+        if (at->last_ms > latest.last_ms && is_silent(at, now_ms)) {
             latest = *at;
         }
     }
@@ -90,22 +111,19 @@ struct view address_hints_find(struct address_hints *hints, struct arena *arena,
     if (latest.listener == NULL) {
         return VIEW_NULL;
     }
-    return arena_format(arena,
-                        "A client at %s was told to connect to %.*s, and sent nothing more. If it "
-                        "runs on another host or in another container, give listener %.*s an "
-                        "address in advertised.listeners that the client can reach.",
-                        latest.name, VIEW_PRINT(latest.listener->advertised_host),
+    return arena_format(arena, HINT, latest.name, VIEW_PRINT(latest.listener->advertised_host),
                         VIEW_PRINT(latest.listener->name));
 }
 
-void address_hints_tick(struct address_hints *hints, uint64_t now_ms)
+void address_hints_log(struct address_hints *hints, uint64_t now_ms)
 {
-    struct arena arena;
-    arena_init(&arena, HINT_BYTES);
-    struct view hint = hints->has_logged ? VIEW_NULL : address_hints_find(hints, &arena, now_ms);
-    if (hint.data != NULL) {
-        hints->has_logged = true;
-        log_info("net", "Hint: %.*s", VIEW_PRINT(hint));
+    pthread_mutex_lock(&hints->lock);
+    for (struct client_host *at = hints->hosts; at < hints->hosts + MAX_HOSTS; at++) {
+        if (at->step == CLIENT_IS_SENT_HERE && !at->is_hinted && is_silent(at, now_ms)) {
+            at->is_hinted = true;
+            log_info("net", "Hint: " HINT, at->name, VIEW_PRINT(at->listener->advertised_host),
+                     VIEW_PRINT(at->listener->name));
+        }
     }
-    arena_free(&arena);
+    pthread_mutex_unlock(&hints->lock);
 }

@@ -4,6 +4,7 @@
 #include "broker/diagnostics/diagnostics.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -17,6 +18,8 @@
 #include "broker/diagnostics/topic_traffic.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
+#include "io/log_output.h"
+#include "io/problems.h"
 #include "messages/api_keys.h"
 #include "storage/journal/journal.h"
 #include "storage/log_dir.h"
@@ -37,7 +40,8 @@ struct diagnostics {
     struct address_hints *address_hints;
     struct replica_checks *replica_checks;
     struct change_log *changes;
-    pthread_mutex_t lock; /* for the rest */
+    uint64_t dropped_lines; /* of the log, at shard 0's last inspection */
+    pthread_mutex_t lock;   /* for the rest */
     struct open_listener *listeners;
     int32_t listener_count;
     struct load_reading pending;
@@ -150,6 +154,16 @@ static void inspect(struct shard *shard, uint64_t now_ms)
     client_history_count(shard);
     replica_checks_add(diagnostics->replica_checks, shard);
     diagnostics_check_node(shard);
+    if (shard->number != 0) {
+        return;
+    }
+    address_hints_log(diagnostics->address_hints, now_ms);
+    if (log_output_dropped() > diagnostics->dropped_lines) {
+        diagnostics->dropped_lines = log_output_dropped();
+        problem_note(PROBLEM_SYSTEM_LOG, ABOUT(.subject = VIEW_LITERAL("log")),
+                     "The log has dropped %" PRIu64 " lines since the start.",
+                     diagnostics->dropped_lines);
+    }
 }
 
 void diagnostics_check_node(const struct shard *shard)
@@ -184,9 +198,6 @@ void diagnostics_tick(struct shard *shard, uint64_t now_ms)
         take_reading(broker->diagnostics, shard, time_ms);
     }
     inspect(shard, now_ms);
-    if (shard->number == 0) {
-        address_hints_tick(broker->diagnostics->address_hints, now_ms);
-    }
     if (now_ms >= times->marks_ms[1] + TRAFFIC_MARK_MS) {
         topic_traffic_mark(shard);
         times->marks_ms[0] = times->marks_ms[1];

@@ -16,6 +16,7 @@
 #define MIB (1024.0 * 1024)
 
 enum { OTHERS_BYTES_PER_S = 1024 }; /* more than idle clients send */
+enum { RECENT_WAIT_MS = 2000 };
 
 static void check_space(const struct data_dir *dir)
 {
@@ -100,7 +101,14 @@ static void check_certificate(const struct broker *broker, const struct open_lis
 struct node_traffic {
     double bytes_in; /* of all applications, per second */
     double busy_bytes;
+    int waiting; /* applications whose writes are slow now */
 };
+
+static bool waits(const struct application *application)
+{
+    return application->waited_ms != 0 &&
+           clock_monotonic_ms() < application->waited_ms + RECENT_WAIT_MS;
+}
 
 static void check_application(const struct broker *broker, const struct application *application,
                               struct node_traffic node, struct arena *arena)
@@ -109,7 +117,7 @@ static void check_application(const struct broker *broker, const struct applicat
     double other_bytes = node.bytes_in - rate[CLIENT_BYTES_IN];
     bool reconnects = rate[CLIENT_CONNECTIONS] >= PROBLEM_FLOOD_CONNECTIONS_LIMIT;
     bool dominates = node.busy_bytes > 0 && rate[CLIENT_BYTES_IN] >= node.busy_bytes &&
-                     other_bytes >= OTHERS_BYTES_PER_S &&
+                     other_bytes >= OTHERS_BYTES_PER_S && node.waiting > waits(application) &&
                      rate[CLIENT_BYTES_IN] >= PROBLEM_FLOOD_BYTES_LIMIT * other_bytes;
     bool is_throttled = rate[CLIENT_MUTED_MS] >= PROBLEM_THROTTLE_APPLICATION_LIMIT * 10;
     if (!reconnects && !dominates && !is_throttled) {
@@ -145,6 +153,7 @@ static void check_applications(const struct broker *broker, struct arena *arena)
                                     broker->config, CONFIG_OTTLA_FINDINGS_BUSY_BYTES_PER_SECOND)};
     for (int32_t i = 0; i < count; i++) {
         node.bytes_in += all[i].per_second[RATE_30_S][CLIENT_BYTES_IN];
+        node.waiting += waits(&all[i]);
     }
     for (int32_t i = 0; i < count; i++) {
         check_application(broker, &all[i], node, arena);

@@ -148,6 +148,27 @@ static void check_writes(struct replica_checks *checks, const struct shard *shar
     }
 }
 
+/* This broker, or a replica of the first such group that would lead but for its demotion; or -1. */
+static int32_t demoted_cause(const struct tally *unmet, const struct shard *shard)
+{
+    const struct cluster_image *cluster = shard->metadata->cluster;
+    const struct topic_image *topic = unmet->topic;
+    int32_t own_rank = topic != NULL ? leader_rank(cluster, topic, shard->broker->node_id) : 0;
+    if (own_rank >= LEADER_RANK_DEMOTED) {
+        return shard->broker->node_id;
+    }
+    for (int32_t i = 0; topic != NULL && i < topic->partition_count; i++) {
+        const struct partition_group *group = topic_image_group(topic, i);
+        for (int32_t j = 0; group->id == unmet->group_id && j < group->replica_count; j++) {
+            int32_t rank = leader_rank(cluster, topic, group->replicas[j]) - LEADER_RANK_DEMOTED;
+            if (rank >= 0 && rank < own_rank) {
+                return group->replicas[j];
+            }
+        }
+    }
+    return -1;
+}
+
 static void check_leaders(struct replica_checks *checks, const struct shard *shard)
 {
     const struct cluster_image *cluster = shard->metadata->cluster;
@@ -167,8 +188,18 @@ static void check_leaders(struct replica_checks *checks, const struct shard *sha
                      VIEW_PRINT(rack), VIEW_PRINT(topic->name));
         return;
     }
-    report_tally(checks, &checks->unmet, PROBLEM_LEADERS_UNMET,
-                 "Partition groups whose leader is demoted or outside their preferred rack");
+    int32_t demoted = demoted_cause(&checks->unmet, shard);
+    if (demoted < 0) {
+        report_tally(checks, &checks->unmet, PROBLEM_LEADERS_UNMET,
+                     "Partition groups whose leader is outside their preferred rack");
+        return;
+    }
+    char words[120];
+    (void)snprintf(words, sizeof words, "Broker %d is demoted. Partition groups %s", demoted,
+                   demoted == shard->broker->node_id
+                       ? "that it still leads"
+                       : "whose leader is therefore outside their preferred rack");
+    report_tally(checks, &checks->unmet, PROBLEM_LEADERS_DEMOTED, words);
 }
 
 static void judge(struct replica_checks *checks, const struct shard *shard)

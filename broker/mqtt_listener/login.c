@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "broker/http/security/verify.h"
 #include "broker/mqtt_listener/client.h"
+#include "broker/net/clients/failures.h"
 #include "broker/net/transport.h"
 #include "broker/net/workers.h"
 #include "broker/security/audit.h"
@@ -59,6 +60,7 @@ static void fail(struct mqtt_client *client, enum mqtt_reason reason, const char
                               CONFIG_CONNECTION_FAILED_AUTHENTICATION_DELAY_MS);
     assert(failure != NULL);
     audit(client, mechanism, user, failure);
+    client_failed_login(client->endpoint->listener.name, client->address, user, failure);
     log_event(LOG_EVENT_LOGIN, "mqtt", "The login of MQTT client \"%.*s\" at %.*s failed: %s.",
               VIEW_PRINT(client->id), VIEW_PRINT(client->address), failure);
     client->eviction = reason;

@@ -15,6 +15,7 @@
 #include "broker/http/api/exposure.h"
 #include "broker/mqtt_listener/client.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/clients/failures.h"
 #include "broker/net/connection.h"
 #include "broker/net/transport.h"
 #include "broker/security/audit.h"
@@ -245,6 +246,7 @@ static void report_handshake(const struct mqtt_client *client)
     audit_login(&(struct audit_login){client->endpoint->listener.name,
                                       (const char *)client->address.data, "SSL", VIEW_NULL,
                                       failure});
+    client_failed_login(client->endpoint->listener.name, client->address, VIEW_NULL, failure);
     log_event(LOG_EVENT_LOGIN, "mqtt", "The TLS handshake of the MQTT client at %.*s failed: %s.",
               VIEW_PRINT(client->address), failure);
 }

@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/clients/failures.h"
 #include "broker/net/clients/history.h"
 #include "broker/net/detail_counters.h"
 #include "broker/net/file_range.h"
@@ -495,6 +496,10 @@ static bool frame_begin(struct connection *connection)
                  "the request size %u is outside 8 to %zu (socket.request.max.bytes). Check that "
                  "the client speaks the Kafka protocol, without TLS",
                  length, most);
+        if (connection->peer == NULL && connection->activity.requests == 0) {
+            client_failed_login(connection->listener->name, view_text(connection->address),
+                                VIEW_NULL, reason);
+        }
         connection_close(connection, reason);
         return false;
     }

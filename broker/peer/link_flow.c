@@ -9,6 +9,7 @@
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
+#include "io/problems.h"
 
 enum {
     /* The entries that a link collects at once. The receiver acts only on whole frames. */
@@ -92,6 +93,11 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms)
     flow->is_receiving = link->answer.block != NULL;
     bool sends = flow->is_late && has_delivered;
     bool receives = flow->is_receiving && flow->has_received;
+    if (sends && flow->delay_ms >= PROBLEM_LINK_FULL_LIMIT) {
+        problem_note(PROBLEM_LINK_FULL, ABOUT(.subject = view_text(node_name_of(link->node).text)),
+                     "The link to node %d is full: data waits over %d ms for its delivery.",
+                     link->node, PROBLEM_LINK_FULL_LIMIT);
+    }
     if (sends || receives) {
         peer_calls_extend(link, sends ? before : UINT64_MAX, receives, now_ms);
     }

@@ -5,6 +5,7 @@
 
 #include "broker/controller/controller.h"
 #include "broker/node.h"
+#include "io/problems.h"
 #include "messages/api_keys.h"
 #include "messages/peer_controller.h"
 
@@ -72,4 +73,14 @@ int16_t auto_create_result(const struct controller_call *call, struct view body)
     }
     arena_free(&arena);
     return error;
+}
+
+void auto_create_report(struct view name, int16_t error)
+{
+    if (error != KAFKA_NONE && error != KAFKA_INVALID_TOPIC_EXCEPTION &&
+        !kafka_error_is_retriable(error)) {
+        problem_note(PROBLEM_PARTITIONS_CREATE, ABOUT(.subject = name, .topic = name),
+                     "Topic %.*s cannot be created on its first use: %s.", VIEW_PRINT(name),
+                     kafka_error_name(error));
+    }
 }

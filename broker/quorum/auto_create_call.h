@@ -24,4 +24,7 @@ void auto_create_call_as(struct shard *shard, struct controller_call *call,
 /* The topic's error in the response to either call; LEADER_NOT_AVAILABLE if it has none. */
 int16_t auto_create_result(const struct controller_call *call, struct view body);
 
+/* Reports such a result to io/problems.h, unless a retry may cure it or the name is invalid. */
+void auto_create_report(struct view name, int16_t error);
+
 #endif

@@ -3,18 +3,54 @@
 
 #include "broker/diagnostics/address_hints.h"
 #include "broker/diagnostics/diagnostics.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/net/clients/error_counts.h"
 #include "broker/diagnostics/topic_traffic.h"
+#include "broker/net/clients/failures.h"
+#include "broker/request/node_call.h"
 #include "broker/request/request_phases.h"
 #include "io/clock.h"
 #include "messages/errors.h"
+#include "messages/metadata.h"
 #include "protocol/api_table.h"
+
+enum { HEALTH_CHECK_MS = 500, MAX_LEADERS = 64 };
 
 /* Every healthy client gets these, so they must not replace a real error as the last one. */
 static bool is_routine(int16_t api_key, int16_t code)
 {
     return code == KAFKA_MEMBER_ID_REQUIRED || code == KAFKA_REBALANCE_IN_PROGRESS ||
            (code == KAFKA_UNSUPPORTED_VERSION && api_key == API_API_VERSIONS);
+}
+
+/* Clients send these to a bootstrap address, and all others to an advertised one. */
+static bool is_for_bootstrap(int16_t key)
+{
+    return key == API_API_VERSIONS || key == API_SASL_HANDSHAKE || key == API_SASL_AUTHENTICATE ||
+           key == API_METADATA || key == API_FIND_COORDINATOR || key == API_INIT_PRODUCER_ID ||
+           key == API_DESCRIBE_CLUSTER || key == API_GET_TELEMETRY_SUBSCRIPTIONS ||
+           key == API_PUSH_TELEMETRY;
+}
+
+/* Producers and consumers send these, and monitoring tools do not. */
+static bool is_for_records(int16_t key)
+{
+    return key == API_PRODUCE || key == API_FETCH || key == API_JOIN_GROUP ||
+           key == API_SYNC_GROUP || key == API_HEARTBEAT || key == API_OFFSET_COMMIT ||
+           key == API_CONSUMER_GROUP_HEARTBEAT || key == API_STREAMS_GROUP_HEARTBEAT ||
+           key == API_SHARE_GROUP_HEARTBEAT || key == API_SHARE_FETCH ||
+           key == API_ADD_PARTITIONS_TO_TXN || key == API_ADD_OFFSETS_TO_TXN ||
+           key == API_TXN_OFFSET_COMMIT || key == API_END_TXN;
+}
+
+/* Produce reports its own, with their topics. Tools and the console probe for rights. */
+static bool reports_failures(const struct request *request)
+{
+    int16_t key = request->api_key;
+    return key != API_PRODUCE && !connection_is_internal(request->connection) &&
+           (is_for_records(key) || key == API_METADATA || key == API_FIND_COORDINATOR ||
+            key == API_INIT_PRODUCER_ID);
 }
 
 static void count_errors(const struct request *request, struct client_activity *activity)
@@ -34,26 +70,59 @@ static void count_errors(const struct request *request, struct client_activity *
             activity->last_error_api = request->api_key;
             activity->last_error_ms = clock_wall_ms();
         }
+        if (reports_failures(request)) {
+            client_failed_request(request->connection, request->client_id, request->api->name,
+                                  codes[start], VIEW_NULL);
+        }
     }
 }
 
-/* Clients send these to a bootstrap address, and all others to an advertised one. */
-static bool is_for_bootstrap(int16_t key)
-{
-    return key == API_API_VERSIONS || key == API_SASL_HANDSHAKE || key == API_SASL_AUTHENTICATE ||
-           key == API_METADATA || key == API_FIND_COORDINATOR || key == API_INIT_PRODUCER_ID ||
-           key == API_DESCRIBE_CLUSTER;
-}
-
-static void follow_bootstrap(const struct request *request, struct connection *connection)
+static void note_step(const struct request *request, enum client_step step)
 {
     struct diagnostics *diagnostics = request->home->broker->diagnostics;
-    bool is_past = !is_for_bootstrap(request->api_key);
-    connection->activity.is_past_bootstrap = is_past;
-    if ((is_past || request->api_key == API_METADATA) && diagnostics != NULL &&
-        !connection_is_internal(connection)) {
+    const struct connection *connection = request->connection;
+    if (diagnostics != NULL && !connection_is_internal(connection)) {
         address_hints_note(diagnostics_address_hints(diagnostics), connection->listener,
-                           connection->address, is_past, clock_monotonic_ms());
+                           connection->address, step, clock_monotonic_ms());
+    }
+}
+
+/* Whether this Metadata request waits for a topic that this broker leads a partition of. A health
+ * check names no topic, or asks right after it has connected. */
+static bool awaits_own_leader(const struct request *request)
+{
+    const struct metadata_request *message = request->message;
+    if (message == NULL || message->topics_count <= 0 || message->topics[0].name.data == NULL ||
+        request->error_codes.length > 0 ||
+        clock_wall_ms() < request->connection->activity.opened_ms + HEALTH_CHECK_MS) {
+        return false;
+    }
+    const struct shard *shard = request->home;
+    const struct topic_image *topic = metadata_topic(shard->metadata, message->topics[0].name);
+    for (int32_t i = 0; topic != NULL && i < topic->partition_count && i < MAX_LEADERS; i++) {
+        if (node_call_leader(shard, topic, i) == shard->broker->node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void follow_bootstrap(const struct request *request, struct client_activity *activity)
+{
+    if (is_for_records(request->api_key)) {
+        activity->is_past_bootstrap = true;
+        note_step(request, CLIENT_USES_RECORDS);
+    } else if (request->api_key == API_METADATA) {
+        note_step(request, awaits_own_leader(request) ? CLIENT_IS_SENT_HERE : CLIENT_LOOKS_UP);
+    } else if (!is_for_bootstrap(request->api_key)) {
+        note_step(request, CLIENT_ADMINISTERS);
+    }
+}
+
+void accounting_own_coordinator(const struct request *request)
+{
+    if (request->connection != NULL && request->connection->peer == NULL) {
+        note_step(request, CLIENT_IS_SENT_HERE);
     }
 }
 
@@ -79,7 +148,7 @@ void accounting_end_request(const struct request *request)
     client_activity_set_id(activity, request->client_id);
     count_errors(request, activity);
     if (!activity->is_past_bootstrap) {
-        follow_bootstrap(request, connection);
+        follow_bootstrap(request, activity);
     }
 }
 

@@ -14,6 +14,9 @@ void accounting_find_errors(struct request *request, struct view body);
 void accounting_read(struct request *request, struct uuid topic_id, uint64_t *counters,
                      uint64_t bytes);
 
+/* A FindCoordinator response names this broker. On the request's home shard. */
+void accounting_own_coordinator(const struct request *request);
+
 /* The request goes to this group's coordinator. */
 void accounting_group(const struct request *request, struct view group);
 

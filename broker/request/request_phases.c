@@ -8,9 +8,12 @@
 #include "base/min_max.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/diagnostics/slow_requests.h"
+#include "broker/net/clients/history.h"
 #include "broker/net/send_times.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
+
+enum { SLOW_PRODUCE_US = 100000 };
 
 void request_start_timed(struct request *request)
 {
@@ -108,5 +111,9 @@ void request_trace_end(const struct request *request, uint64_t end_ns)
                                     .period = end_ns / 1000000 / SLOW_PERIOD_MS};
         memcpy(slow.phases_us, phases_us, sizeof phases_us);
         keep_slow(request, &slow);
+        if (request->api_key == API_PRODUCE && request->connection->activity.muted_ms == 0 &&
+            total_us >= SLOW_PRODUCE_US) {
+            client_history_note_wait(request->connection);
+        }
     }
 }

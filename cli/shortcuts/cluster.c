@@ -5,6 +5,7 @@
 
 #include "client/admin/cluster.h"
 #include "client/admin/configs.h"
+#include "client/admin/doctor/findings.h"
 #include "client/admin/log_dirs.h"
 #include "client/admin/replicas.h"
 #include "client/admin/health.h"
@@ -89,6 +90,23 @@ static void add_demoted(struct command *command, json_t *report)
     }
 }
 
+/* Adds nothing without any, or if the user may not describe the cluster. */
+static void add_findings(struct command *command, json_t *report)
+{
+    struct cluster_facts facts;
+    bool is_complete;
+    if (!doctor_gather_live(command->client, command->arena, &facts, &is_complete)) {
+        return;
+    }
+    int32_t count = doctor_live_findings(command->arena, &facts).count;
+    if (count > 0) {
+        json_object_set_new(report, "findings",
+                            options_has(command->options, "json")
+                                ? json_integer(count)
+                                : json_sprintf("%d, which `ottla doctor` explains", count));
+    }
+}
+
 static int status(struct command *command)
 {
     struct cluster_info cluster;
@@ -125,6 +143,7 @@ static int status(struct command *command)
                   "topics", topics.count, "partitions", counts.all, "under_replicated",
                   counts.under_replicated, "offline", counts.offline, "brokers", rows);
     add_demoted(command, report);
+    add_findings(command, report);
     if (json_array_size(problems) > 0) {
         json_object_set(report, "problems", problems);
     }

@@ -245,6 +245,8 @@ def diagnostic_paths() -> Json:
         subject=about(nullable(TEXT), "Of a live finding, like since_ms."),
         since_ms=KNOWN_INT,
         transactional_id=about(nullable(TEXT), "Of the transaction that holds a group."),
+        topic=about(nullable(TEXT), "That a live finding names, like the group."),
+        group=nullable(TEXT),
     )
     rate = about({"type": "number"}, "Per second.")
     step = members(

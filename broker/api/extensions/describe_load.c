@@ -207,7 +207,8 @@ static void add_findings(const struct request *request, struct arena *arena,
                     .since_ms = at->since_ms,
                     .topic = at->about.topic,
                     .producer_id =
-                        at->row == &problem_rows[PROBLEM_TRANSACTION_OPEN] ? at->about.number : -1};
+                        at->row == &problem_rows[PROBLEM_TRANSACTION_OPEN] ? at->about.number : -1,
+                    .group = at->about.group};
         }
     }
 }

@@ -10,6 +10,7 @@
 #include "broker/features/share/shard_state.h"
 #include "broker/features/share/state_host.h"
 #include "broker/api/transactions/host.h"
+#include "broker/request/accounting.h"
 #include "broker/request/authorize.h"
 #include "broker/config/topic_name.h"
 #include "broker/metadata/topic_image.h"
@@ -116,6 +117,9 @@ static int16_t find(const struct request *request, struct view key,
                            : coordinator_partition_of_group(request->home, key, count);
         uint64_t group_id = topic_image_group(topic, partition)->id;
         if (node_endpoint_of(request, told_leader_of(request, group_id).id, endpoint)) {
+            if (endpoint->node_id == request->home->broker->node_id) {
+                accounting_own_coordinator(request);
+            }
             *message = VIEW_NULL;
             return KAFKA_NONE;
         }

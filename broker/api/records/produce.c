@@ -10,6 +10,7 @@
 
 #include "base/memory.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/net/clients/failures.h"
 #include "broker/net/detail_counters.h"
 #include "broker/node.h"
 #include "broker/diagnostics/topic_traffic.h"
@@ -337,6 +338,12 @@ static void count_traffic(struct request *request)
     int64_t now_ms = clock_wall_ms();
     for (int32_t i = 0; i < state->part_count; i++) {
         const struct produce_part *part = &state->parts[i];
+        if (part->part.error != KAFKA_NONE && request->connection != NULL &&
+            request->connection->peer == NULL) {
+            client_failed_request(request->connection, request->client_id, "Produce",
+                                  part->part.error,
+                                  part->topic != NULL ? part->topic->name : VIEW_NULL);
+        }
         uint64_t *counters = part->topic != NULL && part->forward == NULL
                                  ? topic_traffic_get(request->home, part->topic->id)
                                  : NULL;

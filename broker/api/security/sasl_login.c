@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "broker/api/handlers.h"
+#include "broker/net/clients/failures.h"
 #include "broker/net/workers.h"
 #include "broker/security/audit.h"
 #include "broker/security/credentials.h"
@@ -122,6 +123,7 @@ static void report(const struct connection *connection, const char *mechanism, c
     audit_login(
         &(struct audit_login){listener, connection->address, mechanism, view_text(user), failure});
     if (failure != NULL) {
+        client_failed_login(listener, view_text(connection->address), view_text(user), failure);
         log_event(LOG_EVENT_LOGIN, "security",
                   "The %s login of %s%s from %s on listener %.*s failed: %s.",
                   mechanism != NULL ? mechanism : "SASL", user != NULL ? "User:" : "a client",

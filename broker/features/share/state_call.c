@@ -7,13 +7,16 @@
 
 #include "base/list_each.h"
 #include "base/memory.h"
+#include "broker/config/topic_name.h"
 #include "broker/features/share/shard_state.h"
 #include "broker/features/share/state_host.h"
 #include "broker/features/share/state_messages.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/quorum/auto_create_call.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/request/node_call.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "protocol/api_table.h"
 
 enum { ATTEMPT_TIMEOUT_MS = 5000, ATTEMPT_MAX_PARTITIONS = 10000 };
@@ -89,6 +92,10 @@ static void end_one(struct job *job)
     if (!has_open || job->shard->share->is_stopped || clock_monotonic_ms() >= job->deadline_ms) {
         shard_defer(job->shard, &job->finish);
         return;
+    }
+    if (job->delay_ms == MAX_DELAY_MS) {
+        problem_note(PROBLEM_QUEUE_STATE, ABOUT(.subject = VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE)),
+                     "Share groups wait, because a coordinator of their state is not available.");
     }
     list_push_back(&job->shard->share->retries, &job->link);
     shard_timer_set(job->shard, &job->timer, job->delay_ms);
@@ -176,8 +183,9 @@ static void send_from(struct job *job, size_t first)
 static void created(struct controller_call *call, int16_t error, struct view body)
 {
     struct creation *creation = container_of(call, struct creation, call);
-    (void)error; /* the next round sees whether the topic exists */
-    (void)body;
+    if (error == KAFKA_NONE) { /* the next round sees whether the topic exists */
+        auto_create_report(VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE), auto_create_result(call, body));
+    }
     buffer_free(&creation->body);
     end_one(creation->job);
 }

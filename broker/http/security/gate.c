@@ -15,6 +15,7 @@
 #include "broker/http/response.h"
 #include "broker/http/security/login_queue.h"
 #include "broker/http/security/sign_on.h"
+#include "broker/net/clients/failures.h"
 #include "broker/node.h"
 #include "broker/peer/node_level.h"
 #include "broker/security/audit.h"
@@ -124,6 +125,7 @@ const struct listener_security *http_gate_metrics_security(const struct http_gat
 static void report(const char *address, const char *scheme, struct view user, const char *failure)
 {
     audit_login(&(struct audit_login){VIEW_LITERAL("HTTP"), address, scheme, user, failure});
+    client_failed_login(VIEW_LITERAL("HTTP"), view_text(address), user, failure);
     log_event(LOG_EVENT_LOGIN, "http", "The HTTP %s login of %s%.*s from %s failed: %s.", scheme,
               user.data != NULL ? "User:" : "",
               VIEW_PRINT(user.data != NULL ? user : VIEW_LITERAL("a client")), address, failure);

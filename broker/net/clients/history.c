@@ -7,6 +7,7 @@
 
 #include "base/list_each.h"
 #include "base/memory.h"
+#include "broker/net/clients/failures.h"
 #include "broker/net/clients/rates.h"
 #include "broker/net/connection.h"
 #include "broker/net/probation.h"
@@ -74,6 +75,10 @@ static const char *implied_reason(const struct connection *connection)
 
 void client_history_closing(struct connection *connection, const char *reason)
 {
+    if (reason != NULL && unauthenticated_is_pending(&connection->unauthenticated)) {
+        client_failed_login(connection->listener->name, view_text(connection->address), VIEW_NULL,
+                            reason);
+    }
     reason = reason != NULL ? reason : implied_reason(connection);
     connection->close_reason = reason != NULL ? memory_copy_text(reason) : NULL;
 }
@@ -139,6 +144,14 @@ static void count_rates(struct connection *connection)
         const struct client_entry entry = entry_of(connection);
         client_rates_add(connection->shard->broker->client_rates, &entry,
                          connection->activity.counted);
+    }
+}
+
+void client_history_note_wait(const struct connection *connection)
+{
+    if (is_listed(connection)) {
+        const struct client_entry entry = entry_of(connection);
+        client_rates_note_wait(connection->shard->broker->client_rates, &entry);
     }
 }
 

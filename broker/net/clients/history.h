@@ -22,7 +22,8 @@ struct client_entry {
     int64_t closed_ms;  /* -1: it is open */
 };
 
-/* Notes why the connection closes. For a null reason, the connection's state tells. */
+/* Notes why the connection closes, and reports a reason before its login. For a null reason, the
+ * connection's state tells. */
 void client_history_closing(struct connection *connection, const char *reason);
 
 /* Takes the activity and the reason of a closed connection, after its last request. */
@@ -30,6 +31,9 @@ void client_history_add(struct connection *connection);
 
 /* Adds the traffic of the shard's connections since the last call to the node's rates. */
 void client_history_count(struct shard *shard);
+
+/* Notes in the node's rates that a Produce of this connection has been slow. */
+void client_history_note_wait(const struct connection *connection);
 
 /* Visits the open or the closed connections of clients. An entry is valid during its call. */
 void client_history_each(const struct connections *connections, bool of_closed,

@@ -15,6 +15,7 @@ enum { BUCKET_MS = 10000, BUCKETS = 31, NAMES = 4, YIELD_BUCKETS = 6 };
 
 struct row {
     uint64_t bucket; /* the number of its newest one */
+    uint64_t waited_ms;
     uint64_t totals[CLIENT_COUNTERS];
     uint64_t closed[CLIENT_COUNTERS];
     float buckets[BUCKETS][CLIENT_COUNTERS];
@@ -113,14 +114,32 @@ static void set_host(struct row *row, struct view address)
     row->host[length] = '\0';
 }
 
+static struct row *row_of(struct client_rates *rates, const struct client_entry *entry,
+                          uint64_t bucket)
+{
+    const struct view names[NAMES] = {
+        client_application_name(client_name_view(entry->activity->id)), entry->user,
+        entry->software_name, entry->software_version};
+    const struct view others[NAMES] = {VIEW_LITERAL(RATES_OTHERS), VIEW_EMPTY, VIEW_EMPTY,
+                                       VIEW_EMPTY};
+    struct row *row = row_for(rates, names, bucket, RATES_APPLICATIONS);
+    return row != NULL ? row : row_for(rates, others, bucket, RATES_APPLICATIONS + 1);
+}
+
+void client_rates_note_wait(struct client_rates *rates, const struct client_entry *entry)
+{
+    if (rates != NULL) {
+        pthread_mutex_lock(&rates->lock);
+        uint64_t now_ms = clock_monotonic_ms();
+        row_of(rates, entry, now_ms / BUCKET_MS)->waited_ms = now_ms;
+        pthread_mutex_unlock(&rates->lock);
+    }
+}
+
 void client_rates_add(struct client_rates *rates, const struct client_entry *entry,
                       uint64_t counted[CLIENT_COUNTERS])
 {
     const struct client_activity *activity = entry->activity;
-    const struct view names[NAMES] = {client_application_name(client_name_view(activity->id)),
-                                      entry->user, entry->software_name, entry->software_version};
-    const struct view others[NAMES] = {VIEW_LITERAL(RATES_OTHERS), VIEW_EMPTY, VIEW_EMPTY,
-                                       VIEW_EMPTY};
     const uint64_t totals[CLIENT_COUNTERS] = {activity->received_bytes, entry->sent_bytes,
                                               activity->requests, 1, activity->muted_ms};
     if (rates == NULL) {
@@ -128,10 +147,7 @@ void client_rates_add(struct client_rates *rates, const struct client_entry *ent
     }
     pthread_mutex_lock(&rates->lock);
     uint64_t bucket = clock_monotonic_ms() / BUCKET_MS;
-    struct row *row = row_for(rates, names, bucket, RATES_APPLICATIONS);
-    if (row == NULL) {
-        row = row_for(rates, others, bucket, RATES_APPLICATIONS + 1);
-    }
+    struct row *row = row_of(rates, entry, bucket);
     assert(row != NULL);
     for (uint64_t i = 0; i < min_u64(bucket - row->bucket, BUCKETS); i++) {
         memset(row->buckets[(bucket - i) % BUCKETS], 0, sizeof row->buckets[0]);
@@ -177,6 +193,7 @@ struct application *client_rates_copy(struct client_rates *rates, struct arena *
                                  arena_copy(arena, view_text(row->host))};
         memcpy(copies[i].totals, row->totals, sizeof row->totals);
         memcpy(copies[i].closed, row->closed, sizeof row->closed);
+        copies[i].waited_ms = row->waited_ms;
         read_rates(row, now_ms, &copies[i]);
     }
     pthread_mutex_unlock(&rates->lock);

@@ -25,6 +25,7 @@ struct application {
     /* Since it was last idle for five minutes: all traffic, and that of closed connections. */
     uint64_t totals[CLIENT_COUNTERS];
     uint64_t closed[CLIENT_COUNTERS];
+    uint64_t waited_ms; /* monotonic: of its last slow Produce; 0: none */
     double per_second[RATE_WINDOWS][CLIENT_COUNTERS];
 };
 
@@ -35,6 +36,9 @@ void client_rates_free(struct client_rates *rates);
 /* Adds the growth of a connection's counters since its last call, and updates `counted`. */
 void client_rates_add(struct client_rates *rates, const struct client_entry *entry,
                       uint64_t counted[CLIENT_COUNTERS]);
+
+/* A Produce of this connection has been slow, and not because of a quota. */
+void client_rates_note_wait(struct client_rates *rates, const struct client_entry *entry);
 
 /* Copies of the applications. The arena must have room. */
 struct application *client_rates_copy(struct client_rates *rates, struct arena *arena,

@@ -28,6 +28,7 @@
 #include "broker/replica/reassignment/throttle.h"
 #include "broker/replica/space/full_disk.h"
 #include "broker/replica/core/topic_logs.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "protocol/records.h"
@@ -76,6 +77,9 @@ static void end(struct install *install, int16_t error)
     if (error != KAFKA_NONE) {
         log_info("replica", "The catch-up of %s from node %d failed: %s. The leader retries it.",
                  GROUP_LABEL(group), order->leader, kafka_error_name(error));
+        problem_note(PROBLEM_CATCH_UP_FAILING, ABOUT_GROUP(group),
+                     "The catch-up of %s from node %d keeps failing with %s.", GROUP_LABEL(group),
+                     order->leader, kafka_error_name(error));
     }
     order->done(order, error);
     if (!group_is_closed(group)) {

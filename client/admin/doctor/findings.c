@@ -576,6 +576,8 @@ json_t *doctor_json(struct findings findings)
         json_object_set_new(item, "since_ms",
                             json_of_number(finding->subject != NULL ? finding->since_ms : -1));
         json_object_set_new(item, "transactional_id", json_of_string(finding->transactional_id));
+        json_object_set_new(item, "topic", json_of_string(finding->topic));
+        json_object_set_new(item, "group", json_of_string(finding->group));
         json_array_append_new(items, item);
     }
     return items;

@@ -18,7 +18,9 @@ struct finding {
     /* Only of a live finding: */
     const char *subject;
     int64_t since_ms;
-    const char *transactional_id; /* null: none */
+    const char *transactional_id; /* null: none, like the next two */
+    const char *topic;
+    const char *group;
 };
 
 struct findings {

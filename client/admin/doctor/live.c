@@ -33,6 +33,8 @@ static struct finding finding_of(struct arena *arena, const struct cluster_facts
                               text_of(arena, live->remedy),
                               .subject = text_of(arena, live->subject),
                               .since_ms = live->since_ms};
+    finding.topic = live->topic.data != NULL ? text_of(arena, live->topic) : NULL;
+    finding.group = live->group.data != NULL ? text_of(arena, live->group) : NULL;
     EACH(holder, facts->holders) {
         if (holder->producer_id == live->producer_id && holder->id != NULL) {
             finding.transactional_id = holder->id;
