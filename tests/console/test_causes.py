@@ -3,9 +3,11 @@
 
 import struct
 
-from harness import MARKUP, Mode, expect, flow, main
+from harness import MARKUP, Mode, expect, flow, main, tag
 
 import workload
+from confluent_kafka import Producer
+from client import wait_for
 from messages import part, write
 
 SETTINGS = {
@@ -37,7 +39,7 @@ def test_a_held_group_leads_to_its_transaction_and_the_abort_is_listed(tab):
         expect(page).to_have_title(f"Overview · production {MARKUP} · Ottla")
         at_both_widths(tab, "overview")
         finding.get_by_role("link", name="More on this finding").click()
-        expect(page.get_by_text("Skipping a record does not help")).to_be_visible()
+        expect(page.get_by_text("Do not skip the record")).to_be_visible()
         at_both_widths(tab, "remedy")
 
         tab.goto("/groups/ledger")
@@ -59,6 +61,31 @@ def test_a_held_group_leads_to_its_transaction_and_the_abort_is_listed(tab):
     expect(page.get_by_label("Search slow requests")).to_be_visible()
     expect(page.locator(".skeleton")).to_have_count(0)
     at_both_widths(tab, "slow")
+
+
+@tag("slow")
+@flow(ONE)
+def test_a_failing_client_leads_to_its_topic_and_its_connection(tab):
+    cluster = tab.cluster
+    cluster.api("POST", "/topics", {"name": "images", "configs": {"max.message.bytes": "100"}})
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "client.id": "uploader"})
+    page = tab.open("/")
+    finding = page.get_by_role("list", name="Findings").locator("li", has_text="uploader")
+
+    def is_listed():
+        producer.produce("images", bytes(1000))
+        producer.flush(10)
+        return finding.count() > 0
+
+    wait_for("the finding", is_listed, 60, 0.5)
+    expect(finding.get_by_role("link", name="Topic")).to_have_attribute("href", "#/topics/images")
+    at_both_widths(tab, "failing-overview")
+    tab.goto("/doctor")
+    expect(finding).to_contain_text("MESSAGE_TOO_LARGE in Produce, for topic images")
+    at_both_widths(tab, "failing-doctor")
+    finding.get_by_role("link", name="Client errors").click()
+    expect(tab.row("uploader", "Writes images", "MESSAGE_TOO_LARGE", "Produce, ")).to_be_visible()
+    at_both_widths(tab, "failing-errors")
 
 
 @flow(ONE)

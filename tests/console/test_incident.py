@@ -85,7 +85,8 @@ def test_the_late_group_and_the_writer_are_found_and_the_record_is_skipped(tab):
             expect(tab.row("billing-1", "Reads orders").first).to_be_visible()
             tab.screenshot("clients")
         tab.show_tab("Errors")
-        expect(tab.row("Produce", "UNKNOWN_TOPIC_OR_PARTITION")).to_be_visible()
+        counts = tab.page.get_by_role("table", name="Errors")
+        expect(tab.row("Produce", "UNKNOWN_TOPIC_OR_PARTITION", within=counts)).to_be_visible()
 
 
 @flow(LOGIN)

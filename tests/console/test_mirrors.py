@@ -28,6 +28,12 @@ def test_a_mirror_is_created_paused_promoted_and_deleted(tab):
         expect(page.get_by_text(pattern)).to_be_visible()
         expect(page.get_by_text("another topic of this name")).to_be_visible()
         tab.screenshot("mirror")
+        tab.goto("/")
+        expect(page.get_by_role("status", name="Health")).to_contain_text("Needs attention")
+        findings = page.get_by_role("list", name="Findings")
+        expect(findings).to_contain_text("Mirror old does not copy everything")
+        tab.screenshot("failing-mirror")
+        tab.goto("/mirrors/old")
 
         client.create_topic("later")
         tab.button("Edit pattern").click()

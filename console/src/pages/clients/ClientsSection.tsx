@@ -10,7 +10,7 @@ import { formatBytes, formatNumber } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { href, setQuery, useRoute } from "../../lib/router";
 import { Applications } from "./Applications";
-import { Activity, CONDITION, Hints, IDENTITY } from "./columns";
+import { Activity, CONDITION, Hints, IDENTITY, Lines } from "./columns";
 import { SlowRequests } from "./SlowRequests";
 import { type Client, clientKey, NEEDS, PARTIAL } from "./types";
 
@@ -31,9 +31,11 @@ function activityOf({ topics, group }: Client) {
   );
 }
 
+const ACTIVITY: Column<Client> = { title: "Activity", kind: "wide", minor: true, cell: activityOf };
+
 const COLUMNS: Column<Client>[] = [
   ...IDENTITY,
-  { title: "Activity", kind: "wide", minor: true, cell: activityOf },
+  ACTIVITY,
   {
     title: "In",
     sort: "bytes_in",
@@ -88,17 +90,36 @@ interface ErrorCount {
 }
 
 const ERROR_COLUMNS: Column<ErrorCount>[] = [
-  { title: "Request", kind: "wide", cell: ({ request }) => request },
-  { title: "Error", kind: "wide", cell: ({ error }) => error },
+  {
+    title: "Error",
+    kind: "wide",
+    cell: ({ request, error }) => <Lines detail={request}>{error}</Lines>,
+  },
   { title: "Count", kind: "number", cell: ({ count }) => formatNumber(count) },
 ];
+
+function FailedConnections() {
+  const query = { state: "all", errors: true };
+  const list = usePagedList<Client>("/clients", { query, pollMs: POLL_MS });
+  return (
+    <PagedList
+      list={list}
+      noun="connection"
+      needs={NEEDS}
+      partial={PARTIAL}
+      columns={[...IDENTITY, ACTIVITY, ...CONDITION]}
+      rowKey={clientKey}
+      empty={<Empty icon="check" title="No open or recent connection has had an error" />}
+    />
+  );
+}
 
 function Errors() {
   const load = useApi<{ items: ErrorCount[]; complete: boolean }>("/clients/errors", {
     pollMs: POLL_MS,
   });
   return (
-    <Card title="Errors" description="Since each broker's start. Clients retry many of these.">
+    <Card title="All errors" description="Since each broker's start. Clients retry many of these.">
       <Loaded load={load} what="the errors" needs={NEEDS}>
         {({ items, complete }) => (
           <>
@@ -132,6 +153,7 @@ export function ClientsSection({ segments: [tab = "applications"] }: { segments:
       {tab === "applications" && <Applications />}
       {(tab === "open" || tab === "closed") && <Connections key={tab} state={tab} />}
       {tab === "slow" && <SlowRequests />}
+      {tab === "errors" && <FailedConnections />}
       {tab === "errors" && <Errors />}
     </>
   );

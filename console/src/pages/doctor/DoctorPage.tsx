@@ -75,12 +75,13 @@ export function DoctorPage({ segments: [check] }: { segments: string[] }) {
   return check === undefined ? <Checks /> : <Remedy check={check} />;
 }
 
-/** The errors and warnings, for the overview. */
-export function useFindings(mayCheck: boolean): Finding[] {
+/** The errors and warnings, for the overview. They are checked again when `isDegraded` changes. */
+export function useFindings(mayCheck: boolean, isDegraded: boolean): Finding[] {
   const { data } = useLoad(
     async (signal) =>
       mayCheck ? (await api.get<{ items: Finding[] }>("/doctor", {}, signal)).items : [],
-    [mayCheck],
+    // eslint-disable-next-line react-hooks/exhaustive-deps -- the last errors may have ended
+    [mayCheck, isDegraded],
     { pollMs: SUMMARY_POLL_MS },
   );
   return data?.filter(({ severity }) => severity !== "skipped") ?? [];

@@ -16,18 +16,34 @@ export interface Finding {
   subject: string | null;
   since_ms: number | null;
   transactional_id: string | null;
+  topic: string | null;
+  group: string | null;
 }
 
-function Links({ check, subject, transactional_id, brokers }: Finding) {
-  const isGroup = subject !== null && (check === "group" || check === "transaction");
+/** The page that has more on all findings of a check. */
+const PAGES: Record<string, [label: string, path: string]> = {
+  flood: ["Clients", "/clients"],
+  throttle: ["Clients", "/clients"],
+  client: ["Client errors", "/clients/errors"],
+  mirror: ["Mirrors", "/mirrors"],
+  backup: ["Backups", "/backups"],
+};
+
+function Links({ check, subject, transactional_id, topic, group: named, brokers }: Finding) {
+  // A broker of 0.6.0 has the group only as the subject.
+  const group = named ?? (check === "group" || check === "transaction" ? subject : null);
+  const page = PAGES[check];
   return (
     <>
-      {isGroup && <a href={href(path`/groups/${subject}`)}>Group</a>}
+      {group !== null && (
+        <a href={href(path`/groups/${group}`)}>{check === "queue" ? "Queue" : "Group"}</a>
+      )}
+      {topic !== null && <a href={href(path`/topics/${topic}`)}>Topic</a>}
       {transactional_id !== null && (
         <a href={href(path`/transactions/${transactional_id}`)}>Transaction</a>
       )}
-      {(check === "flood" || check === "throttle") && <a href={href("/clients")}>Clients</a>}
-      {!isGroup &&
+      {page && <a href={href(page[1])}>{page[0]}</a>}
+      {group === null &&
         brokers.map((id) => (
           <a key={id} href={href(`/cluster/brokers/${id}`)}>
             Broker {id}

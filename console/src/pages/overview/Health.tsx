@@ -5,7 +5,7 @@ import { Stat, Stats } from "../../components/Layout";
 import { formatBytes, formatCount, formatNumber, sumOf } from "../../lib/format";
 import type { Finding } from "../doctor/FindingList";
 
-function problemsOf({ brokers, offline, under_replicated }: Cluster): string[] {
+export function problemsOf({ brokers, offline, under_replicated }: Cluster): string[] {
   const down = brokers.filter(({ state }) => state !== "up");
   return [
     down.length > 0 && `${formatCount(down.length, "broker is", "brokers are")} down.`,
@@ -23,9 +23,13 @@ function verdictOf({ offline }: Cluster, problems: string[], findings: Finding[]
   if (problems.length > 0) {
     return ["warn", "Degraded"];
   }
+  if (findings.some(({ severity }) => severity === "error")) {
+    return ["bad", "Needs attention"];
+  }
   return findings.length > 0 ? ["warn", "Needs attention"] : ["good", "Healthy"];
 }
 
+/** The findings are the live ones, and the doctor's errors. */
 export function Health({ cluster, findings }: { cluster: Cluster; findings: Finding[] }) {
   const { brokers, under_replicated } = cluster;
   const problems = problemsOf(cluster);
@@ -33,7 +37,7 @@ export function Health({ cluster, findings }: { cluster: Cluster; findings: Find
   const [tone, verdict] = verdictOf(cluster, problems, findings);
   const lines = problems.length > 0 ? [...problems] : ["All brokers are up and in sync."];
   if (findings.length > 0) {
-    lines.push(`${formatCount(findings.length, "live finding")}, with the cause below.`);
+    lines.push(`${formatCount(findings.length, "finding")}, with the cause below.`);
   }
   return (
     <Stats>

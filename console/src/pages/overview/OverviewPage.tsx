@@ -8,7 +8,7 @@ import { formatBytes, sumOf } from "../../lib/format";
 import { useApi, useLoad } from "../../lib/load";
 import { CopyNotices, DoctorSummary, useFindings } from "../doctor/DoctorPage";
 import { type Finding, FindingList } from "../doctor/FindingList";
-import { Health } from "./Health";
+import { Health, problemsOf } from "./Health";
 import { LaggingGroups } from "./LaggingGroups";
 import { Brokers, MetadataQuorum } from "./Nodes";
 import { useTraffic } from "./traffic";
@@ -33,8 +33,13 @@ export function OverviewPage() {
   const cluster = useApi<Cluster>("/cluster", { pollMs: POLL_MS });
   const quorum = useApi<Quorum>("/quorum", { pollMs: POLL_MS });
   const mayCheck = useSession().cluster_operations.includes("DESCRIBE");
-  const findings = useFindings(mayCheck);
+  const isDegraded = cluster.data !== undefined && problemsOf(cluster.data).length > 0;
+  const setup = useFindings(mayCheck, isDegraded).filter(({ subject }) => subject === null);
   const { live, isPartial } = useLiveFindings(mayCheck);
+  // A degraded cluster has its own lines, and its live findings have the causes.
+  const errors = isDegraded ? [] : setup.filter(({ severity }) => severity === "error");
+  const urgent = [...errors, ...live];
+  const others = setup.filter((finding) => !errors.includes(finding));
   const traffic = useTraffic();
   const counters = traffic.data?.at(-1)?.brokers ?? [];
   const originalBytes = sumOf(counters.map((broker) => broker.kafka_original_bytes)) ?? 0;
@@ -42,9 +47,7 @@ export function OverviewPage() {
     <>
       <PageHeader
         title="Overview"
-        badges={
-          <DoctorSummary found={[...live, ...findings.filter(({ subject }) => subject === null)]} />
-        }
+        badges={<DoctorSummary found={[...errors, ...live, ...others]} />}
         actions={
           cluster.data && (
             <span class="muted cluster-id">
@@ -54,15 +57,15 @@ export function OverviewPage() {
         }
       />
       <Loaded load={cluster} what="the cluster" framed>
-        {(data) => <Health cluster={data} findings={live} />}
+        {(data) => <Health cluster={data} findings={urgent} />}
       </Loaded>
       {isPartial && <Notice tone="warn">The findings of some brokers are unknown.</Notice>}
-      {live.length > 0 && (
+      {urgent.length > 0 && (
         <Card>
-          <FindingList findings={live.slice(0, SHOWN_FINDINGS)} />
+          <FindingList findings={urgent.slice(0, SHOWN_FINDINGS)} />
         </Card>
       )}
-      <CopyNotices found={findings} />
+      <CopyNotices found={others} />
       {originalBytes > 0 && (
         <Notice>
           Kafka's original files hold {formatBytes(originalBytes)}, which retention cannot free.
