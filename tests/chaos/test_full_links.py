@@ -391,6 +391,22 @@ def test_a_path_that_drops_large_packets_is_reported():
         assert_none(run.record_faults())
 
 
+@cases.tag("slow")
+def test_a_link_that_stays_full_is_a_finding_and_a_short_burst_is_none():
+    with started(Variant(settings={"ottla.node.silent.ms": 4000})) as run:
+        cluster = run.cluster
+        run.create("t", [[1, 2, 3]] * 4)
+        run.wait_settled()
+        run.net.limit(1, 8)
+        run.fill("t", 4, 30)
+        until("the copies", lambda: all(run.has_reached(n, "t", run.ends("t")) for n in (2, 3)))
+        assert " is full: data" not in cluster[1].log()
+        run.produce("t", 4, rate=8, properties=ACKS_1)
+        line = re.compile(r"finding \(link\): The link to node [23] is full")
+        wait_for("the finding", lambda: line.search(cluster[1].log()), 90, 0.5)
+        run.net.heal()
+
+
 def install_client():
     with contextlib.suppress(toolchains.Unavailable):  # each case then says why
         toolchains.python()

@@ -175,6 +175,15 @@ def test_acls_hide_clients_topics_and_groups():
             assert shown["ageMs"] >= 0 and (shown["producerId"], hidden["ageMs"]) == (-2, -1)
 
 
+FIND_COORDINATOR = f"""
+import sys
+sys.path.insert(0, {sys.path[0]!r})
+from client import Client, until
+client = Client(9092, host=sys.argv[1])
+until("a coordinator", lambda: client.call("FindCoordinator", 1, key="g")["errorCode"] == 0)
+"""
+
+
 @cases.tag("ci")
 def test_one_hint_names_a_loopback_address_that_a_client_cannot_use():
     """Both addresses are on the loopback device of a new network namespace."""
@@ -198,10 +207,12 @@ def test_one_hint_names_a_loopback_address_that_a_client_cannot_use():
         inside(BINARY, "topic", "describe", "t", "-b", f"{working}:9092")
         inside("kcat", "-L", "-b", f"{stuck}:9092")
         inside("kcat", "-L", "-b", f"{working}:9092")
-        until("the hint", lambda: "Hint:" in broker.log_tail())
         hint = f"A client at {stuck} was told to connect to localhost"
-        assert hint in inside(BINARY, "client", "list", "-b", "127.0.0.1:9092").stderr
-        assert broker.log_tail().count("Hint:") == 1 and hint in broker.log_tail()
+        listing = (BINARY, "client", "list", "-b", "127.0.0.1:9092")
+        until("the hint", lambda: hint in inside(*listing).stderr)
+        assert "was told" not in broker.log_tail()
+        inside(sys.executable, "-c", FIND_COORDINATOR, stuck)
+        until("the line", lambda: "Hint: " + hint in broker.log_tail())
     finally:
         broker.close()
 

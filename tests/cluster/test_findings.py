@@ -266,9 +266,13 @@ def test_a_client_that_floods_with_connections():
 
 
 def test_a_client_that_floods_with_bytes():
+    """The disks are slow enough for the other client to suffer."""
+    huge = batch([b"x"], tail=Tail(bytes(500_000)))
     with started() as cluster, named(cluster, "calm") as calm, named(cluster, "loud") as loud:
-        with repeated(lambda: calm.produce("orders", 0, batch([bytes(500)]))):
-            with repeated(lambda: loud.produce("orders", 0, LARGE)):
+        for node in ALL:
+            cluster[node].fault("DELAY 110")
+        with repeated(lambda: calm.produce("orders", 0, batch([bytes(1000)]))):
+            with repeated(lambda: loud.produce("orders", 0, huge)):
                 expect(cluster, "flood", '"loud" of user "ANONYMOUS" at 127.0.0.1 sends', 30)
             expect_none(cluster)
 

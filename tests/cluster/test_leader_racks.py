@@ -182,7 +182,16 @@ def test_a_demoted_broker_leads_only_while_no_other_can():
             cluster.start(1)
         wait_leaders(cluster, {1: 2})
         assert column(cluster, "replicaNodes") == [[2, 1]] * 2
-        wait_log(cluster[2], "demoted or outside their preferred rack: 1, such as sole-0")
+        wait_log(cluster[2], "is demoted. Partition groups that it still leads: 1, such as sole-0")
+
+
+@cases.tag("slow")
+def test_a_demotion_in_the_preferred_rack_is_named():
+    with started("abc", {RACKS: "a"}) as cluster:
+        cluster.create_on("t", [1, 2])
+        ottla(cluster, "cluster demote 1")
+        wait_log(cluster[2], "Broker 1 is demoted. Partition groups whose leader is therefore")
+        assert "run ottla cluster promote" in ottla(cluster, "doctor")
 
 
 @cases.tag("slow")

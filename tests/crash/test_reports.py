@@ -47,6 +47,11 @@ def last_crash(broker):
     return metrics.Scrape(broker).total("ottla_last_crash_timestamp_seconds")
 
 
+def findings(broker, subject):
+    name = "ottla_finding_start_timestamp_seconds"
+    return metrics.Scrape(broker).select(name, check="system", subject=subject)
+
+
 def test_a_fatal_signal_is_logged_and_the_next_start_reports_it():
     with doomed() as broker:
         assert last_crash(broker.start()) == 0
@@ -67,6 +72,7 @@ def test_a_fatal_signal_is_logged_and_the_next_start_reports_it():
             wait_log(broker.start(), "Earlier: " + stack.partition("crash: ")[2])
             report = Path(broker.data_dir, "crash.report.old").read_text()
             assert report.splitlines() == [one.partition("crash: ")[2] for one in (cause, stack)]
+            assert until("the finding", lambda: findings(broker, "crash"))
         broker.restart()
         assert 0 <= time.time() - until("the last crash", lambda: last_crash(broker)) < 600
         assert broker.log().count("This node crashed at") == 3
@@ -171,6 +177,7 @@ def test_the_oldest_lines_are_dropped_and_counted_and_no_audit_line_is():
                 added = [f"{len(names) + i:0240}" for i in range(100)]
                 client.create_topics([(name, 1, {}) for name in added])
                 names += added
+            until("the finding", lambda: findings(broker, "log"))
             at_least, lines = dropped(), []
             reading = threading.Thread(target=lines.extend, args=(output,))
             reading.start()
