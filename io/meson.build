@@ -12,7 +12,7 @@ io_pure_lib = static_library('io_pure', 'config_file.c', 'file_copy.c', 'file_wh
 io_pure_dep = declare_dependency(link_with: io_pure_lib, sources: problem_kinds_h,
   dependencies: base_dep)
 io_lib = static_library('io', 'clock.c', 'crash_report.c', 'file.c', 'file_watch.c',
-  'log_output.c', 'process.c', 'random.c', 'resolver.c', include_directories: root,
+  'log_output.c', 'process.c', 'random.c', 'resolver.c', problem_kinds_h, include_directories: root,
   dependencies: base_dep)
 io_dep = declare_dependency(link_with: [io_lib, io_pure_lib], sources: problem_kinds_h,
   dependencies: base_dep)

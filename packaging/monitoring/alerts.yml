@@ -284,7 +284,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.subject }} on {{ $labels.instance }} hangs, is offline or is nearly full. Run ottla doctor."
-          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. So does the log."
           runbook: "docs/findings.md#disk"
       - alert: OttlaDiskFull
         expr: ottla_finding_start_timestamp_seconds{kind=~"disk.full"}
@@ -307,7 +307,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.subject }} on {{ $labels.instance }} is slow. Run ottla doctor."
-          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. So does the log."
           runbook: "docs/findings.md#sync"
       - alert: OttlaJournalStalls
         expr: ottla_finding_start_timestamp_seconds{kind=~"journal.full"}
@@ -323,7 +323,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has records that the leaders of their partitions lack. Run ottla doctor."
-          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. So does the log."
           runbook: "docs/findings.md#diverged"
       - alert: OttlaConnectionsWaitForMemory
         expr: ottla_finding_start_timestamp_seconds{kind=~"memory.wait"}
@@ -345,7 +345,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A certificate of listener {{ $labels.subject }} on {{ $labels.instance }} expires soon. Run ottla doctor."
-          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. So does the log."
           runbook: "docs/findings.md#certificate"
       - alert: OttlaFinding
         expr: ottla_finding_start_timestamp_seconds{kind!~"disk.failed|disk.saving|disk.offline|disk.stalled|disk.blocked|disk.full|disk.nearly-full|disk.filling|sync.slow|sync.transfers|corrupt.replica|corrupt.scrub|offline.replicas|diverged.replicas|diverged.unmoved|diverged.copies|journal.full|memory.share|memory.wait|memory.evicted|mirror.problem|certificate.expired|certificate.expiring"}
@@ -353,5 +353,5 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a {{ $labels.check }} finding about {{ $labels.subject }}. Run ottla doctor."
-          remedy: "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+          remedy: "Run `ottla doctor`, which prints the cause and its remedy. So does the log."
           runbook: "docs/findings.md#{{ $labels.check }}"

@@ -18,7 +18,8 @@ from log_check import expect
 from steering import started, text, until
 from transactional import TransactionalProducer
 
-TAGS = {"kept_*": "slow", "three_brokers_keep*": "slow", "three_brokers_with*": "ci", "a_drain*": "ci", "uploaded_*": "ci"}
+TAGS = {"kept_*": "slow", "three_brokers_keep*": "slow", "three_brokers_with*": "ci"}
+TAGS |= {"a_drain*": "ci", "uploaded_*": "ci"}
 KEY = "ottla.retention.disk.bytes"
 TOPIC, BROKER = 2, 4
 MIB = 1 << 20

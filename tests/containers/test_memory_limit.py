@@ -65,7 +65,7 @@ class Contained(Broker):
 
 
 def start(stack, limit_mib, settings):
-    """Node 1 has the limit, and leads all coordinators. Returns the cluster and its TLS listener."""
+    """Node 1 has the limit, and leads all coordinators. Also returns its TLS listener."""
     docker_engine.start()
     stack.callback(docker, "rm", "--force", Contained.service.container, check=False)
     authority, port = Authority(stack.enter_context(tempfile.TemporaryDirectory())), free_port()

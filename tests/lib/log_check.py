@@ -87,7 +87,7 @@ def count_repeats():
     for path, starts in list(_starts.items()):
         with contextlib.suppress(FileNotFoundError), open(path, "rb") as log:
             log.seek(starts[0])
-            for start, end in zip(starts, [*starts[1:], None]):
+            for start, end in zip(starts, [*starts[1:], None], strict=True):
                 text = log.read(end and max(end - start, 0)).decode(errors="replace")
                 counts = Counter(re.findall(r"(?m)^\S+ ((?:WARN|ERROR) .*)", text))
                 _repeated.extend(line for line, count in counts.items()

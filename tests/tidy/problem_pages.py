@@ -35,21 +35,21 @@ WARNING sync, broker 2, for 41s
 …
 ```
 
-Whatever a node retries, rejects or drops for a lasting cause is a **live finding**. It has a subject,
-a cause and a start time, and ends when its cause does. `ottla doctor`, the console's overview, the
-log and `GET /api/v1/findings` show them, errors first and causes before their symptoms. So do the
-metric `{METRIC}` and the [alerts](#alerts). An error affects clients
-now or within hours. [`ottla doctor`](tools.md#check-a-cluster) also checks the cluster's set-up.
+Whatever a node retries, rejects or drops for a lasting cause is a **live finding**. It has a
+subject, a cause and a start time, and ends when its cause does. `ottla doctor`, the console's
+overview, the log and `GET /api/v1/findings` show them, errors first and causes before their
+symptoms. So do the metric `{METRIC}` and the [alerts](#alerts). An error affects
+clients now or within hours. [`ottla doctor`](tools.md#check-a-cluster) also checks the set-up.
 
 Most causes are logged at once, and listed when they have lasted for the time below. Events, such as
-rejected connections, must also have occurred in {catalogue.MIN_NOTES} different seconds. Their finding
-ends within a minute of the last one, unless its text says otherwise. A cause is logged again once a
-minute, and a kind has at most {catalogue.MAX_LINES} lines a minute.
+rejected connections, must also have occurred in {catalogue.MIN_NOTES} different seconds. Their
+finding ends within a minute of the last one, unless its text says otherwise. A cause is logged
+again once a minute, and a kind has at most {catalogue.MAX_LINES} lines a minute.
 
-You need Describe on the cluster, and on a finding's group, topic and transactional id. Some findings
-need a further right on the cluster, because they can name settings or any topic. Metrics and logs are
-not filtered. A node lists at most {catalogue.MAX_SUBJECTS} subjects of each kind, and starts with an
-empty list. A node that is only a controller shows its list only in its metrics and log.
+You need Describe on the cluster, and on a finding's group, topic and transactional id. Some
+findings need a further right on the cluster, because they can name settings or any topic. Metrics
+and logs are not filtered. A node lists at most {catalogue.MAX_SUBJECTS} subjects of each kind, and
+starts with an empty list. A node that is only a controller has it only in its metrics and log.
 
 ## Checks
 """
@@ -94,12 +94,13 @@ def paragraph(kind):
     level = "An error" if kind.level == "error" else "A warning"
     after = f" after {kind.wait} s" if kind.wait != "0" else ""
     quiet = f" It ends {kind.quiet} s after its last event." if int(kind.quiet) > 60 else ""
+    is_link = kind.remedy.startswith("See docs/") and kind.see
     parts = [
         kind.when.format(limit=kind.limit),
         "" if kind.wait == "never" else f"{level}{after}, of the kind `{kind.name}`.{quiet}",
         EFFECTS[kind.effect],
         RIGHTS[kind.right],
-        "" if kind.remedy.startswith("See docs/") and kind.see else f"Remedy: {sentence(kind.remedy)}",
+        "" if is_link else f"Remedy: {sentence(kind.remedy)}",
         kind.see and f"See {link_to(kind.see)}.",
         kind.log and f"The log says {' or '.join(f'`{one}`' for one in phrases(kind))}.",
     ]
@@ -124,7 +125,7 @@ def generated_rule(name, fields):
         condition, runbook = f'kind=~"{"|".join(kind.name for kind in own)}"', own[0].check
     summary = re.sub(r"\b(INSTANCE|SUBJECT|CHECK)\b",
                      lambda one: f"{{{{ $labels.{one[1].lower()} }}}}", fields["summary"])
-    remedy = "Run `ottla doctor`, which prints the cause and its remedy. The node's log has them too."
+    remedy = "Run `ottla doctor`, which prints the cause and its remedy. So does the log."
     lines = [
         f"- alert: {name}",
         f"  expr: {METRIC}{{{condition}}}",
