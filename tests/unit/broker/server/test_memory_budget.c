@@ -31,7 +31,7 @@ END_TEST
 
 START_TEST(the_default_accounts_fit_any_limit_together)
 {
-    for (uint64_t limit = 128 * MIB; limit < 1024 * 1024 * MIB; limit += limit / 7) {
+    for (uint64_t limit = 128 * MIB; limit < MIB * MIB; limit += limit / 7) {
         for (int shards = 1; shards <= 64; shards *= 4) {
             const struct memory_budget budget = divide(limit, shards, NULL);
             uint64_t sum = budget.total_bytes / 4 * 7 + budget.client_bytes / 64 * 85;
