@@ -25,7 +25,7 @@ import cases
 import metrics
 import mqtt
 from certificates import Authority
-from client import wait_for
+from client import wait_equal
 from cluster import Cluster
 from ottla import Broker, free_port
 
@@ -127,9 +127,9 @@ def check_limit(limit_mib):
         (cluster, tls), first = found, node.broker
         assert f"memory budget of {budget // MIB} MiB" in first.log()
         node.fill_logs()
-        node.fill_state()
-        cluster.start(2)
+        cluster.start(2)  # node 1 leaves single-node mode, which ends consumer instances
         cluster.wait_brokers(2)
+        node.fill_state()
         cluster.create_on("orders", [1])
         cluster.create_on(floods.WIDE, *[[1]] * floods.WIDE_PARTITIONS)
         cluster.create_on("copied", *[[2]] * 4)
@@ -144,7 +144,7 @@ def check_limit(limit_mib):
                 seen = metrics.Scrape(first).select("ottla_client_memory_rejections_total")
                 full = {labels["kind"] for labels, count in seen if count > 0}
                 assert {"waiting", "groups", "producers", "transactions"} <= full, full
-            wait_for("each service", lambda: all(served[one] for one in node.loads()), 240, 1)
+            wait_equal("unserved loads", lambda: [n for n in node.loads() if not served[n]], [])
         finally:
             is_over.set()
             for thread in threads:
