@@ -26,7 +26,17 @@ from client import Client, batch, wait_for  # noqa: E402
 from leash import on_leash  # noqa: E402
 from ottla import TOP, free_ports  # noqa: E402
 
-PAGES = ("operations.md", "upgrading.md", "quorum.md", "failures.md")
+PAGES = (
+    "operations.md", "upgrading.md", "quorum.md", "failures.md",
+    "guide/cluster.md",
+    "guide/upgrade.md",
+    "reference/cluster.md",
+    "guide/broker-failures.md",
+    "guide/lost-data.md",
+    "reference/failures.md",
+)
+# Reading a crash report needs a crash, so tests/lib/crashes.py runs that block.
+RUN_ELSEWHERE = "addr2line "
 BLOCK_S = 120
 OFFSETS = "__consumer_offsets"
 TOOLS = {
@@ -56,13 +66,17 @@ REPLACED = {
 
 def sections():
     """[(heading, [sh block])] of the pages, those that have blocks."""
-    parts = []
+    found = {}
     for page in PAGES:
+        if not os.path.exists(os.path.join(TOP, "docs", page)):
+            continue
         with open(os.path.join(TOP, "docs", page)) as text:
-            parts += re.split(r"^## ", text.read(), flags=re.M)[1:]
-    found = [(part.split("\n", 1)[0], re.findall(r"^```sh\n(.*?)^```$", part, re.M | re.S))
-             for part in parts]
-    return [(heading, blocks) for heading, blocks in found if blocks]
+            parts = re.split(r"^## ", text.read(), flags=re.M)[1:]
+        for part in parts:
+            blocks = re.findall(r"^```sh\n(.*?)^```$", part, re.M | re.S)
+            if blocks := [one for one in blocks if not one.startswith(RUN_ELSEWHERE)]:
+                found[part.split("\n", 1)[0]] = blocks
+    return list(found.items())
 
 
 def replaced(block):
