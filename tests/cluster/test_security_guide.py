@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of docs/security.md, run as they are written but on free ports."""
+"""The commands of docs/guide/secure.md, run as they are written but on free ports."""
 
 import contextlib
 import os
@@ -22,10 +22,11 @@ from test_operations import Shell
 PREFIXES = ("1920", "1921", "1930", "1931", "1932")
 FIRST = free_ports(10 * len(PREFIXES), 10)
 PORTS = {prefix: str(FIRST // 10 + i) for i, prefix in enumerate(PREFIXES)}
+SET_UP = "Set up TLS, SASL/SCRAM and ACLs"
 
 
 def blocks_of(heading):
-    with open(os.path.join(TOP, "docs", "security.md")) as page:
+    with open(os.path.join(TOP, "docs", "guide", "secure.md")) as page:
         section = page.read().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     section = re.sub("|".join(PORTS), lambda found: PORTS[found[0]], section)
     return re.findall(r"^```sh\n(.*?)^```$", section, re.M | re.S)
@@ -37,13 +38,14 @@ def servers(prefix):
 
 @contextlib.contextmanager
 def new_shell():
-    """Yields a shell that has run the first block, and kcat's options for the user `app`."""
+    """Yields a shell that has run the first two steps, and kcat's options for the user `app`."""
     with tempfile.TemporaryDirectory(prefix="ottla-guide-") as home:
         binary = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
         os.symlink(binary, os.path.join(home, "ottla"))
         shell = Shell(home, {**os.environ, "PATH": home + ":" + os.environ["PATH"]})
         try:
-            shell.run("trap 'kill -9 $(jobs -p); wait' EXIT\n" + blocks_of("A secured cluster")[0])
+            certificate, logins, _ = blocks_of(SET_UP)
+            shell.run("trap 'kill -9 $(jobs -p); wait' EXIT\n" + certificate + logins)
             settings = {
                 "security.protocol": "sasl_ssl",
                 "ssl.ca.location": os.path.join(home, "node.crt"),
@@ -71,9 +73,12 @@ def check_secrets_and_http(shell):
 
 def test_a_secured_cluster():
     with new_shell() as (shell, app):
-        _, start, use, http = blocks_of("A secured cluster")
+        _, _, start = blocks_of(SET_UP)
+        (use,) = blocks_of("Add a user and grant permissions")
+        consume, http = blocks_of("Connect an application")
         shell.run(start)
         assert "hello" in shell.run(use)
+        assert "hello" in shell.run(consume)
         assert '"orders"' in shell.run(http)
         check_secrets_and_http(shell)
         shell.run("admin kafka-topics --create --topic other")
@@ -108,7 +113,7 @@ def producing(bootstrap, options, sent):
 @cases.tag("slow")
 def test_a_running_cluster_is_secured_under_load():
     with new_shell() as (shell, app):
-        start, add_listeners, *rest = blocks_of("Secure a running cluster")
+        start, add_listeners, *rest = blocks_of("Secure a running cluster without downtime")
         shell.run(start)
         sent = []
         with producing(servers("1920"), [], sent):
