@@ -220,7 +220,7 @@ def user_of(broker, claims):
 
 def manual_settings(provider):
     """The keys in the provider's row of the manual."""
-    text = Path(TOP, "docs/oauth.md").read_text().split("## Providers")[1]
+    text = Path(TOP, "docs/reference/logins.md").read_text().split("### Providers")[1]
     (row,) = re.findall(rf"^\| {provider} \| ([^|]*)\|", text, re.M)
     return dict(re.findall(r"`([a-z.]+)=([^`]*)`", row))
 
