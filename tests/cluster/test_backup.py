@@ -316,9 +316,9 @@ def test_a_dedicated_controller_backs_up_and_restores():
             assert Log(new, "t").read() == numbered(0, 50)
 
 
-def run_page(name, cluster, store):
-    """Runs the page's sh blocks with its first properties block."""
-    page = Path(TOP, "docs", name).read_text().replace("file:///mnt/ottla-store", store.url)
+def run_page(text, cluster, store):
+    """Runs the sh blocks of a part of a page with its first properties block."""
+    page = text.replace("file:///mnt/ottla-store", store.url)
     lines = re.search(r"```properties\n(.*?)```", page, re.S)[1].splitlines()
     cluster[1].overrides |= dict(line.split("=", 1) for line in lines)
     script = 'ottla() { "$BINARY" "$@"; }\n' + "".join(re.findall(r"```sh\n(.*?)```", page, re.S))
@@ -333,9 +333,10 @@ def run_page(name, cluster, store):
 
 def test_the_commands_of_the_manual_work():
     small = {key: value for key, value in SETTINGS.items() if key.startswith("journal")}
+    backups, tiering = Path(TOP, "docs/guide/backup.md").read_text().split("\n## Tiered storage")
     with directory() as store:
-        assert "events:0:0" in run_page("tiered-storage.md", Cluster(1, small), store)
-        assert "\nfirst order\n" in run_page("backup.md", Cluster(1, small), store)
+        assert "events:0:0" in run_page(tiering, Cluster(1, small), store)
+        assert "\nfirst order\n" in run_page(backups, Cluster(1, small), store)
 
 
 if __name__ == "__main__":
