@@ -133,7 +133,10 @@ def compare_all(world, found, least):
 
 @cases.tag("ci")
 def test_a_sample_of_the_manual():
-    sample = ("oauth.md: Validate tokens", "security.md: A secured cluster")
+    sample = (
+        "reference/logins.md: Validate tokens",
+        "guide/secure.md: Set up TLS, SASL/SCRAM and ACLs",
+    )
     found = recipes.of_manual()
     with new_world() as world:
         return compare_all(world, {name: found[name] for name in sample}, 2)

@@ -1,8 +1,9 @@
 """The secured set-ups that the manual shows, as the properties of a broker.
 
 A recipe is the broker keys in the code blocks of one section, or the `key=value` spans of one
-paragraph or table row. One without `listeners` is added to the first one of its page. The values of
-the Helm chart in kubernetes.md are rendered with Helm.
+paragraph or table row. A `properties` block with `listeners` starts a new set-up, and so does the
+first recipe of a page. Any other recipe is added to the set-up before it. The values of the Helm
+chart on its two pages are rendered with Helm.
 """
 
 import csv
@@ -22,7 +23,8 @@ SECURED = re.compile(
 )
 OF_A_CLIENT = re.compile(r"^(security\.protocol|sasl\.mechanism)=", re.M)
 OF_OTHER_SYSTEMS = ("ottla.remote.", "confluent.")
-CHART_PAGE = "kubernetes.md"
+CHART_PAGES = ("guide/kubernetes.md", "reference/chart.md")
+GENERATED = [f"reference/{one}.md" for one in ("commands", "configuration", "findings", "metrics")]
 with open(Path(TOP, "broker/config/keys.tsv")) as table:
     ROWS = csv.DictReader(table, delimiter="\t", quoting=csv.QUOTE_NONE)
     KEYS = {row["name"] for row in ROWS if row["scope"] == "broker"}
@@ -62,28 +64,34 @@ def sections(page):
 
 
 def of_page(page):
-    first = {}
+    base = {}
     for heading, text in sections(page):
-        keys = {}
+        keys, is_new = {}, not base
         for language, block in BLOCK.findall(text):
-            keys |= keys_of_block(language, block)
+            of_block = keys_of_block(language, block)
+            is_new |= language == "properties" and "listeners" in of_block
+            keys |= of_block
         if is_secured(keys):
-            first = first or keys
-            yield heading, first | keys
+            base = keys if is_new else base
+            yield heading, base | keys
         paragraphs = re.split(r"\n\n|\n(?=\|)", BLOCK.sub("", text))
         for number, paragraph in enumerate(paragraphs):
             keys = broker_keys(re.findall(r"`([a-z][\w.]+)=([^`]+)`", paragraph))
-            if "listeners" in first and is_secured(keys):
-                yield f"{heading}, part {number}", first | keys
+            if "listeners" in base and is_secured(keys):
+                yield f"{heading}, part {number}", base | keys
 
 
 def of_manual():
     """{name: properties}"""
-    pages = sorted(path.name for path in Path(TOP, "docs").glob("*.md"))
+    pages = sorted(
+        f"{folder}/{path.name}"
+        for folder in ("guide", "reference")
+        for path in Path(TOP, "docs", folder).glob("*.md")
+    )
     return {
         f"{page}: {name}": keys
         for page in pages
-        if page not in (CHART_PAGE, "configuration.md")
+        if page not in (*CHART_PAGES, *GENERATED)
         for name, keys in of_page(page)
     }
 
@@ -104,14 +112,15 @@ def render(values):
 
 
 def of_chart():
-    """{name: properties}. Values that Helm rejects alone are added to the page's earlier ones."""
+    """{name: properties}. Values that Helm rejects alone are added to the earlier ones."""
     found, earlier = {}, {}
-    for heading, text in sections(CHART_PAGE):
+    parts = [(page, *section) for page in CHART_PAGES for section in sections(page)]
+    for page, heading, text in parts:
         blocks = [block for language, block in BLOCK.findall(text) if language == "yaml"]
         for number, values in enumerate(map(yaml.safe_load, blocks)):
             keys = render(values) or render(earlier | values)
             assert keys, f"Helm rejects the values below {heading}"
             earlier |= {name: values[name] for name in values.keys() & {"tls", "sasl", "external"}}
             if is_secured(keys):
-                found[f"{CHART_PAGE}: {heading}, part {number}"] = keys
+                found[f"{page}: {heading}, part {number}"] = keys
     return found
