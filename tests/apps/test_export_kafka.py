@@ -170,7 +170,7 @@ class Members:
 
 @cases.tag("ci")
 def test_kafka_starts_on_a_killed_node_as_the_manual_says():
-    page = Path(TOP, "docs", "export-kafka.md").read_text()
+    page = Path(TOP, "docs/guide/go-back.md").read_text().split("\n## Export one node\n")[1]
     commands = re.findall(r"```sh\n(.*?)```", page, re.S)[0]
     with add_login(Broker(SETTINGS)) as ottla:
         with registry.Standalone(ottla.bootstrap) as own:

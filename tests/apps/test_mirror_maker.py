@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The way from Ottla to Apache Kafka: MirrorMaker 2 as docs/mirror.md sets it up, and our tools."""
+"""The way from Ottla to Apache Kafka: MirrorMaker 2 as the manual sets it up, and our tools."""
 
 import re
 from pathlib import Path
@@ -42,8 +42,9 @@ SMALL_MIRROR_MAKER = {
 
 
 def manual():
-    text = Path(TOP, "docs/mirror.md").read_text()
-    return re.search(r"```properties\n(.*?)```", text.split("\n## The way back\n")[1], re.S)[1]
+    text = Path(TOP, "docs/guide/go-back.md").read_text()
+    section = text.split("\n## Copy with MirrorMaker 2\n")[1]
+    return re.search(r"```properties\n(.*?)```", section, re.S)[1]
 
 
 def check_exclusions(kafka):

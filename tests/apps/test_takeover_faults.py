@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Interrupted and rejected takeovers, and docs/takeover.md. One Kafka writes two directories, and
+"""Interrupted and rejected takeovers, and the guide's steps. One Kafka writes two directories, and
 each case works on a copy of them."""
 
 import atexit
@@ -324,7 +324,11 @@ def test_a_cluster_grows_and_repairs_beside_the_originals():
 @cases.tag("ci")
 def test_the_commands_of_the_manual():
     kafka = volume().reset()
-    page = Path(TOP, "docs", "takeover.md").read_text()
+    sections = {"migrate.md": "Take over one broker", "go-back.md": "Undo a takeover"}
+    page = "".join(
+        Path(TOP, "docs/guide", name).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+        for name, heading in sections.items()
+    )
     blocks = [
         block for block in re.findall(r"```sh\n(.*?)```", page, re.S) if "docker" not in block
     ]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A compose stack on a real Kafka's volume, with the commands of docs/takeover.md."""
+"""A compose stack on a real Kafka's volume, with the commands of the guide."""
 
 import os
 import re
@@ -41,8 +41,8 @@ def consume(*expected):
 
 
 def test_only_the_image_name_changes():
-    blocks = re.findall(r"```sh\n(docker.*?)```", Path(TOP, "docs/takeover.md").read_text(), re.S)
-    take_over, finish, undo = blocks
+    text = "".join(Path(TOP, "docs/guide", one).read_text() for one in ("migrate.md", "go-back.md"))
+    take_over, finish, undo = re.findall(r"```sh\n(docker.*?)```", text, re.S)
     run(KAFKA_IMAGE, "docker compose up -d")
     produce("read")
     consume("0 read")
