@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The commands of docs/mirror.md, run as they are written but on free ports."""
+"""The manual's commands for mirrors, run as they are written but on free ports."""
 
 import os
 import re
@@ -20,12 +20,12 @@ from mirroring import SMALL, Mirror, commit, committed, wait_equal
 from ottla import BINARY, TOP, Broker
 from secured import PASSWORD, secured
 
+MIGRATE, STANDBY, REFERENCE = "guide/migrate.md", "guide/standby.md", "reference/mirror.md"
 
-def steps(heading, home, **addresses):
+
+def steps(page, heading, home, **addresses):
     """A function for each block of the section. Every address in it must be given."""
-    section = (
-        Path(TOP, "docs/mirror.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    )
+    section = Path(TOP, "docs", page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     env = {**os.environ, "BINARY": BINARY, "KEY": "alice", "SECRET": PASSWORD}
 
     def step(block):
@@ -54,8 +54,10 @@ def consume(broker):
 def move_in_and_back(kind):
     with kind(overrides=SMALL) as kafka, Broker(SMALL) as ottla, Client(kafka.port) as client:
         addresses = {"kafka": kafka.bootstrap, "ottla": ottla.bootstrap}
-        start, switch = steps("Move a cluster in", ottla.own_dir, **addresses)
-        (back,) = steps("The way back", ottla.own_dir, **addresses)
+        start, switch, finish = steps(MIGRATE, "Mirror a cluster", ottla.own_dir, **addresses)
+        (back,) = steps(
+            REFERENCE, "Copy new records back to the source", ottla.own_dir, **addresses
+        )
         client.create_topic("orders", 3)
         produce(kafka, "a", "b")
         assert re.search(r"^orders +running +3 ", start(), re.M)
@@ -64,6 +66,7 @@ def move_in_and_back(kind):
         assert "billing" in switch()
         produce(ottla, "d")
         assert consume(ottla) == ["c", "d"]
+        assert "Deleted mirror old" in finish()
         produce(ottla, "e", partition=1)
         back()
         assert records(kafka) == records(ottla) and len(records(kafka)) == 5
@@ -83,7 +86,7 @@ def test_switching_running_clients():
     shared = SMALL | {"cluster.id": new_cluster_id()}
     with Broker(shared) as kafka, Broker(shared) as ottla:
         addresses = {"kafka": kafka.bootstrap, "ottla": ottla.bootstrap}
-        start, switch = steps("Switch running clients", ottla.own_dir, **addresses)
+        start, switch = steps(REFERENCE, "Switch running clients", ottla.own_dir, **addresses)
         produce(kafka, "a")
         assert "can be promoted without a loss" in start()
         assert "Its topics are writable" in switch()
@@ -98,7 +101,7 @@ def test_a_managed_service():
         shutil.copy(cloud.authority.certificate, home / "ca.pem")
         client.create_topic("open")
         addresses = {"cloud": cloud.server("TLSLOGIN"), "ottla": ottla.bootstrap}
-        for step in steps("Move in from a managed service", home, **addresses):
+        for step in steps(REFERENCE, "A source with TLS or a login", home, **addresses):
             step()
             client.produce("open", 0, batch([b"value"]))
             end = wait_equal(cloud.broker, ottla, "open")[1]
@@ -106,10 +109,12 @@ def test_a_managed_service():
 
 
 def test_failover_and_failback():
+    headings = ("Replicate to another datacenter", "Failover", "Failback", "Planned switchover")
     with Broker(SMALL) as east, Broker(SMALL) as west:
         addresses = {"east": east.bootstrap, "west": west.bootstrap}
-        protect, fail_over = steps("Failover", west.own_dir, **addresses)
-        reverse, swap = steps("Failback", west.own_dir, **addresses)
+        (protect,), (fail_over,), (reverse,), (swap,) = (
+            steps(STANDBY, heading, west.own_dir, **addresses) for heading in headings
+        )
         produce(east, "a", "b")
         commit(Client(east.port), "billing", "orders", 1)
         protect()
