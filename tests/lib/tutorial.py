@@ -1,4 +1,4 @@
-"""Follows docs/tutorial.md in a terminal, and compares each output with the page's."""
+"""Follows docs/guide/tutorial.md in a terminal, and compares each output with the page's."""
 
 import re
 from functools import partial
@@ -8,7 +8,7 @@ from client import wait_for
 from ottla import TOP
 from terminal import TIMEOUT_S, matches, steps
 
-FROM_ARCHIVE, FROM_CLONE, *STEPS = steps(Path(TOP, "docs/tutorial.md").read_text())
+FROM_ARCHIVE, FROM_CLONE, *STEPS = steps(Path(TOP, "docs/guide/tutorial.md").read_text())
 # A partition's leader, three replicas and ISR.
 PARTITION = re.compile(r"^ *0 +(\d) +(\d,\d,\d) +([\d,]+)", re.M)
 

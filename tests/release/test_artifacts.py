@@ -142,15 +142,15 @@ def test_a_mixed_cluster_makes_only_allowed_system_calls():
 
 def test_the_archive_has_the_examples_that_its_tutorial_links_to():
     manual = unpacked("amd64") / "share/doc/ottla"
-    assert "](examples/README.md)" in (manual / "tutorial.md").read_text()
-    assert "](../tutorial.md#" in (manual / "examples/README.md").read_text()
+    assert "](../examples/README.md)" in (manual / "guide/tutorial.md").read_text()
+    assert "](../guide/tutorial.md#" in (manual / "examples/README.md").read_text()
     assert (manual / "examples/python/produce.py").is_file()
 
 
 def test_the_manual_is_a_site():
     with tarfile.open(artifact("*-manual.tar.gz")) as archive:
         names = {name.partition("/")[2] for name in archive.getnames()}
-    assert {"index.html", "tutorial.html", "internals/formats.html", "console.png"} <= names
+    assert {"index.html", "guide/tutorial.html", "internals/formats.html", "console.png"} <= names
 
 
 def test_checksums_notices_and_sboms_cover_everything():
