@@ -1,4 +1,4 @@
-"""Layer `systems`: Ottla builds and runs on each system that docs/systems.md names.
+"""Layer `systems`: Ottla builds and runs on each system that docs/reference/systems.md names.
 
 usage: run.py [SYSTEM:CASE..]
        run.py --list             the names of the cases
@@ -58,7 +58,7 @@ def checkout_in(system):
 def versions(system, root):
     """They must be those of the manual, except for a system that changes every day."""
     found = [" ".join(line.split()) for line in root.run("sh", "-ec", VERSIONS).splitlines()]
-    page = Path(TOP, "docs/systems.md").read_text()
+    page = Path(TOP, "docs/reference/systems.md").read_text()
     row = re.search(rf"^\| `{system}` .*", page, re.M)[0]
     assert system == "debian-testing" or ", ".join(found) in row, f"{found} are not in {row}"
     return ", ".join(found)
