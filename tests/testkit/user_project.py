@@ -27,7 +27,7 @@ schemas: [{subject: orders-value, schema: '"string"'}]
 
 
 def examples(language):
-    page = (TOP / "docs/testing-applications.md").read_text()
+    page = (TOP / "docs/guide/test-an-application.md").read_text()
     return re.findall(f"```{language}\n(.*?)```", page, re.S)
 
 
