@@ -234,8 +234,8 @@ def test_a_fetch_quota_throttles_and_keeps_the_records():
 
 @cases.tag("jvm")
 def test_the_worker_of_the_manual():
-    """Runs the sh and java blocks of docs/queues.md as they are, but for the broker's port."""
-    manual = Path(TOP, "docs", "queues.md").read_text()
+    """Runs the first sh and java blocks of docs/guide/queues.md, but for the broker's port."""
+    manual = Path(TOP, "docs", "guide", "queues.md").read_text()
     settings = {"offsets.topic.num.partitions": 1, "group.share.heartbeat.interval.ms": 500}
     settings["group.share.min.heartbeat.interval.ms"] = 500
     with Cluster(1, settings) as cluster, tempfile.TemporaryDirectory() as folder:

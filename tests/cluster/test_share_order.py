@@ -312,8 +312,9 @@ def test_a_provisioned_group_shows_what_it_waits_for():
 
 
 def test_the_example_of_the_manual():
-    page = Path(TOP, "docs", "queues.md").read_text().split("## Order and filters")[1]
-    script, table = re.findall(r"```\w*\n(.*?)```", page, re.S)
+    page = Path(TOP, "docs", "guide", "queues.md").read_text()
+    section = page.split("## FIFO order by key")[1].split("\n## ")[0]
+    script, table = re.findall(r"```\w*\n(.*?)```", section, re.S)
     script += "ottla group seek packers --share -t orders --to first"
     env = os.environ | {"OTTLA_BOOTSTRAP_SERVER": broker().bootstrap}
     subprocess.run(

@@ -164,7 +164,7 @@ def test_a_change_selects_the_tests_of_its_feature():
 
 def test_a_script_depends_on_its_imports_and_pages_only():
     found = inputs.of(TOP / "tests/cluster/test_share_cluster.py")
-    assert {"tests/lib/ottla.py", "docs/queues.md", "tests/clients/requirements.txt"} <= found
+    assert {"tests/lib/ottla.py", "docs/guide/queues.md", "tests/clients/requirements.txt"} <= found
     assert not {"tests/oracle/groups.py", "tests/cluster/test_mqtt.py"} & found
 
 
