@@ -57,7 +57,8 @@ def members(broker, group):
 
 
 def test_the_manuals_commands_work():
-    text = Path(TOP, "docs", "rest-proxy.md").read_text()
+    pages = (Path(TOP, "docs", part, "http.md") for part in ("guide", "reference"))
+    text = "".join(page.read_text() for page in pages)
     script = "".join(one for one in re.findall(r"```sh\n(.*?)```", text, re.S) if "curl" in one)
     with in_broker({PROPERTIES: "consumer.request.timeout.ms=30000,fetch.min.bytes=1"}) as (
         broker,
