@@ -192,7 +192,8 @@ def test_the_guide_runs_with_the_settings_of_the_compose_example():
         for key, value in variables.items()
         if "MQTT" in key
     }
-    section = Path(TOP, "docs/mqtt.md").read_text().split("## Try it")[1].split("\n## ")[0]
+    page = Path(TOP, "docs/guide/mqtt.md").read_text()
+    section = page.split("## Publish and subscribe")[1].split("\n## ")[0]
     steps = re.findall(r"^\$ (.*)\n((?:[^$`].*\n)*)", section, re.M)
     assert len(steps) > 4
     with Broker(env=env) as broker:
