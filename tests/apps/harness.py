@@ -25,9 +25,10 @@ WAIT_S = 120
 JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
 
 
-def documented(page, language):
-    """The only code block in this language on a page of the manual."""
-    text = (HERE.parents[1] / "docs" / page).read_text()
+def documented(heading, language):
+    """The only code block in this language in a section of the guide to Streams and Connect."""
+    page = (HERE.parents[1] / "docs/guide/streams-and-connect.md").read_text()
+    text = page.split(f"\n## {heading}\n")[1].split("\n## ")[0]
     (block,) = re.findall(rf"^```{language}\n(.*?)^```", text, re.M | re.S)
     return block
 

@@ -18,7 +18,7 @@ class Connect:
         self.application = application
         self.bootstrap, self.port, self.lines = bootstrap, free_port(), []
         self.source, self.properties = Path(folder, "source.txt"), Path(folder, "worker.properties")
-        worker = harness.documented("connect.md", "properties")
+        worker = harness.documented("Kafka Connect", "properties")
         worker = worker.replace(":8083", f":{self.port}").replace("localhost:9092", bootstrap)
         self.properties.write_text("\n".join([worker, "plugin.discovery=service_load", *settings]))
 
@@ -62,7 +62,7 @@ def test_exactly_once_source():
         connect = Connect(broker.bootstrap, folder)
         connect.append(1000)
         connector = {
-            **json.loads(harness.documented("connect.md", "json")),
+            **json.loads(harness.documented("Kafka Connect", "json")),
             "file": str(connect.source),
             "batch.size": "20",  # each batch is a transaction
         }
@@ -94,13 +94,13 @@ def committed_rows(table):
 def test_iceberg_sink():
     # The defaults would let the killed worker keep its partitions for 45 s, and its task for 5 min.
     settings = ["consumer.session.timeout.ms=10000", "scheduled.rebalance.max.delay.ms=0"]
-    settings.append(harness.documented("iceberg.md", "properties"))
+    settings.append(harness.documented("Write a topic to an Iceberg table", "properties"))
     with new_broker() as broker, tempfile.TemporaryDirectory() as folder:
         harness.create_topics(broker, "orders")
         harness.create_topics(broker, "control-iceberg", partitions=1)
         connect = Connect(broker.bootstrap, folder, "iceberg", settings)
         connector = {
-            **json.loads(harness.documented("iceberg.md", "json")),
+            **json.loads(harness.documented("Write a topic to an Iceberg table", "json")),
             "iceberg.catalog.warehouse": Path(folder).as_uri(),
             "iceberg.kafka.session.timeout.ms": "10000",
             "iceberg.control.commit.timeout-ms": "10000",

@@ -37,7 +37,7 @@ class WordCount:
         self.random = random.Random(OPTIONS.seed)
 
     def start(self, name, state_dir, own=SETTINGS):
-        page = harness.documented("streams.md", "properties")
+        page = harness.documented("Kafka Streams", "properties")
         settings = page.replace("localhost:9092", self.bootstrap).split()
         settings += [f"state.dir={state_dir}", *own]
         return Application(name, harness.java_command("streams", "WordCount", *settings))
