@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Real clients make the mistakes of docs/troubleshooting.md, and print the messages it quotes."""
+"""Real clients make the mistakes of docs/guide/client-errors.md, and print its messages."""
 
 import re
 import shlex
@@ -15,7 +15,7 @@ import toolchains
 from ottla import TOP
 from terminal import Terminal, matches, steps
 
-PAGE = Path(TOP, "docs/troubleshooting.md").read_text()
+PAGE = Path(TOP, "docs/guide/client-errors.md").read_text()
 SCRAM = "security.protocol=SASL_PLAINTEXT|sasl.mechanism=SCRAM-SHA-512|{login}"
 SLOW = "max.poll.interval.ms=2000|session.timeout.ms=2000|heartbeat.interval.ms=200"
 # (action, topic, a port of symptoms/brokers.sh, settings)

@@ -25,7 +25,7 @@ def string_literals():
 
 
 def test_quoted_fragments_are_in_the_source():
-    page = (TOP / "docs/log-messages.md").read_text()
+    page = (TOP / "docs/reference/log-messages.md").read_text()
     cells = [row.split("|")[1] for row in page.splitlines() if row.startswith("| `")]
     fragments = [fragment for cell in cells for fragment in re.findall("`([^`]+)`", cell)]
     assert len(fragments) > 20, fragments
