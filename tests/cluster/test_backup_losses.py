@@ -48,7 +48,7 @@ def states(cluster, *words):
 
 
 def test_the_manuals_steps_for_a_corrupt_sole_replica():
-    page = Path(TOP, "docs/failures.md").read_text()
+    page = Path(TOP, "docs/guide/lost-data.md").read_text()
     section = page.split("\n## A corrupt log\n")[1].split("\n## ")[0]
     restore, consume, seek = re.findall(r"^\$ ottla (.*)", section, re.M)
     with tiered() as (cluster, _):

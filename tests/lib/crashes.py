@@ -1,4 +1,4 @@
-"""Crashes or stalls one thread of a broker, and reads a crash report as docs/failures.md says."""
+"""Crashes or stalls one thread of a broker, and reads a crash report as the manual says."""
 
 import ctypes
 import os
@@ -53,7 +53,8 @@ def build_id(program):
 
 
 def functions(symbols, report):
-    (command,) = re.findall("^addr2line .*", Path(TOP, "docs/failures.md").read_text(), re.M)
+    page = Path(TOP, "docs/reference/failures.md").read_text()
+    (command,) = re.findall("^addr2line .*", page, re.M)
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "crash.report.old").write_text(report)
         Path(folder, "FILE").symlink_to(Path(symbols).resolve())
