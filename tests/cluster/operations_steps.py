@@ -43,8 +43,8 @@ use $STATIC
 """
 
 STEPS = {
-    "Start": FUNCTIONS + "BLOCK_1 in_sync",
-    "See its state": r"""
+    "Start a cluster": FUNCTIONS + "BLOCK_1 in_sync",
+    "Check the cluster's health": r"""
 BLOCK_1
 kafka-metadata-quorum.sh --bootstrap-server $B describe --status
 kafka-metadata-quorum.sh --bootstrap-server $B describe --replication
@@ -75,7 +75,7 @@ BLOCK_1
 in_sync
 kafka-leader-election.sh --bootstrap-server $B --election-type preferred --all-topic-partitions
 """,
-    "Remove a broker": r"""
+    "Remove or decommission a broker": r"""
 BLOCK_1
 await prints '"partitions":\[\]' \
   ottla kafka-log-dirs --bootstrap-server $B --describe --broker-list 4

@@ -27,7 +27,6 @@ from leash import on_leash  # noqa: E402
 from ottla import TOP, free_ports  # noqa: E402
 
 PAGES = (
-    "operations.md", "upgrading.md", "quorum.md", "failures.md",
     "guide/cluster.md",
     "guide/upgrade.md",
     "reference/cluster.md",
@@ -304,12 +303,12 @@ def check_recovered(place, said):
 
 
 CHECKS = {
-    "Start": check_started,
-    "See its state": check_seen,
+    "Start a cluster": check_started,
+    "Check the cluster's health": check_seen,
     "Change settings": check_set,
     "Add a broker": check_grown,
     "Reassign partitions by hand": check_reassigned,
-    "Remove a broker": check_taken_away,
+    "Remove or decommission a broker": check_taken_away,
     "Replace a dead broker": check_replaced,
     "Rolling restart and upgrade": check_restarted,
     "Run a dynamic quorum": check_voters,
