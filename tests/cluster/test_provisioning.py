@@ -334,7 +334,7 @@ def test_a_dev_cluster_enforces_the_files_users_and_acls():
 
 
 def test_the_manuals_file_for_production_works_on_one_dev_broker():
-    page = Path(TOP, "docs/provisioning.md").read_text()
+    page = Path(TOP, "docs/guide/topics-and-groups.md").read_text()
     with project(re.search(r"```yaml\n(.*?)```", page, re.S)[1]) as path:
         path.with_name("order.avsc").write_text('"string"')
         with Dev("--init", path, SHOP_PASSWORD="p") as dev:
