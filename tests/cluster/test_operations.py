@@ -65,17 +65,15 @@ REPLACED = {
 
 def sections():
     """[(heading, [sh block])] of the pages, those that have blocks."""
-    found = {}
+    found = []
     for page in PAGES:
-        if not os.path.exists(os.path.join(TOP, "docs", page)):
-            continue
         with open(os.path.join(TOP, "docs", page)) as text:
             parts = re.split(r"^## ", text.read(), flags=re.M)[1:]
         for part in parts:
             blocks = re.findall(r"^```sh\n(.*?)^```$", part, re.M | re.S)
             if blocks := [one for one in blocks if not one.startswith(RUN_ELSEWHERE)]:
-                found[part.split("\n", 1)[0]] = blocks
-    return list(found.items())
+                found.append((part.split("\n", 1)[0], blocks))
+    return found
 
 
 def replaced(block):
