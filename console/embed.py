@@ -22,7 +22,7 @@ CONTENT_TYPES = {
     ".txt": "text/plain; charset=utf-8",
 }
 BYTES_PER_LINE = 24
-REMEDIES = workspace.SOURCE.parent / "docs" / "findings.md"
+REMEDIES = workspace.SOURCE.parent / "docs/reference/findings.md"
 ESBUILD = (
     "esbuild",
     "app=src/main.tsx",

@@ -357,7 +357,7 @@ def test_ordinary_load_with_a_rolling_restart_leaves_no_finding():
 def test_each_check_has_its_section_in_the_manual():
     usage = run_ottla("doctor", "--ignore", "none", status=2).stderr
     checks = re.search(r"choose from: (.*)", usage)[1].split(", ")
-    page = Path(TOP, "docs", "findings.md").read_text()
+    page = Path(TOP, "docs/reference/findings.md").read_text()
     assert len(checks) > 20 and re.findall(r"(?m)^### ([a-z].*)", page) == checks
 
 

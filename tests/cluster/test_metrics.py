@@ -367,7 +367,7 @@ def test_the_dashboard_and_the_alerts_name_real_metrics():
 
 
 def test_the_page_of_metrics_is_current():
-    monitoring_pages.check("metrics.md", monitoring_pages.metrics(used_broker_scrape()))
+    monitoring_pages.check("reference/metrics.md", monitoring_pages.metrics(used_broker_scrape()))
 
 
 if __name__ == "__main__":

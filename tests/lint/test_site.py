@@ -31,9 +31,11 @@ def test_every_page_keeps_its_name_and_two_builds_are_equal():
         assert done.returncode == 0, done.stderr
         first, docs = contents(home), Path(TOP, "docs")
         pages = {str(one.relative_to(docs).with_suffix(".html")) for one in docs.rglob("*.md")}
-        assert pages - first.keys() == {"README.html"} and "index.html" in first
+        internals = {one for one in pages if one.startswith("internals/")}
+        assert pages - first.keys() == {"README.html", *internals} and "index.html" in first
+        assert b"guide/broker-failures.html#" in first["failures.html"]
         (index,) = (text for name, text in first.items() if name.startswith("searchindex"))
-        assert b"oauth.html#groups" in index
+        assert b"reference/logins.html#" in index and b"internals/raft.html" not in index
         assert site(TOP, home).returncode == 0 and contents(home) == first
 
 
@@ -44,9 +46,9 @@ def test_a_broken_link_fails_and_no_other_folder_is_replaced():
         for name in subprocess.check_output(listed, cwd=TOP, text=True).splitlines():
             (copy / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(Path(TOP, name), copy / name)
-        page = copy / "docs/tls.md"
+        page = copy / "docs/reference/tls.md"
         text = page.read_text()
-        for link in ("nowhere.md", "sasl.md#nowhere", "#nowhere"):
+        for link in ("nowhere.md", "logins.md#nowhere", "#nowhere"):
             page.write_text(f"{text}\nSee [this]({link}).\n")
             done = site(copy, Path(home, "site"))
             assert done.returncode == 1 and "nowhere" in done.stderr, (link, done.stderr)

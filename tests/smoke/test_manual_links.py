@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""The manual's links lead somewhere, and its index leads to every page."""
+"""The manual's links lead somewhere, as do the pages that programs name, and it keeps its order."""
 
 import os
 import re
+import subprocess
 import sys
 from pathlib import Path
 
@@ -12,6 +13,9 @@ import cases
 from ottla import TOP
 
 ROOT = Path(TOP).resolve()
+DOCS = ROOT / "docs"
+SOURCES = """base bench broker cli client console/src io packaging protocol raft schema scripts
+security services storage Dockerfile docker-compose.yml""".split()
 PAGES = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "examples/README.md"]
 
 
@@ -38,10 +42,42 @@ def test_every_link_has_its_target():
     assert len(found) > 100 and not broken, broken
 
 
-def test_the_index_lists_every_page():
-    index = ROOT / "docs/README.md"
-    missing = {*ROOT.glob("docs/**/*.md")} - {index, *(path for path, _ in links(index))}
-    assert not missing, missing
+def is_broken(target):
+    path, _, anchor = target.partition("#")
+    return not (ROOT / path).exists() or (anchor and anchor not in anchors(ROOT / path))
+
+
+def test_the_indexes_list_every_page():
+    for index, pages in (("README.md", "[gr]*/*.md"), ("internals/README.md", "internals/*.md")):
+        page = DOCS / index
+        missing = {*DOCS.glob(pages)} - {page, *(path for path, _ in links(page))}
+        assert not missing, missing
+
+
+def test_what_releases_print_leads_somewhere():
+    printed = re.findall(r"(?m)^docs/\S+", (ROOT / "tests/upgrade/printed_pages.txt").read_text())
+    assert not [one for one in printed if is_broken(one)]
+    old = {ROOT / one.partition("#")[0] for one in printed}
+    assert old == {*DOCS.glob("*.md")} - {DOCS / "README.md"}
+    assert not [(page, path) for page in PAGES for path, _ in links(page) if path in old]
+
+
+def test_the_source_names_pages_that_exist():
+    search = ["grep", "-rIohE", r"docs/[a-z/-]+\.md(#[a-z0-9-]+)?", "--exclude-dir=node_modules"]
+    named = {*subprocess.check_output([*search, *SOURCES], cwd=ROOT, text=True).split()}
+    assert len(named) > 30
+    assert not [one for one in named if is_broken(one) or one.count("/") < 2]
+
+
+def test_the_guide_is_about_the_product_of_today():
+    history = r"\b0\.[1-6]\.0\b|format level \d\b|\btests/|\w\.[ch]\b"
+    found = {page.name: re.findall(history, page.read_text()) for page in DOCS.glob("guide/*.md")}
+    assert found and not any(found.values()), found
+
+
+def test_users_need_no_internals():
+    linked = [(page, path) for page in DOCS.glob("[gr]*/*.md") for path, _ in links(page)]
+    assert linked and not [one for one in linked if one[1].parent.name == "internals"]
 
 
 if __name__ == "__main__":

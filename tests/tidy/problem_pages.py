@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Checks that docs/findings.md and the end of alerts.yml follow from io/problems.ini, as TAP.
+"""Checks that the page of findings and the end of alerts.yml follow from io/problems.ini, as TAP.
 
 With --write it generates them.
 """
 
 import difflib
 import json
+import posixpath
 import re
 import sys
 import textwrap
@@ -19,7 +20,7 @@ sys.path.insert(0, str(TOP / "io"))
 import catalogue
 
 COMMAND = "tests/tidy/problem_pages.py --write"
-PAGE = TOP / "docs/findings.md"
+PAGE = TOP / "docs/reference/findings.md"
 ALERTS = TOP / "packaging/monitoring/alerts.yml"
 MARK = f"      # The rest is generated from io/problems.ini by {COMMAND}.\n"
 METRIC = "ottla_finding_start_timestamp_seconds"
@@ -39,7 +40,7 @@ Whatever a node retries, rejects or drops for a lasting cause is a **live findin
 subject, a cause and a start time, and ends when its cause does. `ottla doctor`, the console's
 overview, the log and `GET /api/v1/findings` show them, errors first and causes before their
 symptoms. So do the metric `{METRIC}` and the [alerts](#alerts). An error affects
-clients now or within hours. [`ottla doctor`](tools.md#check-a-cluster) also checks the set-up.
+clients now or within hours. [`ottla doctor`](OLD:tools.md#check-a-cluster) also checks the set-up.
 
 Most causes are logged at once, and listed when they have lasted for the time below. Events, such as
 rejected connections, must also have occurred in {catalogue.MIN_NOTES} different seconds. Their
@@ -56,8 +57,8 @@ starts with an empty list. A node that is only a controller has it only in its m
 ALERTS_HEAD = """
 ## Alerts
 
-These are the rules of [`alerts.yml`](../packaging/monitoring/alerts.yml), which you
-[load into Prometheus](monitoring.md#prometheus-and-grafana). Each alert has the annotations
+These are the rules of [`alerts.yml`](../../packaging/monitoring/alerts.yml), which you
+[load into Prometheus](OLD:monitoring.md#prometheus-and-grafana). Each alert has the annotations
 `summary`, `remedy` and `runbook` for your notifications. [Metrics](metrics.md) explains the names
 in the conditions.
 """
@@ -75,11 +76,12 @@ RIGHTS = {
 
 
 def link_to(target):
+    """The target is a path from docs/."""
     page = target.partition("#")[0]
-    if page == PAGE.name:
+    if TOP / "docs" / page == PAGE:
         return f"[{target.partition('#')[2] or 'Checks'}](#{target.partition('#')[2] or 'checks'})"
     title = (TOP / "docs" / page).read_text().splitlines()[0][2:]
-    return f"[{title.partition(':')[0]}]({target})"
+    return f"[{title.partition(':')[0]}]({posixpath.relpath(target, 'reference')})"
 
 
 def sentence(text):
@@ -134,7 +136,7 @@ def generated_rule(name, fields):
         "  annotations:",
         f"    summary: {json.dumps(summary + ' Run ottla doctor.')}",
         f"    remedy: {json.dumps(sentence(own[0].remedy) if len(own) == 1 else remedy)}",
-        f'    runbook: "docs/findings.md#{runbook}"',
+        f'    runbook: "docs/reference/findings.md#{runbook}"',
     ]
     return textwrap.indent("\n".join(lines) + "\n", " " * 6)
 

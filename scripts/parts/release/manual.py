@@ -1,10 +1,11 @@
 """Builds the manual as a site with search, and fails on a broken link.
 
-The rows of docs/README.md become the site's sections. Pages keep their names. Files outside docs/
-that a page links to go below project/.
+The rows of docs/README.md become the site's sections, and a link to any other page, such as one of
+the internals, becomes text. Files outside docs/ go below project/. The old names of pages redirect.
 """
 
 import argparse
+import functools
 import os
 import re
 import shutil
@@ -22,6 +23,7 @@ SCRIPTS = TOP / "scripts/parts/site"
 MARK = ".ottla-site"
 LINK = r"\[(?P<text>[^\[\]]*)\]\((?P<path>(?!https?:|#)[^)#\s]+)(?P<anchor>#[^)\s]*)?\)"
 CODE_OR_LINK = re.compile(r"```.*?```|`[^`]*`|" + LINK, re.S)
+ROW = re.compile(r"(?m)^\| (\w.*?) \| (\[.*) \|$")
 BOOK = """[book]
 title = "Ottla"
 language = "en"
@@ -50,6 +52,13 @@ def place_of(source: Path) -> Path:
     return path.with_name("index.md") if path.name == "README.md" else path
 
 
+@functools.cache
+def pages() -> set[Path]:
+    links = (re.finditer(LINK, row[2]) for row in ROW.finditer(INDEX.read_text()))
+    listed = {(DOCS / link["path"]).resolve() for row in links for link in row}
+    return listed | {INDEX, TOP / "README.md"}
+
+
 def stage(source: Path, folder: Path) -> None:
     """Copies a file, and all that it links to."""
     target = folder / place_of(source)
@@ -64,7 +73,7 @@ def stage(source: Path, folder: Path) -> None:
         linked = (source.parent / match["path"]).resolve()
         if not linked.exists() or TOP not in linked.parents:
             raise Failure(f"{source.relative_to(TOP)} has a broken link to {match['path']}.")
-        if linked.is_dir():
+        if linked.is_dir() or (linked.suffix == ".md" and linked not in pages()):
             return match["text"]
         stage(linked, folder)
         path = os.path.relpath(folder / place_of(linked), target.parent)
@@ -77,10 +86,20 @@ def stage(source: Path, folder: Path) -> None:
 def summary(folder: Path) -> str:
     """From the staged index, whose links are those of the site."""
     lines = ["[The manual](index.md)", "[Overview](project/index.md)"]
-    for task, pages in re.findall(
-        r"(?m)^\| (\w.*?) \| (\[.*) \|$", (folder / "index.md").read_text()
-    ):
-        lines += [f"\n# {task}\n", *(f"- {link[0]}" for link in re.finditer(LINK, pages))]
+    for task, links in ROW.findall((folder / "index.md").read_text()):
+        lines += [f"\n# {task}\n", *(f"- {link[0]}" for link in re.finditer(LINK, links))]
+    return "\n".join(lines) + "\n"
+
+
+def redirects() -> str:
+    """Each heading of an old page has a link to its new place."""
+    lines = ["[output.html.redirect]"]
+    for page in sorted({*DOCS.glob("*.md")} - {INDEX}):
+        for marks, heading, path, anchor in re.findall(
+            r"(?m)^(#+) (.*)\n\n.*?\]\(([^)#]+)\.md([^)]*)\)", page.read_text()
+        ):
+            old = "" if marks == "#" else "#" + heading.lower().replace(" ", "-")
+            lines.append(f'"/{page.stem}.html{old}" = "{path}.html{anchor}"')
     return "\n".join(lines) + "\n"
 
 
@@ -103,7 +122,7 @@ def build(site: Path) -> None:
         book = Path(name)
         stage(INDEX, book / "src")
         (book / "src/SUMMARY.md").write_text(summary(book / "src"))
-        (book / "book.toml").write_text(BOOK)
+        (book / "book.toml").write_text(BOOK + redirects())
         (book / "ottla.css").write_text(STYLE)
         shutil.copy(SCRIPTS / "tables.js", book)
         run(tools / "mdbook", "build", cwd=book)

@@ -6,9 +6,11 @@
 // page is not found, give its section a heading in the reader's words.
 elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
   const FIELD_WEIGHTS = { heading: 3, page: 2, body: 1 };
-  // For the pages about the source and its history.
-  const BACKGROUND = /^(internals\/|project\/(?!index|examples))/;
-  const BACKGROUND_WEIGHT = 0.4;
+  // The guide comes before the reference, and that before the pages about the project.
+  const PART_WEIGHTS = [
+    [/^guide\//, 1.3],
+    [/^project\/(?!index|examples)/, 0.4],
+  ];
   // For each better hit on the same page, so that one page does not fill the list.
   const REPEAT_WEIGHT = 0.6;
   const KEPT_STOP_WORDS = new Set(["not", "who"]);
@@ -56,7 +58,7 @@ elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
   function find(query) {
     const options = {
       boost: FIELD_WEIGHTS,
-      boostDocument: (id) => (BACKGROUND.test(pageOf(id)) ? BACKGROUND_WEIGHT : 1),
+      boostDocument: (id) => PART_WEIGHTS.find(([part]) => part.test(pageOf(id)))?.[1] ?? 1,
     };
     // A pasted name finds only the sections that have it, if there are any.
     const exact = /^\S+([._]|[a-z][A-Z])\S+$/.test(query)

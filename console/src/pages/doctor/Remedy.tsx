@@ -20,7 +20,8 @@ async function sectionOf(check: string, signal: AbortSignal): Promise<string[]> 
 function Paragraph({ text }: { text: string }) {
   const plain = text
     .replace(/\[([^\]]*)\]\(#[^)]*\)/g, "$1")
-    .replace(/\[([^\]]*)\]\(([^)#]*)[^)]*\)/g, "$1 (`docs/$2`)");
+    .replace(/\[([^\]]*)\]\(([^)#]*)[^)]*\)/g, "$1 (`docs/reference/$2`)")
+    .replaceAll("reference/../", "");
   return (
     <p>{plain.split("`").map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</p>
   );
