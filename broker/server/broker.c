@@ -314,6 +314,9 @@ static void read_limits(struct broker *broker)
     const struct memory_budget *memory = &server_of(broker)->memory;
     memory_cache_set_limit((size_t)memory->reuse_bytes);
     server_of(broker)->trimmers[0].ages_depot = true;
+    for (size_t i = 0; i < SHARDS_MAX; i++) {
+        server_of(broker)->trimmers[i].tight_bytes = memory->tight_bytes;
+    }
     replicas_node_open(broker,
                        (struct replica_limits){memory->uncommitted_bytes, memory->backlog_bytes,
                                                memory->replay_bytes});

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/memory_cache.h"
 #include "base/min_max.h"
+#include "io/process.h"
 
 #define MIB ((uint64_t)1024 * 1024)
 #define BUDGET_MIN_BYTES (32 * MIB)
@@ -37,6 +38,8 @@ enum {
     SUM_PERCENT = 80,
     SERVICE_PERCENT = 75, /* of the budget */
     CLIENT_PERCENT = 133, /* of the shares' base: 17/16, and a quarter more for small clients */
+    TIGHT_PERCENT = 65,
+    TIGHT_CHECK_MS = 50,
     AGE_SECONDS = 10,
     FIRST_TRIM_SECONDS = 2,
     LAST_TRIM_SECONDS = 12, /* idle tails are dropped after 10 s */
@@ -112,6 +115,7 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
         .total_bytes = total,
         .client_bytes = clients,
         .sum_bytes = sum,
+        .tight_bytes = limit_bytes == UINT64_MAX ? 0 : limit_bytes / 100 * TIGHT_PERCENT,
         .frame_bytes = within_share(config, CONFIG_QUEUED_MAX_REQUEST_BYTES,
                                     "queued.max.request.bytes", total / frame_part),
         .response_bytes = total / RESPONSE_PART,
@@ -140,8 +144,26 @@ static void trim_if_freed(struct memory_trimmer *trimmer)
     }
 }
 
+/* Under mixed loads, the free pieces between those in use can take a third of the resident size. */
+static void trim_if_tight(struct memory_trimmer *trimmer, uint64_t received_bytes, uint64_t now_ms)
+{
+    static _Atomic uint64_t checked_ms; /* by any shard: a trim covers all their heaps */
+    if (received_bytes - trimmer->checked_bytes < QUIET_BYTES ||
+        now_ms < checked_ms + TIGHT_CHECK_MS) {
+        return;
+    }
+    trimmer->checked_bytes = received_bytes;
+    checked_ms = now_ms;
+    if (process_resident_bytes() > (int64_t)trimmer->tight_bytes) {
+        malloc_trim(0);
+    }
+}
+
 void memory_trimmer_tick(struct memory_trimmer *trimmer, uint64_t received_bytes, uint64_t now_ms)
 {
+    if (trimmer->tight_bytes > 0) {
+        trim_if_tight(trimmer, received_bytes, now_ms);
+    }
     if (now_ms < trimmer->next_ms) {
         return;
     }

@@ -17,6 +17,7 @@ struct memory_budget {
     uint64_t total_bytes;
     uint64_t client_bytes; /* the base of the shares in broker/net/clients/client_memory.h */
     uint64_t sum_bytes;    /* the max of traffic, services and the state of clients together */
+    uint64_t tight_bytes;  /* above this resident size, freed memory goes back at once */
     uint64_t frame_bytes;
     uint64_t response_bytes;    /* encoded, and not yet sent to clients */
     uint64_t tail_bytes;        /* writers are held back at 1.5 times this */
@@ -39,13 +40,15 @@ struct memory_trimmer {
     uint64_t seen_bytes;    /* received, at the last look */
     uint64_t trimmed_bytes; /* received, at the last trim of a quiet period */
     size_t free_bytes;      /* in the heap: the least since the last trim */
+    uint64_t tight_bytes;   /* of the budget; 0: there is no limit */
+    uint64_t checked_bytes; /* received, at the last look at the resident size */
     unsigned quiet_seconds;
     unsigned seconds;
     bool ages_depot; /* one shard frees what none of them has reused */
 };
 
 /* Trims the heap soon after heavy traffic has ended, and again when the idle log tails have been
- * dropped. `received_bytes` counts the shard's frames since the start. */
+ * dropped. Near the memory limit it trims during the traffic too. `received_bytes` counts the shard's frames since the start. */
 void memory_trimmer_tick(struct memory_trimmer *trimmer, uint64_t received_bytes, uint64_t now_ms);
 
 #endif
