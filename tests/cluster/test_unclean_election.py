@@ -9,6 +9,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import delayed
 import log_dirs
 import tiering
 from client import until, wait_log
@@ -215,6 +216,35 @@ def test_a_backup_has_the_records_of_the_new_leader():
         cluster.wait_brokers(4)
         ottla(cluster, "restore", "t", "--as", "copy")
         assert kcat(cluster.bootstrap, "-C", "-t", "copy", "-e", "-q") == [v.decode() for v in kept]
+
+
+def test_the_end_offset_counts_each_kind_of_entry_that_is_only_in_the_journal():
+    nodes, topics = (1, 2, 3), ("t", "copy", "timers")
+    with tiering.directory() as store:
+        settings = SETTINGS | store.settings | {"checkpoint.interval.ms": 600000}
+        with tiering.new_cluster(3, settings, voters=1) as cluster:
+            cluster.create_topic("t", replication=3)
+            values = write(cluster, b"old", 3)
+            wait_equal(cluster, values, nodes)
+            ottla(cluster, "backup", "create")
+            ottla(cluster, "restore", "t", "--as", "copy")
+            wait_equal(cluster, values, nodes, "copy")
+            cluster.create_topic("timers", replication=3, ottla_delayed_delivery_enable="true")
+            mixed = delayed.batch([(b"now", []), (b"later", delayed.after(600000))])
+            assert delayed.produce(cluster, "timers", mixed)["errorCode"] == 0
+            wait_equal(cluster, [b"now"], nodes, "timers")
+            for node in nodes:
+                cluster.kill(node)
+            for topic in topics:
+                os.truncate(f"{cluster[1].data_dir}/{topic}-0/{0:020}.log", 0)  # as in a power cut
+            cluster.start(1)
+
+            def ends():
+                rows = run(cluster, "cluster", "recover")
+                return {row["topic"]: row["end_offset"] for row in rows if row["survivor"] == 1}
+
+            until("a survivor of each topic", lambda: ends().keys() >= {*topics})
+            assert [ends()[topic] for topic in topics] == [3, 3, 2], ends()
 
 
 if __name__ == "__main__":

@@ -10,6 +10,8 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/core/in_sync.h"
+#include "broker/replica/delay/multi_entry.h"
+#include "broker/replica/jobs/jobs.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
 #include "protocol/codec.h"
@@ -89,6 +91,13 @@ static bool mark_of_entry(const struct raft_entry *entry, struct peer_compare_re
     return true;
 }
 
+/* Of a data entry, for its partition's own log; empty if it has none. */
+static struct view last_batch_of(struct view payload)
+{
+    return payload.data[0] == PAYLOAD_RESTORE ? group_restore_last_batch(payload)
+                                              : payload_batch(payload, LOG_RECORDS);
+}
+
 /* The partition's last batch that is only in the Raft log. */
 static bool find_unapplied(const struct group *group, int32_t partition,
                            struct peer_compare_request_mark *mark)
@@ -97,7 +106,10 @@ static bool find_unapplied(const struct group *group, int32_t partition,
     for (uint64_t index = raft_last_index(raft);
          index > group->applied_index && index > raft_start_index(raft); index--) {
         const struct raft_entry *entry = raft_entry_at(raft, index);
-        if (partition_of(entry) == partition && mark_of_entry(entry, mark)) {
+        struct batch_header header;
+        if (partition_of(entry) == partition &&
+            batch_read_header(last_batch_of(slice_view(entry->payload)), &header) == STATUS_OK) {
+            *mark = mark_of(&header, NULL);
             return true;
         }
     }

@@ -36,6 +36,9 @@ struct remote_leader *remote_leader_wake(struct group *group);
 MUST_USE enum status group_restore_apply(struct partition *partition, struct slice body,
                                          int64_t now_ms);
 
+/* The last batch that a PAYLOAD_RESTORE has for its partition's own log; empty if none. */
+struct view group_restore_last_batch(struct view payload);
+
 /* Whether the partition group takes part in a backup, so that its delay logs must keep their
  * start. */
 bool group_backup_is_running(const struct group *group);

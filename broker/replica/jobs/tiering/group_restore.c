@@ -472,6 +472,21 @@ enum status group_restore_apply(struct partition *partition, struct slice body, 
     return partition_log_delete_records(log->log, start < end ? start : end);
 }
 
+struct view group_restore_last_batch(struct view payload)
+{
+    struct view last = VIEW_EMPTY;
+    if (payload.length < ENTRY_HEAD_BYTES || payload.data[GROUP_PAYLOAD_PREFIX] != LOG_RECORDS) {
+        return last;
+    }
+    struct view rest = view_slice(payload, ENTRY_HEAD_BYTES, payload.length - ENTRY_HEAD_BYTES);
+    struct view batch;
+    struct batch_header header;
+    while (batch_next(&rest, &batch, &header) == STATUS_OK) {
+        last = batch;
+    }
+    return last;
+}
+
 void group_restore_free(struct group_restore *restore)
 {
     if (restore != NULL) {
