@@ -26,6 +26,9 @@ MAX_REPEATS = 4
 # Each of these lines has a cause of its own, such as a kill or a request.
 EVENTS = (
     " file: Cannot ",  # one system call; its caller reports what follows from it
+    "Cannot read the checkpoint ",  # the same for one file
+    "Cannot read the spilled records ",
+    "Report of backup operation ",
     "is unreachable: ",
     "Skipping the rule in line",  # a file may have many in one line
     '"event":',  # the audit log
