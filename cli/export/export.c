@@ -275,6 +275,7 @@ static bool run(struct export *export)
     struct source *source = &export->source;
     struct plan *plan = &export->plan;
     uint64_t started_ms = clock_monotonic_ms();
+    export->progress_ms = started_ms + PROGRESS_MS;
     if (!source_open(source)) {
         fputs(settings->is_dry_run
                   ? "To check a running cluster, use: ottla export-kafka --dry-run -b HOST:PORT\n"
