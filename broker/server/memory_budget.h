@@ -48,7 +48,8 @@ struct memory_trimmer {
 };
 
 /* Trims the heap soon after heavy traffic has ended, and again when the idle log tails have been
- * dropped. Near the memory limit it trims during the traffic too. `received_bytes` counts the shard's frames since the start. */
+ * dropped. Near the memory limit it trims during the traffic too. `received_bytes` counts
+ * the shard's frames since the start. */
 void memory_trimmer_tick(struct memory_trimmer *trimmer, uint64_t received_bytes, uint64_t now_ms);
 
 #endif
