@@ -1,6 +1,6 @@
-"""Draws the SVG plots of docs/performance.md. bench/report runs it in a venv with matplotlib.
+"""Draws the SVG plots of the manual. bench/report runs it in a venv with matplotlib.
 
-usage: plots.py HISTORY_FILE OUTPUT_DIRECTORY svg|png
+usage: plots.py FIGURES_FILE OUTPUT_DIRECTORY svg|png
 
 The plots have an opaque white background, so that they are legible on dark pages too.
 """

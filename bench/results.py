@@ -1,4 +1,4 @@
-"""What the benchmarks do with figures: pair them, print ratios with their spread, keep a history.
+"""What the benchmarks do with figures: pair them, print ratios with their spread, and save them.
 
 A figure of a noisy machine means nothing alone. Each pair is one run of either broker, one right
 after the other; the ratio Ottla / Kafka is taken inside the pair, and median, smallest and largest
@@ -19,8 +19,8 @@ import sys
 import profiles
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-HISTORY = os.path.join(HERE, "history.csv")
-SERIES = "retention.csv"   # the time series of bench/retention, next to the history
+HISTORY = os.path.join(HERE, "figures.csv")
+SERIES = "retention.csv"   # the time series of bench/retention, next to that file
 CURVES = "production.csv"  # the points of bench/production, likewise
 STARVED_BUSY = 0.9         # from this share of busy CPU time on, a broker lacks some
 COLUMNS = ["date", "commit", "machine", "settings", "scenario", "metric", "pairs", "ottla", "kafka",
@@ -116,7 +116,7 @@ def git(*words):
 
 
 def commit():
-    """The commit measured; a plus sign where the tree had changes outside the history file."""
+    """The commit measured; a plus sign where the tree had changes outside the result files."""
     results = (":(exclude)" + name for name in (HISTORY, SERIES, CURVES))
     dirty = git("status", "--porcelain", "--untracked-files=no", ":/", *results)
     return git("rev-parse", "--short=10", "HEAD") + ("+" if dirty else "")
@@ -154,10 +154,12 @@ class Pairs:
             if not values:
                 continue
             ratios = [o / k for o, k in values if k] or [float("nan")]
+            # The median of the runs' maxima would hide a stall that only one run had.
+            of_runs = max if metric.endswith("_max_ms") else statistics.median
             rows.append({
                 "scenario": self.scenario, "metric": metric + suffix, "pairs": len(values),
-                "ottla": statistics.median(o for o, _ in values),
-                "kafka": statistics.median(k for _, k in values),
+                "ottla": of_runs(o for o, _ in values),
+                "kafka": of_runs(k for _, k in values),
                 "ottla_min": min(o for o, _ in values), "ottla_max": max(o for o, _ in values),
                 "ratio_median": statistics.median(ratios),
                 "ratio_min": min(ratios), "ratio_max": max(ratios)})
@@ -230,7 +232,7 @@ def suffix_of(options):
 
 
 def append_history(rows, options):
-    """Adds rows to the history, with Ottla's further settings; a new file gets its heading."""
+    """Adds rows to the figures file, with Ottla's further settings; a new file gets its heading."""
     stamp = {"date": datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
              "commit": options.commit or commit(), "machine": machine(),
              "settings": " ".join(options.override)}
