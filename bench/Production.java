@@ -61,8 +61,9 @@ public final class Production {
 
         String json(String name) {
             return String.format(Locale.ROOT,
-                    "\"%1$s_p50_ms\": %2$f, \"%1$s_p99_ms\": %3$f, \"%1$s_p999_ms\": %4$f", name,
-                    quantileMs(0.5), quantileMs(0.99), quantileMs(0.999));
+                    "\"%1$s_p50_ms\": %2$f, \"%1$s_p99_ms\": %3$f, \"%1$s_p999_ms\": %4$f, "
+                            + "\"%1$s_max_ms\": %5$f",
+                    name, quantileMs(0.5), quantileMs(0.99), quantileMs(0.999), quantileMs(1));
         }
     }
 

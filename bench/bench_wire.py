@@ -94,11 +94,16 @@ class Wire:
         return brokers, {name: parts for error, name, parts in answer.list(topic) if error == 0}
 
     def create_topic(self, name, partitions):
-        topic = string(name) + struct.pack(">ihii", partitions, -1, 0, 0)
-        body = array([topic]) + struct.pack(">ib", 60000, 0)
+        self.create_topics({name: partitions})
+
+    def create_topics(self, topics):
+        """{name: partitions}, in one request."""
+        asked = [string(name) + struct.pack(">ihii", partitions, -1, 0, 0)
+                 for name, partitions in topics.items()]
+        body = array(asked) + struct.pack(">ib", 60000, 0)
         answer = self.call(CREATE_TOPICS, 4, body)
         answer.take(">i")
-        for error, text in answer.list(lambda r: (r.string(), r.take(">h"), r.string())[1:]):
+        for name, error, text in answer.list(lambda r: (r.string(), r.take(">h"), r.string())):
             if error != 0:
                 raise WireError("create %s: error %d %s" % (name, error, text))
 

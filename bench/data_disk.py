@@ -1,4 +1,4 @@
-"""The disk of the data directory: its synced write rate and its I/O counters.
+"""The disk of the data directory: the rate and latency of synced writes, and its I/O counters.
 
 The counters are the block device's, so they include file system metadata and the I/O of other
 processes. A file system without a block device of its own has none; metrics that need them are NaN.
@@ -9,12 +9,44 @@ import mmap
 import os
 import subprocess
 import time
+from collections.abc import Callable
 
 SECTOR_BYTES = 512
 READ_SECTORS, WRITTEN_SECTORS, DISCARDED_SECTORS = 2, 6, 13  # fields of the device's stat file
 WRITES, DISCARDS, FLUSHES = 4, 11, 15  # a flush counts as a write too
 PROBE_WRITE_BYTES, PROBE_S = 16 << 20, 1.0
 QUIET_S, QUIET_BYTES, SETTLE_LIMIT_S = 0.3, 1 << 20, 10.0
+PAGE_BYTES, LOOP_FILE_BYTES = 4096, 16 << 20
+
+
+def synced_writes(
+    path: str, rate: int, seconds: float, ready: Callable[[], object] = lambda: None
+) -> list[tuple[float, float]]:
+    """Writes one synced page at a time into a file that was written before, as a journal does.
+
+    A write starts when the next of `rate` records a second is due. Returns the start and end of
+    each, in seconds since the return of ready().
+    """
+    with open(path, "wb") as file:
+        file.write(bytes(LOOP_FILE_BYTES))
+        os.fsync(file.fileno())
+    writes: list[tuple[float, float]] = []
+    fd = os.open(path, os.O_WRONLY | os.O_DIRECT | os.O_DSYNC)
+    try:
+        with mmap.mmap(-1, PAGE_BYTES) as page:
+            page.write(b"x" * PAGE_BYTES)
+            ready()
+            began, due = time.monotonic(), 0.0
+            while due < seconds:
+                if (early := began + due - time.monotonic()) > 0:
+                    time.sleep(early)
+                start = time.monotonic() - began
+                os.pwrite(fd, page, len(writes) * PAGE_BYTES % LOOP_FILE_BYTES)
+                writes.append((start, time.monotonic() - began))
+                due = (int(start * rate) + 1) / rate
+    finally:
+        os.close(fd)
+    return writes
 
 
 class DataDisk:
@@ -71,6 +103,25 @@ class DataDisk:
         return {
             "disk_bytes_per_byte": written / produced_bytes,
             "disk_operations_per_mb": operations / produced_bytes * 1e6,
+        }
+
+    def synced_latency(self, name: str, rate: int, seconds: float) -> dict[str, float]:
+        """The latency of records without a broker, as the metrics NAME_p50_ms and so on.
+
+        As for a broker, a record waits from the time it was due, and a write covers all records
+        that were due before its start. A stall therefore counts for every record that it delays.
+        """
+        path = os.path.join(self.directory, "disk-loop")
+        self.settle()
+        waits: list[float] = []
+        for start, end in synced_writes(path, rate, seconds):
+            waits += [end - record / rate for record in range(len(waits), int(start * rate) + 1)]
+        os.unlink(path)
+        waits.sort()
+        return {
+            f"{name}_p50_ms": waits[len(waits) // 2] * 1000,
+            f"{name}_p99_ms": waits[len(waits) * 99 // 100] * 1000,
+            f"{name}_max_ms": waits[-1] * 1000,
         }
 
     def synced_mb_per_s(self) -> float:

@@ -1,4 +1,4 @@
-"""The headline figures of docs/performance.md, selected from the history."""
+"""The headline figures of the manual, selected from the figures file."""
 
 import csv
 import math
@@ -89,6 +89,17 @@ PRODUCTION += [
     )
     for one in PRODUCTION
 ]
+LATENCY = [
+    Headline("single records", "latency-1000", f"ack_{part}_ms", f"acknowledgement {part}, ms")
+    for part in ("p50", "p99", "max")
+] + [
+    Headline("production load", "production-one-1000", f"publish_{part}_ms", f"publish {part}, ms")
+    for part in ("p50", "p99", "max")
+]
+# The same beside a bare loop of synced writes.
+BARE_DISK = [
+    Headline(one.label, one.scenario, one.metric + "_vs_disk", one.unit) for one in LATENCY
+]
 WRITTEN = "bytes written a byte"
 OTHERS = [
     *(Headline(label, name, "disk_bytes_per_byte", WRITTEN) for name, label in SUSTAINED.items()),
@@ -98,6 +109,12 @@ OTHERS = [
     Headline(LZ4, "lz4-100", "disk_bytes_per_byte", WRITTEN),
     Headline(REPLICATED, "cluster-cpu-big", "rf3_disk_bytes_per_byte", WRITTEN),
     Headline(LZ4, "lz4-100", "records_per_cpu_s", "records/CPU s"),
+    Headline("100 topics", "operations-100", "disk_operations_per_s", "disk operations/s"),
+    Headline("2,000 topics", "operations-2000", "disk_operations_per_s", "disk operations/s"),
+    Headline("2,000 topics", "operations-2000", "flushes_per_s", "cache flushes/s"),
+    Headline("full links", "links-100mbit-10ms", "produce_mb_per_s", "MB/s"),
+    Headline("full links", "links-100mbit-10ms", "quiet_p99_ms", "a quiet topic's p99, ms"),
+    Headline("full links", "links-100mbit-10ms", "elections", "elections"),
     Headline("live traffic alone", "cold-reader", "alone_ack_p99_ms", "acknowledgement p99, ms"),
     Headline("beside a cold reader", "cold-reader", "ack_p99_ms", "acknowledgement p99, ms"),
     Headline("the cold reader", "cold-reader", "cold_mb_per_s", "MB/s"),
@@ -130,7 +147,7 @@ RETENTION = [
 
 
 class History:
-    """The rows of a history file that were measured with Ottla's default settings."""
+    """The rows of a figures file that were measured with Ottla's default settings."""
 
     def __init__(self, path: str, commit: str = "") -> None:
         with open(path, newline="") as file:

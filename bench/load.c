@@ -333,6 +333,7 @@ static void print_quantiles(const char *name, double *values, int64_t count)
     qsort(values, (size_t) count, sizeof *values, compare_doubles);
     printf("\"%s_p50_ms\": %.4f, \"%s_p99_ms\": %.4f, \"%s_p99.9_ms\": %.4f, ",
         name, values[count / 2], name, values[count * 99 / 100], name, values[count * 999 / 1000]);
+    printf("\"%s_max_ms\": %.4f, ", name, values[count - 1]);
 }
 
 static void send_at_rate(struct run *run, rd_kafka_t *client, rd_kafka_topic_t *topic)

@@ -56,8 +56,8 @@ def parser(description, scenarios, has_sync=False):
         p.add_argument("--journal-dir", help="where that device is mounted (default: --dir)")
     p.add_argument("--dir", default="/var/tmp", help="where the data goes (a real disk)")
     p.add_argument("--commit", help="the commit the program was built from (default: the tree's)")
-    p.add_argument("--no-history", action="store_true", help="do not add to history.csv")
-    p.add_argument("--history", metavar="FILE", help="use this file instead of history.csv")
+    p.add_argument("--no-history", action="store_true", help="do not add to figures.csv")
+    p.add_argument("--history", metavar="FILE", help="use this file instead of figures.csv")
     p.add_argument("--keep", action="store_true", help="keep the data and the brokers' logs")
     return p
 
@@ -152,6 +152,10 @@ class Setting:
 
     def kafka(self):
         return self.own(Kafka(os.path.join(self.home, "kafka"), kafka_cache()))
+
+    def has_plain_disk(self):
+        """Whether Ottla's syncs go to the real disk of the working directory."""
+        return not (self.options.disk or self.options.journal)
 
     def broker_env(self):
         return profiles.broker_env(self.home, self.options, self.journals)
