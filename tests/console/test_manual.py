@@ -17,36 +17,39 @@ TAGS = {"*": "ci"}
 # Each question with the pages that answer it; both are model-labelled. If one fails, improve the
 # section's heading or a general rule of scripts/parts/site/ranking.js.
 QUESTIONS = {
-    "add a broker": "operations",
-    "message too large": "troubleshooting",
-    "reset consumer offsets": "tools incidents",
-    "consumer lag": "incidents monitoring",
-    "disk full": "failures",
-    "enable ssl": "tls",
-    "how to create a topic": "tools tutorial",
-    "change replication factor": "balancing operations",
-    "rolling upgrade": "upgrading",
-    "migrate from kafka": "migrating",
-    "docker compose": "docker",
-    "prometheus metrics": "monitoring metrics",
-    "dead letter queue": "queues",
-    "restore from backup": "backup",
-    "create scram user": "sasl security",
-    "client can't connect": "troubleshooting",
-    "consumer keeps rebalancing": "troubleshooting",
-    "log.retention.hours": "configuration",
-    "under replicated partitions": "alerts failures",
-    "kafka connect": "connect",
-    "decommission a node": "operations balancing",
-    "store old data in s3": "tiered-storage",
-    "how do I set up ACLs": "authorization security",
-    "helm install": "kubernetes",
-    "limit producer throughput": "quotas",
-    "who deleted my topic": "incidents",
-    "avro schema compatibility": "schema-registry",
-    "NOT_ENOUGH_REPLICAS": "troubleshooting",
-    "broker won't start": "failures troubleshooting log-messages",
-    "replicate to another datacenter": "mirror",
+    "add a broker": "guide/cluster",
+    "message too large": "guide/client-errors",
+    "reset consumer offsets": "guide/topics-and-groups reference/tools",
+    "consumer lag": "guide/monitor reference/monitoring guide/topics-and-groups",
+    "disk full": "guide/broker-failures",
+    "enable ssl": "guide/secure reference/tls",
+    "how to create a topic": "guide/topics-and-groups guide/tutorial",
+    "change replication factor": "guide/cluster",
+    "rolling upgrade": "guide/upgrade",
+    "migrate from kafka": "guide/migrate",
+    "docker compose": "guide/containers",
+    "prometheus metrics": "guide/monitor",
+    "dead letter queue": "guide/queues",
+    "restore from backup": "guide/backup",
+    "create scram user": "guide/secure reference/logins",
+    "client can't connect": "guide/client-errors",
+    "consumer keeps rebalancing": "guide/client-errors",
+    "log.retention.hours": "reference/configuration",
+    "under replicated partitions": "reference/findings guide/broker-failures",
+    "kafka connect": "guide/streams-and-connect",
+    "decommission a node": "guide/cluster",
+    "store old data in s3": "guide/backup",
+    "how do I set up ACLs": "guide/secure reference/authorization",
+    "helm install": "guide/kubernetes",
+    "limit producer throughput": "reference/authorization",
+    "who deleted my topic": "guide/monitor reference/monitoring",
+    "avro schema compatibility": "guide/schemas",
+    "NOT_ENOUGH_REPLICAS": "guide/client-errors",
+    "broker won't start": "guide/broker-failures reference/log-messages",
+    "replicate to another datacenter": "guide/standby",
+    "visibility timeout": "guide/queues",
+    "scheduled messages": "guide/queues",
+    "max disk usage": "reference/disks guide/checklist",
 }
 SEARCH = """(query) => {
     const box = document.getElementById("mdbook-searchbar");
@@ -92,19 +95,22 @@ def test_ordinary_questions_find_their_pages():
 
 
 def test_an_unfinished_or_misspelt_word_is_found():
-    check_found({"kerb": "kerberos", "kubernets": "kubernetes", "ottla_scrub_re": "metrics"})
+    check_found({"kerb": "reference/logins", "kubernets": "guide/kubernetes"})
+    check_found({"ottla_scrub_re": "reference/metrics"})
 
 
 def test_each_metric_and_alert_is_found_by_its_name():
-    metrics = re.findall(r"^\| `(\w+)`", Path(TOP, "docs/metrics.md").read_text(), re.M)
-    alerts = re.findall(r"^### (Ottla\w+)", Path(TOP, "docs/findings.md").read_text(), re.M)
-    assert metrics and alerts
-    return check_found(dict.fromkeys(metrics, "metrics") | dict.fromkeys(alerts, "findings"))
+    names = {}
+    for page, pattern in (("metrics", r"^\| `(\w+)`"), ("findings", r"^### (Ottla\w+)")):
+        found = re.findall(pattern, Path(TOP, f"docs/reference/{page}.md").read_text(), re.M)
+        assert found
+        names |= dict.fromkeys(found, f"reference/{page}")
+    return check_found(names)
 
 
 def test_reference_tables_show_their_last_column():
     for name in ("configuration", "metrics", "log-messages", "compatibility"):
-        tab().goto(f"{site().as_uri()}/{name}.html")
+        tab().goto(f"{site().as_uri()}/reference/{name}.html")
         tab().evaluate("document.fonts.ready")
         cut = tab().evaluate(CUT_TABLES)
         assert cut and not any(cut), f"{name}: {sum(cut)} of {len(cut)} tables are cut off"
