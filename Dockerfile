@@ -1,5 +1,5 @@
 # The Ottla image. It takes the place of apache/kafka, confluentinc/cp-kafka, bitnami/kafka and
-# wurstmeister/kafka; docs/docker.md has its rules.
+# wurstmeister/kafka; docs/reference/image.md has its rules.
 #
 #   docker build -t ottla .
 #   docker run -p 127.0.0.1:9092:9092 -p '[::1]:9092:9092' -p 127.0.0.1:9404:9404 \

@@ -42,7 +42,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9092,INTERNAL://ottla:29092
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: HOST:PLAINTEXT,INTERNAL:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
-      # Deletes the oldest records of the largest topics above 20 GB; see docs/disk-limit.md.
+      # Deletes the oldest records of the largest topics above 20 GB; see docs/reference/disks.md.
       # KAFKA_OTTLA_RETENTION_DISK_BYTES: 20000000000
 
   ottla-1:

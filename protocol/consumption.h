@@ -1,5 +1,5 @@
 /* The layout of the consumption archive, which brokers write and clients read. The records are
- * described in docs/consumption-archive.md. */
+ * described in docs/reference/queues.md#consumption-archive. */
 #ifndef OTTLA_PROTOCOL_CONSUMPTION_H
 #define OTTLA_PROTOCOL_CONSUMPTION_H
 

@@ -1,5 +1,5 @@
 /* The coordinator's knowledge of a producer's earlier transactions, with which a leader replaces a
- * lost marker (docs/internals/transactions.md, "Lost markers"). */
+ * lost marker (docs/internals/coordinators.md, "Lost markers"). */
 #ifndef OTTLA_PROTOCOL_TRANSACTION_HISTORY_H
 #define OTTLA_PROTOCOL_TRANSACTION_HISTORY_H
 

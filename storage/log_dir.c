@@ -305,10 +305,12 @@ static enum status check_author(const char *path)
     int count = 0;
     enum status status = count_foreign(path, &count);
     if (status == STATUS_OK && count > 0) {
-        log_error("storage", "%s has %d partitions written by another broker, such as Apache "
+        log_error("storage",
+                  "%s has %d partitions written by another broker, such as Apache "
                   "Kafka, but not that broker's complete data. Ottla leaves them untouched. Name "
                   "an empty directory in log.dirs, or all directories of one Kafka broker and no "
-                  "others: see docs/migrating.md.", path, count);
+                  "others: see docs/guide/migrate.md.",
+                  path, count);
         return STATUS_INVALID;
     }
     return status;

@@ -3,7 +3,7 @@
  * set while the broker runs makes another one of it (config_with).
  *
  * A key is looked for in the overrides (--override key=value), the environment, the properties file
- * and the defaults; the first that has it wins. See docs/configuration.md. */
+ * and the defaults; the first that has it wins. See docs/reference/configuration.md. */
 #ifndef OTTLA_BROKER_CONFIG_CONFIG_H
 #define OTTLA_BROKER_CONFIG_CONFIG_H
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes keys.h, keys.c or docs/configuration.md from keys.tsv.
+"""Makes keys.h, keys.c or docs/reference/configuration.md from keys.tsv.
 
   generate_keys.py header|source|docs keys.tsv OUTPUT
 

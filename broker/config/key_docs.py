@@ -1,4 +1,4 @@
-"""Prints docs/configuration.md for generate_keys.py: key_docs.md, with the keys' tables filled in.
+"""Prints configuration.md for generate_keys.py: key_docs.md, with the keys' tables filled in.
 
 A supported broker key goes to the first subject that matches it. A key without a subject is an
 error, so that the page cannot lose one.

@@ -1,4 +1,5 @@
-/* The node's recent changes, as JSON lines in its metadata directory (docs/incidents.md).
+/* The node's recent changes, as JSON lines in its metadata directory
+ * (docs/reference/monitoring.md).
  *
  * A worker thread writes and reads the files, so no request waits for them. They are not synced.
  * Each of the two kinds keeps a current file and the one before it. */

@@ -427,7 +427,8 @@ static enum status check_agent(struct http_server *plan)
     if (plan->kind == HTTP_SERVICE_API) {
         log_info("jmx",
                  "The JMX exporter's port is that of ottla.http.listener=%.*s, so /metrics there "
-                 "has its series too. Names may differ from Kafka's; see docs/jmx-exporter.md.",
+                 "has its series too. Names may differ from Kafka's; see "
+                 "docs/reference/monitoring.md#jmx-exporter.",
                  VIEW_PRINT(plan->address));
     } else if (exposure_of_metrics(plan->broker, plan->address, security)) {
         log_warn(

@@ -149,7 +149,7 @@ bool mqtt_endpoints_read(struct broker *broker)
          config_bool(broker->config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND))) {
         log_warn("config", "ottla.mqtt.access.rules does not bind Kafka clients, and no authorizer "
                            "denies them by default: a device can use all topics on a Kafka port. "
-                           "See docs/mqtt.md.");
+                           "See docs/guide/mqtt.md.");
     }
     bool is_valid = name.length == 0 || read_named(broker, name, &named);
     node->endpoints = arena_take(&node->arena, count, sizeof *node->endpoints);

@@ -52,12 +52,15 @@ enum status history_check(const struct broker *broker)
     }
     bool was_alone = history == HISTORY_ALONE;
     if (was_alone) {
-        log_error("cluster", "%s has the data of a broker in single-node mode, which the other "
-                  "nodes lack. To make it the first node of a cluster, set "
-                  "controller.quorum.bootstrap.servers, and not controller.quorum.voters, on all "
-                  "nodes, run ottla format --standalone --cluster-id %s with this node's "
-                  "properties, and start the others with empty directories (docs/quorum.md, "
-                  "From one broker to a cluster).", path, broker->cluster_id);
+        log_error(
+            "cluster",
+            "%s has the data of a broker in single-node mode, which the other "
+            "nodes lack. To make it the first node of a cluster, set "
+            "controller.quorum.bootstrap.servers, and not controller.quorum.voters, on all "
+            "nodes, run ottla format --standalone --cluster-id %s with this node's "
+            "properties, and start the others with empty directories (docs/reference/cluster.md, "
+            "From one broker to a cluster).",
+            path, broker->cluster_id);
     }
     return was_alone ? STATUS_INVALID : status;
 }

@@ -264,7 +264,7 @@ void history_guard_tick(struct history_guard *guard, struct group *group, uint64
             "their data directories, or were restored from a backup. Nothing was deleted. "
             "Restore the controllers' latest directories, or rebuild the quorum from the newest "
             "log with ottla recover. To join without its data, move this directory aside "
-            "(docs/failures.md, When the controllers start over).",
+            "(docs/reference/failures.md, When the controllers start over).",
             log_dir_path(guard->broker->log_dir), witness);
         atomic_store(&guard->must_stop, true);
     }

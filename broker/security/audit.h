@@ -1,7 +1,7 @@
-/* The audit log: logins, denials and admin changes, one JSON object a line (docs/authorization.md).
- * Text from clients is escaped and cut, so it cannot forge a line or a field. Never pass a secret.
- * The log is process-wide. The calls are safe from every thread, never wait for the output, and do
- * nothing while the log is off. */
+/* The audit log: logins, denials and admin changes, one JSON object a line
+ * (docs/reference/authorization.md). Text from clients is escaped and cut, so it cannot forge a
+ * line or a field. Never pass a secret. The log is process-wide. The calls are safe from every
+ * thread, never wait for the output, and do nothing while the log is off. */
 #ifndef OTTLA_BROKER_SECURITY_AUDIT_H
 #define OTTLA_BROKER_SECURITY_AUDIT_H
 

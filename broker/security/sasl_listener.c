@@ -183,7 +183,8 @@ static bool enable(struct sasl_listener *listener, const struct listener_setting
     if (misplaced != NULL) {
         log_warn("security",
                  "No client can log in with OAUTHBEARER on listener %.*s: %s is set, but does not "
-                 "give this listener the keys that sign tokens. See docs/oauth.md.",
+                 "give this listener the keys that sign tokens. See "
+                 "docs/reference/logins.md#oauth-and-openid-connect.",
                  VIEW_PRINT(own->listener), misplaced);
         return true;
     }

@@ -97,7 +97,7 @@ static void advise(const struct journal_link *link)
     log_error("journal",
               "Mount the journal's device of %s, and name it in ottla.journal.dirs. If the journal "
               "is lost, add %s to ottla.journal.lost.ids; the latest records that no other broker "
-              "has are then lost too. See docs/journal-device.md.",
+              "has are then lost too. See docs/reference/disks.md#a-device-for-the-journal.",
               link->data_path, id);
 }
 

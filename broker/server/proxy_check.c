@@ -34,7 +34,9 @@ static const char *objection_to(const struct broker *broker, struct view name)
                                   view_text(http_service_infos[i].listener_key), &key) &&
                   config_text(broker->config, key).length > 0;
     }
-    return exists ? NULL : "is no listener of this node; docs/proxy-protocol.md has the names";
+    return exists
+               ? NULL
+               : "is no listener of this node; docs/reference/tls.md#proxy-protocol has the names";
 }
 
 enum status proxy_check(struct broker *broker)

@@ -1,5 +1,5 @@
-/* The container image's behaviour (docs/docker.md): it follows the rules of the common Kafka images
- * for environment variables, properties files and volumes, and drops privileges.
+/* The container image's behaviour (docs/reference/image.md): it follows the rules of the common
+ * Kafka images for environment variables, properties files and volumes, and drops privileges.
  *
  * The rules apply to every command that reads a broker's configuration, when OTTLA_IMAGE_ROOT is
  * set. The image sets it to "/"; tests name a directory that stands for the container's root. */

@@ -1,4 +1,4 @@
-/* The variables and defaults of images that docs/docker.md lists under "Other images". */
+/* The variables and defaults of images that docs/reference/image.md lists under "Other images". */
 #ifndef OTTLA_CLI_CONTAINER_FAMILIES_H
 #define OTTLA_CLI_CONTAINER_FAMILIES_H
 

@@ -1,5 +1,5 @@
-/* The settings that Kafka images derive for a broker: ids and listeners. docs/docker.md lists the
- * rules. */
+/* The settings that Kafka images derive for a broker: ids and listeners. docs/reference/image.md
+ * lists the rules. */
 #ifndef OTTLA_CLI_CONTAINER_RULES_H
 #define OTTLA_CLI_CONTAINER_RULES_H
 

@@ -61,7 +61,7 @@ enum status unmet_check(struct plan *plan, const struct config *config)
     bool is_new = plan->stored.cluster_id[0] == '\0';
     log_at(is_new ? LOG_ERROR : LOG_WARN, PLAN_LOG,
            "Ottla cannot honour these settings of access or retention: %s. Remove them; see "
-           "docs/docker.md.",
+           "docs/reference/image.md.",
            strings_join(&plan->arena, unmet, ", "));
     return is_new ? STATUS_UNSUPPORTED : STATUS_OK;
 }

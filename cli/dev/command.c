@@ -235,7 +235,7 @@ int dev_command_main(int count, char **words)
     static const struct command_spec spec = {
         "ottla dev",
         "Runs a broker or a cluster for tests, on loopback and in a temporary directory. Its HTTP\n"
-        "port also stops nodes and injects faults. See docs/testing-applications.md.",
+        "port also stops nodes and injects faults. See docs/guide/test-an-application.md.",
         options,
         run,
         NULL,

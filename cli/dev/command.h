@@ -1,4 +1,4 @@
-/* `ottla dev`: a broker or a cluster for tests (docs/testing-applications.md). */
+/* `ottla dev`: a broker or a cluster for tests (docs/reference/test-kit.md). */
 #ifndef OTTLA_CLI_DEV_COMMAND_H
 #define OTTLA_CLI_DEV_COMMAND_H
 

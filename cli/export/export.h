@@ -1,5 +1,5 @@
 /* `ottla export-kafka`: writes the data of a stopped node as directories on which Apache Kafka
- * starts (docs/export-kafka.md). */
+ * starts (docs/reference/takeover-and-export.md). */
 #ifndef OTTLA_CLI_EXPORT_EXPORT_H
 #define OTTLA_CLI_EXPORT_EXPORT_H
 

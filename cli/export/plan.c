@@ -173,7 +173,7 @@ static bool check_nodes(struct plan *plan, struct source_topics topics)
     return missing.count == 0 ||
            TAKEOVER_FAIL("The states of these nodes are missing: %s. Run --save-state DIR on every "
                          "stopped node, copy all files to each, and give --states DIR. Name a node "
-                         "that is lost in --without-nodes. See docs/export-kafka.md.",
+                         "that is lost in --without-nodes. See docs/guide/go-back.md.",
                          ints_join(plan->arena, missing, ", "));
 }
 

@@ -1,4 +1,4 @@
-/* Redpanda's rpk, as far as compose files use it (docs/rpk.md). */
+/* Redpanda's rpk, as far as compose files use it (docs/reference/image.md#rpk). */
 #ifndef OTTLA_CLI_REDPANDA_RPK_H
 #define OTTLA_CLI_REDPANDA_RPK_H
 

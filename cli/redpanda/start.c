@@ -57,7 +57,7 @@ static bool report_unmet(struct arena *arena, struct strings names, bool has_run
     if (names.count > 0) {
         log_at(has_run ? LOG_WARN : LOG_ERROR, LOG,
                "Ottla cannot honour these settings of security or durability: %s. Remove them; "
-               "docs/redpanda.md names their counterparts.",
+               "docs/reference/image.md#redpandas-image names their counterparts.",
                strings_join(arena, names, ", "));
     }
     return names.count == 0 || has_run;

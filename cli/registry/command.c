@@ -9,7 +9,7 @@ static const char usage[] =
     "usage: ottla schema-registry [schema-registry.properties]\n"
     "Runs only the Schema Registry, against Ottla or Kafka. The variable SCHEMA_REGISTRY_X_Y\n"
     "sets the key x.y. kafkastore.bootstrap.servers or kafkastore.connection.url is required;\n"
-    "listeners defaults to http://0.0.0.0:8081. See docs/schema-registry.md.\n";
+    "listeners defaults to http://0.0.0.0:8081. See docs/guide/schemas.md.\n";
 
 static const char *read_registry(struct service_process *process,
                                  struct registry_settings *settings)

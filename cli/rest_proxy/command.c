@@ -10,7 +10,7 @@ static const char usage[] =
     "usage: ottla rest-proxy [kafka-rest.properties]\n"
     "Runs only the REST Proxy, against Ottla or Kafka. The variable KAFKA_REST_X_Y sets the key\n"
     "x.y. bootstrap.servers is required; listeners defaults to http://0.0.0.0:8082.\n"
-    "See docs/rest-proxy.md.\n";
+    "See docs/reference/http.md#rest-proxy.\n";
 
 /* The number of consumer instances depends on it. */
 static void raise_file_limit(void)

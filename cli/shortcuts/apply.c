@@ -187,7 +187,7 @@ int people_apply_main(int count, char **words)
     static const struct command_spec spec = {"ottla apply",
                                              "Creates and updates the topics, users, ACLs, schemas "
                                              "and seed records of a file. It deletes\n"
-                                             "nothing. See docs/provisioning.md.",
+                                             "nothing. See docs/reference/topics-and-groups.md.",
                                              apply_options,
                                              run_apply,
                                              NULL,

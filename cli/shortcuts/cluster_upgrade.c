@@ -4,7 +4,7 @@
 #include "cli/shortcuts/report.h"
 #include "client/admin/cluster.h"
 
-/* A summary of the table in docs/upgrading.md. */
+/* A summary of the table in docs/reference/releases.md. */
 static const struct {
     int level;
     const char *features;

@@ -217,7 +217,7 @@ static bool take_over(struct takeover *takeover)
         log_error(TAKEOVER_LOG,
                   "Kafka's data was not taken over, and is unchanged. Remove the cause "
                   "above, or start Ottla on an empty directory and copy the data from the running "
-                  "Kafka with `ottla mirror`. See docs/migrating.md.");
+                  "Kafka with `ottla mirror`. See docs/guide/migrate.md.");
     } else if (!is_dry_run) {
         is_done = workspace_enter(workspace, PHASE_SAVING) && workspace_complete(workspace);
     }

@@ -1,6 +1,6 @@
-/* Takes over the data directories of a single Kafka broker (docs/takeover.md). It runs before the
- * node opens its storage, and leaves the directories of an ordinary stopped node. Every failure is
- * logged. */
+/* Takes over the data directories of a single Kafka broker (docs/reference/takeover-and-export.md).
+ * It runs before the node opens its storage, and leaves the directories of an ordinary stopped
+ * node. Every failure is logged. */
 #ifndef OTTLA_CLI_TAKEOVER_TAKEOVER_H
 #define OTTLA_CLI_TAKEOVER_TAKEOVER_H
 

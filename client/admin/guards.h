@@ -1,6 +1,6 @@
 /* The guards of topics, below every front end for people: `ottla`, `rpk`, the HTTP API with the
  * console, and the REST Proxy. Kafka's tools do not pass here, and keep Kafka's behaviour. The
- * rules that bind every client are the controller's (docs/topic-guards.md). */
+ * rules that bind every client are the controller's (docs/reference/topics-and-groups.md). */
 #ifndef OTTLA_CLIENT_ADMIN_GUARDS_H
 #define OTTLA_CLIENT_ADMIN_GUARDS_H
 

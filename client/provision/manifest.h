@@ -1,5 +1,5 @@
 /* A manifest: the topics, groups, users, ACLs, schemas and seed records that provisioning files
- * declare (docs/provisioning.md). A `place` is "FILE:LINE", for messages. */
+ * declare (docs/reference/topics-and-groups.md). A `place` is "FILE:LINE", for messages. */
 #ifndef OTTLA_CLIENT_PROVISION_MANIFEST_H
 #define OTTLA_CLIENT_PROVISION_MANIFEST_H
 

@@ -202,7 +202,7 @@ bool redpanda_set_properties(struct client *client, struct arena *arena, struct 
         if (key == NULL && !redpanda_is_needless(arena, (struct prop){setting->key, value})) {
             return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
                                "Ottla has no setting for Redpanda's property %s that can change "
-                               "while it runs. See docs/redpanda.md.",
+                               "while it runs. See docs/reference/image.md#redpandas-image.",
                                setting->key);
         }
         if (key == NULL) {

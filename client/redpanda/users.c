@@ -34,6 +34,6 @@ bool redpanda_check_user(struct client *client, struct arena *arena, const char 
     return (cluster.nodes.count == 1 && !text_starts_with(name, "__")) ||
            failure_set(client_last_failure(client), FAILURE_ARGUMENT,
                        "The nodes log in to each other as %s, so this would stop replication. See "
-                       "docs/redpanda.md.",
+                       "docs/reference/image.md#redpandas-image.",
                        name);
 }

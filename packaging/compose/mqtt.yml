@@ -1,5 +1,5 @@
-# One broker for devices and Kafka clients (docs/mqtt.md). It has no login, so its ports are open
-# only to this machine.
+# One broker for devices and Kafka clients (docs/reference/mqtt.md).
+# It has no login, so its ports are open only to this machine.
 #
 #   docker compose -f packaging/compose/mqtt.yml up --build --wait
 services:

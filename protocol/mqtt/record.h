@@ -1,4 +1,4 @@
-/* The mapping between MQTT messages and Kafka records (docs/mqtt.md). */
+/* The mapping between MQTT messages and Kafka records (docs/reference/mqtt.md). */
 #ifndef OTTLA_PROTOCOL_MQTT_RECORD_H
 #define OTTLA_PROTOCOL_MQTT_RECORD_H
 

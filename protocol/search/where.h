@@ -1,5 +1,5 @@
 /* A condition on a record: comparisons of fields, with `and`, `or` and `not`. It is the search's
- * `where` (docs/http-api.md), and a share group's filter (docs/queues.md). */
+ * `where` (docs/reference/http.md), and a share group's filter (docs/reference/queues.md). */
 #ifndef OTTLA_PROTOCOL_SEARCH_WHERE_H
 #define OTTLA_PROTOCOL_SEARCH_WHERE_H
 

@@ -106,7 +106,7 @@ Each broker serves the web console:$consoles}
 For example, from another shell:
   echo hello | kcat -P -b $bootstrap -t greetings
   kcat -C -b $bootstrap -t greetings -o beginning -e
-docs/operations.md tells how to see the cluster's state, grow and shrink it.
+docs/guide/cluster.md tells how to see the cluster's state, grow and shrink it.
 
 HELP
   local pid

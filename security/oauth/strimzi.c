@@ -109,7 +109,8 @@ static struct jaas_entry *merge(const struct jaas_entry *given, struct arena *ar
         if (!translate(&all[i])) {
             security_fail(failure,
                           "Ottla cannot apply Strimzi's option %s, of the login module or an "
-                          "OAUTH_* variable; remove it, and see docs/oauth.md",
+                          "OAUTH_* variable; remove it, and see "
+                          "docs/reference/logins.md#oauth-and-openid-connect",
                           all[i].name);
             return NULL;
         }

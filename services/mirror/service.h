@@ -1,4 +1,4 @@
-/* The mirror service, for broker_run. docs/internals/mirror.md describes it. */
+/* The mirror service, for broker_run. docs/internals/remote.md#mirror describes it. */
 #ifndef OTTLA_SERVICES_MIRROR_SERVICE_H
 #define OTTLA_SERVICES_MIRROR_SERVICE_H
 

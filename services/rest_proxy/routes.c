@@ -168,7 +168,8 @@ rest_handler *rest_route(struct rest_exchange *exchange)
         }
     }
     task_fail(task, has_path ? REST_BAD_METHOD : REST_NOT_FOUND, "%s",
-              has_path          ? "HTTP 405 Method Not Allowed"
-              : exchange->is_v3 ? "HTTP 404 Not Found. docs/rest-proxy.md lists the routes of v3."
-                                : "HTTP 404 Not Found");
+              has_path ? "HTTP 405 Method Not Allowed"
+              : exchange->is_v3
+                  ? "HTTP 404 Not Found. docs/reference/http.md#rest-proxy lists the routes of v3."
+                  : "HTTP 404 Not Found");
 }

@@ -1,4 +1,4 @@
-/* The file is text, and is replaced whole; docs/internals/data-directories.md has its layout. */
+/* The file is text, and is replaced whole; docs/internals/storage.md has its layout. */
 #include "storage/dirs/dir_table.h"
 
 #include <assert.h>
@@ -140,7 +140,7 @@ enum status dir_table_read(const char *directory, struct dir_table **table)
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
         log_error("storage",
                   "Cannot read %s: %s. It records the directory of each replica; see "
-                  "docs/data-directories.md.",
+                  "docs/reference/disks.md#data-directories.",
                   made->path, status_text(status));
         dir_table_free(made);
         return status;

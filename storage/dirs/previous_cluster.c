@@ -93,7 +93,7 @@ enum status previous_cluster_finish(const char *directory)
         log_warn("storage",
                  "The controllers have started a new cluster, so this broker joins it empty. The "
                  "previous cluster's data stays in %s until you delete it. To keep a cluster, give "
-                 "its controllers volumes too (docs/docker.md, Data).",
+                 "its controllers volumes too (docs/reference/image.md, Data).",
                  kept);
     }
     if (lock != NULL) {

@@ -283,7 +283,7 @@ class Chaos:
             membership.make_voters(self)
 
     def format(self, node):
-        """A new directory, where nodes cannot do without (docs/quorum.md)."""
+        """A new directory, where nodes cannot do without (docs/reference/cluster.md)."""
         if self.voters_change:
             membership.format_node(self.cluster[node], self.cluster.cluster_id, "-N")
 

@@ -6,7 +6,7 @@ partitions of all topics move to it and about, some of that is given up half way
 Both are generators like faults (faults.py) and go on beside them: each asks for its next step until it
 is taken, and looks until it is seen, since whoever is asked may be away.
 
-prepare(cluster) formats a cluster that changes its voters, as docs/quorum.md says;
+prepare(cluster) formats a cluster that changes its voters, as docs/reference/cluster.md says;
 make_voters(chaos) brings it to its three.
 
 Failure modes: AssertionError with what did not come to be in LIMIT_S.

@@ -4,7 +4,7 @@ A broker is started with room for big messages; every scenario is a process of i
 tests/lib/jobs.py). At the end the broker is killed and started again, and every client has to find
 the offset it committed before and the records behind it.
 
-The last row compares the results with the table of clients in docs/compatibility.md.
+The last row compares the results with the table of clients in docs/reference/compatibility.md.
 
 usage: run.py [--write] [CLIENT..]     e.g. run.py kcat sarama-2.8.0; --write updates the table
        run.py --list                   the names of the scenarios

@@ -20,7 +20,7 @@ from ottla import Broker
 
 TAGS = {"*": "slow"}
 
-# The scenarios that Mosquitto 2.0.11 does not pass; docs/mqtt.md explains them.
+# The scenarios that Mosquitto 2.0.11 does not pass; docs/reference/mqtt.md explains them.
 DIFFERENCES = {
     "a_group_keeps_the_messages_of_a_member_that_leaves",
     "a_takeover_is_announced",

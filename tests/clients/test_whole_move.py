@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Kafka, Ottla and Kafka again, by the steps of docs/migrating.md. No client restarts.
+"""Kafka, Ottla and Kafka again, by the steps of docs/guide/migrate.md. No client restarts.
 
 Each cluster has three nodes behind the same three relays. The first has lost a broker, and has
 2,000 groups. The log has the time for which the relays were closed.

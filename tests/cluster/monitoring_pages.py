@@ -1,4 +1,4 @@
-"""Generates docs/metrics.md from a scrape.
+"""Generates docs/reference/metrics.md from a scrape.
 
 `test_metrics.py --write` writes it. The tables below have the facts that a scrape of one broker
 lacks. Their patterns are searched for in a metric's name, and the first match counts.
@@ -58,16 +58,16 @@ NOTES = {
     "^kafka_topic_partition_(leader|replicas|in_sync|under_)": (
         "Without a leader, the active controller reports it."
     ),
-    "_group_lag_seconds": "This [lag](OLD:incidents.md#lag-in-seconds) has kafka-lag-exporter's name.",
+    "_group_lag_seconds": "This [lag](monitoring.md#lag-in-seconds) has kafka-lag-exporter's name.",
     "_group_max_lag_seconds": "`cluster_name` is the cluster id.",
-    "_request_phase_": "See the [phases](OLD:incidents.md#why-was-it-slow).",
-    "_finding_start_": "Each [live finding](OLD:findings.md) has a series.",
-    "_application_received_": "A broker reports its [20 busiest](OLD:incidents.md#application-rates).",
+    "_request_phase_": "See the [phases](monitoring.md#why-was-it-slow).",
+    "_finding_start_": "Each [live finding](findings.md) has a series.",
+    "_application_received_": "A broker reports its [20 busiest](monitoring.md#application-rates).",
     "_log_runs_": "Runs of batches go straight to their log, and are written only once.",
-    "_log_dir_stalled_": "See [A hung disk](OLD:failures.md#a-hung-disk).",
-    "_diverged_copies": "See [Volume snapshots](OLD:failures.md#volume-snapshots).",
+    "_log_dir_stalled_": "See [A hung disk](failures.md#a-hung-disk).",
+    "_diverged_copies": "See [Volume snapshots](failures.md#volume-snapshots).",
     "_client_memory_bytes": "See the [kinds](failures.md#memory-shares-for-clients).",
-    "_catch_ups_waiting": "See [catch-up](OLD:findings.md#catch-up).",
+    "_catch_ups_waiting": "See [catch-up](findings.md#catch-up).",
     "_longest_job_": "It covers the last ten minutes.",
     "_service_memory_": "See [the sizing of memory](../guide/checklist.md).",
 }
@@ -76,8 +76,8 @@ METRICS_HEAD = f"""# Metrics
 <!-- Generated from a scrape by {COMMAND}. -->
 
 These are all metrics of `/metrics`, with their labels in braces. Those of an optional feature may
-be absent on a node that does not use it. [Monitoring](OLD:monitoring.md#prometheus-and-grafana) sets up
-Prometheus, and says [how to read them](OLD:monitoring.md#how-to-read-them).
+be absent on a node that does not use it. [Monitoring](../guide/monitor.md) sets up
+Prometheus, and says [how to read them](monitoring.md#how-to-read-the-metrics).
 
 The column *from* says who reports a series: each *node*, the active *controller*, the partition's
 *leader*, or the *coordinator* of the group, transaction or MQTT session.

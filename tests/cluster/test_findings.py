@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each incident of docs/findings.md on three brokers: its cause is the first finding, in the
+"""Each incident of findings.md on three brokers: its cause is the first finding, in the
 doctor, the API and the metrics, and goes when the incident does."""
 
 import contextlib

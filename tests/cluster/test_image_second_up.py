@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A broker keeps its volume while its controllers lose theirs (docs/docker.md, Data)."""
+"""A broker keeps its volume while its controllers lose theirs (docs/reference/image.md, Data)."""
 
 import os
 import random

@@ -372,6 +372,7 @@ def test_the_page_of_metrics_is_current():
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--write"]:
-        Path(TOP, "docs/metrics.md").write_text(monitoring_pages.metrics(used_broker_scrape()))
+        page = monitoring_pages.metrics(used_broker_scrape())
+        Path(TOP, "docs/reference/metrics.md").write_text(page)
     else:
         cases.main("cluster", globals())

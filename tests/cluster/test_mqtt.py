@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""MQTT on one broker: the standards, records, backlogs, administration and docs/mqtt.md."""
+"""MQTT on one broker: the standards, records, backlogs, administration and the manual."""
 
 import os
 import re

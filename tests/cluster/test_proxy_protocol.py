@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Listeners behind a proxy that sends the PROXY protocol (docs/proxy-protocol.md)."""
+"""Listeners behind a proxy that sends the PROXY protocol (docs/reference/tls.md#proxy-protocol)."""
 
 import ipaddress
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Stacks written for Redpanda (docs/redpanda.md): `redpanda start`, its files, and rpk."""
+"""Stacks written for Redpanda (docs/reference/image.md): `redpanda start`, its files, and rpk."""
 
 import os
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Redpanda's admin port, default ports and properties (docs/redpanda.md)."""
+"""Redpanda's admin port, default ports and properties (docs/reference/image.md#redpandas-image)."""
 
 import json
 import os

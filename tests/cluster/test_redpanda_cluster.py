@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Redpanda's cluster properties, the nodes' user and the SASL mechanisms (docs/redpanda.md)."""
+"""Redpanda's cluster properties, the nodes' user and the SASL mechanisms."""
 
 import json
 import os

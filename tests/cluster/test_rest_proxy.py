@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The REST Proxy (docs/rest-proxy.md): records, consumer instances, v3, access and limits."""
+"""The REST Proxy (docs/reference/http.md): records, consumer instances, v3, access and limits."""
 
 import base64
 import copy

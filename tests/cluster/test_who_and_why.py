@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The changes, slow requests, rates and open transactions of docs/incidents.md."""
+"""The changes, slow requests, rates and open transactions of docs/reference/monitoring.md."""
 
 import json
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Stacks written for ZooKeeper (docs/docker.md): brokers under the image's rules, and a real
+"""Stacks written for ZooKeeper (image.md): brokers under the image's rules, and a real
 ZooKeeper. Cases that do not stop it share one, each with a chroot of its own."""
 
 import atexit

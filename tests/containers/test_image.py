@@ -142,7 +142,7 @@ def test_a_partial_kafka_volume_stays_untouched():
     listing = ("find", folder, "-printf", "%p %U %m %C@\n")
     before = run(*listing).stdout
     done = once("-v", folder + ":/kafka", engine.IMAGE, check=False)
-    assert done.returncode == 1 and "docs/migrating.md" in done.stdout, done.stdout
+    assert done.returncode == 1 and "docs/guide/migrate.md" in done.stdout, done.stdout
     assert run(*listing).stdout == before
 
 

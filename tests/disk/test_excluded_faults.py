@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The worst outcomes of faults that the cluster simulator does not inject or combine.
 
-docs/internals/simulator-limits.md lists them. Node 1 is the only controller.
+docs/internals/simulators.md#simulator-limits lists them. Node 1 is the only controller.
 """
 
 import contextlib

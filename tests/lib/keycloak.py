@@ -1,4 +1,4 @@
-"""A real Keycloak on loopback, with the realm that docs/oauth.md describes."""
+"""A real Keycloak on loopback, with the realm that docs/reference/logins.md describes."""
 
 import json
 import os

@@ -198,7 +198,7 @@ class Workshop:
 
     def check(self, name, server, client, java, host="localhost", listener=None, tool=None):
         """`java` is the outcome between Java's sides. Ottla must have the same, unless `listener`
-        or `tool` states a difference that docs/tls.md lists. `java` is None where the updates of
+        or `tool` states a difference that the manual lists. `java` is None where the updates of
         Java 17 disagree; both of Ottla's outcomes are then stated."""
         print("----", name, flush=True)
         self.properties("server.properties", server)

@@ -149,7 +149,7 @@ def alternate(first, second):
                 written[words].append(f"turn {turn}")
                 kcat(bootstrap, "-P", "-t", "t", lines=written[words][-1:])
                 assert kcat(bootstrap, "-C", "-t", "t", "-e", "-q") == written[words]
-        # The places that released scripts used, and that docs/operations.md names.
+        # The places that released scripts used, and that docs/guide/cluster.md names.
         for name in ("meta.properties", "cluster", "3.properties", "3/meta.properties"):
             assert os.path.exists(os.path.join(home, "data", name)), name
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The container image's rules (docs/docker.md), without a container.
+"""The container image's rules (docs/reference/image.md), without a container.
 
 A temporary directory stands for the container's root, with a mount table of its own.
 """
@@ -354,9 +354,9 @@ def test_a_partial_kafka_volume_is_rejected():
                            ("/kafka/data", "/1")):
         with Root(mounted) as root:
             root.put_kafka_data(mounted + below)
-            assert "docs/migrating.md" in root.error() and mounted + below in root.log
+            assert "docs/guide/migrate.md" in root.error() and mounted + below in root.log
             root.settings(KAFKA_LOG_DIRS=root.path + "/data")
-    assert os.path.exists(os.path.join(TOP, "docs", "migrating.md"))
+    assert os.path.exists(os.path.join(TOP, "docs", "guide", "migrate.md"))
 
 
 class Served(Broker):

@@ -40,7 +40,7 @@ Whatever a node retries, rejects or drops for a lasting cause is a **live findin
 subject, a cause and a start time, and ends when its cause does. `ottla doctor`, the console's
 overview, the log and `GET /api/v1/findings` show them, errors first and causes before their
 symptoms. So do the metric `{METRIC}` and the [alerts](#alerts). An error affects
-clients now or within hours. [`ottla doctor`](OLD:tools.md#check-a-cluster) also checks the set-up.
+clients now or within hours. [`ottla doctor`](tools.md#check-a-cluster) also checks the set-up.
 
 Most causes are logged at once, and listed when they have lasted for the time below. Events, such as
 rejected connections, must also have occurred in {catalogue.MIN_NOTES} different seconds. Their
@@ -58,7 +58,7 @@ ALERTS_HEAD = """
 ## Alerts
 
 These are the rules of [`alerts.yml`](../../packaging/monitoring/alerts.yml), which you
-[load into Prometheus](OLD:monitoring.md#prometheus-and-grafana). Each alert has the annotations
+[load into Prometheus](../guide/monitor.md#prometheus-and-grafana). Each alert has the annotations
 `summary`, `remedy` and `runbook` for your notifications. [Metrics](metrics.md) explains the names
 in the conditions.
 """

@@ -69,7 +69,7 @@ def test_messages_name_only_commands_that_exist():
 
 def test_the_manual_marks_the_keys_that_one_broker_cannot_have():
     row = r"^\| `([\w.]+)` \| [^|]* \| `([^`(]+)` \| cluster-(wide|only) \|"
-    rows = re.findall(row, Path(TOP, "docs/configuration.md").read_text(), re.M)
+    rows = re.findall(row, Path(TOP, "docs/reference/configuration.md").read_text(), re.M)
     assert {mark for _, _, mark in rows} == {"wide", "only"}
     for key, default, mark in rows:
         with connect() as client:

@@ -1,6 +1,6 @@
 /* The MQTT coordinator: a pure state machine for sessions, wills, shared subscriptions and retained
- * messages (docs/internals/mqtt.md). It changes its state at once and emits records, so its host
- * holds each response until the batch of mqtt_machine_barrier has committed. */
+ * messages (docs/internals/coordinators.md). It changes its state at once and emits records, so its
+ * host holds each response until the batch of mqtt_machine_barrier has committed. */
 #ifndef OTTLA_BROKER_COORDINATOR_MQTT_MACHINE_H
 #define OTTLA_BROKER_COORDINATOR_MQTT_MACHINE_H
 

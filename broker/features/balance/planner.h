@@ -1,5 +1,5 @@
 /* The planner of self-balancing, drains, rebalances and replication factor changes
- * (docs/internals/balancing.md). It is pure, and the same input gives the same plan. */
+ * (docs/internals/metadata.md#the-balancer). It is pure, and the same input gives the same plan. */
 #ifndef OTTLA_BROKER_FEATURES_BALANCE_PLANNER_H
 #define OTTLA_BROKER_FEATURES_BALANCE_PLANNER_H
 

@@ -1,5 +1,5 @@
 /* The metrics of a scrape, under the names that kafka_exporter and Strimzi's rules for the JMX
- * exporter give them; Ottla's own begin with ottla_. docs/metrics.md lists them.
+ * exporter give them; Ottla's own begin with ottla_. docs/reference/metrics.md lists them.
  *
  * A series that kafka_exporter has once for a cluster comes from one node: a partition's from its
  * leader, a consumer group's from its coordinator, and the rest from the active controller.

@@ -137,7 +137,7 @@ void recovered_quorum_tick(struct metadata_log *log)
                   "quorum was recovered from: it ends in term %" PRId64 " at index %" PRId64
                   ", that one in term %" PRId64 " at index %" PRId64 ". Nothing was deleted. Run "
                   "ottla recover again with this directory as --from, or move it aside to join "
-                  "without its data (docs/failures.md, When most disks are lost).",
+                  "without its data (docs/guide/lost-data.md, When most disks are lost).",
                   log->broker->data_path, term, index, later.source_term, later.source_index);
         atomic_store(&recovered->verdict, RECOVERY_STOP);
         return;

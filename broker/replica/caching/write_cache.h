@@ -5,7 +5,7 @@
  *
  * Any other record of the partition group first takes all cached entries to the journal, so the
  * journal always has a prefix of the Raft log. A token in the vote says that the replica caches;
- * finding one at a start means that the tail may be lost. See docs/internals/write-caching.md. */
+ * finding one at a start means that the tail may be lost. See docs/internals/storage.md. */
 #ifndef OTTLA_BROKER_REPLICA_CACHING_WRITE_CACHE_H
 #define OTTLA_BROKER_REPLICA_CACHING_WRITE_CACHE_H
 

@@ -155,9 +155,10 @@ static void compared(struct comparison *comparison, enum compare_result result)
                   "The replica of %s differs from that of its leader, node %d, in leader epoch "
                   "%" PRIu64 ". It leaves the ISR. %s.",
                   GROUP_LABEL(group), comparison->node, comparison->term,
-                  raft_is_superseded(group->raft) ? "It has missed an unclean election"
-                                                  : "A disk has probably returned to an earlier "
-                                                    "state (docs/failures.md, Volume snapshots)");
+                  raft_is_superseded(group->raft)
+                      ? "It has missed an unclean election"
+                      : "A disk has probably returned to an earlier "
+                        "state (docs/reference/failures.md, Volume snapshots)");
         set_state(check, CHECK_DIFFERENT);
         comparison->kind = COMPARE_CONFIRM;
         compare_start(comparison);

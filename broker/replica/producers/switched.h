@@ -1,5 +1,5 @@
 /* Partitions whose clients may have come from a mirror's source without a restart
- * (docs/internals/mirror.md, "The switch"). */
+ * (docs/internals/remote.md, "The switch"). */
 #ifndef OTTLA_BROKER_REPLICA_PRODUCERS_SWITCHED_H
 #define OTTLA_BROKER_REPLICA_PRODUCERS_SWITCHED_H
 

@@ -105,9 +105,11 @@ static bool is_only_voter(const struct group *group)
     }
     /* It would reuse Raft indexes that the brokers have. */
     if (group->topic == NULL && broker->in_cluster && group->dir->data->has_lost_journal) {
-        log_error("replica", "This node is the only voter of the controller quorum, and has lost "
-                  "its journal. No active controller can be elected until ottla recover rebuilds "
-                  "the quorum from the newest log (docs/failures.md, When most disks are lost).");
+        log_error(
+            "replica",
+            "This node is the only voter of the controller quorum, and has lost "
+            "its journal. No active controller can be elected until ottla recover rebuilds "
+            "the quorum from the newest log (docs/guide/lost-data.md, When most disks are lost).");
         return true;
     }
     return false;

@@ -9,10 +9,10 @@
  * (PeerConfirm); then it takes entries of that leader's term and later ones, but is forgetful, as
  * Raft calls it (raft_config), before it has what that leader had on its disk
  * (docs/internals/raft.md,
- * Damage): it does not campaign, and its votes say so. Among an even number of voters one of those
- * counts, as two majorities have another voter in common: without it two voters of which one lost
- * its disk would have no leader any more. When another one leads meanwhile it asks that one too:
- * what the first one had beyond what is committed may be gone.
+ * Extensions): it does not campaign, and its votes say so. Among an even number of voters one of
+ * those counts, as two majorities have another voter in common: without it two voters of which one
+ * lost its disk would have no leader any more. When another one leads meanwhile it asks that one
+ * too: what the first one had beyond what is committed may be gone.
  *
  * That a group is held back is written into the journal before it hears anybody, with everything
  * before that made void; the group's later votes say so too, and up to where it has to get, until

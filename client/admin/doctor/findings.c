@@ -67,7 +67,7 @@ static void check_address(struct exam *exam)
                            "not checked.",
                            address),
                "Before a switch that is as it should be, but operators need a listener that "
-               "advertises this cluster's own addresses. See docs/mirror.md.");
+               "advertises this cluster's own addresses. See docs/reference/mirror.md.");
     } else if (exam->broker->unreachable != NULL) {
         report(
             exam, SEVERITY_ERROR, "address",
@@ -97,12 +97,12 @@ static void check_listener(struct exam *exam,
     const char *name = text_of(arena, listener->name);
     const char *remedy = text_starts_with(name, "ottla.")
                              ? "Set ottla.http.listener.name to a SASL_SSL listener, or bind the "
-                               "port to 127.0.0.1. See docs/console.md."
+                               "port to 127.0.0.1. See docs/guide/monitor.md."
                          : text_starts_with(name, "MQTT_")
                              ? "Use tls:// or wss://, and set ottla.mqtt.listener.name to a "
-                               "listener with a login. See docs/mqtt.md."
+                               "listener with a login. See docs/guide/mqtt.md."
                              : "Use SASL_SSL, or SSL with ssl.client.auth=required, unless only "
-                               "trusted machines can reach the port. See docs/security.md.";
+                               "trusted machines can reach the port. See docs/guide/secure.md.";
     if (!listener->is_loopback && !(listener->has_login && listener->has_tls)) {
         report(exam, SEVERITY_WARNING, "listener",
                text_format(arena, "Listener %s accepts connections from the network without %s.",
@@ -129,7 +129,7 @@ static void check_directory(struct exam *exam, const struct log_dir_info *dir)
         report(exam, SEVERITY_ERROR, "disk",
                text_format(exam->arena, "The data directory %s is offline.", dir->path),
                "The broker's log has the cause. Repair or replace the disk, and restart the "
-               "broker. See docs/data-directories.md.");
+               "broker. See docs/reference/disks.md#data-directories.");
     } else if (dir->total_bytes > 0 && dir->usable_bytes >= 0) {
         double percent = 100 - 100 * (double)dir->usable_bytes / (double)dir->total_bytes;
         if (percent >= DISK_WARNING_PERCENT) {
@@ -149,7 +149,8 @@ static void check_journal(struct exam *exam, const struct describe_load_response
                text_format(exam->arena,
                            "ottla.journal.dirs is set, but the journal is still in %s.", data_dir),
                "It moves at the first start at format level 8. Check the level with ottla cluster "
-               "upgrade, then restart the broker. See docs/journal-device.md.");
+               "upgrade, then restart the broker. See "
+               "docs/reference/disks.md#a-device-for-the-journal.");
     } else if (journal->shares_device) {
         report(exam, SEVERITY_WARNING, "journal",
                text_format(exam->arena,
@@ -157,7 +158,7 @@ static void check_journal(struct exam *exam, const struct describe_load_response
                            "the logs' writes.",
                            text_of(exam->arena, journal->path), data_dir),
                "Name a directory on another device in ottla.journal.dirs, or remove that key. See "
-               "docs/journal-device.md.");
+               "docs/reference/disks.md#a-device-for-the-journal.");
     }
 }
 
@@ -184,7 +185,7 @@ static void check_syncs(struct exam *exam)
                            time.mean_ms, time.busy_percent, 5 * 16.384 / time.mean_ms),
                "If producers need more, raise their batch.size and linger.ms, or add partitions. "
                "Or set write.caching=true on topics that may lose a second of records when most "
-               "brokers lose power. See docs/write-caching.md.");
+               "brokers lose power. See docs/reference/durability.md#write-caching.");
     }
 }
 
@@ -203,7 +204,7 @@ static void check_broker(struct exam *exam)
     if (broker->load.problem.length > 0) {
         report(exam, SEVERITY_ERROR, "broker",
                text_format(exam->arena, "Not healthy, %.*s.", VIEW_PRINT(broker->load.problem)),
-               "The broker's log has the cause. See docs/failures.md.");
+               "The broker's log has the cause. See docs/guide/broker-failures.md.");
     }
     check_address(exam);
     EACH_OF(dir, broker->dirs.items, broker->load.has_findings ? 0 : broker->dirs.count) {
@@ -340,9 +341,10 @@ static void check_replication(struct exam *exam)
                                   "Topics with one replica, whose records are lost with its disk",
                                   raise});
     if (facts->brokers.count == 1) {
-        report(exam, SEVERITY_WARNING, "replicas",
-               "The cluster has one broker, so nothing is replicated.",
-               "Run three brokers if the service must outlive a machine. See docs/operations.md.");
+        report(
+            exam, SEVERITY_WARNING, "replicas",
+            "The cluster has one broker, so nothing is replicated.",
+            "Run three brokers if the service must outlive a machine. See docs/guide/cluster.md.");
     } else if (facts->voter_count == 1 || facts->voter_count == 2) {
         report(exam, SEVERITY_WARNING, "quorum",
                "The metadata quorum has fewer than three voters, so it tolerates no failure. "
@@ -406,7 +408,7 @@ static void check_mirror(struct exam *exam, const struct mirror_status *mirror)
     EACH_FIELD(warning, mirror->findings->warnings) {
         report(exam, SEVERITY_WARNING, "mirror",
                text_format(arena, "Mirror %s: %.*s", mirror->name, VIEW_PRINT(*warning)),
-               "See docs/mirror.md.");
+               "See docs/reference/mirror.md.");
     }
 }
 
@@ -441,7 +443,7 @@ static void check_backups(struct exam *exam)
     if (facts->backups == BACKUPS_NO_STORE) {
         report(exam, SEVERITY_WARNING, "backup",
                "There is no backup, because no remote store is configured.",
-               "Set ottla.remote.url and ottla.backup.interval.ms. See docs/backup.md.");
+               "Set ottla.remote.url and ottla.backup.interval.ms. See docs/guide/backup.md.");
     } else if (facts->backups == BACKUPS_FAILED) {
         assert(facts->backup_failure != NULL);
         report(
@@ -508,7 +510,7 @@ static void check_group_rules(struct exam *exam)
                                "ACLs and super users with Group: have no effect, because %s.",
                                text_of(exam->arena, broker->load.groups_obstacle)),
                    "Take the groups from a claim of the tokens, or delete those rules. See "
-                   "docs/oauth.md.");
+                   "docs/reference/logins.md#oauth-and-openid-connect.");
         }
     }
     exam->broker = NULL;
@@ -529,7 +531,7 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
         report(&exam, SEVERITY_ERROR, "quorum",
                "No active controller responds. Without one, topics and settings cannot change.",
                "Start a majority of the controllers, and check that they reach each other. If they "
-               "are lost for good, see docs/failures.md.");
+               "are lost for good, see docs/guide/lost-data.md.");
     }
     EACH(broker, facts->brokers) {
         exam.broker = broker;

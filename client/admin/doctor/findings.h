@@ -35,7 +35,7 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
 struct findings doctor_live_findings(struct arena *arena, const struct cluster_facts *facts);
 
 /* The finding's section of the manual. */
-#define DOCTOR_LINK_FORMAT "docs/findings.md#%s"
+#define DOCTOR_LINK_FORMAT "docs/reference/findings.md#%s"
 
 /* "error", "warning" or "skipped". */
 const char *doctor_severity_name(enum severity severity);

@@ -1,6 +1,6 @@
-# docs/kubernetes.md explains these. The names, clusterId, voters, storage and the protocol of the
-# internal listener cannot change after the installation. Any value may be null: a feature is then
-# off, a list or map such as resources is empty, and a value that is needed has its default.
+# docs/reference/chart.md explains these. The names, clusterId, voters, storage and the protocol of
+# the internal listener cannot change after the installation. Any value may be null: a feature is
+# then off, a list or map such as resources is empty, and a value that is needed has its default.
 
 nameOverride: ""
 fullnameOverride: "" # the name of the Service and the StatefulSet, such as kafka
@@ -24,7 +24,7 @@ clusterDomain: cluster.local
 storage:
   size: 20Gi
   className: "" # the default StorageClass
-  journal: # a second volume, for the journal; see docs/journal-device.md
+  journal: # a second volume, for the journal; see docs/reference/disks.md#a-device-for-the-journal
     size: "" # such as 1Gi; no volume without it
     className: ""
     enabled: false # false moves the journal back to the first volume
@@ -34,7 +34,7 @@ resources:
   limits: {memory: 2Gi}
 
 # Broker keys, such as `log.retention.hours: 72`. With `ottla.retention.disk.percent: 70`, the
-# largest topics lose their oldest records before the volume fills; see docs/disk-limit.md.
+# largest topics lose their oldest records before the volume fills; see docs/reference/disks.md.
 config: {}
 
 rack:
@@ -69,7 +69,7 @@ sasl:
   secret: ""
   superUsers: [] # besides node and admin: user names, subjects of certificates, or Group:NAME
 
-# Logins with tokens, beside those of `sasl`; see docs/oauth.md.
+# Logins with tokens, beside those of `sasl`; see docs/reference/logins.md#oauth-and-openid-connect.
 oauth:
   issuer: "" # such as https://login.example.com/realms/main
   audience: ""

@@ -1,4 +1,4 @@
-"""Workloads on topics with write.caching (docs/durability.md)."""
+"""Workloads on topics with write.caching (docs/reference/durability.md)."""
 
 import itertools
 import time

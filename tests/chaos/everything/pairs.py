@@ -1,4 +1,4 @@
-"""Workloads on topics with two replicas (docs/failures.md, "Two replicas")."""
+"""Workloads on topics with two replicas (docs/reference/failures.md, "Two replicas")."""
 
 from .logs import Records
 from .workload import require, until

@@ -123,7 +123,7 @@ enum status jmx_agent_open(const char *setting, const struct java_property *prop
         } else {
             log_info("jmx",
                      "The Java agent %s of %s does not run. Collect /metrics instead; see "
-                     "docs/jmx-exporter.md.",
+                     "docs/reference/monitoring.md#jmx-exporter.",
                      jar, at->variable);
         }
         free(jar);
@@ -156,9 +156,9 @@ enum status jmx_agent_listen(const struct jmx_agent *agent, bool has_tls, int *f
     int error = host_port_parse(view_text(agent->address), &host, &port) ? http_bind(host, port, fd)
                                                                          : EADDRNOTAVAIL;
     if (error == 0) {
-        http_log_address(
-            *fd, has_tls,
-            "the JMX exporter's metrics, whose names may differ (docs/jmx-exporter.md),");
+        http_log_address(*fd, has_tls,
+                         "the JMX exporter's metrics, whose names may differ "
+                         "(docs/reference/monitoring.md#jmx-exporter),");
         return STATUS_OK;
     }
     log_at(agent->is_required ? LOG_ERROR : LOG_WARN, "jmx",
@@ -180,7 +180,8 @@ void jmx_log_remote_port(struct view port, const struct java_property *propertie
         log_info("jmx",
                  "Nothing listens on the JMX port %.*s. To replace a JMX exporter's container, "
                  "mount its rules file here, set KAFKA_OTTLA_JMX_EXPORTER=PORT:FILE, and scrape "
-                 "that port. Point other JMX clients at /metrics; see docs/jmx-exporter.md.",
+                 "that port. Point other JMX clients at /metrics; see "
+                 "docs/reference/monitoring.md#jmx-exporter.",
                  VIEW_PRINT(port));
     }
 }

@@ -1,4 +1,5 @@
-/* Kafka's MBeans, as far as Ottla has a true value for them. docs/jmx-exporter.md lists them. */
+/* Kafka's MBeans, as far as Ottla has a true value for them. docs/reference/monitoring.md lists
+ * them. */
 #ifndef OTTLA_BROKER_HTTP_METRICS_JMX_BEANS_H
 #define OTTLA_BROKER_HTTP_METRICS_JMX_BEANS_H
 
