@@ -238,7 +238,16 @@ bool admin_delete_records(struct client *client, struct arena *arena,
                           struct partition_offsets offsets)
 {
     struct round round = {client, arena, offsets, .send = send_delete_records};
-    return run_rounds(&round);
+    bool is_done = run_rounds(&round);
+    EACH(row, offsets) {
+        if (row->failure.code == KAFKA_POLICY_VIOLATION) { /* the response has no message */
+            row->failure =
+                failure_of(arena, KAFKA_POLICY_VIOLATION,
+                           VIEW_LITERAL("A topic cannot be truncated if it is a mirror's "
+                                        "copy, or if its cleanup.policy is only compact."));
+        }
+    }
+    return is_done;
 }
 
 bool admin_check_offsets(struct client *client, struct partition_offsets offsets)

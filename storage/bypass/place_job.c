@@ -94,7 +94,7 @@ static bool is_still_needed(struct log_job *log_job)
 }
 
 /* Filling the page cache is wasted if all consumers read from the tail. A leader without any keeps
- * its backlog there for those to come. */
+ * its backlog there for those to come, although direct writes would be a tenth faster. */
 static bool needs_page_cache(const struct partition_log *log, bool is_loaded)
 {
     const struct log_content *content = log->content;

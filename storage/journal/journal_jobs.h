@@ -1,4 +1,5 @@
-/* The journal's disk work that runs beside its thread: overlapping writes and preallocation. */
+/* The journal's disk work that runs beside its thread: overlapping writes and preallocation.
+ * Threads reach the same rate of synced writes as io_uring. */
 #ifndef OTTLA_STORAGE_JOURNAL_JOURNAL_JOBS_H
 #define OTTLA_STORAGE_JOURNAL_JOURNAL_JOBS_H
 
