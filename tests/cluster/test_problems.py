@@ -84,7 +84,7 @@ def test_a_tiered_topic_without_uploads_is_named():
     note_fault()
     settings = {"log.retention.check.interval.ms": 200, "log.initial.task.delay.ms": 0}
     with tiering.tiered(1, settings) as (cluster, _):
-        cluster.create_topic("events", remote_storage_enable="true")
+        tiering.Log.create(cluster, "events").fill(50).wait_remote(40)  # so it has a tier log too
         cluster.stop(1)
         cluster[1].overrides["remote.log.storage.system.enable"] = "false"
         cluster.start(1)

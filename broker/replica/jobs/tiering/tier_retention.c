@@ -128,22 +128,29 @@ void tier_retention_expire(struct partition *partition, int64_t now_ms)
     }
 }
 
+/* The verdict is the same for all logs of the partition group, which owns the problem. */
+static void check_uploads(const struct group *group)
+{
+    if (group->topic != NULL && topic_image_settings(group->topic)->is_tiered &&
+        !remote_tiers_are_enabled(group->shard->broker)) {
+        problem_hold(PROBLEM_STORE_OFF,
+                     ABOUT(group, group->topic->name, .topic = group->topic->name),
+                     "Topic %s is tiered, but this broker uploads nothing.", topic_log_name(group));
+    } else {
+        problem_clear(PROBLEM_STORE_OFF, group);
+    }
+}
+
 void tier_retention_run(struct partition *partition, int64_t now_ms)
 {
+    check_uploads(partition->group);
     if (!partition_is_tiered(partition)) {
-        problem_clear(PROBLEM_STORE_OFF, partition->group);
         int64_t start = partition_log_start(partition->log);
         if (partition_log_retention(partition->log, now_ms) != start) {
             group_mark_dirty(partition->group); /* the checksum of its epochs has changed */
             partition_wake(partition);
         }
         return;
-    }
-    const struct group *group = partition->group;
-    if (!remote_tiers_are_enabled(group->shard->broker)) {
-        problem_hold(PROBLEM_STORE_OFF,
-                     ABOUT(group, group->topic->name, .topic = group->topic->name),
-                     "Topic %s is tiered, but this broker uploads nothing.", topic_log_name(group));
     }
     tier_retention_trim(partition, now_ms);
     tier_retention_expire(partition, now_ms);
