@@ -26,8 +26,8 @@ from format_level import FORMAT_LEVEL, level_of
 HOUR_MS = 3600_000
 
 
-def new_cluster():
-    settings = {**volumes.SETTINGS, **log_dirs.SMALL}
+def new_cluster(more=None):
+    settings = {**volumes.SETTINGS, **log_dirs.SMALL, **(more or {})}
     return tiering.new_cluster(4, settings, voters=1, kind=Faulty)
 
 
@@ -63,9 +63,12 @@ def leave_4_behind(cluster):
     return values
 
 
-def stop_when_idle(cluster, values):
-    """Another topic advances the journal of node 3 past the last mark of this one."""
-    group = group_with(cluster[3], len(values))
+def end_offset(cluster):
+    return tiering.Log(cluster, "t").offset()
+
+
+def advance_journal(cluster, group):
+    """Another topic advances the journal of node 3 past the last mark of the group."""
     cluster.create_on("busy", [3])
 
     def advance():
@@ -73,6 +76,10 @@ def stop_when_idle(cluster, values):
         return has_only_votes(cluster[3], group)
 
     until("a journal without the mark", advance)
+
+
+def stop_when_idle(cluster, values):
+    advance_journal(cluster, group_with(cluster[3], len(values)))
     for node in (2, 3):
         cluster.kill(node)
 
@@ -150,6 +157,47 @@ def test_both_files_are_deleted_after_a_catch_up():
         cluster.start(3)
         wait_log(cluster[3], "The checkpoint of t-0 is unusable")
         volumes.wait_equal(cluster, values + volumes.write(cluster, b"new", 1))
+
+
+def lose_checkpoint_of_sole_replica(cluster, count):
+    """The idle replica of node 3 starts with its log, but without a checkpoint or a mark."""
+    broker = cluster[3]
+    group = group_with(broker, count)
+    advance_journal(cluster, group)
+    cluster.stop(3)
+    for path in shared_files(broker):
+        path.unlink()
+    broker.overrides["checkpoint.interval.ms"] = HOUR_MS
+    cluster.start(3)
+    wait_log(broker, "The checkpoint of t-0 is unusable")
+
+
+def create_sole_replica(cluster):
+    until("the level", lambda: all(level_of(cluster, n) == FORMAT_LEVEL for n in cluster))
+    cluster.create_on("t", [3])
+
+
+@cases.tag("slow")
+def test_a_sole_replica_is_killed_after_a_lost_checkpoint():
+    """A journal that starts at index 1 again must not pass for the whole replica."""
+    with new_cluster({"ottla.journal.bypass.bytes": 131072}) as cluster:
+        create_sole_replica(cluster)
+        values = []
+
+        def is_placing():
+            values.append(b"large-%d" % len(values))
+            cluster.produce("t", 0, batch([values[-1] + bytes(200_000)]))
+            return Path(cluster[3].data_dir, "t-0", "placed").exists()
+
+        until("placed batches", is_placing)
+        values += volumes.write(cluster, b"old", 5)
+        lose_checkpoint_of_sole_replica(cluster, len(values))
+        values += volumes.write(cluster, b"new", 1)
+        cluster.kill(3)
+        cluster.start(3)
+        assert end_offset(cluster) == len(values)
+        cluster.stop(3)
+        assert all(value in volumes.stored(cluster[3].data_dir) for value in values)
 
 
 if __name__ == "__main__":

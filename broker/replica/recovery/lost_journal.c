@@ -49,8 +49,10 @@ void lost_journal_open(struct group *group, const struct group_start *start,
         raft_restore_vote(group->raft, min_term, RAFT_NO_NODE);
     }
     /* Release 0.5.0 leaves no mark when it replaces a journal. */
-    if ((is_lost || (dir->link != NULL && boot == NULL)) &&
-        has_unlisted_records(group, checkpoint)) {
+    bool lacks_journal = is_lost || (dir->link != NULL && boot == NULL);
+    /* New entries would start at index 1, and pass for all that the replica ever had. */
+    bool starts_over = raft_last_index(group->raft) == 0 && !group_is_replicated(group);
+    if ((lacks_journal || starts_over) && has_unlisted_records(group, checkpoint)) {
         group->recovery.awaits_checkpoint = true;
         group_checkpoint(group);
     }
