@@ -200,5 +200,22 @@ def test_a_sole_replica_is_killed_after_a_lost_checkpoint():
         assert all(value in volumes.stored(cluster[3].data_dir) for value in values)
 
 
+@cases.tag("slow")
+def test_a_sole_replica_has_entries_but_no_mark():
+    """Its journal has dropped the mark before these entries."""
+    with new_cluster() as cluster:
+        create_sole_replica(cluster)
+        values = volumes.write(cluster, b"old", 3)
+        advance_journal(cluster, group_with(cluster[3], len(values)))
+        cluster[3].overrides["checkpoint.interval.ms"] = HOUR_MS
+        cluster.restart(3)
+        values += volumes.write(cluster, b"new", 2)
+        cluster.kill(3)
+        for path in shared_files(cluster[3]):
+            path.unlink()
+        cluster.start(3)
+        assert end_offset(cluster) == len(values)
+
+
 if __name__ == "__main__":
     cases.main("disk", globals())

@@ -155,6 +155,9 @@ bool group_loss_of_checkpoint(struct group *group, const struct group_start *sta
     if (boot_is_whole(boot) || !has_others(group, start)) {
         log_warn("replica", "The checkpoint of %s is unusable (%s); scanning the logs instead.",
                  GROUP_LABEL(group), status_text(status));
+        if (boot != NULL && boot->mark == 0 && boot->count > 0 && boot->records[0].index > 1) {
+            boot->mark = boot->records[0].index - 1; /* it was dropped with its journal file */
+        }
         return false;
     }
     *failure = begin_with_latest(group, start);
