@@ -91,6 +91,24 @@ static enum status open_partitions(struct group *group, const struct checkpoint 
     return status;
 }
 
+/* Whether a sole replica has records, but neither a checkpoint nor the journal has its entry 1. */
+static bool lacks_first_entry(const struct group *group, const struct checkpoint *checkpoint,
+                              const struct journal_boot *boot)
+{
+    bool has_records = false;
+    bool is_sole = group->topic != NULL && group->members.count == 0;
+    if (!is_sole || group->recovery.loss != NULL || checkpoint->index > 0 ||
+        (boot != NULL && (boot->mark > 0 || (boot->count > 0 && boot->records[0].index == 1)))) {
+        return false;
+    }
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            has_records = has_records || partition_log_end(at->log) > 0;
+        }
+    }
+    return has_records;
+}
+
 /* Returns `failure`, the open's error so far, or else its own. */
 static enum status create_raft(struct group *group, const struct group_start *start,
                                const struct checkpoint *checkpoint, const struct journal_boot *boot,
@@ -116,6 +134,12 @@ static enum status create_raft(struct group *group, const struct group_start *st
         .min_term = has_past ? divergence_min_term() : 0,
     };
     boot_start_window(boot, checkpoint, &config);
+    if (failure == STATUS_OK && lacks_first_entry(group, checkpoint, boot)) {
+        /* Entry 1 stands for the records. From index 0 a new replica would get no catch-up. */
+        config.start_index = 1;
+        config.start_term = 1;
+        group->recovery.awaits_checkpoint = true;
+    }
     config.log_unclean_term = grants_log_unclean_term(checkpoint, &config);
     group->raft = raft_create(&config);
     group->applied_index = config.start_index;

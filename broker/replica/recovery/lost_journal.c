@@ -54,6 +54,8 @@ void lost_journal_open(struct group *group, const struct group_start *start,
     bool starts_over = raft_last_index(group->raft) == 0 && !group_is_replicated(group);
     if ((lacks_journal || starts_over) && has_unlisted_records(group, checkpoint)) {
         group->recovery.awaits_checkpoint = true;
+    }
+    if (group->recovery.awaits_checkpoint) {
         group_checkpoint(group);
     }
 }

@@ -17,7 +17,7 @@ struct replicas;
 /* When Raft is made and has not started. A sole replica skips the terms that its lost votes may
  * have had. If its logs have records beyond the checkpoint, it leads only after a new one, because
  * the next recovery expects the journal to have all such records. The same holds if it has lost its
- * checkpoint, and the journal has only its vote. */
+ * checkpoint, and the journal has only its vote. Starts that checkpoint. */
 void lost_journal_open(struct group *group, const struct group_start *start,
                        const struct journal_boot *boot, const struct checkpoint *checkpoint);
 
