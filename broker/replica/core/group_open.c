@@ -173,7 +173,8 @@ static enum status read_checkpoint(struct group *group, const struct group_start
                                    struct checkpoint *checkpoint)
 {
     struct checkpoint_store *store = log_dir_checkpoints(group->dir->data->log_dir);
-    bool existed = start->existed || start->topic == NULL;
+    bool existed =
+        start->topic == NULL || (start->existed && !group_loss_was_removed(group, start));
     enum status status = checkpoint_store_read(store, group->id, checkpoint);
     if (!existed && (status == STATUS_OK || status == STATUS_CORRUPT)) {
         /* Of an earlier stay of the group on this node, whose end was cut off by a crash. */

@@ -188,6 +188,11 @@ static bool is_newcomer(const struct group *group)
     return !was_here;
 }
 
+bool group_loss_was_removed(const struct group *group, const struct group_start *start)
+{
+    return start->boot == NULL && !start->is_discarded && is_newcomer(group) && !has_lost(group);
+}
+
 static void hold(struct group *group)
 {
     struct group_loss *loss = memory_new_zero(1, sizeof *loss);

@@ -48,6 +48,10 @@ struct group_recovery {
  * began. It must stay offline. */
 bool group_loss_is_total(struct group *group, const struct group_start *start);
 
+/* Whether any checkpoint of the replica is from before its removal. A reassignment's new replica
+ * writes to the journal before its first checkpoint, so an intact journal would know it. */
+bool group_loss_was_removed(const struct group *group, const struct group_start *start);
+
 /* At the opening, when it is known whether there is a checkpoint (STATUS_NOT_FOUND, STATUS_CORRUPT:
  * none that can be used), and who would be the members without one. Whether the group's part is
  * lost: up to where it had got, and with which members, nothing else says, unless the journal has

@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""A start finds a checkpoint that does not describe what is on the disk."""
+
+import os
+import sys
+from pathlib import Path
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
+import cases
+import checkpoint_files
+import journal_dump
+import volumes
+from client import batch, until
+from format_level import FORMAT_LEVEL, level_of
+from test_lost_checkpoints import (
+    group_with,
+    new_cluster,
+)
+
+
+def crash_after_a_removal_on_a_full_disk(cluster):
+    """Node 3 keeps the checkpoint of its time as the only member, without the log."""
+    until("the level", lambda: all(level_of(cluster, n) == FORMAT_LEVEL for n in cluster))
+    broker = cluster[3]
+    cluster.create_on("busy", [3])
+    cluster.create_on("t", [2])
+    values = volumes.write(cluster, b"old", 3)
+    assert cluster.reassign("t", [3]) == 0
+    cluster.wait_replicas("t", [3])
+    group = group_with(broker, len(values))
+    cluster.restart(3)
+    assert [one["id"] for one in checkpoint_files.read(broker.data_dir)[group]["members"]] == [3]
+    broker.fault("ENOSPC write /checkpoints.")
+    assert cluster.reassign("t", [4]) == 0
+    until("the removal", lambda: not Path(broker.data_dir, "t-0").exists())
+    cluster.kill(3)
+    broker.heal()
+    assert group in checkpoint_files.read(broker.data_dir)
+    return group, values + volumes.write(cluster, b"new", 2)
+
+
+def reassign_back(cluster, values):
+    assert cluster.reassign("t", [3], node=1) == 0
+    cluster.start(3)
+    cluster.wait_replicas("t", [3])
+    volumes.wait_equal(cluster, values + volumes.write(cluster, b"back", 1), (3,))
+
+
+@cases.tag("slow")
+def test_a_removed_replica_returns():
+    with new_cluster() as cluster:
+        _, values = crash_after_a_removal_on_a_full_disk(cluster)
+        reassign_back(cluster, values)
+
+
+@cases.tag("slow")
+def test_a_removed_replica_returns_after_the_journal_has_advanced():
+    """The journal has dropped the FORGET with its file."""
+    with new_cluster() as cluster:
+        group, values = crash_after_a_removal_on_a_full_disk(cluster)
+        cluster.start(3)
+
+        def advance():
+            cluster.produce("busy", 0, batch([bytes(100_000)] * 6))
+            frames = journal_dump.frames(cluster[3].data_dir + "/journal")
+            return all(piece.group != group for frame in frames for piece in frame.pieces)
+
+        until("a journal without the group", advance)
+        cluster.stop(3)
+        reassign_back(cluster, values)
+
+
+if __name__ == "__main__":
+    cases.main("disk", globals())
