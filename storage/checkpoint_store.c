@@ -41,6 +41,7 @@ struct checkpoint_store {
     pthread_mutex_t lock;       /* a writer reads the rest without it, once it is loaded */
     struct entry *entries;
     size_t live_bytes;
+    bool rewrites; /* the file that it loads */
     bool is_loaded;
     bool is_corrupt;
     uint64_t file_bytes; /* 0: the next write replaces the files */
@@ -134,6 +135,26 @@ static bool is_complete(struct view text)
 
 /* Reading ----------------------------------------------------------------------------------- */
 
+/* The last process may have died before a sync, or after a failed one. Replicas rely on what they
+ * read, so a power failure must not bring an older file back. A full disk must not keep them
+ * offline, because only they can free space: there the file is just synced. */
+static enum status rewrite(const struct checkpoint_store *store, struct view text)
+{
+    char path[FILE_PATH_MAX];
+    file_path_join(path, store->directory, CHECKPOINT_STORE_NAME);
+    enum status status = file_replace(path, text, true);
+    if (status == STATUS_NO_SPACE) {
+        struct file *file = NULL;
+        status = file_open(path, FILE_WRITE, &file);
+        status = status == STATUS_OK ? file_sync(file) : status;
+        file_unref(file);
+        if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
+            status = file_sync_parent(path);
+        }
+    }
+    return status == STATUS_NO_SPACE ? STATUS_OK : status == STATUS_NOT_FOUND ? STATUS_IO : status;
+}
+
 static enum status load_file(struct checkpoint_store *store, const char *name)
 {
     char path[FILE_PATH_MAX];
@@ -142,6 +163,9 @@ static enum status load_file(struct checkpoint_store *store, const char *name)
         file_read_whole(file_path_join(path, store->directory, name), INT32_MAX, &text);
     if (status == STATUS_LIMIT || (status == STATUS_OK && !is_complete(buffer_view(&text)))) {
         status = STATUS_CORRUPT;
+    }
+    if (status == STATUS_OK && store->rewrites) {
+        status = rewrite(store, buffer_view(&text));
     }
     if (status == STATUS_OK) {
         take_lines(store, buffer_view(&text));
@@ -184,6 +208,13 @@ static enum status lock_and_load(struct checkpoint_store *store)
     enum status status = load(store);
     pthread_mutex_unlock(&store->lock);
     return status;
+}
+
+void checkpoint_store_recover(struct checkpoint_store *store)
+{
+    store->rewrites = true;
+    enum status status = lock_and_load(store);
+    (void)status; /* logged; each use of the store loads it again, and reports the error */
 }
 
 enum status checkpoint_store_read(struct checkpoint_store *store, uint64_t group,

@@ -22,6 +22,10 @@ struct checkpoint_store;
 /* Reads nothing yet. The path is borrowed. */
 struct checkpoint_store *checkpoint_store_new(const char *groups_directory);
 
+/* For a broker's start: reads the shared file and writes it again, because it may be only in the
+ * page cache. After an error the other functions try that again, and fail while it fails. */
+void checkpoint_store_recover(struct checkpoint_store *store);
+
 /* Releases the memory. */
 void checkpoint_store_free(struct checkpoint_store *store);
 

@@ -14,6 +14,7 @@
 #include "broker/server/storage_watch.h"
 #include "io/file_whole.h"
 #include "io/problems.h"
+#include "storage/checkpoint_store.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/dirs/journal_loss.h"
 #include "storage/dirs/replica_copy.h"
@@ -263,6 +264,7 @@ static enum status open_journal(struct data_dir *dir, bool *is_fatal)
     const struct journal_handler handler = storage_watch_handler(dir);
     status = journal_dirs_opened(dir, journal_open(&settings, &handler, &dir->journal));
     boot_replayed(dir->boot);
+    checkpoint_store_recover(log_dir_checkpoints(dir->log_dir));
     status = status == STATUS_OK ? find_loss(dir) : status;
     status = status == STATUS_OK ? cached_boot_load(dir->boot, settings.directory) : status;
     dir->may_recover = status == STATUS_OK || status == STATUS_NO_SPACE;

@@ -14,8 +14,11 @@ import volumes
 from client import batch, until
 from format_level import FORMAT_LEVEL, level_of
 from test_lost_checkpoints import (
+    HOUR_MS,
     group_with,
+    leave_4_behind,
     new_cluster,
+    shared_files,
 )
 
 
@@ -69,6 +72,45 @@ def test_a_removed_replica_returns_after_the_journal_has_advanced():
         until("a journal without the group", advance)
         cluster.stop(3)
         reassign_back(cluster, values)
+
+
+def records_in(broker, group):
+    return sum(checkpoint_files.next_offsets(broker.data_dir, group))
+
+
+@cases.tag("slow")
+def test_the_checkpoint_of_a_catch_up_was_not_synced():
+    """The power failure is simulated: an append is lost unless the file is written again."""
+    with new_cluster() as cluster:
+        cluster.create_on("other", [4])
+        values = leave_4_behind(cluster)
+        broker = cluster[4]
+        for node in (2, 3):  # empties the in-memory Raft log
+            group = group_with(cluster[node], len(values))
+            cluster.stop(node)
+        cluster.start(4)
+        volumes.write(cluster, b"other", 1, "other")
+        group_with(broker, 1)  # from now on it appends
+        path = shared_files(broker)[0]
+        durable = path.read_bytes()
+        broker.fault("EIO sync /checkpoints.jsonl")
+        for node in (2, 3):
+            cluster.start(node)
+        until("the catch-up", lambda: records_in(broker, group) == len(values))
+        cluster.kill(4)
+        broker.overrides["checkpoint.interval.ms"] = HOUR_MS
+        broker.fault("TRACE")
+        cluster.start(4)
+        cluster.kill(3)
+        values += volumes.write(cluster, b"new", 1)
+        for node in (2, 4):
+            cluster.kill(node)
+        if f"write {path}" not in Path(broker.trigger + ".trace").read_text():
+            path.write_bytes(durable)
+        broker.heal()
+        for node in (3, 4):
+            cluster.start(node)
+        until("the records", lambda: all(v in volumes.stored(cluster[3].data_dir) for v in values))
 
 
 if __name__ == "__main__":

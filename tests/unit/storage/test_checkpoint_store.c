@@ -158,6 +158,54 @@ START_TEST(a_write_after_a_failed_call_is_durable)
 }
 END_TEST
 
+/* The next process finds the page cache as the failed call has left it. */
+START_TEST(what_a_start_has_read_survives_a_power_cut)
+{
+    bool has_failed = true;
+    uint64_t round = SEEDS;
+    for (; has_failed; round++) {
+        start(round);
+        sim_disk_fail_call(round / SEEDS);
+        enum status status = play("s1xr1s");
+        has_failed = sim_disk_has_failed_call();
+        REQUIRE(status == STATUS_OK || has_failed);
+        sim_disk_fail_call(0);
+        reopen();
+        checkpoint_store_recover(run.store);
+        for (unsigned group = 1; group < GROUPS; group++) {
+            status = read_index(group, &run.done[group]);
+            REQUIRE(status == STATUS_OK || status == STATUS_NOT_FOUND);
+        }
+        cut_power(false);
+        check_groups();
+    }
+    ck_assert_uint_gt(round / SEEDS, 30);
+}
+END_TEST
+
+START_TEST(a_start_on_a_full_disk_reads_the_checkpoints)
+{
+    start(1);
+    OK(play("ssr"));
+    sim_disk_set_capacity(1);
+    checkpoint_store_recover(run.store);
+    check_groups();
+}
+END_TEST
+
+START_TEST(a_start_uses_no_checkpoint_before_it_is_durable)
+{
+    uint64_t index;
+    start(1);
+    OK(play("ssr"));
+    sim_disk_set_failing(true);
+    checkpoint_store_recover(run.store);
+    ck_assert_int_eq(read_index(1, &index), STATUS_IO);
+    sim_disk_set_failing(false);
+    check_groups();
+}
+END_TEST
+
 START_TEST(any_damage_to_one_file_loses_nothing)
 {
     const char *path = _i == 0 ? FIRST : COPY;
@@ -281,6 +329,9 @@ int main(void)
     tcase_set_timeout(tests, 120);
     tcase_add_test(tests, a_power_cut_keeps_each_completed_write_and_removal);
     tcase_add_test(tests, a_write_after_a_failed_call_is_durable);
+    tcase_add_test(tests, what_a_start_has_read_survives_a_power_cut);
+    tcase_add_test(tests, a_start_on_a_full_disk_reads_the_checkpoints);
+    tcase_add_test(tests, a_start_uses_no_checkpoint_before_it_is_durable);
     tcase_add_loop_test(tests, any_damage_to_one_file_loses_nothing, 0, 2);
     tcase_add_loop_test(tests, damage_to_both_files_is_corruption, 0, 2);
     tcase_add_test(tests, a_removed_group_has_no_corrupt_checkpoint);
