@@ -82,6 +82,29 @@ void unsaved_save(struct partition_log *log, int64_t next_offset, struct buffer 
     }
 }
 
+/* The time entries must have the max timestamp up to the last offset entry. A time index that was
+ * rebuilt after the checkpoint may have it beyond the durable length. */
+static bool hides_max_timestamp(struct view end, const struct buffer *offsets,
+                                const struct buffer *times, struct saved_indexes saved)
+{
+    const size_t time_at = INDEX_HEADER_BYTES + LOG_OFFSET_ENTRY_BYTES;
+    int32_t last_offset = log_index_load_offset(end.data + INDEX_HEADER_BYTES).offset;
+    if (saved.offsets_bytes >= LOG_OFFSET_ENTRY_BYTES) {
+        const uint8_t *entry = offsets->data + saved.offsets_bytes - LOG_OFFSET_ENTRY_BYTES;
+        last_offset = (int32_t)max_i64(last_offset, log_index_load_offset(entry).offset);
+    }
+    bool adds_time = end.length > time_at && saved.offsets_bytes == load_be32(end.data + 8);
+    int64_t known_ms = adds_time ? log_index_load_time(end.data + time_at).timestamp_ms : 0;
+    for (size_t at = saved.times_bytes; at + LOG_TIME_ENTRY_BYTES <= times->length;
+         at += LOG_TIME_ENTRY_BYTES) {
+        struct log_time_entry entry = log_index_load_time(times->data + at);
+        if (entry.offset <= last_offset && entry.timestamp_ms > known_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* What follows the durable entries is from a later job, which may have written only one file. */
 struct saved_indexes unsaved_complete_indexes(const struct log_recovery *given, int64_t base_offset,
                                               struct buffer *offsets, struct buffer *times)
@@ -93,9 +116,13 @@ struct saved_indexes unsaved_complete_indexes(const struct log_recovery *given, 
         return (struct saved_indexes){offsets->length, times->length};
     }
     const struct saved_indexes durable = {load_be32(end.data + 8), load_be32(end.data + 12)};
-    offsets->length = min_u64(offsets->length, durable.offsets_bytes);
-    times->length = min_u64(times->length, durable.times_bytes);
-    const struct saved_indexes saved = {offsets->length, times->length};
+    const struct saved_indexes saved = {min_u64(offsets->length, durable.offsets_bytes),
+                                        min_u64(times->length, durable.times_bytes)};
+    if (hides_max_timestamp(end, offsets, times, saved)) {
+        return (struct saved_indexes){offsets->length, times->length};
+    }
+    offsets->length = saved.offsets_bytes;
+    times->length = saved.times_bytes;
     if (saved.offsets_bytes == durable.offsets_bytes && saved.times_bytes == durable.times_bytes) {
         buffer_append(offsets, end.data + INDEX_HEADER_BYTES, LOG_OFFSET_ENTRY_BYTES);
         buffer_append(times, end.data + time_at, end.length - time_at);

@@ -37,7 +37,8 @@ struct saved_indexes {
 };
 
 /* Changes the content of the active segment's index files to what was durable at the checkpoint,
- * followed by the checkpoint's entries. */
+ * followed by the checkpoint's entries. Files that were rebuilt since stay whole if that would
+ * lower the max timestamp. */
 struct saved_indexes unsaved_complete_indexes(const struct log_recovery *given, int64_t base_offset,
                                               struct buffer *offsets, struct buffer *times);
 

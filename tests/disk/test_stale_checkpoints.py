@@ -3,6 +3,7 @@
 
 import os
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -10,6 +11,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import checkpoint_files
 import journal_dump
+import tiering
 import volumes
 from client import batch, until
 from format_level import FORMAT_LEVEL, level_of
@@ -20,6 +22,9 @@ from test_lost_checkpoints import (
     new_cluster,
     shared_files,
 )
+
+PARTITIONS = 32
+MAX_TIMESTAMP = -3
 
 
 def crash_after_a_removal_on_a_full_disk(cluster):
@@ -111,6 +116,58 @@ def test_the_checkpoint_of_a_catch_up_was_not_synced():
         for node in (3, 4):
             cluster.start(node)
         until("the records", lambda: all(v in volumes.stored(cluster[3].data_dir) for v in values))
+
+
+def write_round(cluster, times_ms):
+    """So many logs are synced together that their index entries stay in the checkpoints."""
+    broker = cluster[1]
+
+    def total():
+        groups = checkpoint_files.shared_lines(broker.data_dir)
+        return sum(records_in(broker, one) for one in groups)
+
+    wanted = total() + PARTITIONS * len(times_ms)
+    with cluster.connect() as client:
+        for time_ms in times_ms:
+            for partition in range(PARTITIONS):
+                data = batch([bytes(5000)], timestamp_ms=time_ms)
+                assert client.produce("t", partition, data)[0] == 0
+    until("the checkpoints", lambda: total() == wanted)
+
+
+@cases.tag("slow")
+def test_a_rebuilt_time_index_keeps_its_max_timestamp():
+    """The old index has one entry, the rebuilt one begins with expired timestamps."""
+    now_ms = int(time.time() * 1000)
+    old_ms = now_ms - 48 * HOUR_MS
+    settings = {"ottla.shards": 1, "checkpoint.interval.ms": 2000}
+    with tiering.single(volumes.SETTINGS | settings) as cluster:
+        broker = cluster[1]
+        cluster.create_topic("t", PARTITIONS, retention_ms=-1)
+        write_round(cluster, [old_ms, old_ms + 1, old_ms + 2, now_ms])
+        cluster.kill(1)
+        cluster.start(1)
+        cluster.wait_led("t", PARTITIONS)
+        for partition in range(PARTITIONS):
+            cluster.produce("t", partition, batch([b"x"], timestamp_ms=old_ms))
+        cluster.restart(1)  # saves the indexes
+        cluster.wait_led("t", PARTITIONS)
+        write_round(cluster, [old_ms] * 3)
+        cluster.kill(1)
+        indexes = [
+            Path(broker.data_dir, f"t-{log['partition']}", f"{0:020}.timeindex")
+            for one in checkpoint_files.read(broker.data_dir).values()
+            for log in one["partitions"]
+            if "index_end" in log
+        ]
+        assert indexes
+        indexes[0].unlink()
+        cluster.start(1)
+        until("the rebuilt index", lambda: indexes[0].exists() and indexes[0].stat().st_size > 0)
+        cluster.kill(1)
+        cluster.start(1)
+        log = tiering.Log(cluster, "t", int(indexes[0].parent.name[2:]))
+        assert log.offset(MAX_TIMESTAMP) == 3
 
 
 if __name__ == "__main__":
