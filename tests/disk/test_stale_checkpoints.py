@@ -13,10 +13,12 @@ import checkpoint_files
 import journal_dump
 import tiering
 import volumes
-from client import batch, until
+from client import batch, until, wait_log
 from format_level import FORMAT_LEVEL, level_of
 from test_lost_checkpoints import (
     HOUR_MS,
+    create_sole_replica,
+    end_offset,
     group_with,
     leave_4_behind,
     new_cluster,
@@ -168,6 +170,22 @@ def test_a_rebuilt_time_index_keeps_its_max_timestamp():
         cluster.start(1)
         log = tiering.Log(cluster, "t", int(indexes[0].parent.name[2:]))
         assert log.offset(MAX_TIMESTAMP) == 3
+
+
+def test_an_unreadable_file_is_moved_away():
+    """The copy is not read while the file may return."""
+    with new_cluster() as cluster:
+        create_sole_replica(cluster)
+        values = volumes.write(cluster, b"old", 3)
+        broker = cluster[3]
+        group_with(broker, len(values))
+        cluster.stop(3)
+        broker.fault("EIO read /checkpoints.jsonl")
+        cluster.start(3)
+        wait_log(broker, "It is offline and keeps its data")
+        shared_files(broker)[0].rename(Path(broker.own_dir, "unreadable"))
+        assert end_offset(cluster) == len(values)
+        assert "is unusable" not in broker.log()
 
 
 if __name__ == "__main__":
