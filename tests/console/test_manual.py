@@ -24,7 +24,7 @@ QUESTIONS = {
     "disk full": "guide/broker-failures",
     "enable ssl": "guide/secure reference/tls",
     "how to create a topic": "guide/topics-and-groups guide/tutorial",
-    "change replication factor": "guide/cluster",
+    "change replication factor": "guide/topics-and-groups",
     "rolling upgrade": "guide/upgrade",
     "migrate from kafka": "guide/migrate",
     "docker compose": "guide/containers",

@@ -7,9 +7,10 @@
 elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
   const FIELD_WEIGHTS = { heading: 3, page: 2, body: 1 };
   // The guide comes before the reference, and that before the pages about the project.
+  const BACKGROUND_WEIGHT = 0.4;
   const PART_WEIGHTS = [
     [/^guide\//, 1.3],
-    [/^project\/(?!index|examples)/, 0.4],
+    [/^project\/(?!index|examples)/, BACKGROUND_WEIGHT],
   ];
   // For each better hit on the same page, so that one page does not fill the list.
   const REPEAT_WEIGHT = 0.6;
@@ -60,13 +61,19 @@ elasticlunr.Index.load = ({ documentStore: { docs: sections } }) => {
       boost: FIELD_WEIGHTS,
       boostDocument: (id) => PART_WEIGHTS.find(([part]) => part.test(pageOf(id)))?.[1] ?? 1,
     };
-    // A pasted name finds only the sections that have it, if there are any.
-    const exact = /^\S+([._]|[a-z][A-Z])\S+$/.test(query)
-      ? index.search(query, { ...options, tokenize: (name) => [name] })
-      : [];
-    if (exact.length > 0) return exact;
     // A word that the manual lacks is unfinished or misspelt.
     const isUnknown = (term) => index.search(term, { processTerm: (same) => same }).length === 0;
+    // A pasted name finds only the sections that have it, if there are any. The guide has keys
+    // only in its examples.
+    const ofKey = (id) => (pageOf(id).startsWith("reference/") ? 1 : BACKGROUND_WEIGHT);
+    const lookUp = {
+      boost: FIELD_WEIGHTS,
+      boostDocument: query.includes(".") ? ofKey : options.boostDocument,
+      tokenize: (name) => [name],
+      prefix: (name) => index.search(name, { tokenize: (same) => [same] }).length === 0,
+    };
+    const exact = /^\S+([._]|[a-z][A-Z])\S+$/.test(query) ? index.search(query, lookUp) : [];
+    if (exact.length > 0) return exact;
     const subject = query.replace(FILLERS, "");
     return index.search(subject, { ...options, prefix: isUnknown, fuzzy: isUnknown });
   }
