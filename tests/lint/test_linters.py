@@ -145,7 +145,7 @@ def test_clones_share_a_pass_until_the_file_or_the_settings_change():
 
     def stamp(text, settings=""):
         with tempfile.TemporaryDirectory() as clone:
-            for folder in ("tests/lib", "tests/lint", "tests/tidy", "console"):
+            for folder in ("tests/lib", "tests/lint", "tests/tidy", "console", "io"):
                 shutil.copytree(Path(TOP, folder), Path(clone, folder),
                                 ignore=shutil.ignore_patterns("__pycache__", "node_modules"))
             Path(clone, "a.py").write_text(text)

@@ -47,7 +47,7 @@ def test_timed(): pass
 class Tree:
     def __init__(self, home):
         self.home = Path(home)
-        for folder in ("tests/lib", "tests/runner", "tests/tidy", "scripts", ".ci"):
+        for folder in ("tests/lib", "tests/runner", "tests/tidy", "scripts", ".ci", "io"):
             ignored = shutil.ignore_patterns("__pycache__")
             shutil.copytree(Path(TOP, folder), self.home / folder, ignore=ignored)
         for name in ("pytest.ini", "tests/conftest.py"):
