@@ -217,5 +217,28 @@ def test_a_sole_replica_has_entries_but_no_mark():
         assert end_offset(cluster) == len(values)
 
 
+@cases.tag("slow")
+def test_a_sole_replica_is_being_reassigned():
+    """It cannot know whether the new replica has become the voter, so it needs an unclean election.
+    That must not prefer the empty replica."""
+    with new_cluster() as cluster:
+        create_sole_replica(cluster)
+        values = volumes.write(cluster, b"old", 5)
+        cluster.stop(4)
+        assert cluster.reassign("t", [4]) == 0
+        wait_log(cluster[3], "The ISR of t-0 is now 3")
+        lose_checkpoint_of_sole_replica(cluster, len(values))
+        cluster.start(4)
+
+        def survivors():
+            rows = volumes.run(cluster, "cluster", "recover")
+            return [row["survivor"] for row in rows if row["survivor"]]
+
+        assert until("a survivor", survivors) == [3]
+        volumes.run(cluster, "cluster", "recover", "--accept-loss")
+        cluster.wait_replicas("t", [4])
+        assert tiering.Log(cluster, "t").read() == list(enumerate(values))
+
+
 if __name__ == "__main__":
     cases.main("disk", globals())

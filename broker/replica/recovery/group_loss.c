@@ -134,7 +134,9 @@ static enum status begin_with_latest(struct group *group, const struct group_sta
         status = start->begin_with_latest(start->machine_state);
         group_members_set(group, start->latest, start->latest_count, 0);
     }
-    return status == STATUS_OK && group->members.count == 0 ? STATUS_CORRUPT : status;
+    /* A sole replica with a pending reassignment waits for a leader, as after a lost journal. */
+    bool waits = group->topic != NULL && has_several_voters(group, start);
+    return status == STATUS_OK && group->members.count == 0 && !waits ? STATUS_CORRUPT : status;
 }
 
 bool group_loss_of_checkpoint(struct group *group, const struct group_start *start,
