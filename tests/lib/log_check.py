@@ -10,6 +10,7 @@ import contextlib
 import functools
 import re
 import sys
+import threading
 from collections import Counter
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -39,13 +40,15 @@ _positions = {}  # of each log, up to which it is checked
 _expected, _processes, _lines = set(), [], []
 _starts = {}  # where each process begins in each log
 _repeated = []
+_lock = threading.Lock()  # some tests start and close brokers in several threads
 
 
 def watch(process, path, position):
     """A broker appends to this log from that position on."""
-    _processes.append(process)
-    _positions.setdefault(path, position)
-    _starts.setdefault(path, []).append(position)
+    with _lock:
+        _processes.append(process)
+        _positions.setdefault(path, position)
+        _starts.setdefault(path, []).append(position)
 
 
 def expect(text):
@@ -92,7 +95,7 @@ def count_repeats():
             log.seek(starts[0])
             for start, end in zip(starts, [*starts[1:], None], strict=True):
                 text = log.read(end and max(end - start, 0)).decode(errors="replace")
-                counts = Counter(re.findall(r"(?m)^\S+ ((?:WARN|ERROR) .*)", text))
+                counts = Counter(re.findall(r"(?m)^\d\S+ ((?:WARN|ERROR) .*)", text))
                 _repeated.extend(line for line, count in counts.items()
                                  if count > MAX_REPEATS and not is_explained(line))
         del starts[:-1]
@@ -104,8 +107,9 @@ def is_explained(line):
 
 def collect():
     """Reads the logs now, before one is removed."""
-    _lines.extend(new_problems())
-    count_repeats()
+    with _lock:
+        _lines.extend(new_problems())
+        count_repeats()
 
 
 @contextlib.contextmanager
