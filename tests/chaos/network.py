@@ -55,6 +55,11 @@ def enter(before):
     os.execvp(words[0], words + [sys.executable, *sys.argv])
 
 
+def require_namespace():
+    if os.environ.get(INSIDE) != "yes":
+        raise Unavailable(os.environ.get(INSIDE, "not entered"))
+
+
 def address(node):
     return "10.77.0.%d" % node
 
@@ -68,8 +73,7 @@ class Network:
         self.nodes = list(nodes)
         self.names = {node: "ottla-%d-%d" % (os.getpid(), node) for node in self.nodes}
         self.made = []
-        if os.environ.get(INSIDE) != "yes":
-            raise Unavailable(os.environ.get(INSIDE, "not entered"))
+        require_namespace()
         try:
             self.build()
         except BaseException:

@@ -19,19 +19,21 @@ FLAGS = [
     ("--without", str, "", "workloads to leave out, such as mqtt,share"),
     ("--faults", str, "", "the kinds of faults in place of the case's own, such as late,kill"),
 ]
+LATE_FAULTS = {"late", "kill", "stop", "pause", "power_cut"}
 
 
 def names(text):
     return set(text.replace(",", " ").split())
 
 
-def run_faults(faults):
+def run_faults(options, faults, is_slow=False):
     from everything.run import Run  # needs the clients' virtual environment
 
     with contextlib.ExitStack() as stack:
-        run = Run(stack, OPTIONS.seed, names(OPTIONS.without), names(OPTIONS.faults) or faults)
+        faults = names(options.faults) or faults
+        run = Run(stack, options.seed, names(options.without), faults, is_slow)
         run.start()
-        run.inject_faults(OPTIONS.seconds)
+        run.inject_faults(options.seconds)
         run.check()
         run.sabotage()
     return f"{len(run.workloads)} workloads, {run.faults.counts.total()} faults"
@@ -42,20 +44,24 @@ def test_all_features_under_all_faults():
     """On nodes with one data directory, which cannot be made late."""
     from everything.faults import Faults
 
-    return run_faults(set(Faults.KINDS) - {"late"})
+    return run_faults(OPTIONS, set(Faults.KINDS) - {"late"})
 
 
 @cases.tag("slow", "asan")
 def test_all_features_with_a_late_node():
-    return run_faults({"late", "kill", "stop", "pause", "power_cut"})
+    return run_faults(OPTIONS, LATE_FAULTS)
 
 
-if __name__ == "__main__":
+def enter_venv():
     os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
-    enter_namespace("chaos")
     try:
         if sys.prefix != toolchains.venv():
             os.execv(toolchains.python(), [toolchains.python(), *sys.argv])
     except toolchains.Unavailable as why:
         cases.skip_all("chaos", str(why))
+
+
+if __name__ == "__main__":
+    enter_namespace("chaos")
+    enter_venv()
     cases.main("chaos", globals(), FLAGS)

@@ -19,6 +19,8 @@
  * a checkpoint waits, as a shard does for each new partition group. "SLOW checkpoint": it takes
  * 20 ms. "EMFILE list": as "EMFILE open", and listings fail too. "TRACE": nothing fails, and the
  * file TRIGGER.trace gets a line with the kind and path of each open, write, writeback and sync.
+ *
+ * With DISK_SYNC_MS, each sync of any file takes that much longer, whatever the trigger says.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -160,6 +162,11 @@ static int is_misaligned(int fd, off64_t at, size_t count)
     return misaligned;
 }
 
+static int is_sync(int fd, enum what what)
+{
+    return what == SYNCS || what == SYNCFS || (what == WRITES && (fcntl(fd, F_GETFL) & O_DSYNC));
+}
+
 static int fails(int fd, enum what what)
 {
     int saved = errno;
@@ -167,6 +174,10 @@ static int fails(int fd, enum what what)
     snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t length = readlink(link, path, sizeof path - 1);
     int fault = 0;
+    const char *sync_ms = getenv("DISK_SYNC_MS");
+    if (sync_ms != NULL && is_sync(fd, what)) {
+        usleep((useconds_t)atoi(sync_ms) * 1000);
+    }
     if (length > 0) {
         path[length] = '\0';
         fault = is_under(path) ? fault_of(what, path) : 0;

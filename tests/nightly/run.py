@@ -22,7 +22,11 @@ import tiers
 from jobs import Job, run_job, run_jobs
 
 LAYER = "search"
-CHAOS_CASES = ("all_features_under_all_faults", "all_features_with_a_late_node")
+CHAOS_CASES = (
+    ("everything_slow", "all_features_with_a_late_node"),
+    ("everything", "all_features_under_all_faults"),
+    ("everything", "all_features_with_a_late_node"),
+)
 CHAOS_ROUND_S = 600
 SLACK_S = 900  # for a program's start and its checks
 
@@ -34,10 +38,10 @@ def new_seed():
 def chaos(build, seconds):
     rounds = math.ceil(seconds / CHAOS_ROUND_S)
     env = {"OTTLA_BIN": f"{build}-sanitize/ottla"}
-    for case in itertools.islice(itertools.cycle(CHAOS_CASES), rounds):
+    for script, case in itertools.islice(itertools.cycle(CHAOS_CASES), rounds):
         words = [case, "--seed", str(new_seed()), "--seconds", str(seconds // rounds)]
-        argv = [sys.executable, TESTS / "chaos" / "test_everything.py", *words]
-        run_job(LAYER, Job(" ".join(["everything", *words]), argv, CHAOS_ROUND_S + SLACK_S, env))
+        argv = [sys.executable, TESTS / "chaos" / f"test_{script}.py", *words]
+        run_job(LAYER, Job(" ".join([script, *words]), argv, CHAOS_ROUND_S + SLACK_S, env))
 
 
 def simulate(build, seconds):

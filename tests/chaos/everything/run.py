@@ -19,6 +19,7 @@ from .nodes import SecuredCluster
 from .pairs import Pairs, StrictPairs
 from .scrubber import Scrubber
 from .services import Acls, Mqtt, Registry
+from .slow import Bursts, SlowCluster
 from .transactions import Transactions
 from .workload import Violation, say
 
@@ -38,9 +39,12 @@ SETTINGS = {
 
 
 class Run:
-    def __init__(self, stack, seed, without, faults):
+    def __init__(self, stack, seed, without, faults, is_slow):
         assert faults <= set(Faults.KINDS), f"the faults are {', '.join(Faults.KINDS)}"
         kinds = {kind.__name__.lower(): kind for kind in LATE_KINDS + KINDS}
+        if is_slow:
+            assert "late" in faults, "slow disks need the fault late"
+            kinds["bursts"] = Bursts
         if "late" not in faults:
             without = without | {name for name, kind in kinds.items() if kind in LATE_KINDS}
         assert without <= kinds.keys(), f"the workloads are {', '.join(kinds)}"
@@ -56,6 +60,7 @@ class Run:
             self.cluster[node].data_dir = disk.data
         self.workloads = {name: kind(self) for name, kind in kinds.items()}
         self.faults = Faults(self.cluster, disks, self.chance, self.workloads.values(), faults)
+        self.slow = SlowCluster(self.cluster) if is_slow else None
 
     def start(self):
         self.stack.enter_context(self.cluster)
@@ -92,6 +97,9 @@ class Run:
             for node in self.cluster:
                 self.cluster[node].check_log()
         self.faults.check_effects()
+        if self.slow:
+            self.slow.check_effects()
+            self.slow.widen()
 
     def check(self):
         for workload in self.workloads.values():
