@@ -102,9 +102,8 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms)
         peer_calls_extend(link, sends ? before : UINT64_MAX, receives, now_ms);
     }
     flow->has_received = false;
-    if (flow->delivered_bytes >= flow->payload_end) {
-        flow->payload_bytes = 0;
-    }
+    uint64_t undelivered = flow->payload_end - min_u64(flow->payload_end, flow->delivered_bytes);
+    flow->payload_bytes = min_u64(flow->payload_bytes, undelivered);
 }
 
 /* A burst shows as late only after a tick or two, and what follows it meanwhile waits behind it. */
