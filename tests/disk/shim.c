@@ -20,6 +20,9 @@
  * 20 ms. "EMFILE list": as "EMFILE open", and listings fail too. "TRACE": nothing fails, and the
  * file TRIGGER.trace gets a line with the kind and path of each open, write, writeback and sync.
  *
+ * "HOLD partition" and "SLOW partition" do the same to the listing of a partition's directory,
+ * which a start makes for each replica.
+ *
  * With DISK_SYNC_MS, each sync of any file takes that much longer, whatever the trigger says.
  */
 #define _GNU_SOURCE
@@ -154,6 +157,14 @@ static void hold(const char *only)
     }
 }
 
+static void hold_or_slow(const char *only)
+{
+    hold(only);
+    if (is_set("SLOW", only)) {
+        usleep(20000);
+    }
+}
+
 static int is_misaligned(int fd, off64_t at, size_t count)
 {
     int misaligned = (fcntl(fd, F_GETFL) & O_DIRECT) != 0 && is_set("SECTORS", NULL)
@@ -278,10 +289,7 @@ int open64(const char *path, int flags, ...)
     }
     int fault = (flags & O_CREAT) != 0 && is_under(path) && !is_traced ? fault_of(WRITES, path) : 0;
     if (is_under(path) && strstr(path, "/checkpoint") != NULL) {
-        hold("checkpoint");
-        if (is_set("SLOW", "checkpoint")) {
-            usleep(20000);
-        }
+        hold_or_slow("checkpoint");
     }
     if (is_under(path) && is_set("EMFILE", NULL) && strstr(path, read_trigger().part) != NULL) {
         fault = EMFILE;
@@ -295,6 +303,9 @@ int open64(const char *path, int flags, ...)
 
 DIR *opendir(const char *path)
 {
+    if (is_under(path) && strchr(strrchr(path, '/'), '-') != NULL) {
+        hold_or_slow("partition");
+    }
     if (is_under(path) && is_set("EMFILE", "list") && strstr(path, read_trigger().part) != NULL) {
         errno = EMFILE;
         return NULL;

@@ -245,7 +245,7 @@ def check_slow_opening(restarts):
             cluster.produce("t", partition, batch([b"x"]))
         if restarts:
             cluster.stop(3)
-            cluster[3].fault("SLOW checkpoint")
+            cluster[3].fault("SLOW partition")
             started = time.monotonic()
             cluster.start(3, wait=False)
             cluster[3].wait_ready(120)
@@ -291,15 +291,15 @@ def test_a_stop_while_replicas_open_loses_nothing():
             if offset == 0:
                 broker.restart()
         broker.kill9()
-        broker.fault("SLOW checkpoint")
+        broker.fault("SLOW partition")
         starts = broker.log().count("ready after")
         broker.spawn()
         wait_for("some open replicas", lambda: len(open_topics(broker)) >= 10, 60)
-        broker.fault("HOLD checkpoint")
+        broker.fault("HOLD partition")
         wait_for("the next replica", lambda: os.path.exists(broker.trigger + ".held"), 60)
         assert open_topics(broker) < set(names)
         broker.process.send_signal(signal.SIGTERM)
-        broker.fault("SLOW checkpoint")
+        broker.fault("SLOW partition")
         broker.stop_after_signal()
         assert broker.log().count("ready after") == starts
         broker.heal()
