@@ -36,7 +36,7 @@ def new_seed():
 
 
 def chaos(build, seconds):
-    rounds = math.ceil(seconds / CHAOS_ROUND_S)
+    rounds = max(math.ceil(seconds / CHAOS_ROUND_S), len(CHAOS_CASES))
     env = {"OTTLA_BIN": f"{build}-sanitize/ottla"}
     for script, case in itertools.islice(itertools.cycle(CHAOS_CASES), rounds):
         words = [case, "--seed", str(new_seed()), "--seconds", str(seconds // rounds)]
