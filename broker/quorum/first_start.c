@@ -75,14 +75,34 @@ static bool has_past(const struct metadata_log *log)
                                              (records != NULL && partition_log_end(records) > 0));
 }
 
-static bool complete(struct broker *broker)
+static bool check_completion(enum status status)
 {
-    enum status status = log_dir_complete(broker->log_dir);
-    if (status != STATUS_OK) {
+    if (status != STATUS_OK && status != STATUS_CLOSED) {
         problem_note(PROBLEM_DISK_WRITE, ABOUT(.subject = VIEW_LITERAL("meta.properties")),
                      "Cannot mark the data directory as initialized: %s.", status_text(status));
     }
     return status == STATUS_OK;
+}
+
+/* On the log writer's thread. */
+static enum status run_completion(struct log_job *job)
+{
+    return log_dir_complete(container_of(job, struct metadata_log, completion)->broker->log_dir);
+}
+
+static void completion_ended(struct log_job *job, enum status status)
+{
+    container_of(job, struct metadata_log, completion)->is_completing = false;
+    (void)check_completion(status); /* the next tick tries again */
+}
+
+/* The broker serves clients by now, so its shard must not wait for the disk. */
+static void start_completion(struct metadata_log *log)
+{
+    const struct writer_queue to = replicas_metadata_writer(log->broker->shards[0].replicas);
+    log->is_completing = true;
+    log->completion = (struct log_job){.run = run_completion, .done = completion_ended};
+    log_writer_submit(to.writer, to.logs, &log->completion);
 }
 
 /* What is known by now of an empty metadata log. */
@@ -103,7 +123,8 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
         log->first_start = FIRST_START_OVER;
     } else if (may_begin(broker) &&
                (answers.empty == answers.voters ||
-                (is_late && answers.empty * 2 > answers.voters)) && complete(broker)) {
+                (is_late && answers.empty * 2 > answers.voters)) &&
+               check_completion(log_dir_complete(broker->log_dir))) {
         log_debug("cluster", "Bootstrapping a new cluster with %d of %d voters.", answers.empty,
                   answers.voters);
         log->first_start = FIRST_START_NEW;
@@ -175,7 +196,7 @@ void first_start_tick(struct metadata_log *log, uint64_t now_ms)
     if (log->first_start != FIRST_START_OVER) {
         go_on(log, now_ms);
     } else if (log->announced && atomic_load(&broker->groups_catching_up) == 0 &&
-               log_dir_is_incomplete(broker->log_dir)) {
-        (void)complete(broker); /* the next tick tries again */
+               !log->is_completing && log_dir_is_incomplete(broker->log_dir)) {
+        start_completion(log);
     }
 }

@@ -18,6 +18,7 @@
 #include "broker/quorum/recovery/recovered_quorum.h"
 #include "broker/replica/append.h"
 #include "broker/replica/log_reader.h"
+#include "storage/log_writer.h"
 
 struct metadata_update;
 
@@ -76,6 +77,8 @@ struct metadata_log {
     bool ready;                      /* the image has what was there at the start */
     enum first_start first_start;
     uint64_t first_start_ms;             /* when the group was first looked at */
+    struct log_job completion;           /* marks the directory as complete */
+    bool is_completing;
     bool awaits_repair;                  /* the log has a corrupt range; the image is empty */
     bool has_skipped_records;            /* invalid ones, since this process started */
     bool clearing;                       /* stray logs go first (replica/startup.h) */

@@ -21,7 +21,7 @@
  * file TRIGGER.trace gets a line with the kind and path of each open, write, writeback and sync.
  *
  * "HOLD partition" and "SLOW partition" do the same to the listing of a partition's directory,
- * which a start makes for each replica.
+ * which a start makes for each replica. "HOLD mark": the removal of .incomplete waits.
  *
  * With DISK_SYNC_MS, each sync of any file takes that much longer, whatever the trigger says.
  */
@@ -275,6 +275,14 @@ int rename(const char *from, const char *to)
         hold("history");
     }
     return REAL(rename)(from, to);
+}
+
+int remove(const char *path)
+{
+    if (is_under(path) && strstr(path, "/.incomplete") != NULL) {
+        hold("mark");
+    }
+    return REAL(remove)(path);
 }
 
 int open64(const char *path, int flags, ...)

@@ -13,6 +13,7 @@ import log_dirs
 import metrics
 import tiering
 from client import NONE, batch, read_batches, until, wait_log
+from cluster import Cluster
 from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
 
@@ -125,6 +126,23 @@ def test_a_broker_with_a_blocked_shard_is_fenced():
             cluster.wait_brokers(3)
             os.unlink(broker.trigger + ".held")
             assert cluster.produce(topic, 0, batch([b"x"])) == 0
+
+
+def test_the_end_of_a_first_start_blocks_no_shard():
+    """A new broker removes a mark from its directory when its replicas have caught up."""
+    cluster = Cluster(3, SETTINGS, voters=1, kind=Faulty)
+    broker = cluster[3]
+    mark = os.path.join(broker.data_dir, ".incomplete")
+    broker.fault("HOLD mark")
+    with cluster:
+        try:
+            until("the removal", lambda: os.path.exists(broker.trigger + ".held"))
+            cluster.create_on("t", [1, 2])
+            until("the topic", lambda: cluster.partition(3, "t", 0))
+            assert os.path.exists(mark)
+        finally:
+            broker.heal()
+        until("the end of the first start", lambda: not os.path.exists(mark))
 
 
 @cases.tag("slow")
