@@ -102,7 +102,6 @@ BY_PATH(access, (const char *path, int mode), path, mode)
 BY_PATH(stat64, (const char *path, struct stat64 *info), path, info)
 BY_PATH(lstat64, (const char *path, struct stat64 *info), path, info)
 BY_PATH(statfs64, (const char *path, struct statfs64 *info), path, info)
-BY_PATH(statvfs64, (const char *path, struct statvfs64 *info), path, info)
 BY_PATH(mkdir, (const char *path, mode_t mode), path, mode)
 BY_PATH(link, (const char *path, const char *to), path, to)
 BY_PATH(rename, (const char *path, const char *to), path, to)
@@ -122,6 +121,18 @@ BY_FD(ssize_t, pwritev64, (int fd, const struct iovec *parts, int count, off64_t
       count, at)
 BY_FD(ssize_t, preadv64v2, (int fd, const struct iovec *parts, int count, off64_t at, int flags),
       fd, parts, count, at, flags)
+
+/* Free space decides where a replica goes, and a call's path must be the same in every run. Other
+ * programs would change it between the readings of two directories. */
+int statvfs64(const char *path, struct statvfs64 *info)
+{
+    if (path_fails("statvfs64", path) || REAL(statvfs64)(path, info) != 0) {
+        return -1;
+    }
+    info->f_bfree = info->f_blocks / 2;
+    info->f_bavail = info->f_bfree;
+    return 0;
+}
 
 int open64(const char *path, int flags, ...)
 {
