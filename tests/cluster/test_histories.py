@@ -64,11 +64,11 @@ def controllers_are_restored(elections, new):
         cluster.kill_controllers()
         for node in CONTROLLERS:
             shutil.copytree(cluster[node].data_dir, cluster[node].data_dir + ".backup")
-        cluster.start_controllers()
+        cluster.resume_controllers()
         for number in range(elections):
             cluster.write([f"old-{number}"], b"old")
             cluster.kill_controllers()
-            cluster.start_controllers()
+            cluster.resume_controllers()
         cluster.write(names("old", 5), b"old")
         cluster.stop(BROKER)
         cluster.kill_controllers()

@@ -605,7 +605,7 @@ def test_restored_controllers_lack_only_the_last_change_of_a_killed_broker():
         cluster.kill_controllers()
         for node in histories.CONTROLLERS:
             shutil.copytree(cluster[node].data_dir, cluster[node].data_dir + ".backup")
-        cluster.start_controllers()
+        cluster.resume_controllers()
         cluster.write(["t"], b"acknowledged")
         cluster.kill(4)
         cluster.kill_controllers()

@@ -4,7 +4,7 @@ import contextlib
 import os
 import shutil
 
-from client import NONE, batch, read_batches, wait_for
+from client import NONE, batch, read_batches, until, wait_for
 from cluster import Cluster
 
 CONTROLLERS, BROKER = (1, 2, 3), 4
@@ -27,6 +27,14 @@ class Stack(Cluster):
     def start_controllers(self):
         for node in CONTROLLERS:
             self.start(node, wait=False)
+
+    def resume_controllers(self):
+        """Returns when the running broker follows one. A request that it forwards before that can
+        end with REQUEST_TIMED_OUT."""
+        line = "is the active controller in epoch"
+        before = self[BROKER].log().count(line)
+        self.start_controllers()
+        until("a new active controller", lambda: self[BROKER].log().count(line) > before)
 
     def kill_controllers(self):
         for node in CONTROLLERS:
