@@ -79,8 +79,11 @@ def under_load(cluster, partitions):
             report = json.loads(load.communicate(timeout=150)[0])
         finally:
             load.kill()
-    expected = [[[i, i] for i in range(report["sent"])]] * partitions
-    assert report["errors"] == [] and report["acknowledged"] == report["consumed"] == expected
+    assert report["errors"] == []
+    expected = [[i, i] for i in range(report["sent"])]
+    for partition in range(partitions):
+        assert report["consumed"][partition] == expected, f"consumed from {partition}"
+        assert sorted(report["acknowledged"][partition]) == expected, f"acks of {partition}"
 
 
 @cases.tag("ci")

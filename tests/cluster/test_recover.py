@@ -124,6 +124,7 @@ def test_voters_that_change_go_on_with_one():
         fill(cluster)
         lose_two(cluster)
         check_kept(cluster)
+        wait_for("the lost nodes", lambda: sorted(sum(members(cluster, 1), [])) == [1, 2, 3])
         part = described(cluster, 1)["topics"][0]["partitions"][0]
         lost = {one["replicaId"]: one["replicaDirectoryId"]
                 for one in part["currentVoters"] + part["observers"]}

@@ -47,6 +47,9 @@ def main(bootstrap, topic, partitions):
     while min(map(len, consumed)) < sent and time.monotonic() < end:
         consume(0.1)
     consumer.close()
+    # librdkafka reports no offset for a batch whose success it infers from a later response.
+    acknowledged = [[[value if offset is None else offset, value] for offset, value in acks]
+                    for acks in acknowledged]
     json.dump({"sent": sent, "acknowledged": acknowledged, "consumed": consumed, "errors": errors},
               sys.stdout)
 

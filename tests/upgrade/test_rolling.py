@@ -130,10 +130,7 @@ def check_load(cluster, report):
     assert not report["errors"], report["errors"][:5]
     expected = [[number, number] for number in range(report["sent"])]
     for partition in range(PARTITIONS):
-        # librdkafka reports no offset for a batch whose success it infers from a later response.
-        acks = [[value if offset is None else offset, value]
-                for offset, value in report["acknowledged"][partition]]
-        assert sorted(acks) == expected, f"acks of {partition}"
+        assert sorted(report["acknowledged"][partition]) == expected, f"acks of {partition}"
         assert report["consumed"][partition] == expected, f"consumed from {partition}"
     for shift in range(3):  # reads each replica, as the leader
         spread_leaders(cluster, shift)
