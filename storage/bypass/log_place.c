@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "storage/flush/log_write_job.h"
 #include "storage/log_content.h"
 #include "storage/space/disk_space.h"
 #include "storage/bypass/log_places.h"
@@ -107,6 +108,14 @@ struct log_place *log_places_add(struct partition_log *log, const struct log_pla
     return place;
 }
 
+/* Its first job rewrites the end of a recovered segment, and would remove a run beside it. */
+static bool awaits_resync(const struct log_content *content)
+{
+    bool is_pending =
+        content->resync.to > 0 && content->resync_segment == log_active(content)->base_offset;
+    return is_pending || (content->flying != NULL && content->flying->resync.to > 0);
+}
+
 /* A power failure must leave LOG_PLACED_NAME, the active segment's file, and all segments before it
  * whole. */
 static bool has_durable_segment(struct partition_log *log)
@@ -116,7 +125,8 @@ static bool has_durable_segment(struct partition_log *log)
     size_t count = content->segment_count;
     assert(count > 0);
     if (places->is_noted && content->segments[count - 1]->on_disk && !content->names_unsynced &&
-        content->metadata_durable && (count == 1 || content->segments[count - 2]->finished)) {
+        content->metadata_durable && (count == 1 || content->segments[count - 2]->finished) &&
+        !awaits_resync(content)) {
         return true;
     }
     if (content->flying == NULL || !places->is_noted) {

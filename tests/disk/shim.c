@@ -22,6 +22,7 @@
  *
  * "HOLD partition" and "SLOW partition" do the same to the listing of a partition's directory,
  * which a start makes for each replica. "HOLD mark": the removal of .incomplete waits.
+ * "HOLD truncate": a log writer's truncation of a .log file waits.
  *
  * With DISK_SYNC_MS, each sync of any file takes that much longer, whatever the trigger says.
  */
@@ -35,6 +36,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
@@ -208,7 +210,6 @@ SHIM(int, fsync, SYNCS, (int fd), (fd))
 SHIM(int, syncfs, SYNCFS, (int fd), (fd))
 SHIM(int, sync_file_range, WRITEBACKS, (int fd, off64_t at, off64_t length, unsigned flags),
      (fd, at, length, flags))
-SHIM(int, ftruncate64, WRITES, (int fd, off64_t size), (fd, size))
 SHIM(int, fallocate64, WRITES, (int fd, int mode, off64_t at, off64_t length),
      (fd, mode, at, length))
 
@@ -226,6 +227,16 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t at)
     }
     int rejected = fails(fd, WRITES) || is_misaligned(fd, at, parts[0].iov_len);
     return rejected ? -1 : REAL(pwritev64)(fd, parts, count, at);
+}
+
+int ftruncate64(int fd, off64_t size)
+{
+    char thread[16] = "";
+    prctl(PR_GET_NAME, thread);
+    if (is_log(fd) && strcmp(thread, "log-writer") == 0) {
+        hold("truncate");
+    }
+    return fails(fd, WRITES) ? -1 : REAL(ftruncate64)(fd, size);
 }
 
 int fdatasync(int fd)

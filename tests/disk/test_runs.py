@@ -17,7 +17,17 @@ from cluster import NO_PAIR_FAILOVER, Cluster, log_bytes, new_cluster_id
 from exporting import export_node, targets
 from faulty import Faulty
 from test_from_one import find_others
-from test_placed_batches import TAIL, fetched, journal_bytes, placing, split, stored, warm_up, write
+from test_placed_batches import (
+    TAIL,
+    fetched,
+    journal_bytes,
+    placing,
+    segments,
+    split,
+    stored,
+    warm_up,
+    write,
+)
 from test_recover import recover
 
 SMALL = batch([bytes(1000)] * 16)
@@ -148,6 +158,33 @@ def test_a_torn_run_is_truncated_for_good():
             broker.kill9()
         log = broker.log_tail(200)
         assert log.count("Truncated a torn write of") == 1 and " ERROR " not in log, log
+
+
+def test_no_run_is_written_while_a_recovered_log_is_rewritten():
+    """The rewrite of the unsynced end pads its last page, and truncates the file to its old size.
+    The older segments are synced before it, which prepares the log for runs."""
+    with Faulty({"ottla.journal.bypass.bytes": 0, "checkpoint.interval.ms": 3600000}) as broker:
+        with Client(broker.port) as client:
+            client.create_topic("t", segment_bytes=2 << 20)
+            sent = write(client, [True] * (2 * ((2 << 20) // len(UNACKNOWLEDGED)) + 1))
+        wait_for("the log writer", lambda: stored(broker) == sent)
+        assert len(segments(broker)) == 3
+        broker.kill9()
+        broker.overrides |= placing()
+        broker.fault("HOLD sync")
+        broker.start()
+        with Client(broker.port) as client:
+            sent += write(client, [True])
+            wait_for("the first sync", lambda: os.path.exists(broker.trigger + ".held"))
+            os.remove(broker.trigger + ".held")
+            broker.fault("HOLD truncate")
+            wait_for("the rewrite", lambda: os.path.exists(broker.trigger + ".held"))
+            sent += write(client, [True] * 2)
+            broker.heal()
+            sent += warm_up(client, [broker])
+        broker.stop()
+        found = set(stored(broker))
+        assert [number for number, one in enumerate(sent) if one not in found] == []
 
 
 def test_an_export_leaves_out_a_torn_run_and_nothing_else():
