@@ -37,6 +37,7 @@ def position(cluster, worker):
 def work(cluster, worker, is_done):
     """Transaction N writes N to every output, and commits N + 1 as the group's offset."""
     from confluent_kafka import KafkaException, Producer, TopicPartition
+    from transactional_offsets import send_offsets
 
     draw, number = random.Random(worker), 0
     while not is_done(number):
@@ -54,9 +55,7 @@ def work(cluster, worker, is_done):
                 producer.begin_transaction()
                 for topic, partition in OUTPUTS:
                     producer.produce(topic, b"%d %d" % (worker, number), partition=partition)
-                producer.send_offsets_to_transaction(
-                    [TopicPartition("plain", 0, number + 1)], group, 90
-                )
+                send_offsets(producer, [TopicPartition("plain", 0, number + 1)], group, 20)
                 producer.flush(90)
                 commits = draw.random() < 0.8
                 (producer.commit_transaction if commits else producer.abort_transaction)(90)

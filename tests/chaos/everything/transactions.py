@@ -1,7 +1,6 @@
 """Transactions across plain, cached, tiered, compacted and delayed topics, and a group offset."""
 
 import contextlib
-import queue
 import random
 import threading
 import time
@@ -10,9 +9,10 @@ import delayed
 import wire
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from processor import SLOW_END_S, TIMEOUT_S
+from transactional_offsets import send_offsets
 
 from .logs import COMPACTED, DELAYED, TIERED, follow, values
-from .workload import Workload, require, require_equal, say, until
+from .workload import Workload, require, require_equal, until
 
 PLAIN, REMOTE, STATE, LATER = (f"app-txn-{name}" for name in ("plain", "remote", "state", "later"))
 CACHED = "app-txn-cached"  # transactions are synced there too, so a power cut loses none
@@ -27,27 +27,6 @@ def numbered(count):
 
 def key_of(number):
     return b"%d" % (number // UPDATES_PER_KEY)
-
-
-def send_offsets(producer, offsets, metadata):
-    """Enforces the call's timeout, which librdkafka ignores (its issues 5456 and 5511)."""
-    errors = queue.SimpleQueue()
-
-    def call():
-        try:
-            producer.send_offsets_to_transaction(offsets, metadata, TIMEOUT_S)
-            errors.put(None)
-        except KafkaException as error:
-            errors.put(str(error))
-
-    threading.Thread(target=call, daemon=True).start()
-    try:
-        failure = errors.get(timeout=2 * TIMEOUT_S)
-    except queue.Empty:
-        failure = "send_offsets_to_transaction has outlasted its timeout"
-        say(failure)
-    if failure:
-        raise KafkaException(failure)
 
 
 class Transactions(Workload):
@@ -104,7 +83,7 @@ class Transactions(Workload):
         for topic in TOPICS:
             producer.produce(topic, value, key, 0, headers=delayed.after(500))
         offsets = [TopicPartition(PLAIN, 0, self.count + 1)]
-        send_offsets(producer, offsets, consumer.consumer_group_metadata())
+        send_offsets(producer, offsets, consumer.consumer_group_metadata(), TIMEOUT_S)
         if producer.flush(TIMEOUT_S):
             return False
         time.sleep(random.uniform(0, 0.2))  # so that most faults meet an open transaction
