@@ -30,6 +30,7 @@ HOSTS = ("*", "127.0.0.1", "127.0.0.0/8", "10.0.0.1", "localhost", "::1", "0::0:
 LARGE = ("max.connection", "message.max.bytes", "max.decompressed")
 ADJUSTED = {"log.dir", "log.dirs", "log.cleaner.threads", "log.cleaner.dedupe.buffer.size"}
 INTERRUPTED = re.compile(r"ERROR .* Stopped loading records from (\S+) .* no longer the leader")
+NOT_YET_ACTIVE = re.compile(r"ERROR \[ControllerApis .*\n.*\.NotControllerException: .*")
 TEXTS = {
     "metric.reporters": ["no.such.Reporter"],
     "config.providers": ["file"],
@@ -132,13 +133,16 @@ def named_keys(output, subject):
 
 def errors_of(kafka):
     """Kafka may act as the leader before it has registered. It then retries the report of its
-    directories, and each load of offsets that the registration has interrupted."""
+    directories, and each load of offsets that the registration has interrupted. It also retries
+    a request that reaches its controller while that still replays the exported snapshot, and
+    on a busy machine it reports that replay as slow."""
     early = re.compile(
         r"AssignReplicasToDirsRequestData\(brokerId=\d+, brokerEpoch=-1,"
         r"|assignments failed; .* STALE_BROKER_EPOCH\. Retrying"
+        r"|Exceptionally slow controller event"
     )
     errors, interrupted = [], {}
-    for line in kafka.log().splitlines():
+    for line in NOT_YET_ACTIVE.sub("", kafka.log()).splitlines():
         if found := INTERRUPTED.search(line):
             interrupted[found[1]] = line
         elif found := re.search(r"Finished loading of metadata from (\S+)", line):
