@@ -272,6 +272,9 @@ def test_a_scrape_has_the_running_groups_and_the_latest_idle_ones():
             lags = metrics.Scrape(broker).select("kafka_consumergroup_lag")
             return {labels["consumergroup"] for labels, _ in lags}
 
+        def used_bytes():
+            return metrics.Scrape(broker).total(USED, kind="groups")
+
         def leave(*groups):
             for group in groups:
                 client.wait_commit(group, {("t", 0): 0})
@@ -286,15 +289,15 @@ def test_a_scrape_has_the_running_groups_and_the_latest_idle_ones():
         idle = [f"idle-{number}" for number in range(500)]
         leave(*idle[:47])
         assert listed() == running | set(idle[:47])
-        base_bytes = metrics.Scrape(broker).total(USED, kind="groups")
         leave(*idle[47:])
         found = listed()
         assert running | set(idle[-30:]) <= found <= running | set(idle[-70:]), found
         omitted = metrics.Scrape(broker).total("ottla_scrape_omitted_consumer_groups")
         assert omitted == 503 - len(found)
+        until("the groups' memory", lambda: used_bytes() > 250_000)
         results = client.call("DeleteGroups", 1, groupsNames=idle)["results"]
         assert {result["errorCode"] for result in results} == {NONE}
-        until("the memory", lambda: metrics.Scrape(broker).total(USED, kind="groups") < base_bytes)
+        until("the memory to be returned", lambda: used_bytes() < 25_000)
 
 
 if __name__ == "__main__":
