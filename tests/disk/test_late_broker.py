@@ -11,7 +11,7 @@ import cases
 import log_dirs
 import mqtt
 import share
-from client import NONE, SHARE_KEY, Client, batch, until, wait_equal, wait_log
+from client import NONE, SHARE_KEY, Client, batch, error_codes, until, wait_equal, wait_log
 from cluster import Cluster
 from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
@@ -130,6 +130,42 @@ def test_coordinators_keep_the_markers_offsets_and_queues_of_a_new_topic():
         wait_equal("the offset", lambda: late.committed("billing", wanted), wanted)
         with queue.member() as member:
             assert share.offsets_of(member.take()) == [1, 2]
+
+
+@cases.tag("ci")
+def test_an_interrupted_deletion_of_a_queue_leaves_no_partition_out():
+    """The group's record names only the topic then. The late broker knows one of two partitions."""
+    with started() as (cluster, client), cluster.connect(LATE) as late:
+
+        def start_both(offset):
+            partitions = [{"partitionIndex": index, "startOffset": offset} for index in (0, 1)]
+            topics = [{"topicName": "orders", "partitions": partitions}]
+            response = client.call("AlterShareGroupOffsets", 0, groupId=queue.group, topics=topics)
+            return error_codes(response) == {NONE}
+
+        def delete(coordinator):
+            response = coordinator.call("DeleteGroups", 2, groupsNames=[queue.group])
+            return response["results"][0]["errorCode"]
+
+        create_on_first(client, "orders")
+        queue = share.Queue(cluster, "orders")
+        assert cluster.reassign(share.STATE, [2]) == NONE
+        cluster.wait_replicas(share.STATE, [2])
+        make_late(cluster, OFFSETS)
+        grown = {"name": "orders", "count": 2, "assignments": [{"brokerIds": [1]}]}
+        client.call("CreatePartitions", 2, timeoutMs=30000, topics=[grown])
+        until("the start offsets", lambda: start_both(0))
+        cluster.kill(2)
+        assert delete(client) != NONE
+        cluster.start(2)
+        assert queue.summary(1)["startOffset"] == 0
+        take_over(cluster, client, OFFSETS)
+        outlast_timeouts(cluster)
+        error = delete(late)
+
+        cluster[LATE].heal()
+        until("the deletion", lambda: error == NONE or delete(late) == NONE)
+        assert [queue.summary(index)["startOffset"] for index in (0, 1)] == [-1, -1]
 
 
 def test_coordinators_do_not_mistake_a_recreated_topic_for_the_old_one():

@@ -239,14 +239,15 @@ static void altered(struct modern_call *call,
 }
 
 /* A deletion skips the state of partitions that do not exist. So it fails while this node may only
- * be late to learn of them. */
+ * be late to learn of them. The record of an interrupted deletion has no partitions, so their
+ * count is unknown after a load. */
 static bool knows_partitions(struct modern_call *call, const struct modern_group *group)
 {
     const struct coordinator_host *host = &call->all->coordinator->host;
     for (const struct share_topic *at = group->share->topics; at != NULL; at = at->hh.next) {
         struct coordinator_topic known;
-        bool is_known =
-            modern_topic_by_id(call->all, at->id, &known) && known.partition_count >= at->count;
+        bool is_known = at->count > 0 && modern_topic_by_id(call->all, at->id, &known) &&
+                        known.partition_count >= at->count;
         if (!is_known && host->passes_barrier != NULL && !host->passes_barrier(host->owner)) {
             modern_fail(call, KAFKA_COORDINATOR_LOAD_IN_PROGRESS, NULL);
             return false;
