@@ -100,7 +100,7 @@ size_t producer_state_expire(struct producer_state *state, int64_t expire_ms, in
  * so that never passes the last batch of an active one. */
 struct producer_horizon producer_state_horizon(const struct producer_state *state, int64_t end)
 {
-    struct producer_horizon horizon = {end, end};
+    struct producer_horizon horizon = {end, end, end};
     int64_t idle_end = 0;
     int64_t min_last = end; /* of active producers */
     for (const struct producer *each = state->by_id; each != NULL; each = each->hh.next) {
@@ -108,6 +108,7 @@ struct producer_horizon producer_state_horizon(const struct producer_state *stat
             continue;
         }
         horizon.known_from = min_i64(horizon.known_from, last_offset_of(&each));
+        horizon.kept_from = min_i64(horizon.kept_from, each->kept[0].base_offset);
         if (is_idle(state, each)) {
             idle_end = max_i64(idle_end, last_offset_of(&each) + 1);
         } else {

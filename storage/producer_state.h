@@ -154,6 +154,7 @@ size_t producer_state_expire(struct producer_state *state, int64_t expire_ms,
 struct producer_horizon {
     int64_t known_from;  /* each producer with state has its last batch at or above this offset */
     int64_t active_from; /* no batch below this one may still be retried */
+    int64_t kept_from;   /* no batch below this one is among a producer's last five */
 };
 
 /* The horizon of a log that ends at this offset. It visits every producer. */

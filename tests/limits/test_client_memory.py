@@ -13,6 +13,7 @@ import socket
 import struct
 import sys
 import tempfile
+import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -30,7 +31,7 @@ from kcat import kcat
 from ottla import Broker, free_port
 
 TAGS = {"*_on_three_brokers": "slow", "transactional_ids*": "ci", "share_members*": "ci"}
-TAGS |= {"an_old_group*": "ci", "a_copy_of_a_log*": "ci"}
+TAGS |= {"an_old_group*": "ci", "a_copy_of_a_log_brings*": "ci"}
 SETTINGS = {
     "ottla.shards": 2,
     "group.initial.rebalance.delay.ms": 0,
@@ -226,6 +227,20 @@ def test_a_copy_of_a_log_brings_only_the_producers_that_its_leader_has():
         assert target.total("ottla_producer_early_evictions_total") == 0
         cluster.give_lead(floods.WIDE, 0, 2)
         assert [cluster.produce(floods.WIDE, 0, one) for one in running] == offsets
+
+
+def test_a_copy_of_a_log_knows_the_last_five_batches_of_an_idle_producer():
+    """After a restart, old timestamps make a running producer look idle."""
+    with Cluster(2, SETTINGS, voters=1) as cluster:
+        cluster.create_on("orders", [1])
+        old_ms = int(time.time() * 1000) - 600_000
+        sent = [batch([b"once"], (7, 0), sequence, timestamp_ms=old_ms) for sequence in range(5)]
+        offsets = [cluster.produce("orders", 0, one) for one in sent]
+        cluster.restart(1)
+        cluster.wait_leader("orders", 0)
+        assert cluster.reassign("orders", [2]) == NONE
+        cluster.wait_replicas("orders", [2])
+        assert [cluster.produce("orders", 0, one) for one in sent] == offsets
 
 
 def test_a_group_whose_joins_exceed_the_frame_budget_forms():

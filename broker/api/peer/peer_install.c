@@ -97,9 +97,11 @@ static bool fill_order(struct install_state *state)
     };
     for (size_t i = 0; i < partition_count; i++) {
         const struct view field = take_field(&trailer);
-        if (field.length >= 2 * sizeof(uint64_t)) {
+        if (field.length >= 3 * sizeof(uint64_t)) {
             partitions[i].horizon = (struct producer_horizon){
-                (int64_t)load_be64(field.data), (int64_t)load_be64(field.data + sizeof(uint64_t))};
+                .known_from = (int64_t)load_be64(field.data),
+                .active_from = (int64_t)load_be64(field.data + sizeof(uint64_t)),
+                .kept_from = (int64_t)load_be64(field.data + 2 * sizeof(uint64_t))};
         }
     }
     return true;

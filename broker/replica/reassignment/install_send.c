@@ -135,9 +135,10 @@ static void append_horizons(const struct group *group, struct buffer *body)
         for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
             const struct producer_horizon horizon = producer_state_horizon(
                 partition_log_producers(at->log), partition_log_end(at->log));
-            buffer_append_be32(body, 2 * sizeof(uint64_t));
+            buffer_append_be32(body, 3 * sizeof(uint64_t));
             buffer_append_be64(body, (uint64_t)horizon.known_from);
             buffer_append_be64(body, (uint64_t)horizon.active_from);
+            buffer_append_be64(body, (uint64_t)horizon.kept_from);
         }
     }
 }

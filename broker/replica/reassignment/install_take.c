@@ -323,7 +323,7 @@ static bool take_batches(struct install *install, struct partition *partition, s
         }
         if (header.producer_id >= 0 && batch_last_offset(&header) < wanted->horizon.active_from) {
             producer_state_set_idle(partition_log_producers(partition->log), header.producer_id,
-                                    batch_last_offset(&header) < wanted->horizon.known_from);
+                                    batch_last_offset(&header) < wanted->horizon.kept_from);
         }
         install->unwritten_bytes += batch.length;
     }
