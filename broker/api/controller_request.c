@@ -69,6 +69,27 @@ static void run(struct metadata_command *command, struct image *image,
     request_encode(asked->request, asked->response);
 }
 
+/* The response may point into metadata that has been freed since, so its bytes are read again. */
+static void fail_results(struct controller_request *asked, int16_t error)
+{
+    struct request *request = asked->request;
+    struct buffer first = request->answer;
+    struct view body = request_answer_body(request);
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX);
+    request->answer = (struct buffer){0};
+    if (asked->has_results && message_decode(request->api->response, request->api_version, &body,
+                                             &arena, asked->response) != STATUS_OK) {
+        request->silent = true;
+        request->close_after = true;
+    } else {
+        asked->kind->fail(asked->response, error);
+        request_encode(request, asked->response);
+    }
+    arena_free(&arena);
+    buffer_free(&first);
+}
+
 static void ended(struct metadata_command *command, int16_t error)
 {
     struct controller_request *asked = container_of(command, struct controller_request, command);
@@ -82,8 +103,7 @@ static void ended(struct metadata_command *command, int16_t error)
         return;
     }
     if (error != KAFKA_NONE) {
-        asked->kind->fail(asked->response, error);
-        request_encode(asked->request, asked->response);
+        fail_results(asked, error);
     } else if (asked->kind->settle != NULL) {
         asked->kind->settle(asked->request, asked->response);
         return;
