@@ -97,12 +97,19 @@ static void retrying(void)
 
 /* Clients ----------------------------------------------------------------------------------- */
 
+static bool is_listed_as_fenced(const struct sim_node *node)
+{
+    const struct broker *other = cluster.nodes[node->id == 1 ? 1 : 0].broker;
+    return cluster_image_find(other->shards[0].metadata->cluster, node->id)->is_fenced;
+}
+
 /* A sole replica on the late broker goes on leading after its topic is deleted. New ones avoid that
- * broker while it is late, because they would only wait for it. */
+ * broker while it is late, because they would only wait for it. As in Kafka, it cannot get one
+ * while it is still fenced. */
 static void draw_replicas(int32_t replicas[BROKERS], int32_t count)
 {
     const struct sim_node *first = count == 1 ? state.late : any_broker();
-    while (count == 1 && lateness_holds(first)) {
+    while (count == 1 && (lateness_holds(first) || is_listed_as_fenced(first))) {
         first = any_broker();
     }
     for (int i = 0; i < count; i++) {
@@ -295,8 +302,7 @@ static void run_round(void)
 
 static bool is_fenced(void)
 {
-    const struct broker *other = cluster.nodes[state.late->id == 1 ? 1 : 0].broker;
-    return cluster_image_find(other->shards[0].metadata->cluster, state.late->id)->is_fenced &&
+    return is_listed_as_fenced(state.late) &&
            (state.late->lateness.kind == LATE_UNAWARE || replicas_are_fenced(state.late->broker));
 }
 
