@@ -16,7 +16,7 @@ from test_everything import FLAGS, LATE_FAULTS, enter_venv, run_faults
 OPTIONS = None
 
 
-@cases.tag("slow", "asan")
+@cases.tag("realtime", "asan")
 def test_all_features_with_a_late_node():
     try:
         network.require_namespace()
