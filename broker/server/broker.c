@@ -479,6 +479,7 @@ static void broker_ready(struct broker *broker)
     if (journal_dirs_defer_ready(broker) || backups_defer_ready(broker)) {
         return;
     }
+    disk_limit_start(broker);
     atomic_store(&broker->serving, true);
     credentials_end_bootstrap(node_security_credentials(broker->security), broker->data_path);
     for (int i = 0; i < broker->shard_count && broker->in_cluster; i++) {

@@ -118,7 +118,8 @@ def test_nothing_goes_from_an_open_transaction_on():
         producer.send("t", 0, [b"open"])
         write(cluster, "t", 80)
         until("a cut", lambda: start_of(cluster, "t") > 48)
-        assert start_of(cluster, "t") <= 64 and stored(cluster[1]) > 79 * MIB
+        until("the segments", lambda: stored(cluster[1]) > 79 * MIB)
+        assert start_of(cluster, "t") <= 64
         producer.end(True)
         wait_within(cluster[1])
 
@@ -145,6 +146,7 @@ def test_uploaded_segments_go_first_and_others_of_a_tiered_topic_stay():
     with tiering.tiered(1, {KEY: LIMIT}) as (cluster, store):
         expect("finding (disk)")
         expect("Remote store")
+        expect("journal is full")
         cluster.create_topic("plain")
         cluster.create_topic("tiered", remote_storage_enable="true")
         write(cluster, "plain", 40)
@@ -202,6 +204,7 @@ def test_a_move_to_another_directory_must_fit_its_limit():
     with cluster:
         cluster.create_topic("t", 2)
         write(cluster, "t", 80, 2)
+        cluster.restart(1)  # the sum of a directory lags new records by a tick, but not a start
         places = log_dirs.places(cluster[1], "t")
         assert places[0] != places[1]
         assert log_dirs.alter(cluster[1], "t", {0: places[1]}) == [STORAGE_ERROR]

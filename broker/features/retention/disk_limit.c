@@ -195,6 +195,27 @@ static void take_part(struct disk_limit *limit, struct shard *shard)
     }
 }
 
+static void count_logs(struct shard *shard, struct mail *mail)
+{
+    free(mail);
+    if (shard->replicas != NULL) {
+        disk_cuts_count(shard->replicas);
+    }
+}
+
+void disk_limit_start(struct broker *broker)
+{
+    if (!update_limits(&broker->shards[0])) {
+        return;
+    }
+    atomic_store(&broker->disk_limit, memory_new_zero(1, sizeof(struct disk_limit)));
+    for (int i = 0; i < broker->shard_count; i++) {
+        struct mail *mail = memory_new_zero(1, sizeof *mail);
+        mail->run = count_logs;
+        shard_post(&broker->shards[i], mail);
+    }
+}
+
 void disk_limit_tick(struct shard *shard, uint64_t now_ms)
 {
     struct broker *broker = shard->broker;
@@ -203,8 +224,8 @@ void disk_limit_tick(struct shard *shard, uint64_t now_ms)
         return;
     }
     if (limit == NULL) {
-        if (shard->number == 0 && update_limits(shard)) {
-            atomic_store(&broker->disk_limit, memory_new_zero(1, sizeof *limit));
+        if (shard->number == 0) {
+            disk_limit_start(broker);
         }
         return;
     }

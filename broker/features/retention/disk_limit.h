@@ -11,6 +11,10 @@
 struct broker;
 struct shard;
 
+/* On shard 0, once before clients come: with a limit, their first records already get small
+ * segments. */
+void disk_limit_start(struct broker *broker);
+
 /* Takes the shard's next step. */
 void disk_limit_tick(struct shard *shard, uint64_t now_ms);
 
