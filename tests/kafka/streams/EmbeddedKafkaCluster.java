@@ -133,8 +133,11 @@ public class EmbeddedKafkaCluster {
         deleteTopics(names);
     }
 
+    /** Ottla protects the transaction coordinator's topic from deletion. */
     public void deleteAllTopicsAndWait(long timeoutMs) throws Exception {
-        deleteTopics(getAllTopicsInCluster().toArray(String[]::new));
+        Set<String> names = getAllTopicsInCluster();
+        names.remove("__transaction_state");
+        deleteTopics(names.toArray(String[]::new));
     }
 
     public void deleteTopics(String... names) throws Exception {
