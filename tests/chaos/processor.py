@@ -8,12 +8,16 @@ usage: processor.py BOOTSTRAP NAME TRANSACTIONAL_ID HISTORY
 """
 
 import itertools
+import os
 import random
 import sys
 import time
 
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from pipeline_history import GROUP, INPUT, OUTPUT, PARTITIONS, STATE, poison_update, state_update
+from transactional_offsets import send_offsets
 from worker import OFFSET_FETCH_FAILED, PATIENCE, History
 
 MAX_BATCH, ABORT_RATE, TIMEOUT_S = 200, 0.15, 10
@@ -54,7 +58,7 @@ class Processor:
             producer.produce(STATE, value, key, partition)
         ends = {partition: offset + 1 for partition, offset in self.batch}
         offsets = [TopicPartition(INPUT, *one) for one in ends.items()]
-        producer.send_offsets_to_transaction(offsets, group, TIMEOUT_S)
+        send_offsets(producer, offsets, group, TIMEOUT_S)
         if producer.flush(TIMEOUT_S) > 0:
             raise Restart("records are not acknowledged")
         started = time.monotonic()
