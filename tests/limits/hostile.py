@@ -19,14 +19,15 @@ from ottla import Broker
 MIB = 1 << 20
 
 
-def shard_seconds(pid):
+def shard_seconds(pid, with_kernel=True):
     """{thread: CPU seconds} of a broker's shards."""
     found = {}
     for path in glob.glob("/proc/%d/task/*/stat" % pid):
         with contextlib.suppress(OSError), open(path) as stat:  # a thread may end meanwhile
             name, _, rest = stat.read().rpartition(")")
             if "(shard-" in name or name.startswith("%d " % pid):
-                found[path] = sum(map(int, rest.split()[11:13])) / os.sysconf("SC_CLK_TCK")
+                user, kernel = map(int, rest.split()[11:13])
+                found[path] = (user + kernel * with_kernel) / os.sysconf("SC_CLK_TCK")
     return found
 
 

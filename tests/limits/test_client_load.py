@@ -62,8 +62,9 @@ def read_all(clients):
             yield waiting.pop(descriptor).receive_raw()
 
 
-def busiest(broker, before):
-    return max(now - before.get(shard, 0) for shard, now in shard_seconds(broker.pid).items())
+def busiest(broker, before, with_kernel=True):
+    after = shard_seconds(broker.pid, with_kernel)
+    return max(now - before.get(shard, 0) for shard, now in after.items())
 
 
 @contextlib.contextmanager
@@ -138,15 +139,17 @@ def test_unread_responses_are_bounded():
 
 
 def test_equal_listings_are_built_and_held_once():
+    """Without the kernel's time, because a shared response takes as long to send."""
     with Broker(SMALL_SOCKETS) as broker, contextlib.ExitStack() as stack:
         admin, *clients = connect(stack, broker, 201)
         admin.create_topic("wide", WIDE)
         seconds = {}
         for kind, values in (("all", ALL), ("named", NAMED)):
-            before, memory = shard_seconds(broker.pid), broker.memory_bytes()
+            before, memory = shard_seconds(broker.pid, with_kernel=False), broker.memory_bytes()
             send_together(broker, clients, "Metadata", 7, **values)
             bodies = {hash(response[4:]) for response in read_all(clients)}
-            seconds[kind] = busiest(broker, before), bodies, broker.memory_bytes() - memory
+            taken_s = busiest(broker, before, with_kernel=False)
+            seconds[kind] = taken_s, bodies, broker.memory_bytes() - memory
         print(seconds)
         (shared_s, shared, grown), (own_s, own, _) = seconds.values()
         assert shared == own and len(own) == 1
