@@ -150,7 +150,7 @@ def test_the_archive_has_the_examples_that_its_tutorial_links_to():
 def test_the_manual_is_a_site():
     with tarfile.open(artifact("*-manual.tar.gz")) as archive:
         names = {name.partition("/")[2] for name in archive.getnames()}
-    assert {"index.html", "guide/tutorial.html", "internals/formats.html", "console.png"} <= names
+    assert {"index.html", "guide/tutorial.html", "reference/tools.html", "console.png"} <= names
 
 
 def test_checksums_notices_and_sboms_cover_everything():
