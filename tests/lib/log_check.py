@@ -31,6 +31,7 @@ EVENTS = (
     "Cannot read the spilled records ",
     "Report of backup operation ",
     "is unreachable: ",
+    "does not respond. Rebalancing",  # once for each outage
     "Skipping the rule in line",  # a file may have many in one line
     '"event":',  # the audit log
 )
