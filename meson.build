@@ -1,5 +1,5 @@
 project('ottla', 'c',
-  version: '0.7.0-dev',
+  version: '0.7.0',
   license: 'Apache-2.0',
   meson_version: '>=0.61',
   default_options: [
