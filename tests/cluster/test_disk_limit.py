@@ -146,7 +146,6 @@ def test_uploaded_segments_go_first_and_others_of_a_tiered_topic_stay():
     with tiering.tiered(1, {KEY: LIMIT}) as (cluster, store):
         expect("finding (disk)")
         expect("Remote store")
-        expect("journal is full")
         cluster.create_topic("plain")
         cluster.create_topic("tiered", remote_storage_enable="true")
         write(cluster, "plain", 40)
