@@ -24,6 +24,8 @@ from ottla import BINARY, Broker, all_descriptors, on_leash
 
 TAGS = {"*": "uninstrumented"}
 SETTINGS = {"ottla.shards": 2, "journal.file.bytes": 1 << 20}
+# A released program has its function names in a file of their own.
+SYMBOLS = os.environ.get("OTTLA_SYMBOLS", BINARY)
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
@@ -68,7 +70,7 @@ def test_a_fatal_signal_is_logged_and_the_next_start_reports_it():
                 f"ERROR crash: {version} (build id {crashes.build_id(BINARY)}) crashed with "
                 f"{number.name} in the thread {thread}. Process {os.getpid()} sent the signal."
             )
-            assert function in crashes.functions(BINARY, stack)
+            assert function in crashes.functions(SYMBOLS, stack)
             wait_log(broker.start(), "Earlier: " + stack.partition("crash: ")[2])
             report = Path(broker.data_dir, "crash.report.old").read_text()
             assert report.splitlines() == [one.partition("crash: ")[2] for one in (cause, stack)]
