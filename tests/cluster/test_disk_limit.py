@@ -30,6 +30,7 @@ DEFAULTS = {
     "log.segment.delete.delay.ms": 60000,
     "log.retention.check.interval.ms": 300000,
     "checkpoint.interval.ms": 30000,
+    "journal.size.bytes": 256 * MIB,
     "ottla.shards": 2,
 }
 
@@ -146,6 +147,7 @@ def test_uploaded_segments_go_first_and_others_of_a_tiered_topic_stay():
     with tiering.tiered(1, {KEY: LIMIT}) as (cluster, store):
         expect("finding (disk)")
         expect("Remote store")
+        expect("journal is full")
         cluster.create_topic("plain")
         cluster.create_topic("tiered", remote_storage_enable="true")
         write(cluster, "plain", 40)
