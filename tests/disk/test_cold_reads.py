@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 from client import NONE, Client, batch, read_batches, wait_for
+from disk_files import skip_without_eviction
 from faulty import Faulty
 
 PARTITIONS, BATCHES, FIRST_MS = 3, 40, 1700000000000
@@ -31,16 +32,6 @@ def evict(broker, chosen=lambda: True):
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
-def skip_without_eviction(broker):
-    with open(broker.data_dir + "/t-0/00000000000000000000.log", "rb") as file:
-        try:
-            os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
-        except BlockingIOError:
-            pass
-        except OSError as error:
-            raise cases.Skip("TMPDIR has no page cache to miss: %s" % error) from error
-
-
 @contextlib.contextmanager
 def cold_broker():
     with Faulty({"ottla.shards": 1}) as broker:
@@ -52,7 +43,7 @@ def cold_broker():
                     data = batch([value(partition, offset)], timestamp_ms=FIRST_MS + offset)
                     assert client.produce("t", partition, data) == (NONE, offset)
         broker.restart()
-        skip_without_eviction(broker)
+        skip_without_eviction(f"{broker.data_dir}/t-0/{0:020}.log")
         evict(broker)
         yield broker
 

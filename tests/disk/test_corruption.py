@@ -12,7 +12,7 @@ import cases
 from account import log_says
 from client import NONE, Client, batch, wait_for
 from cluster import Cluster, log_bytes
-from disk_files import evict, flip
+from disk_files import evict, flip, skip_without_eviction
 from journal_dump import FRAME
 from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, frames
 from ottla import Broker
@@ -84,14 +84,7 @@ def test_data_is_verified_once_and_again_after_it_left_the_page_cache():
     assert unanswered_fetches(data) == []
     assert data.metric(1, "ottla_log_verified_bytes_total") == verified
     path, offset = flip_batch(broker, "plain-0", 1, 20)
-    evict(path)
-    with open(path, "rb") as file:
-        try:
-            os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
-        except BlockingIOError:
-            file.read()  # waits for the readahead
-        except OSError as error:
-            raise cases.Skip(f"TMPDIR has no page cache to miss: {error}") from error
+    skip_without_eviction(path)
     evict(path)
     assert unanswered_fetches(data) == [offset]
 

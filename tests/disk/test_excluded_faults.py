@@ -26,7 +26,7 @@ import volumes
 from client import NONE, batch, read_batches, until, wait_equal, wait_log
 from cluster import Cluster
 from commands import run_ottla
-from disk_files import evict, flip
+from disk_files import evict, flip, skip_without_eviction
 from faulty import Faulty, HeldClock
 from format_level import FORMAT_LEVEL, level_of
 from steering import OFFSETS, commit, coordinator, started
@@ -706,6 +706,7 @@ def move_a_base_offset(is_leader):
             cluster.stop(victim)
         flip(path, 12 + struct.unpack_from(">i", intact, 8)[0] + 7, 1)
         if is_leader:
+            skip_without_eviction(path)
             evict(path)
         else:
             cluster.start(victim)

@@ -3,6 +3,7 @@
 import os
 import struct
 
+import cases
 from wire import crc32c
 
 
@@ -19,6 +20,17 @@ def evict(path):
     with open(path, "rb") as file:
         os.fsync(file.fileno())
         os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def skip_without_eviction(path):
+    """A file on tmpfs never leaves the page cache. Call this before evict(): it reads the file."""
+    with open(path, "rb") as file:
+        try:
+            os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
+        except BlockingIOError:
+            file.read()  # waits for the readahead
+        except OSError as error:
+            raise cases.Skip(f"TMPDIR has no page cache to miss: {error}") from error
 
 
 def with_checksums(batches):
