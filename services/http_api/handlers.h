@@ -1,4 +1,4 @@
-/* The handlers of the route table, by file. openapi.py describes each. */
+/* The handlers of the route table, by file. The files openapi_*.py describe each. */
 #ifndef OTTLA_SERVICES_HTTP_API_HANDLERS_H
 #define OTTLA_SERVICES_HTTP_API_HANDLERS_H
 

@@ -1,6 +1,9 @@
 # The handlers of the JSON API.
 openapi_document = custom_target('openapi_document', output: 'openapi_document.c',
-  input: 'openapi.py', depend_files: ['openapi_clients.py', 'openapi_mqtt.py', 'openapi_terms.py'],
+  input: 'openapi.py',
+  depend_files: ['openapi_clients.py', 'openapi_cluster.py', 'openapi_copies.py',
+                 'openapi_groups.py', 'openapi_mqtt.py', 'openapi_security.py',
+                 'openapi_shared.py', 'openapi_terms.py', 'openapi_topics.py'],
   command: [python, '-B', '@INPUT@', meson.project_version(), '@OUTPUT@'])
 http_api_sources = [openapi_document] + files(
   'about.c',

@@ -1,4 +1,4 @@
-"""The terms in which openapi.py writes schemas, parameters and operations."""
+"""The terms in which the OpenAPI document states schemas, parameters and operations."""
 
 from __future__ import annotations
 
