@@ -36,9 +36,23 @@ DEFAULTS = {
 
 
 def write(cluster, topic, mib, partitions=1):
+    """Returns when the leaders' files have it all. An acknowledgement needs only the journal."""
     for _ in range(mib // 2 // partitions):
         for partition in range(partitions):
             bulk.write_all(cluster, topic, partition, [QUARTER_MIB] * 8)
+    for partition in range(partitions):
+        until("the segments", lambda at=partition: is_written(cluster, topic, at))
+
+
+def is_written(cluster, topic, partition):
+    log = tiering.Log(cluster, topic, partition)
+    home = Path(cluster[log.leader()].own_dir)
+    files = home.glob(f"*/{topic}-{partition}/*.log")
+    try:
+        ends = [int(one.stem) + one.stat().st_size // len(QUARTER_MIB) for one in files]
+    except FileNotFoundError:
+        return False
+    return max(ends, default=0) >= log.offset()
 
 
 def stored(broker, topic="*"):
@@ -75,6 +89,13 @@ def findings(cluster):
     return [one["subject"] for one in items if "above their limit" in one["problem"]]
 
 
+def is_accounted_for(broker, topic, written):
+    """Whether the metric counts what the topic's files lack. No other topic may have lost any."""
+    deleted = metrics.Scrape(broker).select("ottla_retention_disk_deleted_bytes_total")
+    assert [labels["topic"] for labels, _ in deleted] == [topic]
+    return abs(deleted[0][1] + stored(broker, topic) - written) < 4 * MIB
+
+
 def test_a_wide_flood_pays_for_itself():
     with started(1, DEFAULTS | {KEY: LIMIT}) as (cluster, _):
         cluster.create_topic("quiet")
@@ -82,10 +103,8 @@ def test_a_wide_flood_pays_for_itself():
         write(cluster, "quiet", 12)
         write(cluster, "flood", 192, 8)
         wait_within(cluster[1])
+        until("the removal of the files", lambda: is_accounted_for(cluster[1], "flood", 192 * MIB))
         assert stored(cluster[1]) >= LIMIT * 0.89
-        deleted = metrics.Scrape(cluster[1]).select("ottla_retention_disk_deleted_bytes_total")
-        assert [labels["topic"] for labels, _ in deleted] == ["flood"]
-        assert abs(deleted[0][1] + stored(cluster[1], "flood") - 192 * MIB) < 4 * MIB
         wait_log(cluster[1], "because of the disk limit")
         assert "because of the disk limit" in text(cluster, "topic", "describe", "flood")
         assert "disk limit" not in text(cluster, "topic", "describe", "quiet")
@@ -119,7 +138,7 @@ def test_nothing_goes_from_an_open_transaction_on():
         producer.send("t", 0, [b"open"])
         write(cluster, "t", 80)
         until("a cut", lambda: start_of(cluster, "t") > 48)
-        until("the segments", lambda: stored(cluster[1]) > 79 * MIB)
+        assert stored(cluster[1]) > 79 * MIB
         assert start_of(cluster, "t") <= 64
         producer.end(True)
         wait_within(cluster[1])
@@ -161,6 +180,7 @@ def test_uploaded_segments_go_first_and_others_of_a_tiered_topic_stay():
         Path(store.path).touch()
         write(cluster, "tiered", 80)
         until("a quarter", lambda: stored(cluster[1], "plain") <= LIMIT / 4)
+        assert tiering.Log(cluster, "tiered").offset(tiering.EARLIEST_LOCAL) <= 64
         assert stored(cluster[1], "tiered") >= 79 * MIB
         os.unlink(store.path)
         os.rename(f"{store.path}.away", store.path)
@@ -202,6 +222,7 @@ def test_three_brokers_keep_a_topic_that_became_kept_while_one_was_down():
 def test_a_move_to_another_directory_must_fit_its_limit():
     cluster = tiering.single(DEFAULTS | {KEY: LIMIT})
     log_dirs.spread(cluster[1])
+    cluster[1].overrides.update(DEFAULTS)
     with cluster:
         cluster.create_topic("t", 2)
         write(cluster, "t", 80, 2)
