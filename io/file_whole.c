@@ -170,6 +170,11 @@ enum status file_sync_parent(const char *path)
 
 enum status file_make_path(const char *path)
 {
+    return file_make_path_below(path, 0);
+}
+
+enum status file_make_path_below(const char *path, size_t base_length)
+{
     bool exists;
     enum status status = file_exists(path, &exists);
     if (status != STATUS_OK || exists) {
@@ -178,8 +183,8 @@ enum status file_make_path(const char *path)
     char parent[FILE_PATH_MAX];
     parent_of(parent, path);
     status = file_exists(parent, &exists);
-    if (status == STATUS_OK && !exists) {
-        status = file_make_path(parent);
+    if (status == STATUS_OK && !exists && strlen(parent) > base_length) {
+        status = file_make_path_below(parent, base_length);
     }
     if (status == STATUS_OK) {
         status = file_make_directory(path);

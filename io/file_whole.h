@@ -41,6 +41,9 @@ MUST_USE enum status file_remove_tree(const char *path);
 /* Makes the directory and its missing parents, and makes their names durable. */
 MUST_USE enum status file_make_path(const char *path);
 
+/* The same, but the parents within the first `base_length` bytes of the path must exist. */
+MUST_USE enum status file_make_path_below(const char *path, size_t base_length);
+
 /* Syncs the directory that holds `path`. */
 MUST_USE enum status file_sync_parent(const char *path);
 

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "io/file.h"
 #include "io/file_whole.h"
+#include "storage/remote/layout.h"
 #include "storage/remote/object_store.h"
 
 struct directory_store {
@@ -24,33 +25,47 @@ static enum status result(enum status status, struct store_error *error)
     return status == STATUS_OK ? status : store_fail(error, status, "%s", status_text(status));
 }
 
-/* A directory that has gone may be unmounted. Only an adoption creates it again. */
-static enum status check_directory(struct directory_store *store, struct store_error *error)
+/* The store's home if the name is in it, else null. */
+static const char *home_of(struct object_store *store, const char *name)
 {
-    bool exists = true;
-    enum status status = store->base.must_exist ? file_exists(store->path, &exists) : STATUS_OK;
-    return status != STATUS_OK || exists
-               ? result(status, error)
-               : store_fail(error, STATUS_IO, "the store's directory has gone");
+    const char *home = store->home;
+    return home != NULL && strncmp(name, home, strlen(home)) == 0 ? home : NULL;
 }
 
+static enum status check_mounted(struct object_store *store, const char *home,
+                                 struct store_error *error)
+{
+    if (home == NULL) {
+        return STATUS_OK;
+    }
+    char path[FILE_PATH_MAX];
+    bool exists = false;
+    path_of(store, object_name("%s" LAYOUT_MARKER, home).text, path);
+    enum status status = file_exists(path, &exists);
+    if (status == STATUS_OK && !exists) {
+        return store_fail(error, STATUS_IO,
+                          "the cluster's " LAYOUT_MARKER " has gone, as after an unmount");
+    }
+    return result(status, error);
+}
+
+/* It never creates the home, so an unmount after the check also fails the write. */
 static enum status put(struct object_store *store, const char *name, struct view bytes,
                        struct store_error *error)
 {
     char path[FILE_PATH_MAX];
-    enum status status = check_directory(container_of(store, struct directory_store, base), error);
+    const char *home = home_of(store, name);
+    enum status status = check_mounted(store, home, error);
     if (status != STATUS_OK) {
         return status;
     }
     path_of(store, name, path);
+    size_t base_length = home != NULL ? strlen(path) - strlen(name) + strlen(home) : 0;
     char *slash = strrchr(path, '/');
     assert(slash != NULL);
     *slash = '\0';
-    status = file_make_path(path);
+    status = file_make_path_below(path, base_length);
     *slash = '/';
-    if (status == STATUS_OK) {
-        store->must_exist = true;
-    }
     return result(status == STATUS_OK ? file_replace(path, bytes, true) : status, error);
 }
 
@@ -86,7 +101,9 @@ static enum status list(struct object_store *store, const char *folder,
 {
     char path[FILE_PATH_MAX];
     path_of(store, folder, path);
-    return result(file_list_if_present(path, add_entry, listing), error);
+    enum status status = file_list(path, add_entry, listing);
+    return status == STATUS_NOT_FOUND ? check_mounted(store, home_of(store, folder), error)
+                                      : result(status, error);
 }
 
 /* The sync keeps removals in order: a manifest must not return after its objects are gone. */

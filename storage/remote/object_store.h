@@ -54,7 +54,9 @@ struct object_store {
     enum status (*remove)(struct object_store *store, const char *name, struct store_error *error);
     void (*close)(struct object_store *store);
     atomic_bool is_cancelled; /* running and later calls fail soon */
-    _Atomic bool must_exist;  /* set by a write to a directory: later ones do not create it */
+    /* The cluster's folder, once its marker was seen; else null. A directory without that marker
+     * may be unmounted, so writes in the folder fail, as do listings of what is missing there. */
+    const char *_Atomic home;
 };
 
 /* Formats a name. One that does not fit becomes an invalid name. */

@@ -22,6 +22,7 @@ from tiering import (
     tiered,
 )
 
+BROKER = 4
 GRACE = "ottla.remote.delete.grace.ms"
 SWEEPING = {"ottla.remote.sweep.interval.ms": 100}
 FORKED = "has a history that this cluster lacks"
@@ -160,6 +161,23 @@ def test_the_uploads_of_an_abandoned_history_are_no_loss():
             ottla(second, "backup", "adopt", "--yes")
             ottla(second, "restore", "t", "--as", "u", "--last-upload")
             assert Log(second, "u").read() == numbered(0, 30)
+
+
+@cases.tag("ci")
+def test_an_unmount_during_uploads_loses_nothing():
+    """It leaves an empty directory, which the periodic check finds only seconds later."""
+    rate = "remote.log.manager.copy.max.bytes.per.second"
+    with tiered(1, {"remote.log.manager.task.interval.ms": 2000, rate: 2000}) as (cluster, store):
+        log = Log.create(cluster, "t").fill(410)
+        until("the first upload", lambda: log.offset(LATEST_TIERED) > 0)
+        away = store.path.rename(store.path.with_name("unmounted"))
+        store.path.mkdir()
+        cluster.alter_configs(BROKER, "", {rate: str(1 << 30)})
+        wait_log(cluster[1], "This is not the cluster's store")
+        hidden = store.path.rename(store.path.with_name("mount point"))
+        away.rename(store.path)
+        assert log.wait_remote(400).read() == numbered(0, 410)
+        assert not list(hidden.iterdir())
 
 
 def test_a_marker_with_other_content_is_not_trusted():

@@ -145,6 +145,7 @@ static void set_state(struct backups *backups, enum store_state state, struct st
                    node->folder.text, problems[state]);
     }
     if (state == STORE_SAME) {
+        node->store->home = node->folder.text;
         problem_clear(PROBLEM_STORE_FOREIGN, check);
     } else {
         problem_hold(PROBLEM_STORE_FOREIGN, ABOUT(check, VIEW_LITERAL("folder")),

@@ -123,6 +123,7 @@ static enum status prepare_adoption(struct remote_job *job)
     struct operation *operation = container_of(job, struct operation, job);
     struct backup_summary *own = &operation->summary;
     struct backup_summaries all = {0};
+    job->node->store->home = NULL; /* the adoption may create it again */
     enum status status =
         catalog_list(job->node->store, &operation->backups->catalog, &all, &job->error);
     own->adopted_ms = own->adopted_ms < clock_wall_ms() ? clock_wall_ms() : own->adopted_ms + 1;
@@ -160,7 +161,6 @@ static enum status write_adoption(struct remote_job *job)
 {
     const struct operation *operation = container_of(job, struct operation, job);
     struct history_token newest;
-    job->node->store->must_exist = false;
     enum status status = store_history_sync(job->node->store, job->node->folder.text, NULL,
                                             operation->token, &newest, &job->error);
     return status == STATUS_OK ? write_marker(job) : status;

@@ -2,10 +2,12 @@
  * checkpoint, a deletion, a move and a backup. An operation either reports the error or has the
  * right result, also after a power cut. tests/disk/test_io_errors.py does that to a broker. */
 #include "base/log.h"
+#include "io/file_whole.h"
 #include "storage/checkpoint_store.h"
 #include "storage/dirs/replica_copy.h"
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
+#include "storage/remote/layout.h"
 #include "storage/remote/object_store.h"
 #include "tests/unit/storage/sim_log.h"
 
@@ -270,18 +272,30 @@ static bool (*const operations[])(struct sim_log *f, uint64_t call) = {
     run_start,    run_start_with_corruption, run_checkpoint, run_move, run_upload,
     run_deletion, run_start_after_lost_tail};
 
-START_TEST(a_write_does_not_create_a_store_that_has_gone)
+START_TEST(a_store_without_its_marker_takes_no_write_and_is_not_empty)
 {
     struct sim_log f;
     struct store_error error;
+    struct buffer names = {0};
+    bool exists;
     set_up(&f, 0);
     struct object_store *store = directory_store_new("/store");
-    OK(object_put(store, "a", VIEW_LITERAL("data"), &error));
-    OK(file_remove("/store/a"));
-    OK(file_remove("/store"));
-    ck_assert_int_eq(object_put(store, "b", VIEW_LITERAL("data"), &error), STATUS_IO);
-    store->must_exist = false;
-    OK(object_put(store, "b", VIEW_LITERAL("data"), &error));
+    OK(object_put(store, "home/" LAYOUT_MARKER, LAYOUT_NO_CONTENT, &error));
+    store->home = "home/";
+    OK(object_list(store, "home/a/", &names, &error));
+    OK(file_remove("/store/home/" LAYOUT_MARKER));
+    ck_assert_int_eq(object_put(store, "home/a/b", VIEW_LITERAL("data"), &error), STATUS_IO);
+    ck_assert_int_eq(object_list(store, "home/a/", &names, &error), STATUS_IO);
+    OK(object_list(store, "other/a/", &names, &error));
+
+    OK(file_remove("/store/home"));
+    ck_assert_int_ne(file_make_path_below("/store/home/a/b", strlen("/store/home/")), STATUS_OK);
+    OK(file_exists("/store/home", &exists));
+    ck_assert(!exists);
+
+    store->home = NULL;
+    OK(object_put(store, "home/a/b", VIEW_LITERAL("data"), &error));
+    buffer_free(&names);
     store->close(store);
     sim_log_close_shard(&f);
 }
@@ -321,7 +335,7 @@ int main(void)
     Suite *suite = suite_create("io_errors");
     TCase *tests = tcase_create("io_errors");
     tcase_set_timeout(tests, 120);
-    tcase_add_test(tests, a_write_does_not_create_a_store_that_has_gone);
+    tcase_add_test(tests, a_store_without_its_marker_takes_no_write_and_is_not_empty);
     tcase_add_loop_test(tests, each_call_fails_in_turn, 0,
                         (int)(sizeof operations / sizeof *operations));
     tcase_add_loop_test(tests, a_move_rejects_a_wrong_copy_without_any_failed_call, 0, 4);
