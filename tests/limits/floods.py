@@ -134,12 +134,12 @@ def joins(flood):
 
 
 def write_unread(client):
-    """Returns the fetch of 8 new batches of 1 MB."""
+    """Returns the fetch of 8 new batches of 1 MB. The newest is first: it is still in memory."""
     parts = []
     for partition in range(8):
         error, offset = client.produce("unread", partition, zero_batch(1_000_000))
         assert error == NONE, error
-        parts.append(("unread", partition, offset))
+        parts.insert(0, ("unread", partition, offset))
     return fetch_body(parts)
 
 
