@@ -191,6 +191,8 @@ def s3_server():
         try:
             wait_for("the bucket", lambda: s3.put_as_admin(BUCKET, ""), 120, 0.2)
             wait_for("a volume", lambda: s3.put_as_admin(f"{BUCKET}/probe", "x"), 120, 0.2)
+            # A new SeaweedFS holds its second write for about 20 s.
+            wait_for("a later write", lambda: s3.put_as_admin(f"{BUCKET}/later", "x"), 120, 0.2)
             with serving(s3.serve) as s3.url:
                 yield s3
         finally:
