@@ -525,11 +525,11 @@ struct contents {
     bool has_any;
 };
 
-/* A log's name is twenty digits and ".log". */
+/* A log's name is twenty digits and ".log". A crash can leave an unfinished partition.metadata. */
 static bool visit_file(void *context, const char *name, bool is_directory)
 {
     struct contents *contents = context;
-    contents->has_any = true;
+    contents->has_any |= strcmp(name, "partition.metadata.tmp") != 0;
     contents->has_log |=
         !is_directory && strspn(name, "0123456789") == 20 && strcmp(name + 20, ".log") == 0;
     return !contents->has_log;

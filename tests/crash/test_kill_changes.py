@@ -121,6 +121,18 @@ def no_orphans(broker, listed):
     return True
 
 
+def test_a_start_removes_a_deleted_topics_folder_that_never_got_its_id():
+    with Broker(SETTINGS) as broker:
+        broker.kill9()
+        for folder, name in (("t0-1-0", "partition.metadata.tmp"), ("notes-1", "other.tmp")):
+            os.mkdir(os.path.join(broker.data_dir, folder))
+            with open(os.path.join(broker.data_dir, folder, name), "w") as file:
+                file.write("version: 0")
+        broker.start()
+        wait_for("the folder to go", lambda: no_orphans(broker, []), 30)
+        assert os.listdir(os.path.join(broker.data_dir, "notes-1")) == ["other.tmp"]
+
+
 def test_topics_come_and_go():
     with Broker(SETTINGS) as broker:
         makers = [Topics(i, OPTIONS.seed + i) for i in range(3)]
