@@ -72,6 +72,7 @@
 #include "broker/quorum/recovery/recovered_quorum.h"
 #include "broker/quorum/registration.h"
 #include "io/clock.h"
+#include "io/crash_report.h"
 #include "io/problems.h"
 #include "io/random.h"
 #include "io/service_memory.h"
@@ -765,6 +766,9 @@ enum status broker_open(struct broker *broker)
     status = status == STATUS_OK ? recovered_quorum_read(broker, &recovery) : status;
     if (status == STATUS_OK) {
         status = open_storage(broker);
+    }
+    if (status == STATUS_OK && broker->threaded) { /* before a shard can crash */
+        crash_report_use_directory(log_dir_path(broker->log_dir));
     }
     if (status == STATUS_OK) {
         describe_self(broker);

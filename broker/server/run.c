@@ -157,7 +157,6 @@ static int run_once(const struct config *config, const struct ready_listener *li
         status = broker_open(broker);
     }
     if (status == STATUS_OK) {
-        crash_report_use_directory(log_dir_path(broker->log_dir));
         status = disk_watchdog_start(broker, &server_of(broker)->watchdog);
     }
     int code = status == STATUS_CLOSED ? 0 : 1; /* told to stop while it looked for others */

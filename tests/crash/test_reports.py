@@ -78,6 +78,8 @@ def test_a_fatal_signal_is_logged_and_the_next_start_reports_it():
         broker.restart()
         assert 0 <= time.time() - until("the last crash", lambda: last_crash(broker)) < 600
         assert broker.log().count("This node crashed at") == 3
+        events = re.findall("This node crashed at|ready after", broker.log())
+        assert events[1:7] == ["This node crashed at", "ready after"] * 3
 
 
 def test_a_report_is_json_and_is_written_with_the_log_off():
