@@ -47,6 +47,9 @@ def snapshot_parts(end, release):
     def snapshots():
         return cluster[1].log().count("Wrote a metadata snapshot")
 
+    def has_last_part():
+        return LAST_PART_KEY in content(files(cluster[1], "__cluster_metadata-0/*.log"))
+
     settings = HELD | SNAPSHOTS | acls.AUTHORIZER | {"super.users": "User:ANONYMOUS"}
     with new_cluster(1, release, settings) as cluster:
         for reader in (None, release):
@@ -54,9 +57,9 @@ def snapshot_parts(end, release):
             before = snapshots()
             until("a snapshot", lambda before=before: add_rules() or snapshots() > before)
             restart_all(cluster, end, reader)
-            assert LAST_PART_KEY in content(files(cluster[1], "__cluster_metadata-0/*.log"))
             with cluster.connect() as client:
                 assert acls.described(client) == acls.as_set(rules)
+            until("the last part in a segment", has_last_part)  # at first only in the journal
 
 
 def demoted_broker(end, release):
