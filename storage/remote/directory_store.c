@@ -25,11 +25,17 @@ static enum status result(enum status status, struct store_error *error)
     return status == STATUS_OK ? status : store_fail(error, status, "%s", status_text(status));
 }
 
-/* The store's home if the name is in it, else null. */
+/* The store's home if the name is in it or is a folder above it, else null. */
 static const char *home_of(struct object_store *store, const char *name)
 {
     const char *home = store->home;
-    return home != NULL && strncmp(name, home, strlen(home)) == 0 ? home : NULL;
+    if (home == NULL) {
+        return NULL;
+    }
+    size_t length = strlen(name);
+    bool is_folder = length == 0 || name[length - 1] == '/';
+    bool is_above = is_folder && strncmp(name, home, length) == 0;
+    return is_above || strncmp(name, home, strlen(home)) == 0 ? home : NULL;
 }
 
 static enum status check_mounted(struct object_store *store, const char *home,

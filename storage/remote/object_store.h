@@ -55,7 +55,7 @@ struct object_store {
     void (*close)(struct object_store *store);
     atomic_bool is_cancelled; /* running and later calls fail soon */
     /* The cluster's folder, once its marker was seen; else null. A directory without that marker
-     * may be unmounted, so writes in the folder fail, as do listings of what is missing there. */
+     * may be unmounted: writes in it fail, as do listings of a missing folder in or above it. */
     const char *_Atomic home;
 };
 

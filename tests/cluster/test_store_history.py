@@ -174,6 +174,7 @@ def test_an_unmount_during_uploads_loses_nothing():
         store.path.mkdir()
         cluster.alter_configs(BROKER, "", {rate: str(1 << 30)})
         wait_log(cluster[1], "This is not the cluster's store")
+        assert "as after an unmount" in ottla(cluster, "backup", "list", status=1)
         hidden = store.path.rename(store.path.with_name("mount point"))
         away.rename(store.path)
         assert log.wait_remote(400).read() == numbered(0, 410)
