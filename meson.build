@@ -1,5 +1,5 @@
 project('ottla', 'c',
-  version: '0.7.0',
+  version: '0.8.0-dev',
   license: 'Apache-2.0',
   meson_version: '>=0.61',
   default_options: [

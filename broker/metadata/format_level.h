@@ -1,7 +1,7 @@
 /* The cluster format level: which Raft entries, metadata records and files the nodes may write.
  * Code that writes a format newer than FORMAT_LEVEL_FIRST first checks
  * shard->metadata->cluster->format_level. The level of a cluster never decreases.
- * Level 9 is frozen: anything that release 0.6.0 cannot read needs level 10.
+ * Level 10 is frozen: anything that release 0.7.0 cannot read needs level 11.
  * A new level is one more line before FORMAT_LEVEL_END; nothing else names the latest one. */
 #ifndef OTTLA_BROKER_METADATA_FORMAT_LEVEL_H
 #define OTTLA_BROKER_METADATA_FORMAT_LEVEL_H

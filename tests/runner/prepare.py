@@ -103,7 +103,9 @@ def prepare(tests):
     if "upgrade" in layers:
         shell("say", "building the releases, unless they are cached")
         # If that fails, each case says why.
-        subprocess.call([sys.executable, TESTS / "upgrade/releases.py"], stdout=subprocess.DEVNULL)
+        names = [test.name for test in tests if test.layer == "upgrade"]
+        command = [sys.executable, TESTS / "upgrade/releases.py", *names]
+        subprocess.call(command, stdout=subprocess.DEVNULL)
     if "release" in layers and os.geteuid() == 0 and "OTTLA_DIST" not in os.environ:
         shutil.rmtree(BUILD / "dist", ignore_errors=True)  # so that a failed build fails each case
         subprocess.call([TOP / "scripts/release", "--output", BUILD / "dist"], stdout=sys.stderr)

@@ -3,7 +3,7 @@
 A binary is built once and kept in OTTLA_CACHE. If it is not there and the history lacks the commit
 (a shallow clone, or no .git), the tests of that release are skipped, or fail with CI=true.
 
-usage: releases.py      builds them all
+usage: releases.py [CASE..]      builds them all, or those that these cases name
 """
 import functools
 import math
@@ -120,6 +120,7 @@ def for_levels(first, last=math.inf, /, **scenarios):
 
 if __name__ == "__main__":
     try:
-        print("\n".join(map(binary, commits())))
+        named = " ".join(sys.argv[1:] or commits())
+        print("\n".join(binary(commit) for commit in commits() if commit[:7] in named))
     except toolchains.Missing as missing:
         sys.exit(str(missing))

@@ -16,6 +16,7 @@ TAGS = {
     "*_from_84aa620": "slow",
     "*_from_8c2a3f3": "slow",
     "*_from_7029478": "slow",
+    "*_from_de7c2d9": "slow",
 }
 
 

@@ -24,7 +24,8 @@ TAGS = {
     "*_dd67d65": "slow",
     "*_8c2a3f3": "slow",
     "*_7029478": "slow",
-    "three_*_de7c2d9": "slow",
+    "three_*_3cf3229": "slow",
+    "*_de7c2d9": "slow",
 }
 
 

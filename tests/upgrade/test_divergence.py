@@ -12,7 +12,7 @@ import releases
 from tiering import until
 from volumes import new_cluster, run, stored, wait_equal, write
 
-TAGS = {"*_dd67d65": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow"}
+TAGS = {"*_dd67d65": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow", "*_de7c2d9": "slow"}
 
 TOPIC = 2
 

@@ -26,6 +26,7 @@ TAGS = {
     "*_dd67d65": "slow",
     "*_8c2a3f3": "slow",
     "*_7029478": "slow",
+    "*_de7c2d9": "slow",
 }
 
 

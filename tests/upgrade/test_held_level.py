@@ -16,6 +16,7 @@ import level6
 import level7
 import level8
 import level9
+import level10
 import mirroring
 import releases
 import share
@@ -37,7 +38,7 @@ from test_level6 import check, new_cluster, start_over
 from test_rolling import under_load, upgrade_node, wait_in_sync
 from tiering import Log, numbered
 
-TAGS = {"*_under_load_*": "slow", "killed_level[678]_*": "slow", "finalize_*_8c2a3f3": "slow"}
+TAGS = {"*_under_load_*": "slow", "killed_level[6789]_*": "slow", "finalize_*_8c2a3f3": "slow"}
 
 HELD = {"ottla.format.level.auto": "false"}
 UNSIGNED_TOKENS = {
@@ -258,7 +259,7 @@ def test_a_new_cluster_has_the_latest_level():
 
 if __name__ == "__main__":
     scenarios = {"backup": backup, "level5_under_load": older_features}
-    for one in (level6, level7, level8, level9):
+    for one in (level6, level7, level8, level9, level10):
         scenarios[f"killed_{one.__name__}"] = partial(newer_features, one, 1)
         scenarios[f"{one.__name__}_under_load"] = partial(newer_features, one, 3)
     chosen = releases.cases_for(releases.commits()[-1:], scenarios)

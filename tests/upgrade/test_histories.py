@@ -10,7 +10,13 @@ import cases
 import releases
 from histories import SNAPSHOTS, controllers_start_over, stack
 
-TAGS = {"after_snapshots_*": "slow", "*_dd67d65": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow"}
+TAGS = {
+    "after_snapshots_*": "slow",
+    "*_dd67d65": "slow",
+    "*_8c2a3f3": "slow",
+    "*_7029478": "slow",
+    "*_de7c2d9": "slow",
+}
 
 
 def killed(release):

@@ -17,6 +17,7 @@ TAGS = {
     "*_from_dd67d65": "slow",
     "*_from_8c2a3f3": "slow",
     "*_from_7029478": "slow",
+    "*_from_de7c2d9": "slow",
 }
 
 

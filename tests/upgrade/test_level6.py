@@ -34,6 +34,7 @@ TAGS = {
     "*_dd67d65": "slow",
     "*_8c2a3f3": "slow",
     "*_7029478": "slow",
+    "*_de7c2d9": "slow",
 }
 
 # The contents of a backup, beside topics and group offsets.

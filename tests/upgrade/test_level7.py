@@ -28,6 +28,7 @@ TAGS = {
     "grants_*": "slow",
     "*_8c2a3f3": "slow",
     "*_7029478": "slow",
+    "*_de7c2d9": "slow",
 }
 
 

@@ -32,6 +32,7 @@ TAGS = {
     "rolling_*": "slow",
     "late_voter_*": "slow",
     "*_7029478": "slow",
+    "*_de7c2d9": "slow",
 }
 
 

@@ -28,7 +28,14 @@ from test_level6 import new_cluster, scenarios
 from test_level8 import snapshots_if
 from tiering import EARLIEST, Log
 
-TAGS = {"*_stopped_*": "slow", "three_nodes_*": "slow", "mixed_*": "slow", "rolling_*": "slow"}
+TAGS = {
+    "*_stopped_*": "slow",
+    "three_nodes_*": "slow",
+    "mixed_*": "slow",
+    "rolling_*": "slow",
+    "*_killed_*_de7c2d9": "slow",
+    "login_terms_*_de7c2d9": "slow",
+}
 
 LAST_PART_KEY = b"snapshot-last"
 

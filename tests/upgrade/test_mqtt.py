@@ -17,7 +17,7 @@ from client import Client
 from http_api import Api
 from mqtt import DENIED, STORED, connect, subscriber
 
-TAGS = {"backlogs_*_dd67d65": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow"}
+TAGS = {"backlogs_*_dd67d65": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow", "*_de7c2d9": "slow"}
 
 
 def access(release):

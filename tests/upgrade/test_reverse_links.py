@@ -11,7 +11,7 @@ import releases
 from client import batch
 from separate_roles import SeparateRoles
 
-TAGS = {"*_84aa620": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow"}
+TAGS = {"*_84aa620": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow", "*_de7c2d9": "slow"}
 
 
 def separate_roles(release):

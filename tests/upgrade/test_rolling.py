@@ -29,6 +29,7 @@ TAGS = {
     "*_dd67d65": "slow",
     "*_8c2a3f3": "slow",
     "*_7029478": "slow",
+    "*_de7c2d9": "slow",
 }
 
 TOPIC, PARTITIONS, STEP_RECORDS = "load", 3, 50

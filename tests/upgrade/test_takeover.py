@@ -16,7 +16,7 @@ from level6 import commit, committed, expect
 from test_data import SingleNode, restart_all
 from tiering import Log, numbered
 
-TAGS = {"*_dd67d65": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow"}
+TAGS = {"*_dd67d65": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow", "*_de7c2d9": "slow"}
 
 # Of four partitions, Kafka's hash gives this group partition 1, and Ottla's own gives it 3.
 GROUP, PARTITIONS, KAFKA_PARTITION = "billing", 4, 1
