@@ -57,7 +57,8 @@ bool message_has_version(const struct message_type *type, int16_t version);
  * defaults, unknown tagged fields are skipped. `version` must be one of the message's.
  * STATUS_TRUNCATED: the input ends too early, or a count or length says more than there is.
  * STATUS_INVALID: null where none may be, a bad varint, a tagged field of the wrong size.
- * STATUS_LIMIT: the arena is full. On failure input and message are unspecified. */
+ * STATUS_LIMIT: the arena is full. After a failure `input` is unchanged and the message has its
+ * defaults, so no part of a failed message can be read. */
 MUST_USE enum status message_decode(const struct message_type *type, int16_t version,
     struct view *input, struct arena *arena, void *message);
 

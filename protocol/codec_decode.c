@@ -320,8 +320,9 @@ static enum status decode_struct(struct decoder *decoder, const struct message_s
     return decoder->flexible ? decode_tagged_fields(decoder, structure, out) : STATUS_OK;
 }
 
-enum status message_decode(const struct message_type *type, int16_t version, struct view *input,
-    struct arena *arena, void *message)
+/* The one way out of the decoder: a message that has failed keeps nothing of its input. */
+static enum status decode_message(const struct message_type *type, int16_t version,
+    struct view *input, bool is_whole, struct arena *arena, void *message)
 {
     assert(message_has_version(type, version));
     assert(input->data != NULL && message != NULL);
@@ -333,18 +334,27 @@ enum status message_decode(const struct message_type *type, int16_t version, str
         .flexible = version >= type->flexible_from,
     };
     enum status status = decode_struct(&decoder, type->body, message);
-    assert(decoder.at <= decoder.end);
+    if (status == STATUS_OK && is_whole && left_bytes(&decoder) > 0) {
+        status = STATUS_INVALID;
+    }
     if (status == STATUS_OK) {
         *input = (struct view){decoder.at, left_bytes(&decoder)};
+    } else {
+        message_init(type, message);
     }
     return status;
+}
+
+enum status message_decode(const struct message_type *type, int16_t version, struct view *input,
+    struct arena *arena, void *message)
+{
+    return decode_message(type, version, input, false, arena, message);
 }
 
 enum status message_decode_whole(const struct message_type *type, int16_t version,
     struct view input, struct arena *arena, void *message)
 {
-    enum status status = message_decode(type, version, &input, arena, message);
-    return status == STATUS_OK && input.length > 0 ? STATUS_INVALID : status;
+    return decode_message(type, version, &input, true, arena, message);
 }
 
 enum status message_decode_flat(const struct message_type *type, int16_t version, struct view input,

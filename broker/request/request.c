@@ -126,12 +126,16 @@ bool request_decode_header(struct request *request, struct view *input)
 enum status request_decode_message(struct request *request, struct view body)
 {
     const struct message_type *type = request->api->request;
-    request->body = body;
-    request->message = request_take(request, 1, type->body->size_bytes);
+    void *message = request_take(request, 1, type->body->size_bytes);
     /* Bytes behind the message are passed over, as the stock broker does: librdkafka 2.16 leaves
      * three behind a Metadata request for all topics. */
+    struct view rest = body;
     enum status status =
-        message_decode(type, request->api_version, &body, &request->arena, request->message);
+        message_decode(type, request->api_version, &rest, &request->arena, message);
+    if (status == STATUS_OK) {
+        request->body = body;
+        request->message = message;
+    }
     /* What handlers take from here on is a small multiple of what was decoded. */
     request->arena.limit_bytes = SIZE_MAX / 2;
     return status;

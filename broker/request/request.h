@@ -66,7 +66,7 @@ struct request {
     struct request_quota *quota;  /* in the arena; null: none applies (request_quota.h) */
     struct injection *injection;  /* in the arena; null: no injected fault (broker/api/faults/) */
     struct view body;             /* the encoded message, part of the frame */
-    void *message;                /* the decoded request, of the api's request type */
+    void *message;                /* of the api's request type; null unless it has decoded */
     void *state;                  /* a handler's own, in the arena */
     void (*release)(struct request *request); /* lets go of what `state` holds; may be null */
     void (*cancel)(struct request *request);  /* the client is gone: stop waiting; may be null */

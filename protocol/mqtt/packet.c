@@ -299,9 +299,12 @@ enum mqtt_reason mqtt_packet_decode(struct view bytes, uint8_t version, struct m
     case MQTT_PINGREQ:
         break;
     default:
-        return MQTT_PROTOCOL_ERROR;
+        in.error = MQTT_PROTOCOL_ERROR;
     }
     require(&in, in.rest.length == 0, MQTT_MALFORMED);
+    if (in.error != MQTT_OK) {
+        *packet = (struct mqtt_packet){.version = packet->version};
+    }
     return in.error;
 }
 

@@ -122,7 +122,8 @@ struct mqtt_packet {
 /* The size of the packet at the start of the input; 0 if its fixed header is incomplete. */
 enum mqtt_reason mqtt_packet_size(struct view input, size_t *size);
 
-/* Decodes and validates one whole packet of a client. `version` is 0 before the CONNECT. */
+/* Decodes and validates one whole packet of a client. `version` is 0 before the CONNECT. After an
+ * error the packet has only its version. */
 enum mqtt_reason mqtt_packet_decode(struct view bytes, uint8_t version, struct mqtt_packet *packet);
 
 /* Takes a filter of a decoded packet. `options` is null for UNSUBSCRIBE. */

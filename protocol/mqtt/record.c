@@ -257,11 +257,6 @@ bool mqtt_data_decode(const struct message_type *type, struct view bytes, struct
     assert(arena != NULL || type == &mqtt_message_type || type == &mqtt_session_type);
     struct arena none;
     arena_init(&none, 1);
-    bool is_valid =
-        bytes.length > 0 &&
-        message_decode_whole(type, 0, bytes, arena != NULL ? arena : &none, data) == STATUS_OK;
-    if (!is_valid) {
-        message_init(type, data);
-    }
-    return is_valid;
+    return message_decode_whole(type, 0, bytes.data != NULL ? bytes : VIEW_EMPTY,
+                                arena != NULL ? arena : &none, data) == STATUS_OK;
 }

@@ -36,6 +36,9 @@ static enum status decode(const struct message_type *type, int16_t version, stru
     arena_init(&arena, ARENA_BYTES);
     void *message = arena_take(&arena, 1, type->body->size_bytes);
     enum status status = decode_copy(type, version, bytes, &arena, message);
+    ck_assert_msg(status == STATUS_OK ||
+        memcmp(message, type->body->defaults, type->body->size_bytes) == 0,
+        "a failed %s keeps a part of its input", type->name);
     arena_free(&arena);
     return status;
 }
