@@ -181,19 +181,13 @@ void log_output_start(void)
 {
     struct stat status;
     pthread_t thread;
-    sigset_t all;
-    sigset_t before;
     pthread_condattr_t attributes;
     pthread_condattr_init(&attributes);
     pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
     pthread_cond_init(&output.progress, &attributes);
     pthread_condattr_destroy(&attributes);
     output.is_file = fstat(STDERR_FILENO, &status) == 0 && S_ISREG(status.st_mode);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    bool has_thread = thread_start(&thread, STACK_BYTES, run_writer, NULL);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (has_thread) {
+    if (thread_start(&thread, STACK_BYTES, run_writer, NULL)) {
         pthread_detach(thread);
         log_set_output(add_line);
     }

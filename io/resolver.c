@@ -5,7 +5,6 @@
 
 #include <assert.h>
 #include <netdb.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -114,16 +113,11 @@ static void *run_lookup(void *argument)
     return NULL;
 }
 
-/* With the lock. The thread takes no signal, because the caller may block them only later. */
+/* With the lock. */
 static void start_lookup(struct name *name, uint64_t now_ms)
 {
     pthread_t thread;
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
     name->is_running = thread_start(&thread, STACK_BYTES, run_lookup, name);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (name->is_running) {
         pthread_detach(thread);
         thread_count++;

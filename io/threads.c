@@ -2,6 +2,7 @@
 #include "io/threads.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdatomic.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -74,15 +75,29 @@ static void *enter_thread(void *context)
 
 bool thread_start(pthread_t *thread, size_t stack_bytes, void *(*run)(void *), void *argument)
 {
+    /* The main thread may block or ignore these only later. A fault's signal must stay unblocked,
+     * or the kernel ends the process without the handler. */
+    static const int blocked[] = {SIGCHLD, SIGHUP, SIGINT, SIGPIPE, SIGTERM};
+    sigset_t signals;
+    sigemptyset(&signals);
+    for (size_t i = 0; i < sizeof blocked / sizeof blocked[0]; i++) {
+        sigaddset(&signals, blocked[i]);
+    }
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, stack_bytes);
+    if (stack_bytes > 0) {
+        pthread_attr_setstacksize(&attributes, stack_bytes);
+    }
     struct thread_entry *entry = memory_new(sizeof *entry);
     *entry = (struct thread_entry){run, argument};
+    sigset_t before;
+    pthread_sigmask(SIG_BLOCK, &signals, &before);
     int error = pthread_create(thread, &attributes, enter_thread, entry);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
     if (error != 0) {
         free(entry);
+        errno = error;
     }
     return error == 0;
 }
@@ -116,7 +131,6 @@ static void *work(void *context)
     struct thread_pool *pool = context;
     uint8_t *pages = NULL;
     pthread_setname_np(pthread_self(), pool->settings.name);
-    thread_add_signal_stack();
     work_watch_start(pool->settings.name);
     if (pool->settings.niceness != 0) {
         id_t self = (id_t)gettid();
@@ -155,7 +169,7 @@ struct thread_pool *thread_pool_new(struct thread_pool_settings settings)
 static void add_thread(struct thread_pool *pool)
 {
     assert(pool->thread_count < THREAD_POOL_MAX_THREADS);
-    if (pthread_create(&pool->threads[pool->thread_count], NULL, work, pool) == 0) {
+    if (thread_start(&pool->threads[pool->thread_count], 0, work, pool)) {
         pool->thread_count++;
     } else if (pool->thread_count == 0) {
         problem_note(PROBLEM_SYSTEM_THREADS, ABOUT(.subject = view_text(pool->settings.name)),

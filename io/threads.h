@@ -20,11 +20,12 @@ struct thread_pool_settings {
     int niceness; /* added to that of the thread that submits */
 };
 
-/* Starts a joinable thread. False if the system has none left. */
+/* The one way to start a thread, so that each can report its crash (io/crash_report.h). It is
+ * joinable, and leaves the signals that stop the process to the main thread. `stack_bytes` 0 is the
+ * system's size. False, with errno, if the system has no thread left. */
 bool thread_start(pthread_t *thread, size_t stack_bytes, void *(*run)(void *), void *argument);
 
-/* Lets the calling thread handle a signal when its own stack has overflowed. Threads of this file
- * have called it. */
+/* Lets the main thread handle a signal when its own stack has overflowed, as all others can. */
 void thread_add_signal_stack(void);
 
 /* A pool without any thread yet. */

@@ -2,7 +2,6 @@
 #include "security/refresher.h"
 
 #include <assert.h>
-#include <signal.h>
 #include <time.h>
 
 #include "io/clock.h"
@@ -42,16 +41,10 @@ static void *run(void *context)
     return NULL;
 }
 
-/* The thread takes no signals. */
 static bool start(struct refresher *refresher)
 {
-    sigset_t all;
-    sigset_t before;
     assert(!refresher->has_thread);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
     refresher->has_thread = thread_start(&refresher->thread, STACK_BYTES, run, refresher);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
     return refresher->has_thread;
 }
 

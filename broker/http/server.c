@@ -299,7 +299,6 @@ static void stop_requested(evutil_socket_t fd, short what, void *argument)
 static void *thread_main(void *argument)
 {
     struct http_server *server = argument;
-    thread_add_signal_stack();
     event_base_dispatch(server->base);
     return NULL;
 }
@@ -359,12 +358,12 @@ static int start(struct http_server *server, int socket_fd)
     }
     server->stop_event = event_new(server->base, server->stop_fd, EV_READ, stop_requested, server);
     event_add(server->stop_event, NULL);
-    int error = pthread_create(&server->thread, NULL, thread_main, server);
-    server->has_thread = error == 0;
-    if (server->has_thread) {
-        pthread_setname_np(server->thread, "http");
+    server->has_thread = thread_start(&server->thread, 0, thread_main, server);
+    if (!server->has_thread) {
+        return errno;
     }
-    return error;
+    pthread_setname_np(server->thread, "http");
+    return 0;
 }
 
 static void note_obstacle(struct http_server *server)

@@ -183,7 +183,6 @@ static void *shard_main(void *argument)
     struct shard *shard = argument;
     memory_cache_start();
     shard_batch_begin();
-    thread_add_signal_stack();
     work_watch_start("shard");
     while (!shard->stopping) {
         atomic_store_explicit(&shard->health.loop, LOOP_TURNED, memory_order_relaxed);
@@ -226,7 +225,7 @@ enum status shard_start(struct shard *shard)
 {
     assert(!shard->started);
     shard->started = true;
-    if (pthread_create(&shard->thread, NULL, shard_main, shard) != 0) {
+    if (!thread_start(&shard->thread, 0, shard_main, shard)) {
         shard->started = false;
         return STATUS_IO;
     }

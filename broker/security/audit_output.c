@@ -21,6 +21,7 @@
 #include "base/log.h"
 #include "io/log_output.h"
 #include "io/problems.h"
+#include "io/threads.h"
 
 enum {
     LINES_PER_SECOND = 1000, /* of each kind of event but admin changes */
@@ -201,14 +202,8 @@ enum status audit_output_open(const char *setting, bool is_secured)
     if (!is_auto && strcmp(setting, "stderr") != 0 && !choose_file(setting)) {
         return STATUS_INVALID;
     }
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&output.thread, NULL, run_writer, NULL);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (error != 0) {
-        log_error("audit", "Cannot start the audit log's thread: %s.", strerror(error));
+    if (!thread_start(&output.thread, 0, run_writer, NULL)) {
+        log_error("audit", "Cannot start the audit log's thread: %s.", strerror(errno));
         return STATUS_IO;
     }
     pthread_setname_np(output.thread, "audit");

@@ -15,6 +15,7 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/random.h"
+#include "io/threads.h"
 #include "messages/api_keys.h"
 #include "protocol/codec.h"
 
@@ -202,7 +203,7 @@ int relay_connect(void *context)
     struct tunnel *tunnel = &relay->tunnels[relay->tunnel_count];
     *tunnel = (struct tunnel){.relay = relay, .fd = fds[1]};
     if (fcntl(fds[0], F_SETFL, O_NONBLOCK) != 0 ||
-        pthread_create(&tunnel->thread, NULL, run_tunnel, tunnel) != 0) {
+        !thread_start(&tunnel->thread, 0, run_tunnel, tunnel)) {
         close(fds[0]);
         close(fds[1]);
         return -1;

@@ -3,8 +3,8 @@
 #include "security/oauth/key_cache.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -13,6 +13,7 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/problems.h"
+#include "io/threads.h"
 #include "security/oauth/endpoint.h"
 #include "security/oauth/jwks.h"
 #include "security/openssl.h"
@@ -108,18 +109,13 @@ static void *refresh(void *context)
 /* The thread takes no signals. */
 static bool start_thread(struct key_cache *cache, struct security_failure *failure)
 {
-    sigset_t all;
-    sigset_t before;
     assert(cache->keys != NULL);
     if (cache->endpoint.path != NULL && cache->refresh_ms > FILE_INTERVAL_MS) {
         cache->refresh_ms = FILE_INTERVAL_MS;
     }
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&cache->thread, NULL, refresh, cache);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    cache->has_thread = error == 0;
-    return error == 0 || security_fail(failure, "cannot start a thread: %s", strerror(error));
+    cache->has_thread = thread_start(&cache->thread, 0, refresh, cache);
+    return cache->has_thread ||
+           security_fail(failure, "cannot start a thread: %s", strerror(errno));
 }
 
 struct key_cache *key_cache_open(struct sasl_setting url, const struct sasl_settings *settings,

@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "io/clock.h"
 #include "io/problems.h"
+#include "io/threads.h"
 #include "io/work_watch.h"
 #include "storage/log_direct.h"
 #include "storage/space/disk_space.h"
@@ -265,7 +266,7 @@ struct writer_lane *writer_lane_new(struct writer_lane_context *context, const c
     list_init(&lane->delayed);
     lane->context = context;
     lane->thread_name = thread_name;
-    if (context->settings.threaded && pthread_create(&lane->thread, NULL, lane_main, lane) != 0) {
+    if (context->settings.threaded && !thread_start(&lane->thread, 0, lane_main, lane)) {
         writer_lane_free(lane);
         return NULL;
     }

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "io/clock.h"
+#include "io/threads.h"
 #include "storage/journal/journal_scan.h"
 #include "storage/journal/journal_state.h"
 #include "storage/space/disk_space.h"
@@ -237,13 +238,10 @@ enum status journal_open(const struct journal_settings *settings,
     journal->sealed = journal->sequence == 0;
     journal->now_ms = clock_monotonic_ms();
     journal->last_write_ms = journal->now_ms;
-    if (settings->threaded) {
-        int error = pthread_create(&journal->thread, NULL, writer_main, journal);
-        if (error != 0) {
-            log_error("journal", "Cannot start the journal's thread: %s.", strerror(error));
-            free_journal(journal);
-            return STATUS_LIMIT;
-        }
+    if (settings->threaded && !thread_start(&journal->thread, 0, writer_main, journal)) {
+        log_error("journal", "Cannot start the journal's thread: %s.", strerror(errno));
+        free_journal(journal);
+        return STATUS_LIMIT;
     }
     *result = journal;
     return STATUS_OK;

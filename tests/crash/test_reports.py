@@ -82,6 +82,25 @@ def test_a_fatal_signal_is_logged_and_the_next_start_reports_it():
         assert events[1:7] == ["This node crashed at", "ready after"] * 3
 
 
+def test_every_thread_and_every_fatal_signal_leave_a_report():
+    """A fault in a thread that blocks its signal would end the process without the handler."""
+    sent = (signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2, signal.SIGXCPU, signal.SIGXFSZ)
+    for number in sent:
+        signal.signal(number, signal.SIG_DFL)  # a broker inherits what is ignored
+    with doomed({"ottla.audit.log": "stderr"}) as broker:
+        write(broker.start(), "t")
+        for status in Path(f"/proc/{broker.pid}/task").glob("*/status"):
+            fields = dict(line.split(":", 1) for line in status.read_text().splitlines())
+            assert not int(fields["SigBlk"], 16) >> (signal.SIGSEGV - 1) & 1, fields["Name"]
+        deaths = [(thread, signal.SIGSEGV) for thread in ("log", "audit", "journal")]
+        for thread, number in deaths + [("shard-0", number) for number in sent]:
+            crashes.crash(broker, thread, number)
+            report = Path(broker.data_dir, "crash.report").read_text()
+            assert f"with {number.name} in the thread {thread}." in report
+            assert "\nStack: 0x" in report
+            wait_log(broker.start(), f"crashed with {number.name} in the thread {thread}.")
+
+
 def test_a_report_is_json_and_is_written_with_the_log_off():
     with doomed({"ottla.log.format": "json", "ottla.log.level": "FATAL"}) as broker:
         crashes.crash(broker.start(), "shard-0")

@@ -35,12 +35,14 @@ BANNED_CALLS = {
     "sleep": "wait for the state instead", "usleep": "wait for the state instead",
     "nanosleep": "wait for the state instead", "malloc": "take base/memory.h",
     "calloc": "take base/memory.h", "realloc": "take base/memory.h", "strdup": "take base/memory.h",
+    "pthread_create": "take io/threads.h, whose threads report a crash",
 }
 # Where the thing itself is made; and the log, which stands below io.
 BANNED_CALL_EXCEPTIONS = {("base/memory.c", name) for name in ("malloc", "calloc", "realloc",
                                                                "strdup")}
 BANNED_CALL_EXCEPTIONS |= {("base/memory_cache.c", "calloc"), ("base/memory_cache.c", "realloc")}
 BANNED_CALL_EXCEPTIONS |= {("base/log.c", "gettimeofday"), ("base/log.c", "time")}
+BANNED_CALL_EXCEPTIONS |= {("io/threads.c", "pthread_create")}
 # These wait for the end of the process.
 BANNED_CALL_EXCEPTIONS |= {("io/crash_report.c", "sleep"),
                            ("broker/server/loop_watch.c", "nanosleep")}

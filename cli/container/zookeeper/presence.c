@@ -14,6 +14,7 @@
 #include "cli/container/zookeeper/member.h"
 #include "client/zookeeper/relay.h"
 #include "io/clock.h"
+#include "io/threads.h"
 
 enum {
     RETRY_MS = 400, /* well below the time that a new broker waits before it creates a cluster */
@@ -250,8 +251,7 @@ struct presence *presence_start(struct member *member)
     pthread_mutex_init(&presence->lock, NULL);
     atomic_fetch_add(&member->references, 1);
     member->session.interrupt_fd = eventfd(0, EFD_CLOEXEC);
-    if (member->session.interrupt_fd < 0 ||
-        pthread_create(&presence->thread, NULL, run, presence) != 0) {
+    if (member->session.interrupt_fd < 0 || !thread_start(&presence->thread, 0, run, presence)) {
         log_error(MEMBER_LOG,
                   "Cannot start a thread, so this broker does not register in ZooKeeper.");
         presence_free(presence);

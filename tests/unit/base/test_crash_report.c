@@ -1,5 +1,7 @@
-/* The crashes that no client can cause in a broker: a failed assert and a stack overflow. */
+/* The crashes that no client can cause in a broker: a failed assert, a stack overflow and a call
+ * that leaves no readable stack, also without a free descriptor. */
 #include <assert.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +27,21 @@ static void *overflow(void *argument) /* NOLINT(misc-no-recursion): on purpose *
 {
     void *(*volatile deeper)(void *) = overflow;
     return (char *)deeper(argument) + 1;
+}
+
+static void *call_nowhere(void *argument)
+{
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): as after a use of freed memory */
+    void *(*volatile nowhere)(void *) = (void *(*)(void *))(uintptr_t)0x10000008;
+    return (char *)nowhere(argument) + 1;
+}
+
+static void *fail_without_descriptors(void *argument)
+{
+    setrlimit(RLIMIT_NOFILE, &(struct rlimit){32, 32});
+    while (open("/dev/null", O_RDONLY) >= 0) {
+    }
+    return fail_assert(argument);
 }
 
 /* Runs the function on a thread of a child, and checks the child's end and report. */
@@ -69,6 +86,18 @@ START_TEST(a_stack_overflow_is_reported)
 }
 END_TEST
 
+START_TEST(a_stack_that_cannot_be_read_is_reported)
+{
+    check_crash(call_nowhere, SIGSEGV, "crashed with SIGSEGV");
+}
+END_TEST
+
+START_TEST(a_report_needs_no_free_descriptor)
+{
+    check_crash(fail_without_descriptors, SIGABRT, "Assertion `argument != NULL' failed.");
+}
+END_TEST
+
 int main(void)
 {
     struct sigaction present;
@@ -76,9 +105,11 @@ int main(void)
     TCase *tests = tcase_create("crash_report");
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, a_failed_assert_is_named);
+    tcase_add_test(tests, a_report_needs_no_free_descriptor);
     sigaction(SIGSEGV, NULL, &present);
     if (present.sa_handler == SIG_DFL) { /* a sanitizer reports it by itself */
         tcase_add_test(tests, a_stack_overflow_is_reported);
+        tcase_add_test(tests, a_stack_that_cannot_be_read_is_reported);
     }
     suite_add_tcase(suite, tests);
     return run_suite(suite);
