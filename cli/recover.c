@@ -59,15 +59,6 @@ static void damaged(void *context, const struct journal_damage *damage)
     boot_damage(&recovery->boot, damage);
 }
 
-/* The broker would write checkpoints now; here the journal only has to take a little more. */
-static void pressed(void *context, const uint64_t *groups, size_t count, bool stalled)
-{
-    (void)context;
-    (void)groups;
-    (void)count;
-    (void)stalled;
-}
-
 static void failed(void *context, enum status status)
 {
     struct recovery *recovery = context;
@@ -96,7 +87,6 @@ static enum status open_journal(struct recovery *recovery, struct journal_settin
     const struct journal_handler handler = {.context = recovery,
                                             .replay = replay,
                                             .damage = damaged,
-                                            .pressure = pressed,
                                             .failed = failed};
     enum status status =
         journal_dirs_locate(recovery->config, recovery->dir, &recovery->link, settings);

@@ -134,9 +134,8 @@ bool lost_journal_may_shorten_metadata(const struct broker *broker);
 void lost_journal_release(struct replicas *replicas, int index);
 
 /* A journal needs these groups to release its oldest file. They checkpoint, or write their
- * uncommitted entries again. */
-void replicas_make_room(struct replicas *replicas, const uint64_t *group_ids, size_t count,
-                        bool is_stalled);
+ * uncommitted entries again. One that cannot checkpoint lets a stalled journal overflow. */
+void replicas_make_room(struct replicas *replicas, const struct journal_pressure *pressure);
 
 /* The device of the directory's separate journal has failed. The replicas save their committed
  * records to the directory, which then fails (dirs/journal_watch.h). Any thread. */

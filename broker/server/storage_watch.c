@@ -125,37 +125,35 @@ static void journal_failed(void *context, enum status status)
 
 struct pressure_mail {
     struct mail mail;
-    bool is_stalled;
-    size_t count;
+    struct journal_pressure request;
     uint64_t groups[];
 };
 
 static void shard_pressed(struct shard *shard, struct mail *mail)
 {
     struct pressure_mail *pressure = container_of(mail, struct pressure_mail, mail);
-    replicas_make_room(shard->replicas, pressure->groups, pressure->count, pressure->is_stalled);
+    replicas_make_room(shard->replicas, &pressure->request);
     free(pressure);
 }
 
-static void journal_pressed(void *context, const uint64_t *groups, size_t count, bool stalled)
+static void journal_pressed(void *context, const struct journal_pressure *request)
 {
     struct data_dir *dir = context;
     struct broker *broker = dir->broker;
-    if (stalled && count > 0) {
-        atomic_store(&dir->blocking_group, groups[0]);
+    size_t bytes = request->count * sizeof request->groups[0];
+    if (request->is_stalled && request->count > 0) {
+        atomic_store(&dir->blocking_group, request->groups[0]);
     }
-    if (stalled && atomic_load(&dir->blocked_ms) < DATA_DIR_STUCK_MS) {
+    if (request->is_stalled && atomic_load(&dir->blocked_ms) < DATA_DIR_STUCK_MS) {
         problem_note(
             PROBLEM_JOURNAL_FULL, ABOUT(.subject = view_text(dir->journal_path)),
             "Writes are blocked: the journal is full until %zu partition groups are checkpointed.",
-            count);
+            request->count);
     }
     for (int i = 0; i < broker->shard_count; i++) {
-        struct pressure_mail *pressure =
-            memory_new_zero(1, sizeof *pressure + count * sizeof groups[0]);
-        pressure->is_stalled = stalled;
-        pressure->count = count;
-        memcpy(pressure->groups, groups, count * sizeof groups[0]);
+        struct pressure_mail *pressure = memory_new_zero(1, sizeof *pressure + bytes);
+        pressure->request = *request;
+        pressure->request.groups = memcpy(pressure->groups, request->groups, bytes);
         pressure->mail.run = shard_pressed;
         shard_post(&broker->shards[i], &pressure->mail);
     }

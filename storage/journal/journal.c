@@ -3,7 +3,7 @@
  * The happy path: journal_submit puts an operation on a list and wakes the writer; the writer takes
  * the whole list, packs what fits into a frame, writes it, calls `done` for what is on the disk,
  * and looks at the list again. A failure ends all operations with its status, now and later. When
- * the ring is full the writer waits for journal_mark.
+ * the ring is full the writer waits for journal_mark or journal_allow_overflow.
  */
 #include "storage/journal/journal.h"
 
@@ -233,6 +233,7 @@ enum status journal_open(const struct journal_settings *settings,
         free_journal(journal);
         return status;
     }
+    journal_groups_end_replay(journal->groups);
     journal->synced = journal->stats.synced_sequence = journal->sequence;
     journal->has_shrunk = settings->is_separate; /* that would free nothing for the logs */
     journal->sealed = journal->sequence == 0;
@@ -328,6 +329,13 @@ static void nudge(struct journal *journal)
 void journal_running(struct journal *journal)
 {
     atomic_store(&journal->running, true);
+}
+
+void journal_allow_overflow(struct journal *journal)
+{
+    if (!atomic_exchange(&journal->may_overflow, true)) {
+        nudge(journal);
+    }
 }
 
 void journal_mark(struct journal *journal, uint64_t group, uint64_t index)

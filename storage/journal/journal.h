@@ -10,6 +10,9 @@
  * it: the caller says so with journal_mark after a checkpoint, and copies what no checkpoint can
  * cover; the latest votes move on by themselves.
  *
+ * A full ring makes writes wait, but never a write that the oldest file itself waits for. The ring
+ * then overflows its size by another file, which is removed when it is free again.
+ *
  * A failed write or sync is final: the operation, all that wait and all later ones end with that
  * status, and `failed` is called once. Only a new journal_open recovers.
  *
@@ -119,6 +122,14 @@ struct journal_settings {
     struct disk_space *space;  /* not owned; may be null */
 };
 
+/* A request to release the oldest files of a ring that is filling up. */
+struct journal_pressure {
+    const uint64_t *groups; /* that have entries in those files */
+    size_t count;
+    bool is_stalled;   /* nothing is written until there is room */
+    bool wants_copies; /* copies would gain space, and elections have had their turn */
+};
+
 /* What the journal tells its owner. `replay` and `damage` run inside journal_open on the calling
  * thread; the others on the journal's thread. */
 struct journal_handler {
@@ -128,11 +139,9 @@ struct journal_handler {
     void (*replay)(void *context, const struct journal_record *record);
     /* Called at the place in the replay where records are missing. */
     void (*damage)(void *context, const struct journal_damage *damage);
-    /* The ring is filling up and cannot grow: these groups hold its oldest file. They should
-     * checkpoint and journal_mark, or submit copies: one operation of all that they have, in order,
-     * with COPIED at its end. `stalled` means that nothing is written until there is room. The
-     * array is valid during the call. */
-    void (*pressure)(void *context, const uint64_t *groups, size_t count, bool stalled);
+    /* The groups should checkpoint and journal_mark, or submit copies: one operation of all that
+     * they have, in order, with COPIED at its end. The request is valid during the call. */
+    void (*pressure)(void *context, const struct journal_pressure *pressure);
     /* A write, sync or growth failed for good. Called once. */
     void (*failed)(void *context, enum status status);
     /* Called before and after the `done` callbacks of one write. Both may be null. */
@@ -146,7 +155,7 @@ struct journal_stats {
     uint64_t written_bytes;  /* frames with their padding */
     uint64_t payload_bytes;
     uint64_t capacity_bytes; /* of the ring as it is now */
-    uint64_t limit_bytes;    /* that it may grow to */
+    uint64_t limit_bytes;    /* that it may grow to, without overflow */
     uint64_t used_bytes;     /* files that some group still needs, and the current one */
     uint64_t write_ns;       /* time spent in writes and syncs */
     uint64_t longest_write_ns;
@@ -184,9 +193,13 @@ void journal_submit(struct journal *journal, struct journal_op *op);
  * and wakes the writer once. */
 void journal_submit_all(struct journal *journal, struct list *ops);
 
-/* The owner's groups have begun and answer calls for checkpoints. From now on one file of the ring
- * is kept free for the next start, which has to write before it can checkpoint. From any thread. */
+/* The owner's groups are open and respond to `pressure`. Until then a full ring always overflows.
+ * From now on one file is kept free, for a start on a disk without room. From any thread. */
 void journal_running(struct journal *journal);
+
+/* A group that stalls the journal cannot checkpoint before some write has ended, such as its vote
+ * or its copies. Lets the next write overflow the ring. From any thread. */
+void journal_allow_overflow(struct journal *journal);
 
 /* The group needs nothing up to and with this index any more: a checkpoint on the disk vouches for
  * it. Counts at once; a record of it goes into the next frame. From any thread. */
@@ -206,8 +219,8 @@ enum status journal_status(struct journal *journal);
 
 /* The largest record payload that the journal can always store once earlier records are
  * checkpointed: 112 MiB with the default settings, at least 6 MiB with any that the broker accepts.
- * A larger record may fill the ring by itself and block all writers. Constant while the journal is
- * open. From any thread. */
+ * A larger record may fill the ring by itself. Constant while the journal is open. From any
+ * thread. */
 size_t journal_max_payload_bytes(const struct journal *journal);
 
 /* The lower limit for a partition group with other replicas: an eighth of the ring. Such a record

@@ -16,6 +16,7 @@
 struct span {
     uint64_t generation;
     uint64_t last_index;
+    uint64_t carried_bytes;
 };
 
 struct group {
@@ -51,6 +52,8 @@ struct journal_groups {
     struct list votes; /* oldest first */
     struct list marks;
     size_t vote_count;
+    uint64_t carried_bytes; /* of all spans */
+    bool is_replayed;
 };
 
 struct journal_groups *journal_groups_new(void)
@@ -119,6 +122,7 @@ static void drop_front_spans(struct journal_groups *groups, struct group *group,
     assert(count <= group->span_count);
     for (uint32_t i = 0; i < count; i++) {
         counts_drop(&groups->spans, group->spans[i].generation);
+        groups->carried_bytes -= group->spans[i].carried_bytes;
     }
     group->span_count -= count;
     if (count > 0) {
@@ -157,15 +161,20 @@ void journal_groups_free(struct journal_groups *groups)
     free(groups);
 }
 
-static void note_entry(struct journal_groups *groups, struct group *group, uint64_t index,
-    uint64_t generation)
+static void note_entry(struct journal_groups *groups, struct group *group,
+    const struct journal_record *record, uint64_t generation)
 {
+    uint64_t index = record->index;
     if (index <= group->marked) {
         return;
     }
+    bool is_carried = record->kind == JOURNAL_COPY || !groups->is_replayed;
+    uint64_t carried_bytes = is_carried ? JOURNAL_RECORD_OVERHEAD + record->payload.length : 0;
+    groups->carried_bytes += carried_bytes;
     struct span *last = group->span_count == 0 ? NULL : &group->spans[group->span_count - 1];
     if (last != NULL && last->generation == generation) {
         last->last_index = index > last->last_index ? index : last->last_index;
+        last->carried_bytes += carried_bytes;
         return;
     }
     assert(last == NULL || last->generation < generation);
@@ -173,7 +182,7 @@ static void note_entry(struct journal_groups *groups, struct group *group, uint6
         group->span_capacity = group->span_capacity == 0 ? 2 : group->span_capacity * 2;
         group->spans = memory_resize(group->spans, group->span_capacity, sizeof(struct span));
     }
-    group->spans[group->span_count++] = (struct span){generation, index};
+    group->spans[group->span_count++] = (struct span){generation, index, carried_bytes};
     counts_add(&groups->spans, generation);
 }
 
@@ -191,15 +200,16 @@ static void note_truncate(struct group *group, uint64_t index)
 
 /* They come one behind the other, unless a crash cut them off: then others begin again, at an index
  * that is not above the last one's, or behind a mark. */
-static void note_copy(struct journal_groups *groups, struct group *group, uint64_t index,
-    uint64_t generation)
+static void note_copy(struct journal_groups *groups, struct group *group,
+    const struct journal_record *record, uint64_t generation)
 {
+    uint64_t index = record->index;
     assert(index > 0);
     if (group->copies_from == 0 || index <= group->copies_last) {
         group->copies_from = generation;
     }
     group->copies_last = index;
-    note_entry(groups, group, index, generation);
+    note_entry(groups, group, record, generation);
 }
 
 /* The frame that gives the older files away is written after the one with this record. */
@@ -237,7 +247,7 @@ void journal_groups_note(struct journal_groups *groups, const struct journal_rec
     case JOURNAL_ENTRY:
         group = find_or_add(groups, record->group);
         group->copies_from = 0;
-        note_entry(groups, group, record->index, generation);
+        note_entry(groups, group, record, generation);
         return;
     case JOURNAL_VOTE:
         note_vote(groups, find_or_add(groups, record->group), record, generation);
@@ -258,12 +268,22 @@ void journal_groups_note(struct journal_groups *groups, const struct journal_rec
         note_vote(groups, find_or_add(groups, record->group), record, generation);
         return;
     case JOURNAL_COPY:
-        note_copy(groups, find_or_add(groups, record->group), record->index, generation);
+        note_copy(groups, find_or_add(groups, record->group), record, generation);
         return;
     case JOURNAL_COPIED:
         note_copied(groups, find_or_add(groups, record->group));
         return;
     }
+}
+
+void journal_groups_end_replay(struct journal_groups *groups)
+{
+    groups->is_replayed = true;
+}
+
+uint64_t journal_groups_carried_bytes(const struct journal_groups *groups)
+{
+    return groups->carried_bytes;
 }
 
 void journal_groups_mark(struct journal_groups *groups, uint64_t id, uint64_t index,

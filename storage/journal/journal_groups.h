@@ -24,6 +24,12 @@ void journal_groups_free(struct journal_groups *groups);
 void journal_groups_note(struct journal_groups *groups, const struct journal_record *record,
     uint64_t generation);
 
+/* The records that are noted from now on are new writes. */
+void journal_groups_end_replay(struct journal_groups *groups);
+
+/* The size of the carried entries: those that were replayed or copied, and are still needed. */
+uint64_t journal_groups_carried_bytes(const struct journal_groups *groups);
+
 /* Entries up to and with the index are not needed; with `record_it`, a MARK is to be written. */
 void journal_groups_mark(struct journal_groups *groups, uint64_t group, uint64_t index,
     bool record_it);

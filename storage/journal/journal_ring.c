@@ -270,7 +270,8 @@ static uint64_t effective_file_bytes(uint64_t configured, uint64_t size_bytes)
 }
 
 /* Sets file_limit and assured_bytes. Existing files keep the size they were created with. Smaller
- * ones count with that size, so that the ring can still grow to `size_bytes`. */
+ * ones count with that size, so that the ring can still grow to `size_bytes`. The files beyond that
+ * are overflow. */
 static void set_limits(struct journal_ring *ring, uint64_t size_bytes)
 {
     uint64_t count = 0;
@@ -279,8 +280,12 @@ static void set_limits(struct journal_ring *ring, uint64_t size_bytes)
     uint64_t largest[2] = {ring->file_bytes, ring->file_bytes};
     for (uint32_t i = 0; i < ring->file_count; i++) {
         uint64_t bytes = ring->files[i].file == NULL ? 0 : ring->files[i].size_bytes + JOURNAL_PAGE;
+        uint64_t counted_bytes = bytes < ring->file_bytes ? bytes : ring->file_bytes;
+        if (count >= FILES_MIN && counted + counted_bytes > size_bytes) {
+            break;
+        }
         count += bytes > 0;
-        counted += bytes < ring->file_bytes ? bytes : ring->file_bytes;
+        counted += counted_bytes;
         total += bytes;
         if (bytes > largest[1]) {
             largest[1] = bytes < largest[0] ? bytes : largest[0];
@@ -365,13 +370,15 @@ static bool is_free(const struct journal_ring *ring, uint32_t number)
            file->generation < ring->durable_oldest;
 }
 
-/* A free file; filled ones first, null when there is none. */
+/* A free file; filled ones first, and overflow last. Null when there is none. */
 static struct journal_file *free_file(struct journal_ring *ring)
 {
     struct journal_file *best = NULL;
     for (uint32_t i = 0; i < ring->file_count; i++) {
         struct journal_file *file = &ring->files[i];
-        if (is_free(ring, i) && (best == NULL || file->filled_bytes > best->filled_bytes)) {
+        bool is_better =
+            best == NULL || (i < ring->file_limit && file->filled_bytes > best->filled_bytes);
+        if (is_free(ring, i) && is_better) {
             best = file;
         }
     }
@@ -385,6 +392,15 @@ uint32_t journal_ring_free_count(const struct journal_ring *ring)
         count += is_free(ring, i);
     }
     return count;
+}
+
+uint64_t journal_ring_used_bytes(const struct journal_ring *ring)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < ring->file_count; i++) {
+        bytes += ring->files[i].generation >= ring->oldest ? ring->files[i].size_bytes : 0;
+    }
+    return bytes;
 }
 
 /* The first number without a file. */
@@ -404,7 +420,7 @@ bool journal_ring_may_grow(struct journal_ring *ring)
 
 enum status journal_ring_grow(struct journal_ring *ring)
 {
-    if (!journal_ring_may_grow(ring)) {
+    if (missing_number(ring) == JOURNAL_RING_FILES_MAX) {
         return STATUS_LIMIT;
     }
     enum status status = make_file(ring, missing_number(ring), ring->file_bytes);
@@ -433,7 +449,6 @@ enum status journal_ring_allocate(struct journal_ring *ring)
 enum status journal_ring_grow_small(struct journal_ring *ring)
 {
     enum status status = STATUS_NO_SPACE;
-    assert(journal_ring_may_grow(ring));
     for (uint64_t bytes = ring->file_bytes / 2;
          status == STATUS_NO_SPACE && bytes >= FILE_BYTES_MIN; bytes /= 2) {
         status = make_file(ring, missing_number(ring), bytes - bytes % JOURNAL_PAGE);
@@ -449,6 +464,24 @@ void journal_ring_switch(struct journal_ring *ring)
     next->generation = ring->generation;
     ring->current = next->number;
     ring->position = 0;
+}
+
+bool journal_ring_has_free_overflow(const struct journal_ring *ring)
+{
+    return ring->file_count > ring->file_limit && is_free(ring, ring->file_count - 1);
+}
+
+void journal_ring_drop_last(struct journal_ring *ring)
+{
+    assert(journal_ring_has_free_overflow(ring));
+    file_unref(ring->files[--ring->file_count].file);
+}
+
+enum status journal_ring_remove_dropped(const struct journal_ring *ring)
+{
+    char path[FILE_PATH_MAX];
+    path_of(ring, ring->file_count, path);
+    return file_remove(path);
 }
 
 enum status journal_ring_shrink(struct journal_ring *ring, uint64_t *freed_bytes)

@@ -30,7 +30,7 @@ struct journal_file {
 struct journal_ring {
     char directory[4096];
     uint64_t file_bytes;
-    uint32_t file_limit;
+    uint32_t file_limit;     /* files with this number or a higher one are overflow */
     uint64_t limit_bytes;    /* size of the fully grown ring; constant after open */
     uint64_t assured_bytes;  /* limit_bytes without the two largest files: a record may start at the
                                 end of one, and one is the spare; constant after open */
@@ -70,10 +70,13 @@ uint64_t journal_ring_room(struct journal_ring *ring);
 /* How many files are there to go on with when the current one is full. */
 uint32_t journal_ring_free_count(const struct journal_ring *ring);
 
-/* Whether another file may be made. */
+/* The size of the files that are needed, with the current one. */
+uint64_t journal_ring_used_bytes(const struct journal_ring *ring);
+
+/* Whether another file fits the configured size. */
 bool journal_ring_may_grow(struct journal_ring *ring);
 
-/* Makes one more file, reserved but not filled. STATUS_LIMIT at the configured size. */
+/* Makes one more file, reserved but not filled, also beyond the configured size. */
 MUST_USE enum status journal_ring_grow(struct journal_ring *ring);
 
 /* Grows to the configured size, or as far as the disk has room. */
@@ -81,6 +84,15 @@ MUST_USE enum status journal_ring_allocate(struct journal_ring *ring);
 
 /* For a disk without room for a whole file: adds the largest smaller one that fits. */
 MUST_USE enum status journal_ring_grow_small(struct journal_ring *ring);
+
+/* Whether the file with the highest number is a free overflow file. */
+bool journal_ring_has_free_overflow(const struct journal_ring *ring);
+
+/* Takes that file out of the ring, so that later frames do not count it. It stays on the disk. */
+void journal_ring_drop_last(struct journal_ring *ring);
+
+/* Removes the dropped file. */
+MUST_USE enum status journal_ring_remove_dropped(const struct journal_ring *ring);
 
 /* Frees half of the unused space of one file, which stays smaller. `*freed_bytes` is 0 if no file
  * has enough of it. */

@@ -5,6 +5,9 @@
  * oldest file needs frames of its own (votes that lie in it move on, then one that says that it is
  * not needed), and those must find room when nothing else does. Growth that fails is tried again
  * when it is needed; only when freeing can never help does the journal give up.
+ *
+ * A checkpoint frees files without a write to the journal, so writes can wait for it. Every other
+ * way to free a file needs a write, and for that the ring overflows.
  */
 #include "storage/journal/journal_state.h"
 
@@ -19,6 +22,7 @@
 
 enum { PRESSURE_INTERVAL_MS = 1000, PRESSURE_GROUPS_MAX = 4096, RESERVE_PAGES = 4 };
 enum { NEXT_START_BYTES = 128 * 1024 };
+enum { REMOVAL_FRAMES = 2, REMOVAL_BYTES = REMOVAL_FRAMES * JOURNAL_PAGE };
 
 /* Checkpoints cannot free a file then, so the spare one is needed for the deletions that end it. */
 static bool is_exhausted(const struct journal *journal)
@@ -67,8 +71,8 @@ static bool votes_are_behind(struct journal *journal)
     return vote < entry && vote < journal->ring.generation;
 }
 
-/* Free files to be left alone. Once the groups run, the last one is kept for the next start: groups
- * must write a vote and begin before they can checkpoint anything. */
+/* Free files to be left alone. Once the groups run, the last one is kept for an overflow on a disk
+ * that has no room for another. */
 static uint32_t spare_count(struct journal *journal)
 {
     struct journal_ring *ring = &journal->ring;
@@ -119,6 +123,17 @@ static enum status free_files(struct journal *journal)
     return status;
 }
 
+/* After a start, all replayed entries are uncommitted until the elections end, so those come first.
+ * A ring that is mostly carried entries would be as full after their copy, and copy for ever. */
+static bool wants_copies(struct journal *journal)
+{
+    pthread_mutex_lock(&journal->groups_lock);
+    uint64_t carried_bytes = journal_groups_carried_bytes(journal->groups);
+    pthread_mutex_unlock(&journal->groups_lock);
+    return journal->stats.written_bytes >= journal->ring.file_bytes / 2
+        && carried_bytes <= journal_ring_used_bytes(&journal->ring) / 2;
+}
+
 /* Tells the owner which groups hold the oldest files. */
 static void call_for_checkpoints(struct journal *journal)
 {
@@ -132,14 +147,18 @@ static void call_for_checkpoints(struct journal *journal)
     log_debug("journal", "The journal is filling up; checkpointing the %zu partition groups that "
               "have entries in its oldest files.", count);
     if (journal->handler.pressure != NULL) {
-        journal->handler.pressure(journal->handler.context, ids, count, journal->stalled);
+        const struct journal_pressure pressure = {.groups = ids, .count = count,
+            .is_stalled = journal->stalled, .wants_copies = wants_copies(journal)};
+        journal->handler.pressure(journal->handler.context, &pressure);
     }
     free(ids);
 }
 
 static uint32_t file_limit(const struct journal *journal)
 {
-    return journal->ring.growth_failed ? journal->ring.file_count : journal->ring.file_limit;
+    const struct journal_ring *ring = &journal->ring;
+    bool is_short = ring->growth_failed && ring->file_count < ring->file_limit;
+    return is_short ? ring->file_count : ring->file_limit;
 }
 
 /* Begins the next file; early warning when most of the ring is in use. */
@@ -151,6 +170,21 @@ static enum status switch_file(struct journal *journal)
         call_for_checkpoints(journal);
     }
     return status;
+}
+
+/* A removed group responds to no pressure, and holds its files until its FORGET is written. */
+static bool has_waiting_forget(const struct journal *journal)
+{
+    for (struct list_link *link = list_first(&journal->taken); link != NULL;
+         link = list_next(&journal->taken, link)) {
+        const struct journal_op *op = container_of(link, struct journal_op, link);
+        for (size_t i = 0; i < op->record_count; i++) {
+            if (op->records[i].kind == JOURNAL_FORGET) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 static void stall(struct journal *journal)
@@ -167,10 +201,13 @@ static void stall(struct journal *journal)
     }
     if (first || journal->now_ms >= journal->last_pressure_ms + PRESSURE_INTERVAL_MS) {
         call_for_checkpoints(journal);
+        if (has_waiting_forget(journal)) {
+            journal_allow_overflow(journal);
+        }
     }
 }
 
-/* With only the current file in use, no checkpoint can free one: the ring must grow. */
+/* No checkpoint can free a file, so the ring takes the disk's reserve or a smaller file. */
 static enum status grow_on_full_disk(struct journal *journal)
 {
     enum status status = STATUS_NO_SPACE;
@@ -192,7 +229,8 @@ static enum status get_free_file(struct journal *journal)
     if (status != STATUS_OK || has_usable(journal)) {
         return status;
     }
-    enum status grown = journal_ring_grow(&journal->ring);
+    enum status grown =
+        journal_ring_may_grow(&journal->ring) ? journal_ring_grow(&journal->ring) : STATUS_LIMIT;
     if (grown == STATUS_NO_SPACE && journal->ring.oldest == journal->ring.generation) {
         grown = grow_on_full_disk(journal);
     }
@@ -205,17 +243,46 @@ static enum status get_free_file(struct journal *journal)
 }
 
 /* Room for the next frame in the current file; while no free file waits, without the reserve. */
-static size_t usable_room(struct journal *journal)
+static size_t frame_room(struct journal *journal)
 {
     uint64_t room = journal_ring_room(&journal->ring);
-    if (spare_is_in_use(journal)) {
-        return 0;
-    }
     if (!has_usable(journal)) {
         uint64_t reserve = reserve_bytes(journal);
         room = room > reserve ? room - reserve : 0;
     }
     return whole_pages(room);
+}
+
+static size_t usable_room(struct journal *journal)
+{
+    return spare_is_in_use(journal) ? 0 : frame_room(journal);
+}
+
+/* Finds room in a full ring: in another file, or else in the spare one. STATUS_BUSY: the disk has
+ * none. */
+static enum status overflow(struct journal *journal, size_t *limit_bytes)
+{
+    struct journal_ring *ring = &journal->ring;
+    enum status status = journal_preallocation_end(journal);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    enum status grown = journal_ring_grow(ring);
+    bool needs_file = frame_room(journal) < JOURNAL_PAGE;
+    if (needs_file && journal_ring_free_count(ring) == 0 && grown == STATUS_NO_SPACE) {
+        grown = grow_on_full_disk(journal);
+    }
+    if (needs_file && journal_ring_free_count(ring) > 0 && ring->position > 0) {
+        status = switch_file(journal);
+    }
+    *limit_bytes = frame_room(journal);
+    if (status != STATUS_OK || *limit_bytes >= JOURNAL_PAGE) {
+        return status;
+    }
+    problem_note(PROBLEM_JOURNAL_FULL, ABOUT(.subject = view_text(ring->directory)),
+                 "The journal is full, and cannot add a file to %s: %s. Writes wait for that.",
+                 ring->directory, status_text(grown));
+    return STATUS_BUSY;
 }
 
 size_t journal_usable_room(struct journal *journal)
@@ -238,6 +305,10 @@ bool journal_make_room(struct journal *journal, size_t *limit_bytes)
         status = switch_file(journal);
         *limit_bytes = usable_room(journal);
         status = status == STATUS_OK && *limit_bytes < JOURNAL_PAGE ? STATUS_BUSY : status;
+    }
+    bool may_overflow = atomic_exchange(&journal->may_overflow, false);
+    if (status == STATUS_BUSY && (may_overflow || !atomic_load(&journal->running))) {
+        status = overflow(journal, limit_bytes);
     }
     if (status == STATUS_BUSY) {
         stall(journal);
@@ -286,6 +357,48 @@ bool journal_extend_ring(struct journal *journal)
     return journal_preallocate(journal, wants_file);
 }
 
+/* A file that the last frame counts, or a gap in the numbers, would look like a loss at the next
+ * open. So the previous removal is synced first, and two frames leave the file out, because the
+ * last one may be damaged without a trace. */
+static enum status remove_last_file(struct journal *journal)
+{
+    enum status status = file_sync_directory(journal->ring.directory);
+    if (status != STATUS_OK) {
+        return status == STATUS_NO_FILES ? STATUS_BUSY : status;
+    }
+    journal_ring_drop_last(&journal->ring);
+    for (int i = 0; i < REMOVAL_FRAMES && status == STATUS_OK; i++) {
+        status = journal_write_frame(journal, JOURNAL_PAGE);
+    }
+    return status == STATUS_OK ? journal_ring_remove_dropped(&journal->ring) : status;
+}
+
+/* One step back to the configured size, which does not wait for the current file to fill.
+ * STATUS_BUSY: there is none now. */
+static enum status reduce_overflow(struct journal *journal)
+{
+    struct journal_ring *ring = &journal->ring;
+    enum status status = journal_preallocation_end(journal);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    if (can_free(journal)) {
+        uint64_t before = ring->durable_oldest;
+        status = free_files(journal);
+        return status == STATUS_OK && ring->durable_oldest == before ? STATUS_BUSY : status;
+    }
+    if (journal_ring_free_count(ring) < 2) {
+        return STATUS_BUSY; /* the spare file stays */
+    }
+    bool has_room = journal_ring_room(ring) >= reserve_bytes(journal) + REMOVAL_BYTES;
+    if (journal_ring_has_free_overflow(ring) && has_room) {
+        return remove_last_file(journal);
+    }
+    bool leaves_file = (ring->current >= ring->file_limit || !has_room) && ring->position > 0
+        && journal_ring_next(ring)->number < ring->file_limit;
+    return leaves_file ? begin_file(journal) : STATUS_BUSY;
+}
+
 bool journal_tend_ring(struct journal *journal)
 {
     bool worked = false;
@@ -294,6 +407,12 @@ bool journal_tend_ring(struct journal *journal)
     if (status == STATUS_OK && needs_file_soon(journal) && can_free(journal)) {
         status = free_files(journal);
         worked = has_usable(journal);
+    }
+    if (status == STATUS_OK && journal->ring.file_count > journal->ring.file_limit
+        && atomic_load(&journal->running)) {
+        status = reduce_overflow(journal);
+        worked = worked || status == STATUS_OK;
+        status = status == STATUS_BUSY ? STATUS_OK : status;
     }
     if (status != STATUS_OK) {
         journal_fail(journal, status);

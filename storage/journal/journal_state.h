@@ -82,6 +82,7 @@ struct journal {
     bool stalled;
     bool has_shrunk;          /* the ring has given up space since the open */
     atomic_bool running;      /* the owner has begun; see journal_running */
+    atomic_bool may_overflow; /* for the next write; see journal_allow_overflow */
 };
 
 /* Moves what was submitted to `taken`. */

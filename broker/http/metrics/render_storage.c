@@ -63,7 +63,7 @@ static void render_journals(struct exposition *out, const struct broker *broker)
     metric_gauge(out, "ottla_journal_used_bytes", (double)stats.used_bytes,
                  "The size of the journal files that are still needed.");
     metric_gauge(out, "ottla_journal_limit_bytes", (double)stats.limit_bytes,
-                 "The max size of the journal.");
+                 "The size up to which the journal grows with the load.");
 }
 
 static struct dir_sample sample_of(const struct data_dir *dir)

@@ -270,7 +270,7 @@ void group_checkpoint(struct group *group)
     flushed(run, STATUS_OK, 0);
 }
 
-void group_make_room(struct group *group)
+static void make_room(struct group *group, bool may_copy)
 {
     bool is_covered =
         group->applied_index == group->checkpoint.marked_index && !group->checkpoint.is_running;
@@ -278,21 +278,38 @@ void group_make_room(struct group *group)
                    raft_start_index(group->raft) <= group->applied_index;
     if (!group_may_write(group) || !is_covered || !is_more) {
         group_checkpoint(group);
-    } else if (!group->journal.is_copying) {
+    } else if (may_copy && !group->journal.is_copying) {
         group_journal_copy(group);
     }
 }
 
+void group_make_room(struct group *group)
+{
+    make_room(group, true);
+}
+
+/* Without a running checkpoint, the replica's next step is a write to the journal: a vote or an
+ * entry that commits the earlier ones, their copy, or the mark of a recovering replica. */
+static bool waits_for_journal(const struct group *group)
+{
+    return group_may_write(group) && !group->checkpoint.is_running && group->dir->journal != NULL;
+}
+
 /* A running checkpoint usually frees the files, and the journal asks again if not. A journal on
  * another device stalls whenever the data disk is the limit, which more syncs would only lower. */
-void replicas_make_room(struct replicas *replicas, const uint64_t *group_ids, size_t count,
-                        bool is_stalled)
+void replicas_make_room(struct replicas *replicas, const struct journal_pressure *pressure)
 {
-    for (size_t i = 0; i < count; i++) {
-        struct group *group = replicas_group(replicas, group_ids[i]);
-        bool repeats = is_stalled && group != NULL && group->dir->data->link == NULL;
-        if (group != NULL && (repeats || !group->checkpoint.is_running)) {
-            group_make_room(group);
+    for (size_t i = 0; i < pressure->count; i++) {
+        struct group *group = replicas_group(replicas, pressure->groups[i]);
+        if (group == NULL) {
+            continue;
+        }
+        bool repeats = pressure->is_stalled && group->dir->data->link == NULL;
+        if (repeats || !group->checkpoint.is_running) {
+            make_room(group, pressure->wants_copies);
+        }
+        if (pressure->is_stalled && waits_for_journal(group)) {
+            journal_allow_overflow(group->dir->journal);
         }
     }
 }

@@ -4,7 +4,6 @@
 #include "broker/replica/recovery/group_kept.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,44 +19,20 @@
 #include "storage/kept_records.h"
 #include "storage/log_dir.h"
 
-enum { RECORD_BYTES = 64 }; /* without its payload, in the ring */
-
 static const char *groups_path_of(const struct group *group)
 {
     return log_dir_groups_path(group->dir->data->log_dir);
 }
 
-/* What the records take in the ring at most, together, leaves room for what comes behind them and
- * for the other groups: the journal must not be full before this one can write a checkpoint. */
-static bool has_room(const struct group *group, const struct journal_boot *boot)
-{
-    uint64_t bytes = 0;
-    struct journal_stats stats;
-    journal_read_stats(group->dir->journal, &stats);
-    for (size_t i = 0; i < boot->count; i++) {
-        bytes += RECORD_BYTES + boot->records[i].payload.length;
-    }
-    if (bytes <= stats.limit_bytes / 2) {
-        return true;
-    }
-    log_error("replica", "The replica of %s has %" PRIu64 " bytes of spilled records to return to "
-              "the journal. Set journal.size.bytes to at least twice that.", GROUP_LABEL(group),
-              bytes);
-    return false;
-}
-
 enum status group_kept_read(struct group *group, const struct group_start *start)
 {
-    enum status status = STATUS_OK;
     if (group->topic == NULL) {
         return STATUS_OK; /* without its metadata a node does nothing that would fill the journal */
     }
     if (start->boot == NULL || !start->existed) {
         return kept_records_remove(groups_path_of(group), group->id); /* of an earlier stay */
     }
-    status = boot_read_kept(start->boot, groups_path_of(group));
-    bool is_kept = status == STATUS_OK && start->boot->is_kept;
-    return is_kept && !has_room(group, start->boot) ? STATUS_LIMIT : status;
+    return boot_read_kept(start->boot, groups_path_of(group));
 }
 
 /* ---- Back to the journal ------------------------------------------------------------------- */

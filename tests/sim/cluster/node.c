@@ -585,7 +585,8 @@ void node_press(struct sim_node *node)
         }
     }
     enter(node);
-    storage_watch_handler(node->broker->dirs).pressure(node->broker->dirs, ids, count, false);
+    const struct journal_pressure pressure = {.groups = ids, .count = count, .wants_copies = true};
+    storage_watch_handler(node->broker->dirs).pressure(node->broker->dirs, &pressure);
     leave();
     node_wake(node, 0);
 }

@@ -175,10 +175,19 @@ static void rebuild_live(struct world *world, unsigned number)
     vote->frame = vote->frame == 0 ? world->last_frame : vote->frame;
 }
 
+/* As if the oldest file sometimes had entries that are not committed. */
+static void pressure(void *context, const struct journal_pressure *request)
+{
+    struct world *world = context;
+    if (request->is_stalled && world_random(world, 3) == 0) {
+        journal_allow_overflow(world->journal);
+    }
+}
+
 static bool open_journal(struct world *world)
 {
     struct journal_handler handler = {.context = world, .replay = replay, .damage = damage,
-        .failed = failed};
+        .pressure = pressure, .failed = failed};
     for (uint64_t serial = 1; serial < world->record_count; serial++) {
         world->records[serial].replayed = false;
     }

@@ -44,7 +44,11 @@ static void plan_faults(struct world *world)
 static void live(struct world *world)
 {
     uint64_t steps = 20 + world_random(world, STEPS_MAX);
+    uint64_t start_steps = world_random(world, steps / 2);
     for (uint64_t i = 0; i < steps && !sim_disk_crashed(); i++) {
+        if (i == start_steps) {
+            journal_running(world->journal);
+        }
         if (world->failed || log_writer_status(world->writer) != STATUS_OK) {
             return;
         }

@@ -22,6 +22,7 @@ struct fixture {
     unsigned failures;       /* calls of the handler */
     unsigned pressures;
     unsigned stalls;
+    bool wants_copies;       /* at the last pressure */
     bool mark_under_pressure;
     uint64_t next_index[GROUPS + 1];
     uint64_t first_replayed[GROUPS + 1];
@@ -64,12 +65,14 @@ static void damage(void *context, const struct journal_damage *damage)
     ((struct fixture *)context)->damages++;
 }
 
-static void pressure(void *context, const uint64_t *groups, size_t count, bool stalled)
+static void pressure(void *context, const struct journal_pressure *request)
 {
     struct fixture *f = context;
+    const uint64_t *groups = request->groups;
     f->pressures++;
-    f->stalls += stalled ? 1 : 0;
-    for (size_t i = 0; i < count && f->mark_under_pressure; i++) {
+    f->wants_copies = request->wants_copies;
+    f->stalls += request->is_stalled ? 1 : 0;
+    for (size_t i = 0; i < request->count && f->mark_under_pressure; i++) {
         ck_assert_uint_le(groups[i], GROUPS);
         journal_mark(f->journal, groups[i], f->next_index[groups[i]] - 1);
     }
@@ -223,6 +226,7 @@ START_TEST(full_ring_waits_for_marks_and_then_goes_on_in_order)
 {
     struct fixture f;
     start(&f);
+    journal_running(f.journal);
     for (unsigned i = 0; i < 200; i++) {
         submit_entry(&f, 1);
     }
@@ -249,25 +253,156 @@ START_TEST(full_ring_waits_for_marks_and_then_goes_on_in_order)
 }
 END_TEST
 
-START_TEST(restart_of_a_full_ring_can_be_worked_free)
+static unsigned files_on_disk(void)
+{
+    unsigned count = 0;
+    while (sim_disk_file_name(count) != NULL) {
+        count++;
+    }
+    return count;
+}
+
+static void write_entries(struct fixture *f, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        submit_entry(f, 1);
+        work(f);
+    }
+}
+
+/* Leaves one entry waiting. */
+static void fill(struct fixture *f)
+{
+    journal_running(f->journal);
+    for (unsigned stalls = f->stalls; f->stalls == stalls;) {
+        write_entries(f, 1);
+    }
+}
+
+static void restart(struct fixture *f)
+{
+    journal_abandon(f->journal);
+    ck_assert_int_eq(try_open(f), STATUS_OK);
+    ck_assert_uint_eq(f->damages, 0);
+    f->next_index[1] = f->last_replayed[1] + 1;
+}
+
+START_TEST(a_start_never_waits_for_room)
 {
     struct fixture f;
     start(&f);
-    for (unsigned i = 0; i < 200; i++) {
-        submit_entry(&f, 1);
+    fill(&f);
+    for (unsigned starts = 0; starts < 5; starts++) {
+        unsigned done = f.done;
+        restart(&f);
+        ck_assert_uint_eq(f.last_replayed[1], done);
+        write_entries(&f, 20);
+        ck_assert_uint_eq(f.done, done + 20);
     }
-    work(&f);
-    unsigned written = f.done;
-    journal_abandon(f.journal);
-    ck_assert_int_eq(try_open(&f), STATUS_OK);
-    ck_assert_uint_ge(f.last_replayed[1], written);
-    f.next_index[1] = f.last_replayed[1] + 1;
-    submit_entry(&f, 1);
-    work(&f);
-    journal_mark(f.journal, 1, f.last_replayed[1]);
-    work(&f);
-    ck_assert_uint_eq(f.done, written + 1);
+    ck_assert_uint_gt(files_on_disk(), FILES);
     stop(&f);
+}
+END_TEST
+
+START_TEST(an_allowed_overflow_takes_one_file)
+{
+    struct fixture f;
+    start(&f);
+    fill(&f);
+    unsigned done = f.done;
+    journal_allow_overflow(f.journal);
+    work(&f);
+    ck_assert_uint_eq(f.done, done + 1);
+    fill(&f);
+    ck_assert_uint_eq(files_on_disk(), FILES + 1);
+    stop(&f);
+}
+END_TEST
+
+START_TEST(on_a_full_disk_an_overflow_takes_the_spare_file_write_by_write)
+{
+    struct fixture f;
+    start(&f);
+    fill(&f);
+    sim_disk_set_capacity((uint64_t)FILES * FILE_BYTES);
+    unsigned done = f.done;
+    journal_allow_overflow(f.journal);
+    work(&f);
+    write_entries(&f, 1);
+    ck_assert_uint_eq(f.done, done + 1);
+    journal_mark(f.journal, 1, f.done);
+    work(&f);
+    ck_assert_uint_eq(f.done, done + 2);
+    ck_assert_uint_eq(files_on_disk(), FILES);
+    stop(&f);
+}
+END_TEST
+
+START_TEST(a_forget_behind_a_full_ring_is_written)
+{
+    struct fixture f;
+    start(&f);
+    fill(&f);
+    unsigned done = f.done;
+    submit(&f, (struct journal_record){.kind = JOURNAL_FORGET, .group = 1}, NULL);
+    f.now_ms += 1000;
+    work(&f);
+    work(&f);
+    ck_assert_uint_eq(f.done, done + 2);
+    ck_assert_uint_eq(files_on_disk(), FILES);
+    stop(&f);
+}
+END_TEST
+
+START_TEST(replayed_entries_are_copied_only_when_that_halves_the_ring)
+{
+    struct fixture f;
+    start(&f);
+    fill(&f);
+    ck_assert(f.wants_copies);
+    restart(&f);
+    unsigned overflows = 0;
+    for (fill(&f); !f.wants_copies; fill(&f)) {
+        journal_allow_overflow(f.journal);
+        work(&f);
+        ck_assert_uint_lt(++overflows, FILES);
+    }
+    ck_assert_uint_ge(overflows, 2);
+    stop(&f);
+}
+END_TEST
+
+/* The power fails at each operation in turn, and each seed keeps other unsynced changes. */
+START_TEST(overflow_files_are_removed_across_power_cuts)
+{
+    bool was_cut = true;
+    for (int64_t operations = 0; was_cut; operations++) {
+        struct fixture f = {.now_ms = 1000, .file_bytes = FILE_BYTES, .next_index = {1, 1}};
+        sim_disk_reset((uint64_t)_i + 1);
+        sim_clock_reset(1);
+        ck_assert_int_eq(try_open(&f), STATUS_OK);
+        write_entries(&f, 100);
+        ck_assert_uint_ge(files_on_disk(), FILES + 3);
+        uint64_t last = f.done;
+        sim_disk_crash_after(operations);
+        journal_running(f.journal);
+        journal_mark(f.journal, 1, last);
+        work(&f);
+        was_cut = sim_disk_crashed();
+        ck_assert(was_cut || files_on_disk() == FILES);
+        journal_abandon(f.journal);
+        sim_disk_crash_after(-1);
+        sim_disk_restart();
+        ck_assert_int_eq(try_open(&f), STATUS_OK);
+        write_entries(&f, 1);
+        restart(&f);
+        ck_assert_uint_eq(f.last_replayed[1], last + 1);
+        journal_running(f.journal);
+        journal_mark(f.journal, 1, last + 1);
+        work(&f);
+        ck_assert_uint_eq(files_on_disk(), FILES);
+        stop(&f);
+    }
 }
 END_TEST
 
@@ -607,7 +742,12 @@ int main(void)
     tcase_add_test(tests, files_are_used_again_and_votes_move_on);
     tcase_add_test(tests, a_vote_that_moves_on_records_an_earlier_mark);
     tcase_add_test(tests, full_ring_waits_for_marks_and_then_goes_on_in_order);
-    tcase_add_test(tests, restart_of_a_full_ring_can_be_worked_free);
+    tcase_add_test(tests, a_start_never_waits_for_room);
+    tcase_add_test(tests, an_allowed_overflow_takes_one_file);
+    tcase_add_test(tests, on_a_full_disk_an_overflow_takes_the_spare_file_write_by_write);
+    tcase_add_test(tests, a_forget_behind_a_full_ring_is_written);
+    tcase_add_test(tests, replayed_entries_are_copied_only_when_that_halves_the_ring);
+    tcase_add_loop_test(tests, overflow_files_are_removed_across_power_cuts, 0, 8);
     tcase_add_test(tests, failed_write_ends_everything_with_its_status);
     tcase_add_test(tests, full_disk_is_met_by_growth_alone_and_kills_only_without_hope);
     tcase_add_test(tests, one_write_serves_all_groups);

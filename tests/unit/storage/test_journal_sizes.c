@@ -39,11 +39,10 @@ static void damage(void *context, const struct journal_damage *found)
 }
 
 /* Checkpoints as late as possible: only when the ring is full. */
-static void pressure(void *context, const uint64_t *groups, size_t count, bool stalled)
+static void pressure(void *context, const struct journal_pressure *request)
 {
     struct fixture *f = context;
-    (void)groups;
-    if (stalled && count > 0) {
+    if (request->is_stalled && request->count > 0) {
         journal_mark(f->journal, 1, f->written_index);
     }
 }
