@@ -89,7 +89,7 @@ static inline enum status decode_view(struct decoder *decoder, const struct mess
     }
     if (length < 0) {
         *view = VIEW_NULL;
-        return field_may_be_null(field, decoder->version) ? STATUS_OK : STATUS_INVALID;
+        return field_view_may_be_null(field, decoder->version) ? STATUS_OK : STATUS_INVALID;
     }
     if (field->kind == FIELD_STRING && length > FIELD_STRING_LIMIT_BYTES) {
         return STATUS_INVALID;

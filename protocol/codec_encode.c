@@ -88,7 +88,7 @@ static inline enum status encode_view(struct encoder *encoder, const struct mess
     bool compact = encoder->flexible && !(field->flags & FIELD_PLAIN_LENGTH);
     size_t plain_bytes = field->kind == FIELD_STRING ? 2 : 4;
     if (view.data == NULL) {
-        if (!field_may_be_null(field, encoder->version)) {
+        if (!field_view_may_be_null(field, encoder->version)) {
             return STATUS_UNSUPPORTED;
         }
         encode_length(encoder, compact, plain_bytes, -1);

@@ -33,6 +33,12 @@ static inline bool field_may_be_null(const struct message_field *field, int16_t 
     return version >= field->first_null_version && version <= field->last_null_version;
 }
 
+/* For a string or bytes. An array of them may be null, but its elements may not. */
+static inline bool field_view_may_be_null(const struct message_field *field, int16_t version)
+{
+    return !(field->flags & FIELD_ARRAY) && field_may_be_null(field, version);
+}
+
 /* The array whose pointer and count begin at `at`. */
 static inline struct field_array field_array(const uint8_t *at)
 {

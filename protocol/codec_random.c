@@ -49,7 +49,7 @@ static size_t invent_length(struct inventor *inventor)
 static bool invent_view(struct inventor *inventor, const struct message_field *field,
     struct view *view)
 {
-    if (field_may_be_null(field, inventor->version) && one_in(inventor, 4)) {
+    if (field_view_may_be_null(field, inventor->version) && one_in(inventor, 4)) {
         *view = VIEW_NULL;
         return true;
     }

@@ -1,5 +1,6 @@
 /* Input that is cut short, lies about its counts or says null where none may be never gets through,
  * and never makes the decoder allocate for what is not there. */
+#include "messages/describe_configs.h"
 #include "protocol/codec.h"
 
 #include <stdlib.h>
@@ -165,6 +166,16 @@ START_TEST(views_point_into_the_input)
 }
 END_TEST
 
+START_TEST(the_elements_of_a_nullable_array_are_not_null)
+{
+    /* One resource of type 2 named "t", whose keys are null, or one null string. */
+    ck_assert_int_eq(decode(&describe_configs_request_type, 1,
+        VIEW_LITERAL("\0\0\0\1\2\0\1t\xff\xff\xff\xff\0")), STATUS_OK);
+    ck_assert_int_eq(decode(&describe_configs_request_type, 1,
+        VIEW_LITERAL("\0\0\0\1\2\0\1t\0\0\0\1\xff\xff\0")), STATUS_INVALID);
+}
+END_TEST
+
 START_TEST(unknown_tags_are_skipped)
 {
     struct arena arena;
@@ -274,6 +285,7 @@ int main(void)
     tcase_add_test(tests, arena_limit_is_kept);
     tcase_add_test(tests, null_only_where_it_may_be);
     tcase_add_test(tests, views_point_into_the_input);
+    tcase_add_test(tests, the_elements_of_a_nullable_array_are_not_null);
     tcase_add_test(tests, unknown_tags_are_skipped);
     tcase_add_test(tests, tagged_fields_fill_their_size);
     tcase_add_test(tests, nullable_structs);
