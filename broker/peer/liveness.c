@@ -28,16 +28,20 @@ void liveness_init(struct liveness *liveness, uint32_t silent_ms)
     pthread_mutex_init(&liveness->lock, NULL);
 }
 
-static struct liveness_node *find(const struct liveness *liveness, int32_t node, int32_t key)
+/* Requests name any id. */
+static struct liveness_node *find(const struct liveness *liveness, int32_t node)
 {
-    assert(node >= 0 && node < INT32_MAX);
+    if (node < 0) {
+        return NULL;
+    }
+    uint32_t key = (uint32_t)node + 1;
     int hint = atomic_load_explicit(&liveness->hints[node % LIVENESS_HINTS], memory_order_relaxed);
     if (atomic_load_explicit(&liveness->nodes[hint].key, memory_order_acquire) == key) {
         return (struct liveness_node *)(uintptr_t)&liveness->nodes[hint];
     }
     for (int i = 0; i < LIVENESS_NODES; i++) {
         const struct liveness_node *place = &liveness->nodes[i];
-        int32_t found = atomic_load_explicit(&place->key, memory_order_acquire);
+        uint32_t found = atomic_load_explicit(&place->key, memory_order_acquire);
         if (found == key || found == 0) {
             return found == key ? (struct liveness_node *)(uintptr_t)place : NULL;
         }
@@ -80,19 +84,20 @@ static void assign(struct liveness *liveness, struct liveness_node *node, int32_
     for (int i = 0; i < LIVENESS_NODES / 64; i++) {
         node->reached[i] = 0;
     }
-    node->key = id + 1;
+    node->key = (uint32_t)id + 1;
     liveness->hints[id % LIVENESS_HINTS] = (uint16_t)(node - liveness->nodes);
 }
 
 struct liveness_node *liveness_add(struct liveness *liveness, int32_t node)
 {
-    struct liveness_node *found = find(liveness, node, node + 1);
+    assert(node >= 0);
+    struct liveness_node *found = find(liveness, node);
     if (found != NULL && atomic_load(&found->alive)) {
         return found;
     }
     uint64_t now_ms = clock_monotonic_ms();
     pthread_mutex_lock(&liveness->lock);
-    found = find(liveness, node, node + 1);
+    found = find(liveness, node);
     if (found == NULL && (found = find_vacant(liveness, now_ms)) != NULL) {
         assign(liveness, found, node);
     }
@@ -105,18 +110,17 @@ struct liveness_node *liveness_add(struct liveness *liveness, int32_t node)
 
 const struct liveness_node *liveness_find(const struct liveness *liveness, int32_t node)
 {
-    bool can_be = node >= 0 && node < INT32_MAX; /* clients name any */
-    return can_be ? find(liveness, node, node + 1) : NULL;
+    return find(liveness, node);
 }
 
 int32_t liveness_id(const struct liveness_node *node)
 {
-    return atomic_load_explicit(&node->key, memory_order_relaxed) - 1;
+    return (int32_t)(atomic_load_explicit(&node->key, memory_order_relaxed) - 1);
 }
 
 void liveness_set_max_format_level(struct liveness *liveness, int32_t node, int16_t level)
 {
-    struct liveness_node *found = find(liveness, node, node + 1);
+    struct liveness_node *found = find(liveness, node);
     assert(level > 0);
     if (found != NULL) {
         atomic_store(&found->max_format_level, level);
@@ -267,7 +271,7 @@ void liveness_is_controller(struct liveness *liveness, struct liveness_node *nod
 
 void liveness_forget_controller(struct liveness *liveness, int32_t node)
 {
-    struct liveness_node *found = find(liveness, node, node + 1);
+    struct liveness_node *found = find(liveness, node);
     if (found != NULL) {
         liveness_is_controller(liveness, found, (struct uuid){0});
     }

@@ -42,7 +42,7 @@ enum {
 enum liveness_metadata { LIVENESS_NOT_ASKED, LIVENESS_EMPTY, LIVENESS_KEPT };
 
 struct liveness_node {
-    _Atomic int32_t key;         /* node id + 1; 0: not in use */
+    _Atomic uint32_t key;        /* node id + 1; 0: not in use */
     atomic_int incoming;         /* connections on which the node said hello */
     _Atomic uint64_t heard_ms;   /* monotonic */
     _Atomic int64_t wall_ms;     /* from its last PeerClock; 0: there was none */

@@ -37,7 +37,6 @@ static struct early_message *oldest(struct early *early)
 void early_add(struct early *early, uint64_t group, const struct raft_message *message,
                uint64_t now_ms)
 {
-    assert(message->kind >= RAFT_PRE_VOTE);
     if (message->entry_count > 0) {
         return;
     }

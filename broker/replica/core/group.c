@@ -55,7 +55,9 @@ int16_t group_error(const struct group *group)
  * too, they may know of it first. */
 static enum status apply_payload(struct group *group, struct slice payload, int64_t now_ms)
 {
-    assert(payload.length > GROUP_PAYLOAD_PREFIX);
+    if (payload.length <= GROUP_PAYLOAD_PREFIX) {
+        return STATUS_CORRUPT;
+    }
     uint32_t prefix = load_be32(payload.data);
     int32_t number = (int32_t)(prefix & 0xffffff);
     struct partition *partition = group_partition(group, number);

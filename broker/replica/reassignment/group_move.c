@@ -229,7 +229,6 @@ void replicas_completed_moves(struct replicas *replicas, uint64_t now_ms, struct
 int16_t group_hand_to(struct group *group, int32_t node)
 {
     int16_t error = group_error(group);
-    assert(node >= 0 || node == RAFT_NO_NODE);
     if (error != KAFKA_NONE || node == raft_id(group->raft)) {
         return error;
     }
