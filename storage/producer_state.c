@@ -443,6 +443,9 @@ void producer_state_forget_from(struct producer_state *state, int64_t offset)
 /* Takes back the markers, and the start of a transaction, at or above the offset. */
 static void undo_from(const struct producer *producer, int64_t offset, struct producer_info *info)
 {
+    if (offset == INT64_MAX) {
+        return; /* each append asks for the present state, and the history may be long */
+    }
     LIST_EACH(const struct marker_undo, undo, &producer->history, of_producer) {
         if (undo->offset >= offset) {
             info->epoch = undo->epoch;

@@ -99,7 +99,8 @@ static void begin_leading_log(struct partition *partition)
 
 static void begin_leading(struct group *group)
 {
-    assert(!group->leads && list_is_empty(&group->proposals.pending));
+    assert(!group->leads && list_is_empty(&group->proposals.pending) &&
+           list_is_empty(&group->proposals.synced));
     group->leads = true;
     group->shard->counters.elections_won++;
     atomic_fetch_add(&group->shard->health.led_groups, group->topic != NULL ? 1 : 0);

@@ -1,4 +1,4 @@
-/* Three lists in order of index: one waits for the commit, one for the own disk, and one, after the
+/* Lists in order of index: two wait for the commit, one for the own disk, and one, after the
  * commit, for more copies than that needs. Who is told may propose again: one leaves the list
  * before being told. */
 #include "broker/replica/core/proposals.h"
@@ -13,6 +13,7 @@
 
 void proposals_init(struct group *group)
 {
+    list_init(&group->proposals.synced);
     list_init(&group->proposals.pending);
     list_init(&group->proposals.durable_waits);
     list_init(&group->proposals.copy_waits);
@@ -106,6 +107,10 @@ static void complete(struct group *group, struct list *proposals, uint64_t index
             break;
         }
         list_remove(link);
+        if (proposal->when_durable && proposal->synced_ns == 0 &&
+            proposal->index <= raft_durable_index(group->raft)) {
+            proposal->synced_ns = clock_monotonic_ns();
+        }
         if (proposal->copies > 0) {
             list_push_back(&group->proposals.copy_waits, link);
         } else {
@@ -114,32 +119,31 @@ static void complete(struct group *group, struct list *proposals, uint64_t index
     }
 }
 
-/* From the end, so that those which have long waited for followers are not visited again. */
-static void note_synced(const struct list *proposals, uint64_t index)
+/* Moves the proposals up to the index, so that a long list is not walked at each sync. */
+static void take_synced(struct list *from, uint64_t index, struct list *synced)
 {
-    uint64_t now_ns = list_is_empty(proposals) ? 0 : clock_monotonic_ns();
-    for (struct list_link *at = proposals->head.previous; at != &proposals->head;
-         at = at->previous) {
-        struct proposal *proposal = container_of(at, struct proposal, link);
-        if (proposal->synced_ns != 0) {
+    uint64_t now_ns = 0;
+    for (struct list_link *link; (link = list_first(from)) != NULL;) {
+        struct proposal *proposal = container_of(link, struct proposal, link);
+        if (proposal->index > index) {
             break;
         }
-        proposal->synced_ns = proposal->index <= index ? now_ns : 0;
+        now_ns = now_ns != 0 ? now_ns : clock_monotonic_ns();
+        proposal->synced_ns = now_ns;
+        list_remove(link);
+        list_push_back(synced, link);
     }
 }
 
 void proposals_complete(struct group *group)
 {
     uint64_t durable = raft_durable_index(group->raft);
-    if (durable != group->proposals.synced_index) {
-        group->proposals.synced_index = durable;
-        note_synced(&group->proposals.pending, durable);
-        note_synced(&group->proposals.durable_waits, durable);
-    }
+    take_synced(&group->proposals.pending, durable, &group->proposals.synced);
     if (!list_is_empty(&group->proposals.durable_waits)) {
         complete(group, &group->proposals.durable_waits,
                  durable > group->applied_index ? durable : group->applied_index);
     }
+    complete(group, &group->proposals.synced, group->applied_index);
     complete(group, &group->proposals.pending, group->applied_index);
     if (!list_is_empty(&group->proposals.copy_waits)) {
         complete_copied(group);
@@ -177,6 +181,7 @@ void proposals_expire(struct group *group, uint64_t now_ms)
     }
     list_init(&expired);
     group->proposals.deadline_ms = UINT64_MAX;
+    take_expired(group, &group->proposals.synced, now_ms, &expired);
     take_expired(group, &group->proposals.pending, now_ms, &expired);
     take_expired(group, &group->proposals.durable_waits, now_ms, &expired);
     take_expired(group, &group->proposals.copy_waits, now_ms, &expired);
@@ -189,5 +194,6 @@ void proposals_fail(struct group *group, enum status status)
     group->proposals.deadline_ms = UINT64_MAX;
     end_all(&group->proposals.copy_waits, status);
     end_all(&group->proposals.durable_waits, status);
+    end_all(&group->proposals.synced, status);
     end_all(&group->proposals.pending, status);
 }

@@ -14,9 +14,9 @@ struct group;
 /* The proposals that wait in a replica. Each list has struct proposal, in the order of index. */
 struct group_proposals {
     struct list pending; /* for their commit */
+    struct list synced; /* the same, after the leader's own sync; before all of `pending` */
     struct list durable_waits; /* for the leader's own sync */
     struct list copy_waits; /* applied, and waiting for more copies */
-    uint64_t synced_index; /* the proposals up to it have their synced_ns */
     uint64_t deadline_ms; /* no deadline is earlier; UINT64_MAX: there is none */
 };
 
