@@ -33,6 +33,31 @@ bool message_has_version(const struct message_type *type, int16_t version)
     return version >= type->first_version && version <= type->last_version;
 }
 
+static size_t count_elements(const struct message_struct *structure, const uint8_t *values)
+{
+    size_t count = 0;
+    for (unsigned i = 0; i < structure->field_count; i++) {
+        const struct message_field *field = &structure->fields[i];
+        struct field_array items = {values + field->offset, 1};
+        if (field->flags & FIELD_ARRAY) {
+            items = field_array(items.elements);
+            count += items.count > 0 ? (size_t)items.count : 0;
+        } else if (field->flags & FIELD_POINTER) {
+            items.elements = field_pointer(items.elements);
+            items.count = items.elements != NULL;
+        }
+        for (int32_t at = 0; field->kind == FIELD_STRUCT && at < items.count; at++) {
+            count += count_elements(field->structure,
+                                    items.elements + (size_t)at * field_value_size(field));
+        }
+    }
+    return count;
+}
+
+size_t message_count_elements(const struct message_type *type, const void *message)
+{
+    return count_elements(type->body, message);
+}
 
 static bool struct_equal(const struct message_struct *structure, int16_t version, const uint8_t *a,
     const uint8_t *b)

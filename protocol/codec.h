@@ -88,6 +88,9 @@ MUST_USE enum status message_encode_to(const struct message_type *type, int16_t 
 void message_encode_valid(const struct message_type *type, int16_t version, const void *message,
                           struct buffer *buffer);
 
+/* The elements of all arrays, at any depth. */
+size_t message_count_elements(const struct message_type *type, const void *message);
+
 /* Whether the fields of this version are equal, deeply. External records are equal by length. */
 bool message_equal(const struct message_type *type, int16_t version, const void *a,
     const void *b);

@@ -379,6 +379,10 @@ static void dispatch(struct request *request)
         request_refuse(request, what);
         return;
     }
+    if (!request_fits_memory(request)) {
+        request_refuse(request, "the request has more elements than ottla.memory.bytes allows");
+        return;
+    }
     if (request->connection->peer != NULL && !peer_access_allows_request(request)) {
         request_refuse(request, "partition data is not served on a controller listener");
         return;

@@ -11,6 +11,8 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/net/detail_counters.h"
 #include "broker/net/shared_body.h"
 #include "broker/request/accounting.h"
@@ -27,6 +29,8 @@ enum {
     DECODED_EXTRA = 64 * 1024,
     DECODED_MOST = 16 * 1024 * 1024,       /* so that a frame of tiny elements stays small */
     COPY_BELOW_BYTES = 16 * 1024,          /* smaller answers are copied into the output */
+    WAITING_BYTES_PER_ELEMENT = 256,       /* a handler takes up to 8 times that */
+    ELEMENTS_PER_PARTITION = 8,            /* with its topic and its replicas */
     OWN_BYTES = 4,                         /* of a shared body: the place of the throttle time */
 };
 
@@ -139,6 +143,22 @@ enum status request_decode_message(struct request *request, struct view body)
     /* What handlers take from here on is a small multiple of what was decoded. */
     request->arena.limit_bytes = SIZE_MAX / 2;
     return status;
+}
+
+bool request_fits_memory(const struct request *request)
+{
+    const struct shard *shard = request->home;
+    size_t limit = client_memory_limit(shard, CLIENT_WAITING) / WAITING_BYTES_PER_ELEMENT;
+    if (request->body.length <= limit || request->connection->peer != NULL) {
+        return true; /* an element takes a byte at least */
+    }
+    size_t count = message_count_elements(request->api->request, request->message);
+    uint32_t cursor = 0;
+    for (const struct topic_image *topic;
+         count > limit && (topic = topic_index_next(&shard->metadata->topics_by_id, &cursor));) {
+        limit += ELEMENTS_PER_PARTITION * (size_t)topic->partition_count;
+    }
+    return count <= limit;
 }
 
 void request_start(struct request *request)

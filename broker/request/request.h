@@ -128,6 +128,10 @@ struct request_dispatcher {
 MUST_USE bool request_decode_header(struct request *request, struct view *input);
 MUST_USE enum status request_decode_message(struct request *request, struct view body);
 
+/* Whether a client's decoded request has no more array elements than the node has memory to serve.
+ * A request that names each partition of the cluster always fits. */
+bool request_fits_memory(const struct request *request);
+
 /* Whether it is an ApiVersions request of an unknown version, whose body is not decoded. */
 bool request_is_future_api_versions(const struct request *request);
 

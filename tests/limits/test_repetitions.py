@@ -8,7 +8,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases  # noqa: E402
 from client import Client, wait_for  # noqa: E402
-from hostile import Watched  # noqa: E402
+from hostile import Watched, shard_seconds  # noqa: E402
+from ottla import IS_INSTRUMENTED  # noqa: E402
 
 FETCH, OFFSET_COMMIT, DESCRIBE_GROUPS, DESCRIBE_CONFIGS = 1, 8, 15, 32
 INVALID_COMMIT_OFFSET_SIZE = 28
@@ -51,6 +52,35 @@ def test_a_long_topic_name_with_many_partitions():
                          text(name) + struct.pack(">i", 20000) + parts + struct.pack(">i", 0),
                          False)
         assert len(client.receive_raw()) > 20000, "each of them has its error"
+
+
+def test_one_partition_written_very_often():
+    """The pending writes of one partition cost time in proportion to their number."""
+    entries = [{"partitionIndex": 0, "offset": 0}] * 60000
+    with Watched() as watched, Client(watched.port, 300) as client:
+        before = sum(shard_seconds(watched.broker.pid).values())
+        client.call("DeleteRecords", 1, topics=[{"name": "watched", "partitions": entries}])
+        marker = {"producerId": 7, "topics": [{"name": "markers", "partitionIndexes": [0] * 60000}]}
+        client.create_topic("markers")
+        client.call("WriteTxnMarkers", 1, markers=[marker])
+        spent_s = sum(shard_seconds(watched.broker.pid).values()) - before
+        assert spent_s < 3 or IS_INSTRUMENTED, spent_s
+
+
+def test_more_elements_than_a_small_broker_has_memory_for():
+    """A request of 3 MB would take 450 MB. One that names each partition is served."""
+    def alter(count):
+        topics = [{"topicName": "watched", "partitions": [{}] * count}]
+        client.send("AlterShareGroupOffsets", 0, groupId="g", topics=topics)
+
+    with Watched({"ottla.memory.bytes": 32 << 20}, memory_mib=100) as watched:
+        with Client(watched.port) as client:
+            alter(250000)
+            watched.gone(client.socket, "more elements than ottla.memory.bytes allows")
+        with Client(watched.port) as client:
+            client.create_topic("wide", 1000)
+            alter(16384 + 8000)
+            client.receive("AlterShareGroupOffsets", 0)
 
 
 def test_a_million_groups_without_a_name():
