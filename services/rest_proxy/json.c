@@ -148,7 +148,7 @@ void rest_put(struct rest_exchange *exchange, const char *format, ...)
         }
         if (*format == 's') {
             put_string(out, va_arg(arguments, const char *));
-        } else if (*format == 'c') {
+        } else if (*format == 'i') {
             buffer_append_text(out, va_arg(arguments, int) != 0 ? "true" : "false");
         } else if (*format == 'd') {
             put_number(out, va_arg(arguments, int), false);

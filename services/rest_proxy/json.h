@@ -34,7 +34,7 @@ struct vector rest_items(struct task *task, const struct doc *object, const char
                          bool is_required);
 
 /* Appends to the response, and cannot fail. In the format, ' stands for ", and a comma is left out
- * after an opening bracket. %s is a string or null, %c a boolean, %d an int, and PRId64 a number
+ * after an opening bracket. %s is a string or null, %i a boolean, %d an int, and PRId64 a number
  * that is null if it is negative. */
 void rest_put(struct rest_exchange *exchange, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

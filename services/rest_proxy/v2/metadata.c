@@ -41,7 +41,7 @@ static void put_partition(struct rest_exchange *exchange, const struct partition
     rest_put(exchange, ",{'partition':%d,'leader':%d,'replicas':[", partition->index,
              partition->leader);
     EACH(id, partition->replicas) {
-        rest_put(exchange, ",{'broker':%d,'leader':%c,'in_sync':%c}", *id, *id == partition->leader,
+        rest_put(exchange, ",{'broker':%d,'leader':%i,'in_sync':%i}", *id, *id == partition->leader,
                  ints_contain(partition->isr, *id));
     }
     rest_put(exchange, "]}");

@@ -89,7 +89,7 @@ static bool put_group(struct v3_place cluster, const struct group_listing *listi
     }
     v3_begin(v3_below(cluster, "consumer-group", remote_quote(exchange->task, listing->id)),
              "KafkaConsumerGroup");
-    rest_put(exchange, ",'consumer_group_id':%s,'is_simple':%c,'partition_assignor':%s,'state':%s",
+    rest_put(exchange, ",'consumer_group_id':%s,'is_simple':%i,'partition_assignor':%s,'state':%s",
              listing->id, *listing->protocol == 0, group.assignor,
              state_name(exchange->task, group.state));
     v3_link(v3_numbered(cluster, "broker", group.coordinator.id), "coordinator", "");

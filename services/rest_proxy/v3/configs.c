@@ -47,7 +47,7 @@ static void put_config(const struct owner *owner, const struct admin_config *ent
     } else {
         rest_put(exchange, ",'config_type':'BROKER'");
     }
-    rest_put(exchange, ",'name':%s,'value':%s,'is_default':%c,'is_read_only':%c,'is_sensitive':%c",
+    rest_put(exchange, ",'name':%s,'value':%s,'is_default':%i,'is_read_only':%i,'is_sensitive':%i",
              entry->name, entry->value, entry->source == ADMIN_SOURCE_DEFAULT, entry->is_read_only,
              entry->is_sensitive);
     rest_put(exchange, ",'source':%s,'synonyms':[", admin_config_source_name(entry->source));

@@ -13,7 +13,7 @@ static void put_figures(struct v3_place cluster, const char *name, bool is_inter
     struct v3_place place = v3_below(cluster, "topic", name);
     v3_begin(place, "KafkaTopic");
     rest_put(place.exchange,
-             ",'topic_name':%s,'is_internal':%c,'replication_factor':%d,'partitions_count':%d",
+             ",'topic_name':%s,'is_internal':%i,'replication_factor':%d,'partitions_count':%d",
              name, is_internal, factor > 0 ? factor : 0, partitions > 0 ? partitions : 0);
     v3_link(place, "partitions", "/partitions");
     v3_link(place, "configs", "/configs");
@@ -174,7 +174,7 @@ static void put_replica(struct v3_place cluster, const char *topic,
         v3_numbered(v3_below(cluster, "topic", topic), "partition", partition->index);
     v3_begin(v3_numbered(parent, "replica", id), "KafkaReplica");
     rest_put(exchange,
-             ",'topic_name':%s,'partition_id':%d,'broker_id':%d,'is_leader':%c,'is_in_sync':%c",
+             ",'topic_name':%s,'partition_id':%d,'broker_id':%d,'is_leader':%i,'is_in_sync':%i",
              topic, partition->index, id, id == partition->leader,
              ints_contain(partition->isr, id));
     v3_link(v3_numbered(cluster, "broker", id), "broker", "");
