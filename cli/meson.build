@@ -90,7 +90,6 @@ cli_sources = files(
   'init/declarations.c',
   'init/local_access.c',
   'init/provisioner.c',
-  'main.c',
   'node_command.c',
   'shortcuts/acl.c',
   'shortcuts/apply.c',

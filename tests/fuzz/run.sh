@@ -8,7 +8,7 @@ set -eu
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 build=${1:-$tree/build-fuzz}
 seconds=${2:-60}
-[ $# -gt 2 ] && shift 2 || set -- message request batch unpack legacy mqtt mirror storage remote takeover config cli container stacks proxy security stores login tokens http acls delay search share avro_schema avro_data json_schema json_data proto_text proto_descriptor proto_data registry provision
+[ $# -gt 2 ] && shift 2 || set -- broker peer message request batch unpack legacy mqtt mirror storage remote takeover config cli container stacks proxy security stores login tokens http acls delay search share avro_schema avro_data json_schema json_data proto_text proto_descriptor proto_data registry provision
 # Several runs may share the build.
 mkdir -p "$build"
 exec 9>"$build/run.lock"

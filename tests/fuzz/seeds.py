@@ -10,6 +10,7 @@ import struct
 import sys
 
 from mqtt_seeds import mqtt_seeds
+from samples import broker_seeds, peer_seeds
 from schema_seeds import SCHEMA_SEEDS
 from store_seeds import stores_seeds
 from takeover_seeds import takeover_seeds
@@ -212,7 +213,7 @@ def main():
               'unpack': unpack_seeds, 'storage': storage_seeds, 'config': config_seeds,
               'container': container_seeds, 'cli': cli_seeds, 'security': security_seeds,
               'stores': stores_seeds, 'takeover': takeover_seeds,
-              'share': batch_seeds,
+              'share': batch_seeds, 'broker': broker_seeds, 'peer': peer_seeds,
               **SCHEMA_SEEDS,
               'login': login_seeds, 'tokens': tokens_seeds, 'acls': acls_seeds}
     os.makedirs(sys.argv[2], exist_ok=True)
