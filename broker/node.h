@@ -103,6 +103,7 @@ struct broker {
     struct throttle *throttle;
     struct first_sequences *first_sequences;
     struct scrubber *scrubber;
+    int64_t cleaner_map_bytes;  /* of memory_budget */
     atomic_int diverged_groups; /* replicas that differ from their leader's */
     struct remote_node *remote; /* null without a remote store */
 

@@ -3,6 +3,7 @@
 #include "protocol/compress.h"
 
 #include <assert.h>
+#include <stdatomic.h>
 #include <string.h>
 
 #include "base/min_max.h"
@@ -22,14 +23,30 @@ static const struct compress_format *const formats[COMPRESSION_COUNT] = {
     [COMPRESSION_ZSTD] = &compress_zstd,
 };
 
+static atomic_size_t process_history_bytes = DECOMPRESSOR_HISTORY_MAX_BYTES;
+
+void decompressor_limit_history(size_t bytes)
+{
+    process_history_bytes = min_u64(bytes, DECOMPRESSOR_HISTORY_MAX_BYTES);
+}
+
+bool decompressor_may_keep(const struct decompressor *stream, uint64_t bytes)
+{
+    return bytes <= process_history_bytes &&
+           (stream->max_history_bytes == 0 || bytes <= stream->max_history_bytes);
+}
+
 enum status decompressor_start(struct decompressor *stream, enum compression compression,
     struct view input)
 {
     if (compression >= COMPRESSION_COUNT) {
         return STATUS_INVALID;
     }
+    decompressor_trim(stream); /* zstd would fill the large window of an earlier stream */
     stream->compression = compression;
     stream->input = input;
+    stream->made_bytes = 0;
+    stream->window_bytes = 0;
     stream->is_complete = compression == COMPRESSION_NONE;
     if (compression == COMPRESSION_NONE) {
         return STATUS_OK;
@@ -55,6 +72,7 @@ enum status decompressor_read(struct decompressor *stream, uint8_t *output, size
     enum status status = formats[stream->compression]->read(stream, output, capacity, made);
     bool is_stuck = *made == 0 && stream->input.length == left && !stream->is_complete;
     assert(*made <= capacity);
+    stream->made_bytes += *made;
     return status == STATUS_OK && is_stuck ? STATUS_TRUNCATED : status;
 }
 
@@ -129,7 +147,7 @@ enum status compress_unpack(enum compression compression, struct view input, siz
     struct buffer *output)
 {
     assert(limit_bytes < SIZE_MAX / 2);
-    struct decompressor stream = {.block_limit_bytes = limit_bytes};
+    struct decompressor stream = {.max_history_bytes = limit_bytes + 1};
     size_t start = output->length;
     size_t step = min_u64(ROOM_MIN_BYTES + 4 * input.length, ROOM_MAX_BYTES);
     enum status status = decompressor_start(&stream, compression, input);

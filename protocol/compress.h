@@ -30,6 +30,16 @@ enum compression {
 /* As level: what the compressor does when nobody asks for anything. */
 enum { COMPRESS_LEVEL_DEFAULT = INT32_MIN };
 
+/* As level: the default one, with the longest history that Produce accepts in any topic. */
+enum { COMPRESS_LEVEL_LONG_HISTORY = INT32_MIN + 1 };
+
+/* The history of a stream is the output that its codec must keep: a whole snappy block, or the part
+ * of a zstd window that is filled. The sender chooses it. That of gzip and LZ4 is small. */
+enum { DECOMPRESSOR_HISTORY_MAX_BYTES = 128 * 1024 * 1024 };
+
+/* Lowers that max for all streams of the process. */
+void decompressor_limit_history(size_t bytes);
+
 /* Appends the packed bytes. Levels are the library's own (gzip 1-9, lz4 1-17, zstd -131072 to 22);
  * others are brought into that range; snappy has none. As in Kafka, lz4 level 9 selects the fast
  * compressor. Cannot fail. */
@@ -48,7 +58,9 @@ struct decompressor {
     enum compression compression;
     struct view input;            /* not consumed yet */
     bool is_strict;               /* accept only the LZ4 framing that Kafka's Java client reads */
-    size_t block_limit_bytes;     /* snappy cannot stream inside a block: the max size of one */
+    size_t max_history_bytes;     /* 0: only the max of the process applies */
+    uint64_t made_bytes;          /* the output so far */
+    uint64_t window_bytes;        /* zstd: the largest window of the frames so far */
     bool is_complete;             /* the input may end here */
     bool is_framed;               /* snappy: the input has snappy-java's framing */
     bool is_lz4_context_clean;    /* its last read completed a frame */
@@ -57,13 +69,14 @@ struct decompressor {
     void *contexts[COMPRESSION_COUNT];
 };
 
-/* Starts a stream. The caller sets is_strict and block_limit_bytes before. The input must stay
+/* Starts a stream. The caller sets is_strict and max_history_bytes before. The input must stay
  * alive while it is read. Errors are those of decompressor_read. */
 MUST_USE enum status decompressor_start(struct decompressor *stream, enum compression compression,
     struct view input);
 
 /* Writes up to `capacity` bytes and sets *made, which may be 0 while input is consumed.
- * STATUS_NOT_FOUND: the stream has ended. Other errors are those of compress_unpack. */
+ * STATUS_NOT_FOUND: the stream has ended. STATUS_LIMIT: the history exceeds its max; the call may
+ * be repeated with a higher one. Other errors are those of compress_unpack. */
 MUST_USE enum status decompressor_read(struct decompressor *stream, uint8_t *output,
     size_t capacity, size_t *made);
 
@@ -76,6 +89,7 @@ void decompressor_free(struct decompressor *stream);
 /* A compression stream. It starts zeroed. */
 struct compressor {
     enum compression compression;
+    bool is_long;                 /* LZ4: it writes blocks of 4 MiB */
     void *context;
 };
 

@@ -26,6 +26,9 @@ extern const struct compress_format compress_zstd;
 /* The memory that a zstd decompression context holds, its window included. */
 size_t compress_zstd_context_bytes(const void *context);
 
+/* Whether the stream may keep that much history. */
+bool decompressor_may_keep(const struct decompressor *stream, uint64_t bytes);
+
 /* Marks the first `bytes` of the stream's input as consumed. */
 static inline void decompressor_consume(struct decompressor *stream, size_t bytes)
 {

@@ -21,7 +21,7 @@ static void *input_bytes(struct view input)
 
 static int clamp_level(int32_t level)
 {
-    if (level == COMPRESS_LEVEL_DEFAULT || level == Z_DEFAULT_COMPRESSION) {
+    if (level <= COMPRESS_LEVEL_LONG_HISTORY || level == Z_DEFAULT_COMPRESSION) {
         return Z_DEFAULT_COMPRESSION;
     }
     return level < 1 ? 1 : level > 9 ? 9 : level;

@@ -35,22 +35,30 @@ static void write_start(struct compressor *stream, int32_t level, uint64_t total
     struct buffer *output)
 {
     (void)total_bytes;
+    LZ4F_blockSizeID_t block = level == COMPRESS_LEVEL_LONG_HISTORY ? LZ4F_max4MB : LZ4F_max64KB;
     LZ4F_preferences_t preferences = {
-        .frameInfo = {.blockSizeID = LZ4F_max64KB, .blockMode = LZ4F_blockIndependent},
+        .frameInfo = {.blockSizeID = block, .blockMode = LZ4F_blockIndependent},
         .compressionLevel = clamp_level(level),
     };
     LZ4F_cctx *context = NULL;
     LZ4F_errorCode_t code = LZ4F_createCompressionContext(&context, LZ4F_VERSION);
     assert(!LZ4F_isError(code) && context != NULL);
     stream->context = context;
+    stream->is_long = block == LZ4F_max4MB;
     size_t room = LZ4F_HEADER_SIZE_MAX;
     uint8_t *at = buffer_extend(output, room);
     keep_written(output, room, LZ4F_compressBegin(context, at, room, &preferences));
 }
 
+static size_t bound_of(const struct compressor *stream, size_t input_bytes)
+{
+    static const LZ4F_preferences_t long_blocks = {.frameInfo.blockSizeID = LZ4F_max4MB};
+    return LZ4F_compressBound(input_bytes, stream->is_long ? &long_blocks : NULL);
+}
+
 static void write_some(struct compressor *stream, struct view input, struct buffer *output)
 {
-    size_t room = LZ4F_compressBound(input.length, NULL);
+    size_t room = bound_of(stream, input.length);
     uint8_t *at = buffer_extend(output, room);
     keep_written(output, room,
         LZ4F_compressUpdate(stream->context, at, room, input.data, input.length, NULL));
@@ -58,7 +66,7 @@ static void write_some(struct compressor *stream, struct view input, struct buff
 
 static void write_finish(struct compressor *stream, struct buffer *output)
 {
-    size_t room = LZ4F_compressBound(0, NULL);
+    size_t room = bound_of(stream, 0);
     uint8_t *at = buffer_extend(output, room);
     keep_written(output, room, LZ4F_compressEnd(stream->context, at, room, NULL));
 }

@@ -61,7 +61,7 @@ static enum status unpack_block(struct decompressor *stream, struct view block)
         length / EXPANSION_LIMIT > block.length) {
         return STATUS_INVALID;
     }
-    if (length > stream->block_limit_bytes) {
+    if (!decompressor_may_keep(stream, length)) {
         return STATUS_LIMIT;
     }
     stream->block.length = 0;
@@ -81,6 +81,7 @@ static bool starts_frame(struct view input)
 
 static enum status next_block(struct decompressor *stream)
 {
+    const struct view before = stream->input;
     if (stream->is_framed && stream->input.length >= FRAME_HEADER_BYTES &&
         starts_frame(stream->input)) {
         decompressor_consume(stream, FRAME_HEADER_BYTES); /* frames may be concatenated */
@@ -96,7 +97,9 @@ static enum status next_block(struct decompressor *stream)
     }
     struct view block = view_slice(stream->input, 0, length);
     decompressor_consume(stream, length);
-    return unpack_block(stream, block);
+    enum status status = unpack_block(stream, block);
+    stream->input = status == STATUS_LIMIT ? before : stream->input;
+    return status;
 }
 
 static enum status read_start(struct decompressor *stream)

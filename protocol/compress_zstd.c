@@ -5,9 +5,13 @@
 #include <assert.h>
 #include <zstd.h>
 
+#include "base/bytes.h"
+#include "base/min_max.h"
+
 enum {
     WINDOW_LOG_LIMIT = 27,     /* 128 MiB, what level 22 needs and the library's own default */
     WRITE_WINDOW_LOG_MAX = 23, /* 8 MiB, that of level 19: bounds the compressor's tables too */
+    LONG_WINDOW_LOG = 24,
     FIRST_ULTRA_LEVEL = 20,
     OUTPUT_STEP_BYTES = 16 * 1024,
 };
@@ -21,10 +25,14 @@ static void write_start(struct compressor *stream, int32_t level, uint64_t total
     ZSTD_CCtx *context = ZSTD_createCCtx();
     assert(context != NULL);
     /* The library brings levels into its range by itself. */
-    int chosen = level == COMPRESS_LEVEL_DEFAULT ? ZSTD_CLEVEL_DEFAULT : level;
+    int chosen = level <= COMPRESS_LEVEL_LONG_HISTORY ? ZSTD_CLEVEL_DEFAULT : level;
     ZSTD_CCtx_setParameter(context, ZSTD_c_compressionLevel, chosen);
     if (chosen >= FIRST_ULTRA_LEVEL) {
         ZSTD_CCtx_setParameter(context, ZSTD_c_windowLog, WRITE_WINDOW_LOG_MAX);
+    }
+    if (level == COMPRESS_LEVEL_LONG_HISTORY) {
+        ZSTD_CCtx_setParameter(context, ZSTD_c_windowLog, LONG_WINDOW_LOG);
+        ZSTD_CCtx_setParameter(context, ZSTD_c_enableLongDistanceMatching, 1);
     }
     ZSTD_CCtx_setPledgedSrcSize(context, total_bytes);
     stream->context = context;
@@ -71,10 +79,33 @@ static enum status read_start(struct decompressor *stream)
     return STATUS_OK;
 }
 
+/* The window of the frame at the front (RFC 8878, 3.1.1.1). A frame of another kind counts as
+ * one with the largest window, unless it is skippable. */
+static uint64_t window_of(struct view frame)
+{
+    enum { FLAGS_AT = 4, WINDOW_AT = 5, SINGLE_SEGMENT = 0x20, WINDOW_LOG_MIN = 10 };
+    uint32_t magic = frame.length > WINDOW_AT ? __builtin_bswap32(load_be32(frame.data)) : 0;
+    if (magic != ZSTD_MAGICNUMBER) {
+        return (magic & ZSTD_MAGIC_SKIPPABLE_MASK) == ZSTD_MAGIC_SKIPPABLE_START ? 0 : UINT64_MAX;
+    }
+    if (frame.data[FLAGS_AT] & SINGLE_SEGMENT) {
+        return ZSTD_getFrameContentSize(frame.data, frame.length);
+    }
+    uint64_t base = UINT64_C(1) << (WINDOW_LOG_MIN + (frame.data[WINDOW_AT] >> 3));
+    return base + base / 8 * (frame.data[WINDOW_AT] & 7);
+}
+
 /* 0 from the library says that a frame is complete. */
 static enum status read_some(struct decompressor *stream, uint8_t *output, size_t capacity,
     size_t *made)
 {
+    /* The library keeps the buffer of a larger window for the frames that follow. */
+    if (stream->is_complete || stream->window_bytes == 0) {
+        stream->window_bytes = max_u64(stream->window_bytes, max_u64(window_of(stream->input), 1));
+    }
+    if (!decompressor_may_keep(stream, min_u64(stream->window_bytes, stream->made_bytes))) {
+        return STATUS_LIMIT;
+    }
     ZSTD_inBuffer in = {stream->input.data, stream->input.length, 0};
     ZSTD_outBuffer out = {output, capacity, 0};
     size_t wanted = ZSTD_decompressStream(stream->contexts[COMPRESSION_ZSTD], &out, &in);

@@ -48,7 +48,6 @@ enum status record_stream_start(struct record_stream *stream, struct view batch,
     if (stream->buffer == NULL) {
         stream->buffer = memory_new(RECORD_STREAM_BUFFER_BYTES);
     }
-    stream->decompressor.block_limit_bytes = RECORD_STREAM_BLOCK_MAX_BYTES;
     return codec_error(decompressor_start(&stream->decompressor, batch_compression(header), body));
 }
 
@@ -180,6 +179,8 @@ static bool parse_field(struct record_stream *stream)
     }
     if (field == FIELD_HEAD) {
         stream->record.has_key = number >= 0;
+    } else if (field == FIELD_HEADER_COUNT) {
+        stream->record.header_count = number;
     }
     if (field != FIELD_HEADER_COUNT && field != FIELD_HEADER_VALUE) {
         stream->field++;

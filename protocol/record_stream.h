@@ -17,13 +17,12 @@
 enum {
     RECORD_STREAM_BUFFER_BYTES = 64 * 1024,
     RECORD_STREAM_OBSERVED_BYTES = 17,
-    /* A snappy block cannot be streamed. This limit equals that of a zstd window. */
-    RECORD_STREAM_BLOCK_MAX_BYTES = 128 * 1024 * 1024,
 };
 
 struct record_summary {
     int32_t offset_delta;
     int32_t size_bytes; /* uncompressed, without the length field */
+    int32_t header_count;
     int64_t timestamp;
     bool has_key;
     struct record_delay delay; /* zeroed unless the stream reads delays */
@@ -37,7 +36,7 @@ typedef void record_observer(void *context, enum record_part part, struct view s
 
 /* Starts zeroed and can be reused for any number of batches. */
 struct record_stream {
-    struct decompressor decompressor; /* the caller may set is_strict */
+    struct decompressor decompressor; /* the caller may set is_strict and max_history_bytes */
     bool reads_delays;                /* and this */
     record_observer *observe;         /* and these two */
     void *observer;
@@ -65,7 +64,7 @@ MUST_USE enum status record_stream_start(struct record_stream *stream, struct vi
  * STATUS_BUSY: the credit is spent; call again with more.
  * STATUS_INVALID: a record is malformed, or the record count is wrong.
  * STATUS_CORRUPT: the compressed data is invalid.
- * STATUS_LIMIT: a snappy block exceeds RECORD_STREAM_BLOCK_MAX_BYTES. */
+ * STATUS_LIMIT: the codec's history exceeds its max. */
 MUST_USE enum status record_stream_next(struct record_stream *stream, int64_t *credit,
                                         struct record_summary *record);
 

@@ -88,7 +88,7 @@ static enum status take_headers(struct view *body, struct record *record)
     return body->length == 0 ? STATUS_OK : STATUS_INVALID;
 }
 
-static enum status take_body(const struct batch_header *header, struct view *body,
+static inline enum status take_deltas(const struct batch_header *header, struct view *body,
     struct record *record)
 {
     int64_t timestamp_delta = 0;
@@ -101,13 +101,6 @@ static enum status take_body(const struct batch_header *header, struct view *bod
     if (status == STATUS_OK) {
         status = varint_take_32(body, &offset_delta);
     }
-    if (status == STATUS_OK) {
-        record->body = *body;
-        status = take_field(body, &record->key);
-    }
-    if (status == STATUS_OK) {
-        status = take_field(body, &record->value);
-    }
     if (status != STATUS_OK) {
         return status;
     }
@@ -118,7 +111,27 @@ static enum status take_body(const struct batch_header *header, struct view *bod
     record->timestamp = batch_has(header, BATCH_LOG_APPEND_TIME)
         ? header->max_timestamp
         : (int64_t)((uint64_t)header->base_timestamp + (uint64_t)timestamp_delta);
-    return take_headers(body, record);
+    return STATUS_OK;
+}
+
+enum status record_take_deltas(const struct batch_header *header, struct view *body,
+    struct record *record)
+{
+    return take_deltas(header, body, record);
+}
+
+static enum status take_body(const struct batch_header *header, struct view *body,
+    struct record *record)
+{
+    enum status status = take_deltas(header, body, record);
+    if (status == STATUS_OK) {
+        record->body = *body;
+        status = take_field(body, &record->key);
+    }
+    if (status == STATUS_OK) {
+        status = take_field(body, &record->value);
+    }
+    return status == STATUS_OK ? take_headers(body, record) : status;
 }
 
 enum status record_next(struct record_iterator *iterator, struct record *record)

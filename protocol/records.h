@@ -2,7 +2,7 @@
  *
  * A broker mostly looks at the 61 bytes in front: it checks length and checksum, writes offset
  * and leader epoch (outside the checksum) and passes the rest on. Produce validates the records
- * with record_stream.h; internal topics read them with record_next. Batches of magic 0
+ * with record_stream.h; later readers use record_cursor.h. Batches of magic 0
  * and 1 are STATUS_UNSUPPORTED; protocol/legacy/ converts them. All views point into the batch.
  */
 #ifndef OTTLA_PROTOCOL_RECORDS_H
@@ -44,7 +44,8 @@ _Static_assert(offsetof(struct batch_layout, record_count) == 57, "record count"
 enum {
     BATCH_HEADER_BYTES = 61,
     BATCH_PREFIX_BYTES = 12,      /* base offset and length, which the length does not count */
-    BATCH_MAGIC = 2
+    BATCH_MAGIC = 2,
+    RECORD_HEAD_MAX_BYTES = 26    /* from a record's length field up to the bytes of its key */
 };
 
 /* Bits of the attributes; bits 0-2 are the compression. */
@@ -134,7 +135,8 @@ void batch_set_times(uint8_t *batch, struct batch_header *header);
 void batch_seal(uint8_t *batch, size_t size_bytes, struct batch_header *header);
 
 /* The records' bytes, unpacked into `scratch` when they are compressed, else inside the batch; at
- * most `limit_bytes`. `scratch` is emptied first. Errors are those of compress_unpack. */
+ * most `limit_bytes`. `scratch` is emptied first. Errors are those of compress_unpack.
+ * Only for batches that are known to be small; record_cursor.h reads any batch. */
 MUST_USE enum status batch_unpack(struct view batch, const struct batch_header *header,
     size_t limit_bytes, struct buffer *scratch, struct view *records);
 
@@ -168,6 +170,11 @@ struct record_iterator record_iterator_start(const struct batch_header *header,
 /* The next record. STATUS_NOT_FOUND: that was the last, and no bytes are left. STATUS_TRUNCATED,
  * STATUS_INVALID: the batch is not what it says it is. */
 MUST_USE enum status record_next(struct record_iterator *iterator, struct record *record);
+
+/* Takes the attributes and the deltas off the front of a record, behind its length field, and sets
+ * its offset and timestamp. Errors are those of record_next. */
+MUST_USE enum status record_take_deltas(const struct batch_header *header, struct view *body,
+    struct record *record);
 
 /* Takes the next header off the front of `headers` (start with record.headers, read header_count of
  * them). Same errors as record_next, which has already seen that the headers' bytes are whole. */

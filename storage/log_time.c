@@ -3,38 +3,25 @@
  * memory are looked at there. What cannot be unpacked is damage. */
 #include <assert.h>
 
-#include "protocol/record_stream.h"
 #include "storage/log_content.h"
 #include "storage/verify/segment_check.h"
 
-enum { UNPACK_LIMIT_BYTES = 256 * 1024 * 1024, VERIFIED_STEP_BYTES = 64 * 1024 };
+enum { VERIFIED_STEP_BYTES = 64 * 1024 };
 
 /* The first record of the batch that is at or after the time, and not below the log's start. */
 static enum status find_record(struct partition_log *log, struct view batch,
-    const struct batch_header *header, int64_t timestamp_ms, struct log_time_offset *found)
+    const struct batch_header *header, int64_t timestamp_ms, struct batch_finder *finder,
+    struct log_time_offset *found)
 {
-    struct record_stream stream = {0};
-    struct record_summary record;
-    int64_t credit = UNPACK_LIMIT_BYTES;
-    enum status status = record_stream_start(&stream, batch, header);
-    while (status == STATUS_OK
-        && (status = record_stream_next(&stream, &credit, &record)) == STATUS_OK) {
-        if (record.offset_delta < 0 || record.offset_delta > header->last_offset_delta) {
-            status = STATUS_INVALID;
-        } else if (record.timestamp >= timestamp_ms
-            && header->base_offset + record.offset_delta >= log->start_offset) {
-            *found = (struct log_time_offset){header->base_offset + record.offset_delta,
-                record.timestamp, header->leader_epoch};
-            break;
-        }
-    }
-    record_stream_free(&stream);
-    return status == STATUS_OK || status == STATUS_NOT_FOUND ? status : STATUS_CORRUPT;
+    struct log_time_offset wanted = {log->start_offset, timestamp_ms};
+    enum status status = finder->find(finder, batch, header, &wanted);
+    *found = status == STATUS_OK ? wanted : *found;
+    return status;
 }
 
 /* Looks through the batches in memory, from the one with `offset` on. */
 static enum status find_in_tail(struct partition_log *log, int64_t offset, int64_t timestamp_ms,
-    struct log_time_offset *found)
+    struct batch_finder *finder, struct log_time_offset *found)
 {
     const struct log_tail *tail = &log->content->tail;
     for (size_t i = log_tail_find(tail, offset); i < tail->count; i++) {
@@ -45,7 +32,7 @@ static enum status find_in_tail(struct partition_log *log, int64_t offset, int64
         if (header.max_timestamp < timestamp_ms) {
             continue;
         }
-        status = find_record(log, bytes, &header, timestamp_ms, found);
+        status = find_record(log, bytes, &header, timestamp_ms, finder, found);
         if (status != STATUS_NOT_FOUND) {
             return status;
         }
@@ -56,7 +43,8 @@ static enum status find_in_tail(struct partition_log *log, int64_t offset, int64
 /* Looks through the batches of a file from `from` on. Each step of the verification is twice as
  * long as the one before, because each may repeat the search. */
 static enum status find_in_file(struct partition_log *log, struct log_segment *segment,
-    struct batch_place from, int64_t timestamp_ms, struct log_time_offset *found)
+    struct batch_place from, int64_t timestamp_ms, struct batch_finder *finder,
+    struct log_time_offset *found)
 {
     struct file *file;
     struct log_scan scan;
@@ -87,7 +75,7 @@ static enum status find_in_file(struct partition_log *log, struct log_segment *s
             && batch_last_offset(&header) >= log->start_offset;
         status = may_have_it ? log_scan_batch(&scan, &header, &bytes) : STATUS_NOT_FOUND;
         if (status == STATUS_OK) {
-            status = find_record(log, bytes, &header, timestamp_ms, found);
+            status = find_record(log, bytes, &header, timestamp_ms, finder, found);
         }
         from.offset = batch_last_offset(&header) + 1;
         log_scan_skip(&scan, &header);
@@ -149,18 +137,19 @@ static enum status start_position(struct partition_log *log, struct log_segment 
 }
 
 static enum status find_in_segment(struct partition_log *log, struct log_segment *segment,
-    int64_t timestamp_ms, struct log_time_offset *found)
+    int64_t timestamp_ms, struct batch_finder *finder, struct log_time_offset *found)
 {
     struct batch_place from;
     if (segment->written_bytes == 0) {
         return STATUS_NOT_FOUND;
     }
     enum status status = start_position(log, segment, timestamp_ms, &from);
-    return status == STATUS_OK ? find_in_file(log, segment, from, timestamp_ms, found) : status;
+    return status == STATUS_OK ? find_in_file(log, segment, from, timestamp_ms, finder, found)
+                               : status;
 }
 
 enum status partition_log_find_time(struct partition_log *log, int64_t timestamp_ms,
-    struct log_time_offset *found)
+    struct batch_finder *finder, struct log_time_offset *found)
 {
     struct log_content *content = log->content;
     *found = (struct log_time_offset){-1, -1, -1};
@@ -172,16 +161,17 @@ enum status partition_log_find_time(struct partition_log *log, int64_t timestamp
         struct log_segment *segment = content->segments[i];
         if (segment->max_timestamp >= timestamp_ms
             || (segment->check != NULL && segment->check->lacks_timestamps)) {
-            status = find_in_segment(log, segment, timestamp_ms, found);
+            status = find_in_segment(log, segment, timestamp_ms, finder, found);
         }
     }
     if (status == STATUS_NOT_FOUND) {
-        status = find_in_tail(log, log->start_offset, timestamp_ms, found);
+        status = find_in_tail(log, log->start_offset, timestamp_ms, finder, found);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-enum status partition_log_find_max_time(struct partition_log *log, struct log_time_offset *found)
+enum status partition_log_find_max_time(struct partition_log *log, struct batch_finder *finder,
+    struct log_time_offset *found)
 {
     struct log_content *content = log->content;
     int64_t largest = -1;
@@ -194,5 +184,5 @@ enum status partition_log_find_max_time(struct partition_log *log, struct log_ti
         }
         largest = segment > largest ? segment : largest;
     }
-    return largest < 0 ? STATUS_OK : partition_log_find_time(log, largest, found);
+    return largest < 0 ? STATUS_OK : partition_log_find_time(log, largest, finder, found);
 }

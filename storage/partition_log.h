@@ -255,14 +255,24 @@ struct log_time_offset {
     int32_t leader_epoch; /* of its batch; -1 when there is none */
 };
 
+struct batch_header;
+
+/* Searches the records of one batch, for the lookups below. */
+struct batch_finder {
+    /* Sets *wanted to the first record at or after both its offset and its timestamp.
+     * STATUS_NOT_FOUND: there is none. Any other error ends the lookup. */
+    enum status (*find)(struct batch_finder *finder, struct view batch,
+        const struct batch_header *header, struct log_time_offset *wanted);
+};
+
 /* The first record whose timestamp is >= timestamp_ms (ListOffsets by time). Looks inside batches,
  * compressed ones too; blocks on reading at most an index interval of them. */
 MUST_USE enum status partition_log_find_time(struct partition_log *log, int64_t timestamp_ms,
-    struct log_time_offset *found);
+    struct batch_finder *finder, struct log_time_offset *found);
 
 /* The first record with the largest timestamp (ListOffsets -3). */
 MUST_USE enum status partition_log_find_max_time(struct partition_log *log,
-    struct log_time_offset *found);
+    struct batch_finder *finder, struct log_time_offset *found);
 
 struct log_epoch {
     int32_t epoch;

@@ -314,6 +314,8 @@ static void store_cleaner(const struct config *config, struct topic_settings *se
     settings->cleaner_bytes_per_second =
         config_double(config, CONFIG_LOG_CLEANER_IO_MAX_BYTES_PER_SECOND);
     settings->cleaner_map_bytes = config_long(config, CONFIG_LOG_CLEANER_DEDUPE_BUFFER_SIZE);
+    settings->has_default_cleaner_map =
+        config_origin(config, CONFIG_LOG_CLEANER_DEDUPE_BUFFER_SIZE) == CONFIG_ORIGIN_DEFAULT;
     settings->cleaner_backoff_ms = config_long(config, CONFIG_LOG_CLEANER_BACKOFF_MS);
     settings->cleaner_step_bytes = config_int(config, CONFIG_LOG_CLEANER_IO_BUFFER_SIZE);
     settings->cleaner_threads = config_bool(config, CONFIG_LOG_CLEANER_ENABLE)

@@ -55,6 +55,7 @@ struct topic_settings {
     double cleaner_load_factor;       /* the log.cleaner keys are the same for all topics */
     double cleaner_bytes_per_second;
     int64_t cleaner_map_bytes;
+    bool has_default_cleaner_map;
     int64_t cleaner_backoff_ms;
     int32_t cleaner_step_bytes;
     int32_t cleaner_threads;          /* 0 also for log.cleaner.enable=false */

@@ -66,8 +66,11 @@ struct mqtt_chunk *mqtt_chunk_new(struct shard *shard, int topic,
     if (chunk->to < end) {
         chunk->to = mqtt_walk(&decoder.walk, response->batches, chunk->to, end);
     }
-    assert(chunk->to > chunk->from);
     buffer_free(&decoder.properties);
+    if (chunk->to == chunk->from) {
+        mqtt_chunk_free(chunk);
+        return NULL;
+    }
     return chunk;
 }
 

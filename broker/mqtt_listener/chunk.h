@@ -22,7 +22,8 @@ struct mqtt_range {
     int64_t log_start;
 };
 
-/* Decodes a bounded part of the response. `topic` is the index in the rules. */
+/* Decodes a bounded part of the response. `topic` is the index in the rules. Null if the read
+ * has to be repeated (see batch_reader). */
 struct mqtt_chunk *mqtt_chunk_new(struct shard *shard, int topic,
                                   const struct mqtt_read_request *request,
                                   const struct mqtt_read_response *response);

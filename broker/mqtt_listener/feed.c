@@ -11,6 +11,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/features/mqtt/writer.h"
+#include "broker/replica/read.h"
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
@@ -156,11 +157,26 @@ static void run_feed(struct mqtt_feed *feed)
     }
 }
 
+static void pause_feed(struct mqtt_feed *feed, uint64_t wait_ms)
+{
+    feed->is_backing_off = true;
+    if (!mqtt_local(feed->feeds->shard)->is_stopped) {
+        shard_timer_set(feed->feeds->shard, &feed->feeds->timer, wait_ms);
+    }
+}
+
 static void take_chunk(struct mqtt_feed *feed, const struct feed_read *read,
                        const struct mqtt_read_response *response)
 {
     struct mqtt_feeds *feeds = feed->feeds;
     struct mqtt_chunk *chunk = mqtt_chunk_new(feeds->shard, feed->topic, &read->request, response);
+    if (chunk == NULL) {
+        pause_feed(feed, BATCH_READER_RETRY_MS);
+        return;
+    }
+    if (chunk->to < response->next_offset && shard_slice_is_over(feeds->shard)) {
+        pause_feed(feed, 0); /* local reads would take all chunks of a batch in this turn */
+    }
     trim_cache(feeds, feeds->cache_max_bytes);
     list_push_back(&feeds->cache, &chunk->in_cache);
     list_push_back(&feed->chunks, &chunk->in_feed);

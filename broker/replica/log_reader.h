@@ -7,7 +7,7 @@
 
 #include "base/buffer.h"
 #include "base/status.h"
-#include "protocol/records.h"
+#include "protocol/record_cursor.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/partition_log.h"
 
@@ -16,7 +16,7 @@ struct log_reader {
     int64_t offset;              /* next one to be read */
     struct log_pin pin;          /* held from the first step until the end is reached */
     struct buffer bytes;         /* of file ranges */
-    struct buffer scratch;       /* of unpacked batches */
+    struct record_cursor cursor; /* without a limit: stored state loads whatever its size */
     bool reads_control;          /* set after the start; else control batches are passed over */
     /* Gets each record. */
     void (*each)(void *context, const struct batch_header *header, const struct record *record);

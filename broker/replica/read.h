@@ -14,6 +14,7 @@
 #include "base/buffer.h"
 #include "base/list.h"
 #include "broker/replica/replicas.h"
+#include "protocol/record_cursor.h"
 #include "storage/log_prefetch.h"
 #include "storage/partition_log.h"
 
@@ -137,7 +138,8 @@ struct replica_reader {
 
     /* Private. */
     struct log_prefetch prefetch;
-    struct watch download;
+    struct watch download;  /* or the next attempt of a batch_reader */
+    int64_t searched_below; /* a pending lookup by time has no result below this offset */
 };
 
 /* One batch of a result. */
@@ -275,5 +277,50 @@ void replica_watch(struct partition *partition, struct read_mark mark, struct wa
 /* A read of a file range has failed after its replica_read, on any shard. The group's leader then
  * transfers its leadership. */
 void unread_tell(struct shard *from, uint64_t group, enum status status);
+
+/* ---- Records -------------------------------------------------------------------------------- */
+
+/* A record may lie behind a gigabyte of others in its compressed batch, so an event loop looks for
+ * it in attempts of bounded work. One that does not reach it leaves its cursor with the shard, as a
+ * bookmark, and the caller repeats the read in a later turn. A shard has one bookmark, so these
+ * reads take turns and their memory is bounded. */
+
+/* The time from STATUS_BUSY until the next attempt. */
+enum { BATCH_READER_RETRY_MS = 1 };
+
+/* One attempt. Set the first four fields, and zero the others. */
+struct batch_reader {
+    struct shard *shard;
+    struct uuid topic_id;
+    int32_t partition;
+    size_t max_record_bytes; /* as in record_cursor.h */
+
+    struct record record; /* the result, valid until the next call */
+    struct record_cursor cursor;
+
+    /* Private. */
+    enum status status;   /* of the cursor's latest read */
+    int64_t offset;       /* each record that the cursor has passed is below this */
+    int64_t timestamp_ms; /* or older than this */
+    int64_t credit;
+    bool has_credit;
+};
+
+/* Finds the first record of the batch that is at or after both the offset and the timestamp. Within
+ * a batch, neither may fall from one call to the next. The results are those of record_cursor_next.
+ * After STATUS_BUSY, end the attempt. */
+MUST_USE enum status batch_reader_find(struct batch_reader *reader, struct view batch,
+                                       const struct batch_header *header, int64_t offset,
+                                       int64_t timestamp_ms);
+
+/* Ends the attempt. The cursor becomes the shard's bookmark, or is released. */
+void batch_reader_end(struct batch_reader *reader);
+
+/* After STATUS_BUSY: makes the read pending until it is time for the next attempt. */
+void batch_reader_wait(struct shard *shard, struct replica_reader *waiter);
+
+/* The state of a shard. */
+struct batch_bookmark *batch_bookmark_new(void);
+void batch_bookmark_free(struct batch_bookmark *bookmark);
 
 #endif

@@ -42,6 +42,7 @@
 #include "broker/replica/jobs/tiering/remote_shard.h"
 #include "broker/replica/jobs/tiering/tier_retention.h"
 #include "broker/replica/jobs/repair/repair.h"
+#include "broker/replica/read.h"
 #include "broker/replica/startup.h"
 #include "io/clock.h"
 #include "io/problems.h"
@@ -238,6 +239,7 @@ void replicas_open(struct shard *shard, const struct replicas_parts *parts)
     early_init(&replicas->early);
     admission_init(replicas);
     replicas->cleaner = cleaner_new();
+    replicas->bookmark = batch_bookmark_new();
     delay_queue_init(&replicas->delay_queue);
     elections_init(&replicas->elections, (int)config_long(config, CONFIG_OTTLA_ELECTIONS_MAX));
     linger_init(&replicas->linger, (uint32_t)config_int(config, CONFIG_OTTLA_REPLICA_LINGER_MS));
@@ -291,6 +293,7 @@ void replicas_close(struct replicas *replicas)
         log_shard_free(replicas->dirs[i].logs);
     }
     cleaner_free(replicas->cleaner);
+    batch_bookmark_free(replicas->bookmark);
     free(replicas->dirs);
     free(replicas->leadership.guards);
     buffer_free(&replicas->written);

@@ -76,6 +76,7 @@
 #include "io/problems.h"
 #include "io/random.h"
 #include "io/service_memory.h"
+#include "protocol/compress.h"
 
 enum {
     ARENA_BYTES = 1024 * 1024,
@@ -715,6 +716,8 @@ enum status broker_configure(struct broker *broker)
     server_of(broker)->service_memory = service_memory_new(server_of(broker)->memory.total_bytes);
     broker->client_memory =
         client_memory_new(server_of(broker)->memory.client_bytes, broker->shard_count);
+    broker->cleaner_map_bytes = (int64_t)server_of(broker)->memory.cleaner_map_bytes;
+    decompressor_limit_history(server_of(broker)->memory.history_bytes);
     broker->listing_bytes = (long long)server_of(broker)->memory.listing_bytes;
     enum status status = resolve_listeners(broker);
     if (status == STATUS_OK && broker->data_path == NULL) {

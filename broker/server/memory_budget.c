@@ -34,6 +34,8 @@ enum {
     REPLAY_QUARTERS = 3,
     REUSE_PART = 32,
     LISTING_PART = 16,
+    CLEANER_MAP_PART = 4,
+    HISTORY_FACTOR = 2,   /* by default, half of the memory limit */
     DEFAULT_PERCENT = 25, /* of the memory limit; then the sum is at most 80 % */
     SUM_PERCENT = 80,
     SERVICE_PERCENT = 75, /* of the budget */
@@ -122,6 +124,8 @@ struct memory_budget memory_budget_divide(const struct config *config, uint64_t 
         .tail_bytes = has_no_tails ? 0
                                    : within_share(config, CONFIG_OTTLA_FETCH_TAIL_BYTES,
                                                   "ottla.fetch.tail.bytes", total / TAIL_PART),
+        .cleaner_map_bytes = total / CLEANER_MAP_PART,
+        .history_bytes = total * HISTORY_FACTOR,
         .raft_log_bytes = total / RAFT_LOG_PART,
         .uncommitted_bytes = total / UNCOMMITTED_PART,
         .backlog_bytes = total / BACKLOG_PART,

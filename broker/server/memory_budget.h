@@ -27,6 +27,8 @@ struct memory_budget {
     uint64_t replay_bytes;      /* entries that a recovery loads, before other shares fill */
     uint64_t reuse_bytes;       /* freed memory that the shards keep together */
     uint64_t listing_bytes;     /* the copies of all DescribeClients requests in flight */
+    uint64_t cleaner_map_bytes; /* the max of the default of log.cleaner.dedupe.buffer.size */
+    uint64_t history_bytes;     /* of one decompressor, for batches that Produce has not limited */
 };
 
 /* Divides the configured budget, or derives one from `limit_bytes`, the memory that the process may

@@ -12,10 +12,11 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "protocol/legacy/stored_messages.h"
+#include "protocol/record_cursor.h"
 #include "storage/log_index.h"
 #include "storage/log_scan.h"
 
-enum { OFFSET_DIGITS = 20, READ_BYTES = 256 * 1024, MAX_UNPACKED_BYTES = 64 * 1024 * 1024 };
+enum { OFFSET_DIGITS = 20, READ_BYTES = 256 * 1024 };
 enum { SEARCH_BYTES = 16 * 1024 * 1024, MERGE_BYTES = 16 * 1024 };
 
 bool segment_parse_name(const char *name, const char *suffix, int64_t *offset)
@@ -320,7 +321,7 @@ bool segment_cut(const struct kafka_log *log, struct kafka_segment *segment, int
 struct record_reader {
     record_visitor *visit;
     void *context;
-    struct buffer scratch;
+    struct record_cursor cursor;
     bool is_rejected;
     bool is_corrupt;
 };
@@ -329,14 +330,12 @@ static bool visit_records(struct segment_walk *walk, const struct batch_header *
                           struct view batch)
 {
     struct record_reader *reader = walk->context;
-    struct view records = VIEW_EMPTY;
     struct record record;
     assert(batch.length == batch_size_bytes(header));
-    enum status status =
-        batch_unpack(batch, header, MAX_UNPACKED_BYTES, &reader->scratch, &records);
-    struct record_iterator iterator = record_iterator_start(header, records);
-    while (status == STATUS_OK && !reader->is_rejected &&
-           (status = record_next(&iterator, &record)) == STATUS_OK) {
+    enum status status = STATUS_OK;
+    record_cursor_start(&reader->cursor, batch, header);
+    while (!reader->is_rejected &&
+           (status = record_cursor_next(&reader->cursor, NULL, &record)) == STATUS_OK) {
         reader->is_rejected = !reader->visit(reader->context, header, &record);
     }
     reader->is_corrupt = status != STATUS_OK && status != STATUS_NOT_FOUND;
@@ -348,7 +347,7 @@ bool segment_visit_batch(const struct batch_header *header, struct view batch,
 {
     struct record_reader reader = {visit, context};
     bool is_read = visit_records(&(struct segment_walk){.context = &reader}, header, batch);
-    buffer_free(&reader.scratch);
+    record_cursor_free(&reader.cursor);
     return is_read;
 }
 
@@ -381,7 +380,7 @@ bool segment_read_records(struct kafka_segment *segment, bool may_be_torn, recor
     struct record_reader reader = {visit, context};
     struct segment_walk walk = {0, true, visit_records, &reader};
     bool is_read = segment_walk(segment, &walk) && !reader.is_rejected;
-    buffer_free(&reader.scratch);
+    record_cursor_free(&reader.cursor);
     if (is_read && walk.position < segment->size_bytes &&
         (reader.is_corrupt || !may_be_torn || !is_torn(segment, walk.position))) {
         return TAKEOVER_FAIL("%s is corrupt at position %" PRIu64 ".", segment->path,

@@ -411,8 +411,8 @@ bool admin_replay(struct client *client, struct arena *arena, const struct repla
     partition_reader_init(&replay.originals, client, ORIGINAL_FETCH_BYTES);
     replay_writer_init(&replay.writer, client, request->settings);
     replay.letters.reads_committed = true;
-    replay.letters.fetched.max_batch_bytes = request->max_batch_bytes;
-    replay.originals.fetched.max_batch_bytes = request->max_batch_bytes;
+    fetched_limit(&replay.letters.fetched, request->max_record_bytes);
+    fetched_limit(&replay.originals.fetched, request->max_record_bytes);
     bool is_fine = request->record != NULL ? replay_one(&replay, keys) : replay_all(&replay, keys);
     result->is_complete = is_fine && !replay.is_stopped;
     result->replayed = replay.writer.written;

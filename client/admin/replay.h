@@ -48,7 +48,7 @@ struct replay_request {
     const char *target; /* null: each record's source topic */
     bool is_again;      /* starts at the beginning, whatever earlier runs did */
     bool is_dry_run;
-    size_t max_batch_bytes; /* of a batch that is read, decompressed; 0: the default */
+    size_t max_record_bytes; /* for fetched_limit; 0: the default */
     struct producer_settings settings;
     void *context;
     /* Asked after each dead letter. The progress is committed, so a later run continues. */

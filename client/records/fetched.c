@@ -6,6 +6,27 @@
 
 #include "client/util/array.h"
 
+void fetched_limit(struct fetched *fetched, size_t bytes)
+{
+    fetched->cursor.max_record_bytes = bytes;
+    fetched->cursor.decompressor.max_history_bytes = bytes;
+}
+
+size_t fetched_raise_limit(struct fetched *fetched)
+{
+    struct record_cursor *cursor = &fetched->cursor;
+    size_t *history = &cursor->decompressor.max_history_bytes;
+    size_t more = 0;
+    if (fetched->excess == STATUS_LIMIT) {
+        more = cursor->large_bytes - cursor->max_record_bytes;
+        cursor->max_record_bytes += more;
+    } else if (fetched->excess == STATUS_UNSUPPORTED && *history < DECOMPRESSOR_HISTORY_MAX_BYTES) {
+        more = *history;
+        *history += more;
+    }
+    return more;
+}
+
 void fetched_start(struct fetched *fetched, struct fetch_response_partition_data *data,
                    bool reads_committed)
 {
@@ -42,9 +63,7 @@ static enum status open_batch(struct fetched *fetched, int64_t *position, int64_
 {
     assert(!fetched->is_in_batch);
     struct view batch;
-    struct view records;
     struct batch_header header;
-    struct view unread = fetched->batches;
     enum status status = batch_next(&fetched->batches, &batch, &header);
     if (status != STATUS_OK) {
         return status == STATUS_TRUNCATED ? STATUS_NOT_FOUND : status;
@@ -58,16 +77,12 @@ static enum status open_batch(struct fetched *fetched, int64_t *position, int64_
         pass_batch(&header, position, end);
         return STATUS_OK;
     }
-    size_t max_bytes =
-        fetched->max_batch_bytes > 0 ? fetched->max_batch_bytes : FETCHED_MAX_BATCH_BYTES;
-    status = batch_unpack(batch, &header, max_bytes, &fetched->scratch, &records);
-    if (status == STATUS_OK) {
-        fetched->iterator = record_iterator_start(&header, records);
-        fetched->is_in_batch = true;
-    } else {
-        fetched->batches = unread;
+    if (fetched->cursor.max_record_bytes == 0) {
+        fetched->cursor.max_record_bytes = FETCHED_MAX_RECORD_BYTES;
     }
-    return status;
+    record_cursor_start(&fetched->cursor, batch, &header);
+    fetched->is_in_batch = true;
+    return STATUS_OK;
 }
 
 enum status fetched_next(struct fetched *fetched, int64_t *position, int64_t end,
@@ -75,20 +90,31 @@ enum status fetched_next(struct fetched *fetched, int64_t *position, int64_t end
 {
     assert(*position >= 0);
     enum status status = STATUS_OK;
+    fetched->excess = STATUS_OK;
     while (status == STATUS_OK && *position < end) {
         if (!fetched->is_in_batch) {
             status = open_batch(fetched, position, end);
             continue;
         }
-        status = record_next(&fetched->iterator, record);
-        if (status == STATUS_NOT_FOUND || (status == STATUS_OK && record->offset >= end)) {
-            pass_batch(&fetched->iterator.header, position, end);
+        status = record_cursor_next(&fetched->cursor, NULL, record);
+        bool has_offset = status == STATUS_OK || status == STATUS_LIMIT;
+        if (status == STATUS_NOT_FOUND || (has_offset && record->offset >= end)) {
+            pass_batch(&fetched->cursor.iterator.header, position, end);
             fetched->is_in_batch = false;
             status = STATUS_OK;
-        } else if (status == STATUS_OK && record->offset >= *position) {
+        } else if (has_offset && record->offset < *position) {
+            status = STATUS_OK;
+        } else if (status == STATUS_OK) {
             *position = record->offset + 1;
             return STATUS_OK;
+        } else if (status == STATUS_LIMIT) {
+            *position = record->offset;
+            record_cursor_repeat(&fetched->cursor);
         }
+    }
+    if (fetched->is_in_batch && (status == STATUS_LIMIT || status == STATUS_UNSUPPORTED)) {
+        fetched->excess = status;
+        return STATUS_LIMIT;
     }
     return status == STATUS_OK ? STATUS_NOT_FOUND : status;
 }

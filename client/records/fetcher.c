@@ -34,7 +34,7 @@ static void drop_responses(struct fetcher *fetcher)
         drop_response(fetcher);
     } while (pipeline_receive(&fetcher->pipeline, &fetcher->arena, &fetcher->response, &context) !=
              PIPELINE_NOTHING);
-    buffer_free(&fetcher->fetched.scratch);
+    record_cursor_free(&fetcher->fetched.cursor);
 }
 
 void fetcher_drop_records(struct fetcher *fetcher)
@@ -334,7 +334,7 @@ enum status fetcher_next(struct fetcher *fetcher, struct consumed *consumed)
         consumed->delivery_count = 0;
         consumed->is_stable = fetcher->fetched.stable_offset < 0 ||
                               assigned->position <= fetcher->fetched.stable_offset;
-        consumed->batch = &fetcher->fetched.iterator.header;
+        consumed->batch = &fetcher->fetched.cursor.iterator.header;
         return status;
     }
     return STATUS_NOT_FOUND;

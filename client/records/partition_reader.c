@@ -20,7 +20,7 @@ void partition_reader_init(struct partition_reader *reader, struct client *clien
 void partition_reader_free(struct partition_reader *reader)
 {
     arena_free(&reader->arena);
-    buffer_free(&reader->fetched.scratch);
+    record_cursor_free(&reader->fetched.cursor);
 }
 
 /* A throttled Fetch returns no partitions (KIP-219), and the broker delays the next request. */

@@ -455,7 +455,7 @@ static enum status next_acquired(struct share_consumer *consumer, struct consume
             reader->last_offset = consumed->record.offset;
             consumed->topic = consumer->topic;
             consumed->partition = reader->partition->partition_index;
-            consumed->batch = &consumer->fetched.iterator.header;
+            consumed->batch = &consumer->fetched.cursor.iterator.header;
             consumed->delivery_count = range->delivery_count;
             return STATUS_OK;
         }
@@ -534,7 +534,7 @@ void share_consumer_close(struct share_consumer *consumer, bool acknowledges)
                              &consumer->arena, &response);
     }
     pipeline_free(&consumer->pipeline);
-    buffer_free(&consumer->fetched.scratch);
+    record_cursor_free(&consumer->fetched.cursor);
     arena_free(&consumer->assignment_arena);
     arena_free(&consumer->metadata_arena);
     arena_free(&consumer->response_arena);

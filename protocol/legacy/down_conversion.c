@@ -1,20 +1,22 @@
-/* Each step writes a piece of the current message, skips bytes, parses a record, or decompresses.
+/* Each step writes a piece of the current message, or reads a record.
  * The head of a wrapper is reserved with its first inner message and filled in at the end. */
 #include "protocol/legacy/down_conversion.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "base/bytes.h"
 #include "base/min_max.h"
-#include "protocol/record_stream.h"
-#include "protocol/varint.h"
 
 enum { PIECE_COUNT = 4, STEP_COST = 16, CODEC_START_COST = 32 * 1024 };
 
 static bool is_compressed(const struct down_conversion *down)
 {
     return batch_compression(&down->header) != COMPRESSION_NONE;
+}
+
+static bool has_records(const struct down_conversion *down)
+{
+    return down->cursor.iterator.left_count > 0 && !batch_has(&down->header, BATCH_CONTROL);
 }
 
 static void consume(struct view *from, size_t bytes)
@@ -35,45 +37,13 @@ enum status down_conversion_start(struct down_conversion *conversion, struct vie
     down->header = *header;
     down->output = output;
     down->start_bytes = output->length;
-    down->records_left = batch_has(header, BATCH_CONTROL) ? 0 : header->record_count;
-    down->plain.length = 0;
-    down->window = view_slice(batch, BATCH_HEADER_BYTES, batch.length - BATCH_HEADER_BYTES);
-    down->skip_bytes = 0;
     down->next_piece = PIECE_COUNT;
     down->first_offset = -1;
     staged_compressor_free(&down->compressor);
-    if (down->records_left == 0 || !is_compressed(down)) {
-        return STATUS_OK;
-    }
-    if (batch_compression(header) == COMPRESSION_ZSTD) {
-        return STATUS_UNSUPPORTED;
-    }
-    down->decompressor.block_limit_bytes = RECORD_STREAM_BLOCK_MAX_BYTES;
-    enum status status =
-        decompressor_start(&down->decompressor, batch_compression(header), down->window);
-    down->window = VIEW_EMPTY;
-    return status == STATUS_OK ? STATUS_OK : STATUS_CORRUPT;
-}
-
-/* Extends the window. */
-static enum status decompress(struct down_conversion *down, int64_t *credit)
-{
-    struct buffer *plain = &down->plain;
-    size_t made = 0;
-    if (!is_compressed(down)) {
-        return STATUS_CORRUPT;
-    }
-    assert(down->window.length <= plain->length);
-    if (down->window.length < plain->length) {
-        memmove(plain->data, down->window.data, down->window.length);
-        plain->length = down->window.length;
-    }
-    uint8_t *room = buffer_extend(plain, CONVERSION_STEP_BYTES);
-    enum status status = decompressor_read(&down->decompressor, room, CONVERSION_STEP_BYTES, &made);
-    plain->length -= CONVERSION_STEP_BYTES - made;
-    down->window = buffer_view(plain);
-    *credit -= (int64_t)made;
-    return status == STATUS_OK || status == STATUS_LIMIT ? status : STATUS_CORRUPT;
+    down->cursor.max_record_bytes = options->max_record_bytes;
+    record_cursor_start(&down->cursor, batch, header);
+    return has_records(down) && batch_compression(header) == COMPRESSION_ZSTD ? STATUS_UNSUPPORTED
+                                                                              : STATUS_OK;
 }
 
 static uint8_t timestamp_attribute(const struct down_conversion *down)
@@ -183,68 +153,23 @@ static void write_piece(struct down_conversion *down, int64_t *credit)
     down->next_piece += piece->length == 0 ? 1 : 0;
 }
 
-/* The encoded size and the offset delta of the record at the front. STATUS_TRUNCATED: the window
- * ends before them. */
-static enum status peek_record(struct view window, size_t *bytes, int32_t *offset_delta)
-{
-    struct view rest = window;
-    int32_t length = 0;
-    int64_t timestamp_delta = 0;
-    enum status status = varint_take_32(&rest, &length);
-    if (status != STATUS_OK || length <= 0) {
-        return status == STATUS_OK ? STATUS_INVALID : status;
-    }
-    *bytes = window.length - rest.length + (size_t)length;
-    if (rest.length == 0) {
-        return STATUS_TRUNCATED;
-    }
-    consume(&rest, 1); /* attributes */
-    status = varint_take_64(&rest, &timestamp_delta);
-    return status == STATUS_OK ? varint_take_32(&rest, offset_delta) : status;
-}
-
 static enum status next_record(struct down_conversion *down, int64_t *credit)
 {
-    size_t bytes = 0;
-    int32_t delta = 0;
-    assert(down->records_left > 0 && down->skip_bytes == 0);
-    enum status status = peek_record(down->window, &bytes, &delta);
-    if (status == STATUS_TRUNCATED) {
-        return decompress(down, credit);
+    struct record record;
+    enum status status = record_cursor_next(&down->cursor, credit, &record);
+    if (status != STATUS_OK && status != STATUS_LIMIT) {
+        return status == STATUS_UNSUPPORTED ? STATUS_LIMIT : status;
     }
-    if (status != STATUS_OK || delta < 0 || delta > down->header.last_offset_delta) {
-        return STATUS_CORRUPT;
-    }
-    if (down->header.base_offset + delta < down->options.from_offset) {
-        down->skip_bytes = bytes;
-        down->records_left--;
+    *credit -= (int64_t)record.headers.length;
+    if (record.offset < down->options.from_offset) {
         return STATUS_OK;
     }
-    if (bytes > DOWN_CONVERSION_RECORD_MAX_BYTES && is_compressed(down)) {
+    if (status == STATUS_LIMIT) {
         down->is_cut = true;
         return down->first_offset < 0 ? STATUS_LIMIT : STATUS_OK;
     }
-    if (bytes > down->window.length) {
-        return decompress(down, credit);
-    }
-    struct record_iterator iterator = record_iterator_start(&down->header, down->window);
-    struct record record;
-    if (record_next(&iterator, &record) != STATUS_OK) {
-        return STATUS_CORRUPT;
-    }
-    down->window = iterator.left;
-    down->records_left--;
-    *credit -= (int64_t)record.headers.length;
     begin_message(down, &record, credit);
     return STATUS_OK;
-}
-
-static enum status skip(struct down_conversion *down, int64_t *credit)
-{
-    size_t bytes = min_u64(down->skip_bytes, down->window.length);
-    consume(&down->window, bytes);
-    down->skip_bytes -= bytes;
-    return down->skip_bytes > 0 ? decompress(down, credit) : STATUS_OK;
 }
 
 enum status down_conversion_run(struct down_conversion *conversion, int64_t *credit)
@@ -252,18 +177,18 @@ enum status down_conversion_run(struct down_conversion *conversion, int64_t *cre
     struct down_conversion *down = conversion;
     enum status status = STATUS_OK;
     assert(down->output != NULL && down->options.from_offset >= 0);
-    while (status == STATUS_OK) {
+    while (status == STATUS_OK || status == STATUS_BUSY) {
         if (*credit <= 0) {
             return STATUS_BUSY;
         }
-        *credit -= STEP_COST;
         if (down->next_piece < PIECE_COUNT) {
             write_piece(down, credit);
-        } else if (down->records_left == 0 || down->is_cut) {
+        } else if (!has_records(down) || down->is_cut) {
             break;
         } else {
-            status = down->skip_bytes > 0 ? skip(down, credit) : next_record(down, credit);
+            status = next_record(down, credit);
         }
+        *credit -= STEP_COST;
     }
     if (status != STATUS_OK) {
         down->output->length = down->start_bytes;
@@ -275,8 +200,7 @@ enum status down_conversion_run(struct down_conversion *conversion, int64_t *cre
 
 void down_conversion_free(struct down_conversion *conversion)
 {
-    decompressor_free(&conversion->decompressor);
+    record_cursor_free(&conversion->cursor);
     staged_compressor_free(&conversion->compressor);
-    buffer_free(&conversion->plain);
     *conversion = (struct down_conversion){0};
 }

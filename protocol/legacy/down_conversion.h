@@ -2,16 +2,13 @@
  *
  * A compressed batch becomes one wrapper with the same codec. Headers are dropped, and timestamps
  * too for magic 0. Control batches yield nothing. A message has its checksum in front, so one
- * uncompressed record is in memory at a time. Work is paid from a credit, as in record_stream.h.
+ * uncompressed record is in memory at a time. Work is paid from a credit, as in record_cursor.h.
  */
 #ifndef OTTLA_PROTOCOL_LEGACY_DOWN_CONVERSION_H
 #define OTTLA_PROTOCOL_LEGACY_DOWN_CONVERSION_H
 
 #include "protocol/legacy/message.h"
-#include "protocol/records.h"
-
-/* The max uncompressed size of a record of a compressed batch. */
-enum { DOWN_CONVERSION_RECORD_MAX_BYTES = 64 * 1024 * 1024 };
+#include "protocol/record_cursor.h"
 
 struct down_conversion_options {
     int8_t magic;
@@ -20,6 +17,7 @@ struct down_conversion_options {
      * empty output. The uncompressed size counts for the next record; a wrapper may still exceed
      * the length by the bytes that its codec has buffered. */
     size_t max_bytes;
+    size_t max_record_bytes; /* as in record_cursor.h */
 };
 
 /* Starts zeroed, and serves one batch after the other. */
@@ -30,12 +28,7 @@ struct down_conversion {
     struct batch_header header;
     struct buffer *output;
     size_t start_bytes; /* the output's length before this batch */
-    int32_t records_left;
-
-    struct decompressor decompressor;
-    struct buffer plain; /* of a compressed batch; the window is its end */
-    struct view window;  /* uncompressed bytes that are not parsed yet */
-    size_t skip_bytes;
+    struct record_cursor cursor;
 
     uint8_t head[MESSAGE_HEAD_MAX_BYTES];
     uint8_t value_length[MESSAGE_LENGTH_BYTES];
@@ -48,8 +41,7 @@ struct down_conversion {
 };
 
 /* Starts on a batch that passed batch_validate and outlives the conversion. The messages are
- * appended to `output`. STATUS_UNSUPPORTED: the batch uses zstd, which has no legacy form.
- * STATUS_CORRUPT: its compressed data is invalid. */
+ * appended to `output`. STATUS_UNSUPPORTED: the batch uses zstd, which has no legacy form. */
 MUST_USE enum status down_conversion_start(struct down_conversion *conversion, struct view batch,
                                            const struct batch_header *header,
                                            const struct down_conversion_options *options,
@@ -57,7 +49,7 @@ MUST_USE enum status down_conversion_start(struct down_conversion *conversion, s
 
 /* Continues, and subtracts its work from *credit.
  * STATUS_OK: the batch is done. STATUS_BUSY: the credit is spent; call again with more.
- * STATUS_LIMIT: its first wanted record, or a snappy block, is too large.
+ * STATUS_LIMIT: its first wanted record, or its codec's history, is too large.
  * STATUS_CORRUPT: its records cannot be read. After an error the output is as it was before. */
 MUST_USE enum status down_conversion_run(struct down_conversion *conversion, int64_t *credit);
 

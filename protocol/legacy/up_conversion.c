@@ -9,7 +9,6 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
-#include "protocol/record_stream.h"
 #include "protocol/varint.h"
 
 enum { STEP_COST = 16, CODEC_START_COST = 4096 };
@@ -71,7 +70,6 @@ struct up_conversion *up_conversion_new(struct view set,
         .set = set,
         .magic = (int8_t)set.data[MESSAGE_MAGIC_AT],
         .source = (enum compression)source,
-        .decompressor = {.block_limit_bytes = RECORD_STREAM_BLOCK_MAX_BYTES},
         .window = VIEW_EMPTY,
         .header = {.leader_epoch = -1,
                    .magic = BATCH_MAGIC,

@@ -25,9 +25,8 @@ enum {
     SCAN_MS = 1000,
     RESULT_MAX_BYTES = 4 * 1024 * 1024,
     RECORD_MAX_BYTES = 8 * 1024 * 1024,
-    BATCH_MAX_BYTES = 32 * 1024 * 1024, /* decompressed */
-    FIRST_BATCH_BYTES = 128 * 1024,     /* the limit doubles from here, with its reservation */
-    RESULT_PART = 8,                    /* of the request's memory, if that is less */
+    FIRST_LIMIT_BYTES = 128 * 1024, /* of fetched_limit; it grows with its reservation */
+    RESULT_PART = 8,                /* of the request's memory, if that is less */
     FETCH_PART = 64,
     BROWSE_FETCH_BYTES = 128 * 1024,
     SEARCH_FETCH_BYTES = 2 * 1024 * 1024,
@@ -189,7 +188,21 @@ static size_t estimate_bytes(const struct record *record)
     return bytes;
 }
 
-/* Adds a record to the result. One that is too large ends the page, and fails the next one. */
+/* A record that is too large ends the page, and fails the next one. */
+static bool stop_before(struct reading *reading, struct lane *lane, const struct consumed *one)
+{
+    lane->position = one->record.offset;
+    reading->result_bytes = RESULT_MAX_BYTES;
+    if (reading->count == 0) {
+        api_fail(reading->exchange, KAFKA_MESSAGE_TOO_LARGE,
+                 "The record at offset %" PRId64
+                 " of partition %d takes more than 8 MiB as JSON. Read it with a Kafka client.",
+                 one->record.offset, one->partition);
+    }
+    return reading->count > 0;
+}
+
+/* Adds a record to the result. */
 static bool take(struct reading *reading, struct lane *lane, const struct consumed *one)
 {
     const struct record *record = &one->record;
@@ -211,27 +224,17 @@ static bool take(struct reading *reading, struct lane *lane, const struct consum
         export_record(reading->format, item, reading->count++ == 0,
                       &reading->exchange->call->response);
         json_decref(item);
-    } else if (reading->count > 0) {
-        lane->position = record->offset;
     } else {
-        api_fail(reading->exchange, KAFKA_MESSAGE_TOO_LARGE,
-                 "The record at offset %" PRId64
-                 " of partition %d takes more than 8 MiB as JSON. Read it with a Kafka client.",
-                 record->offset, one->partition);
-        return false;
+        return stop_before(reading, lane, one);
     }
     reading->result_bytes += bytes;
     return true;
 }
 
-/* Raises the limit of a decompressed batch. A codec's window may take as much again. */
-static bool double_batch_limit(struct reading *reading)
+static bool hold_first_limit(struct reading *reading)
 {
-    size_t *limit = &reading->fetched.max_batch_bytes;
-    size_t more = *limit > 0 ? *limit : FIRST_BATCH_BYTES;
-    bool is_held = api_hold(reading->exchange, 2 * more);
-    *limit += is_held ? more : 0;
-    return is_held;
+    fetched_limit(&reading->fetched, FIRST_LIMIT_BYTES);
+    return api_hold(reading->exchange, 2 * (size_t)FIRST_LIMIT_BYTES);
 }
 
 /* Takes up to `share` matching records of a response. */
@@ -246,8 +249,13 @@ static bool scan(struct reading *reading, int32_t index, int64_t share,
     fetched_start(&reading->fetched, data, reading->reads_committed);
     while (share > 0 && !is_full(reading)) {
         status = fetched_next(&reading->fetched, &lane->position, lane->until, &one.record);
-        if (status == STATUS_LIMIT && reading->fetched.max_batch_bytes < BATCH_MAX_BYTES) {
-            if (!double_batch_limit(reading)) {
+        if (reading->fetched.excess == STATUS_LIMIT &&
+            reading->fetched.cursor.large_bytes > reading->exchange->call->max_memory_bytes) {
+            return stop_before(reading, lane, &one);
+        }
+        size_t more = status == STATUS_LIMIT ? fetched_raise_limit(&reading->fetched) : 0;
+        if (more > 0) {
+            if (!api_hold(reading->exchange, more)) {
                 return false;
             }
             status = STATUS_OK;
@@ -276,8 +284,7 @@ static bool scan(struct reading *reading, int32_t index, int64_t share,
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
         api_fail(reading->exchange, KAFKA_INVALID_RECORD,
                  "The batch at offset %" PRId64 " of partition %d cannot be read: %s.",
-                 lane->position, one.partition,
-                 status == STATUS_LIMIT ? "it expands beyond 32 MiB" : status_text(status));
+                 lane->position, one.partition, status_text(status));
     }
     return status == STATUS_OK || status == STATUS_NOT_FOUND;
 }
@@ -317,7 +324,7 @@ static bool read_partition(struct reading *reading, int32_t index, int64_t share
         return false;
     }
     bool is_read = filter_prepare(&reading->filter, reading->exchange) &&
-                   (reading->fetched.max_batch_bytes > 0 || double_batch_limit(reading)) &&
+                   (reading->fetched.cursor.max_record_bytes > 0 || hold_first_limit(reading)) &&
                    scan(reading, index, share, response.responses->partitions);
     lane->is_stuck = is_read && lane->position == wanted.fetch_offset && !is_full(reading);
     return is_read;
@@ -443,6 +450,6 @@ json_t *api_read_records(struct exchange *exchange)
     json_t *result =
         seek(&reading, &start) && read_or_wait(&reading, wait_ms) ? finish(&reading) : NULL;
     conversions_free(&reading.conversions);
-    buffer_free(&reading.fetched.scratch);
+    record_cursor_free(&reading.fetched.cursor);
     return result;
 }

@@ -43,7 +43,7 @@ json_t *api_replay(struct exchange *exchange)
     size_t batch_bytes = exchange->call->max_memory_bytes / BATCH_PART;
     batch_bytes = batch_bytes < BATCH_MAX_BYTES ? batch_bytes : BATCH_MAX_BYTES;
     struct replay_request request = {.topic = exchange->name,
-                                     .max_batch_bytes = batch_bytes,
+                                     .max_record_bytes = batch_bytes,
                                      .settings = settings_of(exchange->arena, (int32_t)batch_bytes),
                                      .context = &work,
                                      .should_stop = is_late};

@@ -161,8 +161,8 @@ static void replay_batch(struct store *store, struct partition_reader *reader,
     struct image *image = replay->image;
     struct task task;
     bool is_whole = true; /* false if another product has just taken one of its ids */
-    replay->is_foreign =
-        reader->fetched.iterator.header.producer_id < FIRST_PRODUCER_ID && !has_own_header(*record);
+    replay->is_foreign = reader->fetched.cursor.iterator.header.producer_id < FIRST_PRODUCER_ID &&
+                         !has_own_header(*record);
     task_init(&task);
     pthread_rwlock_wrlock(&store->image_lock);
     do {
@@ -174,13 +174,13 @@ static void replay_batch(struct store *store, struct partition_reader *reader,
         }
         task_free(&task);
         if (view_is(record->key, RECORDS_MARKER_KEY)) {
-            image->ticket = ticket_after(&reader->fetched.iterator.header);
+            image->ticket = ticket_after(&reader->fetched.cursor.iterator.header);
             store->awaited = is_whole && view_equal(record->value, view_text(store->awaited))
                                  ? NULL
                                  : store->awaited;
         }
         image->position = record->offset + 1;
-    } while (reader->fetched.iterator.left_count > 0 &&
+    } while (reader->fetched.cursor.iterator.left_count > 0 &&
              partition_reader_read(reader, store->settings.topic, 0, image->position,
                                    &replay->record) == STATUS_OK);
     pthread_rwlock_unlock(&store->image_lock);
@@ -193,10 +193,10 @@ static bool catch_up(struct store *store, struct image *image)
     struct partition_reader reader;
     struct replay replay = {image};
     struct retry retry = client_retry_start(store->client);
-    const struct batch_header *batch = &reader.fetched.iterator.header;
+    const struct batch_header *batch = &reader.fetched.cursor.iterator.header;
     bool is_reading = true;
     partition_reader_init(&reader, store->client, FETCH_BYTES);
-    reader.fetched.max_batch_bytes = BATCH_MAX_BYTES;
+    reader.fetched.cursor.max_record_bytes = BATCH_MAX_BYTES;
     while (is_reading && image->position < store->end.offset) {
         enum status status = partition_reader_read(&reader, store->settings.topic, 0,
                                                    image->position, &replay.record);

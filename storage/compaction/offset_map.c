@@ -106,6 +106,21 @@ struct key_hash offset_map_hash(const struct offset_map *map, struct view key)
     return hash;
 }
 
+struct key_hash offset_map_hash_pieces(const struct offset_map *map,
+                                       bool (*next)(void *context, struct view *piece),
+                                       void *context)
+{
+    XXH3_state_t state;
+    struct view piece;
+    XXH3_INITSTATE(&state);
+    XXH3_128bits_reset_withSeed(&state, map->seed);
+    while (next(context, &piece)) {
+        XXH3_128bits_update(&state, piece.data, piece.length);
+    }
+    XXH128_hash_t full = XXH3_128bits_digest(&state);
+    return (struct key_hash){full.high64, (uint32_t)full.low64};
+}
+
 bool offset_map_put(struct offset_map *map, struct key_hash hash, int64_t offset)
 {
     assert(offset >= map->base_offset && offset - map->base_offset < OFFSET_MAP_MAX_SPAN);

@@ -31,6 +31,11 @@ void offset_map_free(struct offset_map *map);
 /* Hashes a key, and starts loading its slot into the CPU cache. */
 struct key_hash offset_map_hash(const struct offset_map *map, struct view key);
 
+/* The same hash for a key that arrives in pieces. `next` returns false after the last one. */
+struct key_hash offset_map_hash_pieces(const struct offset_map *map,
+                                       bool (*next)(void *context, struct view *piece),
+                                       void *context);
+
 /* False if the key is new and the map is full. An empty map takes any key. */
 bool offset_map_put(struct offset_map *map, struct key_hash hash, int64_t offset);
 

@@ -22,7 +22,7 @@ enum {
     /* Each step writes the state. Smaller steps would make more garbage than they collect. */
     STEP_BYTES_PER_RUN = 512,
     READ_CREDIT_MIN_BYTES = 256 * 1024,
-    RECORD_HEAD_MAX_BYTES = 12,
+    RECORD_PREFIX_BYTES = 12,
 };
 
 _Static_assert(INTAKE_RUNS_MAX > LEVELS * (MERGE_FAN_IN - 1), "a full list has runs to merge");
@@ -74,7 +74,7 @@ static void begin_phase(struct stepper *stepper, size_t max_bytes)
 /* Counts the record if the step has room for it. */
 static bool admit(struct stepper *stepper, const struct waiting_record *record)
 {
-    size_t bytes = record->body.length + RECORD_HEAD_MAX_BYTES;
+    size_t bytes = record->body.length + RECORD_PREFIX_BYTES;
     if ((stepper->phase_bytes > 0 && stepper->phase_bytes + bytes > stepper->phase_max_bytes) ||
         (stepper->step_bytes > 0 && stepper->step_bytes + bytes > stepper->step_max_bytes)) {
         return false;

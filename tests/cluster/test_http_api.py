@@ -461,10 +461,10 @@ def test_a_response_and_a_batch_are_bounded():
             assert client.produce("t", 0, batch([b"v" * 500000]))[0] == NONE
         page = api.get("/topics/t/records")
         assert (len(page["items"]), page["remaining"]) == (9, 3)
-        bomb = gzip.compress(record(0, bytes(33 << 20)))
+        bomb = gzip.compress(record(0, bytes(15 << 20)))
         assert client.produce("t", 0, batch([b""], codec="gzip", records=bomb))[0] == NONE
-        assert api.error("GET", "/topics/t/records", last=1) == (400, "INVALID_RECORD")
-        assert "offset 12" in api.message and "32 MiB" in api.message
+        assert api.error("GET", "/topics/t/records", last=1) == (413, "MESSAGE_TOO_LARGE")
+        assert "offset 12" in api.message and "8 MiB" in api.message
         large = gzip.compress(record(0, b"small") + record(1, bytes(2 << 20)))
         assert client.produce("t", 0, batch([b"", b""], codec="gzip", records=large))[0] == NONE
         page = api.get("/topics/t/records", offset=13)

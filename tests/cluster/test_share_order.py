@@ -149,12 +149,12 @@ def test_only_an_ordered_group_gets_thinned_batches():
             assert bool(waits(member.client, queue).get("waits")) == (queue is ordered)
 
 
-def test_a_record_too_large_to_examine_is_delivered_alone():
+def test_the_filter_reads_the_largest_compressed_record():
     queue = Queue.create(broker(), "large", configs=BY_KEY | {FILTER: "key != x"})
-    send(queue, "axxb", [b"", bytes(4_000_000), bytes(5_000_000), b""], codec=1)
+    send(queue, "axxb", [b"", bytes(4_000_000), bytes(16_000_000), b""], codec=1)
     send(queue, "cd")
     with queue.member() as member:
-        assert drain(member, 5) == [[0], [2], [3], [4, 5]]
+        assert take_all(member, 4) == [0, 3, 4, 5]
 
 
 def test_changed_settings_hold_for_later_records():

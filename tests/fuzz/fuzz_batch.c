@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "protocol/crc32c.h"
+#include "protocol/record_cursor.h"
 #include "protocol/record_stream.h"
 #include "protocol/records.h"
 
@@ -101,6 +102,39 @@ static void check_stream(struct view batch, const struct batch_header *header)
     buffer_free(&scratch);
 }
 
+/* The cursor finds those records too, whole or in pieces. It also runs on a batch that cannot be
+ * unpacked. */
+static void check_cursor(struct view batch, const struct batch_header *header)
+{
+    struct buffer scratch = {0};
+    struct view records = VIEW_EMPTY, piece;
+    struct record record, read;
+    struct record_cursor cursor = {.max_record_bytes = batch.length % 64,
+        .decompressor.max_history_bytes = 2 * UNPACK_LIMIT_BYTES};
+    bool is_known = batch_unpack(batch, header, UNPACK_LIMIT_BYTES, &scratch, &records)
+        == STATUS_OK;
+    struct record_iterator iterator = record_iterator_start(header, records);
+    int64_t credit = is_known ? INT64_MAX : UNPACK_LIMIT_BYTES;
+    enum status status;
+    record_cursor_start(&cursor, batch, header);
+    do {
+        const uint8_t *at = iterator.left.data;
+        status = record_cursor_next(&cursor, &credit, &read);
+        is_known = is_known && record_next(&iterator, &record) == STATUS_OK;
+        assert(!is_known || status == STATUS_OK || status == STATUS_LIMIT);
+        assert(!is_known || (read.offset == record.offset && read.timestamp == record.timestamp));
+        assert(!is_known || status == STATUS_LIMIT || view_equal(read.body, record.body));
+        while (is_known && status == STATUS_LIMIT && at < iterator.left.data) {
+            enum status peeked = record_cursor_peek(&cursor, &piece);
+            assert(peeked == STATUS_OK && memcmp(piece.data, at, piece.length) == 0);
+            record_cursor_consume(&cursor, piece.length);
+            at += piece.length;
+        }
+    } while (status == STATUS_OK || status == STATUS_LIMIT);
+    record_cursor_free(&cursor);
+    buffer_free(&scratch);
+}
+
 static void check_batch(struct view bytes)
 {
     struct batch_header header;
@@ -112,6 +146,7 @@ static void check_batch(struct view bytes)
     if (batch_validate(view, &header) == STATUS_OK) {
         check_records(view, &header);
         check_stream(view, &header);
+        check_cursor(view, &header);
         (void)batch_produced_error(&header);
         (void)batch_last_sequence(&header);
         batch_set_append_time(batch, &header, 77);

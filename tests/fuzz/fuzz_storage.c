@@ -21,6 +21,7 @@
 #include "storage/partition_log.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/sim/sim_file.h"
+#include "tests/unit/storage/time_finder.h"
 
 enum { JOURNAL_FILE_BYTES = 64 * 1024, CRC_AT = 17, CHECKED_AT = 21, READ_BYTES = 1000 };
 
@@ -199,7 +200,7 @@ static void use_log(struct partition_log *log)
             log_read_release(&read);
         }
     }
-    enum status status = partition_log_find_time(log, 1000, &found);
+    enum status status = partition_log_find_time(log, 1000, &time_finder, &found);
     (void)status;
     status = partition_log_aborted(log, 1, partition_log_end(log), ignore_aborted, NULL);
     (void)status;

@@ -52,8 +52,9 @@ SIZES = {"gzip": 700 * MIB, "lz4": 450 * MIB, "zstd": GIB, "snappy": 450 * MIB}
 TOO_LARGE, STORAGE_ERROR, INVALID_RECORD = 10, 56, 87
 
 
-def offset_by_time(codec, data, produce_error):
-    """Validation answers with `produce_error`. Stored without it, the batch fails ListOffsets."""
+def offset_by_time(codec, data, produce_error, is_readable=False):
+    """Validation answers with `produce_error`. Stored without it, the batch fails ListOffsets
+    unless the head of its record is readable."""
     made = batch([b""], records=data, codec=codec, timestamp_ms=1700000000000)
     for validated in ("true", "false") if produce_error else ("true",):
         config = {"message.max.bytes": 32 * MIB, "ottla.validate.compressed.records": validated}
@@ -64,17 +65,18 @@ def offset_by_time(codec, data, produce_error):
                 assert client.produce("bombs", 0, made)[0] == expected, (codec, validated)
                 for _ in range(3):
                     error, _, offset = client.list_offset("bombs", 0, 1699999999999)
-                    assert (error, offset) == (0 if expected else STORAGE_ERROR, -1), (codec, error)
+                    found = (0, -1) if expected else (0, 0) if is_readable else (STORAGE_ERROR, -1)
+                    assert (error, offset) == found, (codec, error)
                 with Client(watched.port) as other:
                     assert other.list_offset("watched", 0)[0] == 0
 
 
 def run(codec, produce_error):
-    offset_by_time(codec, PACK[codec](plain(SIZES[codec])), produce_error)
+    offset_by_time(codec, PACK[codec](plain(SIZES[codec])), produce_error, codec != "snappy")
 
 
 def test_gzip_bomb():
-    run("gzip", 0)
+    run("gzip", TOO_LARGE)
 
 
 def test_snappy_bomb():
@@ -86,13 +88,13 @@ def test_lz4_bomb():
 
 
 def test_zstd_bomb():
-    run("zstd", 0)
+    run("zstd", TOO_LARGE)
 
 
 def test_damaged_compressed_data_is_an_error_only():
     for codec in PACK:
         data = PACK[codec](plain(10000))
-        offset_by_time(codec, data[:len(data) // 2], INVALID_RECORD)
+        offset_by_time(codec, data[:6], INVALID_RECORD)
 
 
 OPTIONS = None

@@ -11,6 +11,7 @@ from contextlib import ExitStack
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import wire
 from client import Client, produce_one, wait_for
 from hostile import MIB, Watched
 from message_sets import GZIP, Message, encode, fetch, fetch_fields, message_set
@@ -37,8 +38,16 @@ def test_a_message_that_expands_to_200_mib():
         assert produce_one(client, 0, "plain", bomb(200))["errorCode"] == TOO_LARGE
         client.create_topic("t")
         rounds = watched.bystander.rounds
-        assert produce_one(client, 0, "t", bomb(200))["errorCode"] == 0
+        assert produce_one(client, 0, "t", bomb(200))["errorCode"] == TOO_LARGE
         assert watched.bystander.rounds > rounds + 1
+
+
+@cases.tag("slow")
+def test_a_stored_record_that_expands_to_200_mib():
+    unchecked = {"ottla.validate.compressed.records": "false"}
+    with Watched(unchecked, memory_mib=100) as watched, Client(watched.port, 120) as client:
+        client.create_topic("t")
+        assert client.produce("t", 0, wire.batch([bytes(200 * MIB), b"small"], codec=1))[0] == 0
         assert fetch(client, 3, "t", 0)["errorCode"] == TOO_LARGE
         assert [one.value for one in fetch(client, 3, "t", 1)["messages"]] == [b"small"]
 
@@ -62,7 +71,7 @@ def test_consumers_that_do_not_read_their_responses():
 
 def test_clients_leave_and_the_broker_stops_during_conversions():
     with Watched() as watched, Client(watched.port, 120) as client:
-        client.create_topic("t")
+        client.create_topic("t", max_message_bytes=41 * MIB)
         assert produce_one(client, 0, "t", bomb(40))["errorCode"] == 0
         for _ in range(20):
             with Client(watched.port) as leaving:

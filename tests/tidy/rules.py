@@ -51,6 +51,7 @@ MUTABLE_STATICS = {"base/log.c"}
 # So is the heap, with its counter and its depot of freed memory.
 MUTABLE_STATICS |= {"base/memory.c", "base/memory_cache.c"}
 MUTABLE_STATICS |= {"broker/coordinator/common/state_memory.c"}  # counts of its thread
+MUTABLE_STATICS |= {"protocol/compress.c"}  # a limit on the memory of the process
 MUTABLE_STATICS |= {"io/resolver.c"}  # its threads cannot be stopped, and outlive any owner
 # So is a loaded library: these are set once, under pthread_once.
 MUTABLE_STATICS |= {"security/openssl.c", "security/kerberos/gss.c", "security/http_client.c"}

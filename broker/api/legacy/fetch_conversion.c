@@ -167,6 +167,8 @@ static enum status start_batch(struct fetch_converter *converter, const struct b
         .magic = version >= MAGIC_1_VERSION ? 1 : 0,
         .from_offset = part->asked.fetch_offset,
         .max_bytes = is_first && is_wrapper && !converter->is_limit_hard ? left : converter->limit,
+        .max_record_bytes =
+            record_limit_bytes(topic_image_settings(part->topic)->max_message_bytes),
     };
     if (detail_counters_of(converter->shard) != NULL) {
         detail_counters_of(converter->shard)->fetch_conversions += (uint64_t)header->record_count;

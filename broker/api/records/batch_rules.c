@@ -11,6 +11,7 @@
 #include "broker/api/records/schema_ids.h"
 #include "messages/errors.h"
 #include "protocol/legacy/up_conversion.h"
+#include "protocol/record_cursor.h"
 
 enum {
     NO_TIME = -1,
@@ -106,7 +107,9 @@ static void reject_unreadable(struct batch_check *check, enum status status)
 {
     assert(status != STATUS_OK && status != STATUS_BUSY);
     if (status == STATUS_LIMIT) {
-        reject(check, KAFKA_MESSAGE_TOO_LARGE, "A snappy block expands to more than 128 MiB");
+        reject(check, KAFKA_MESSAGE_TOO_LARGE,
+               "A zstd window or snappy block may hold 16 MiB, or max.message.bytes up to 128 MiB "
+               "and twice ottla.memory.bytes");
     } else if (status == STATUS_CORRUPT) {
         reject(check, KAFKA_INVALID_RECORD,
                "The batch cannot be decompressed: its data or its codec framing is invalid");
@@ -131,6 +134,25 @@ static const char *delay_error(const struct batch_check *check, const struct rec
                : NULL;
 }
 
+/* The limits on which all later readers rely. False if the batch is rejected. */
+static bool check_expansion(struct batch_checker *checker, const struct record_summary *record)
+{
+    struct batch_check *check = checker->check;
+    if (record->size_bytes > check->settings->max_decompressed_bytes) {
+        reject(check, KAFKA_INVALID_RECORD, "A record exceeds max.decompressed.message.bytes");
+    } else if (record_cost_bytes((size_t)record->size_bytes, record->header_count) >
+               record_limit_bytes(check->settings->max_message_bytes)) {
+        reject(check, KAFKA_MESSAGE_TOO_LARGE,
+               "A compressed record may expand to 16 MiB or max.message.bytes at most, with 8 "
+               "more bytes for each header");
+    } else if (checker->stream.total_bytes > BATCH_EXPANDED_MAX_BYTES) {
+        reject(check, KAFKA_MESSAGE_TOO_LARGE, "A compressed batch may expand to 1 GiB at most");
+    } else {
+        return true;
+    }
+    return false;
+}
+
 /* False if the batch is rejected as a whole. One invalid timestamp gives the batch that error, as
  * in Kafka. */
 static bool check_record(struct batch_checker *checker, const struct record_summary *record)
@@ -142,9 +164,8 @@ static bool check_record(struct batch_checker *checker, const struct record_summ
         reject(check, KAFKA_INVALID_RECORD, "The offset deltas of the records do not count from 0");
         return false;
     }
-    if (record->size_bytes > settings->max_decompressed_bytes &&
-        batch_compression(&check->header) != COMPRESSION_NONE) {
-        reject(check, KAFKA_INVALID_RECORD, "A record exceeds max.decompressed.message.bytes");
+    bool is_compressed = batch_compression(&check->header) != COMPRESSION_NONE;
+    if (is_compressed && !check_expansion(checker, record)) {
         return false;
     }
     const char *why = settings->compacts && !record->has_key ? WHY_KEY : NULL;
@@ -282,6 +303,8 @@ static bool begin(struct batch_checker *checker, struct batch_check *check, int6
     }
     *credit -= batch_check_uses_codec(check) ? CODEC_START_COST : 0;
     checker->stream.decompressor.is_strict = true;
+    checker->stream.decompressor.max_history_bytes =
+        record_limit_bytes(check->settings->max_message_bytes);
     checker->stream.reads_delays = check->settings->delays_delivery;
     checker->stream.observe = check->schema_ids != NULL ? schema_ids_observe : NULL;
     checker->stream.observer = check->schema_ids;

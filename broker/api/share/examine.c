@@ -56,6 +56,8 @@ enum read_outcome share_part_start_examining(struct share_part *part, struct sha
                  min_i64(copy.next_offset, share_leader_end(leader, partition)),
                  min_u64(leader->machine.settings.look_ahead, STEP_MAX_ENTRIES),
                  .seed = share->hash_seed}};
+    job->scan.max_record_bytes =
+        record_limit_bytes(topic_image_settings(part->topic)->max_message_bytes);
     arena_init(&job->arena, SIZE_MAX / 2);
     struct view filter = group_config_text(leader->cluster, part->shard->broker->config,
                                            leader->group, GROUP_CONFIG_OTTLA_SHARE_FILTER);

@@ -1,4 +1,4 @@
-/* A scan keeps one record and 64 KiB unpacked, however far its batch expands. */
+/* A scan keeps one record in memory, however far its batch expands. */
 #include "broker/coordinator/share/records.h"
 
 #include <string.h>
@@ -6,6 +6,8 @@
 #include <xxhash.h>
 
 #include "base/min_max.h"
+
+enum { STEP_CREDIT = 32 * 1024 };
 
 static void add_filtered(struct share_scan *scan, const struct record *record)
 {
@@ -44,64 +46,46 @@ static void examine(struct share_scan *scan, const struct where *condition)
     buffer_append(&scan->entries, &entry, sizeof entry);
 }
 
-static bool is_in_place(const struct batch_header *header)
-{
-    return batch_compression(header) == COMPRESSION_NONE &&
-           batch_size_bytes(header) <= SHARE_MAX_EXAMINED_BYTES;
-}
-
-static bool start_batch(struct share_scan *scan)
+static void start_batch(struct share_scan *scan)
 {
     struct view batch;
     struct batch_header header;
     if (batch_next(&scan->batches, &batch, &header) != STATUS_OK ||
         header.base_offset >= scan->below) {
         scan->next = scan->below;
-        return true;
+        return;
     }
     scan->next = max_i64(scan->next, header.base_offset);
-    scan->iterator = record_iterator_start(&header, VIEW_EMPTY);
-    if (is_in_place(&header)) {
-        return batch_unpack(batch, &header, batch.length, &scan->unpacked, &scan->iterator.left) ==
-               STATUS_OK;
-    }
-    return record_stream_start(&scan->stream, batch, &header) == STATUS_OK;
+    scan->cursor.max_record_bytes = scan->max_record_bytes;
+    record_cursor_start(&scan->cursor, batch, &header);
+    scan->is_in_batch = true;
 }
 
-static bool unpack_more(struct share_scan *scan)
+static void pass_unread(struct share_scan *scan, int64_t below)
 {
-    const struct view left = scan->iterator.left;
-    struct view more;
-    if (left.length > SHARE_MAX_EXAMINED_BYTES ||
-        record_stream_bytes(&scan->stream, &more) != STATUS_OK) {
-        return false;
-    }
-    if (left.length < scan->unpacked.length) {
-        memmove(scan->unpacked.data, left.data, left.length);
-        scan->unpacked.length = left.length;
-    }
-    buffer_append(&scan->unpacked, more.data, more.length);
-    scan->iterator.left = buffer_view(&scan->unpacked);
-    return true;
+    scan->unknown_below = below;
+    scan->has_unreadable = scan->has_unreadable || (scan->filter != NULL && scan->next < below);
 }
 
-/* False if the rest of the batch cannot be examined. */
-static bool advance(struct share_scan *scan)
+static void read_record(struct share_scan *scan)
 {
-    if (scan->iterator.left_count == 0) {
-        return start_batch(scan);
+    const struct record *record = &scan->record;
+    int64_t credit = STEP_CREDIT;
+    enum status status = record_cursor_next(&scan->cursor, &credit, &scan->record);
+    if (status == STATUS_OK || status == STATUS_LIMIT) {
+        bool is_wanted = record->offset >= scan->next && record->offset < scan->below;
+        if (is_wanted && status == STATUS_OK) {
+            examine(scan, scan->filter);
+        } else if (is_wanted) {
+            scan->next = record->offset;
+            pass_unread(scan, record->offset + 1);
+        }
+    } else if (status != STATUS_BUSY) {
+        scan->is_in_batch = false;
+        if (status != STATUS_NOT_FOUND) {
+            pass_unread(scan, batch_last_offset(&scan->cursor.iterator.header) + 1);
+        }
     }
-    const struct view left = scan->iterator.left;
-    enum status status = record_next(&scan->iterator, &scan->record);
-    if (status == STATUS_TRUNCATED && !is_in_place(&scan->iterator.header)) {
-        scan->iterator.left = left;
-        return unpack_more(scan);
-    }
-    if (status == STATUS_OK && scan->record.offset >= scan->next &&
-        scan->record.offset < scan->below) {
-        examine(scan, scan->filter);
-    }
-    return status == STATUS_OK;
 }
 
 bool share_scan_step(struct share_scan *scan)
@@ -111,9 +95,10 @@ bool share_scan_step(struct share_scan *scan)
     } else if (scan->next < scan->unknown_below) {
         const struct share_entry entry = {scan->next++, SHARE_UNKNOWN_KEY};
         buffer_append(&scan->entries, &entry, sizeof entry);
-    } else if (!advance(scan)) {
-        scan->unknown_below = batch_last_offset(&scan->iterator.header) + 1;
-        scan->iterator.left_count = 0;
+    } else if (scan->is_in_batch) {
+        read_record(scan);
+    } else {
+        start_batch(scan);
     }
     return scan->next < scan->below &&
            scan->entries.length / sizeof(struct share_entry) < scan->max_entries &&
@@ -122,8 +107,7 @@ bool share_scan_step(struct share_scan *scan)
 
 void share_scan_free(struct share_scan *scan)
 {
-    record_stream_free(&scan->stream);
-    buffer_free(&scan->unpacked);
+    record_cursor_free(&scan->cursor);
     buffer_free(&scan->entries);
     buffer_free(&scan->filtered);
 }

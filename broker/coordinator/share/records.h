@@ -3,13 +3,11 @@
 #define OTTLA_BROKER_COORDINATOR_SHARE_RECORDS_H
 
 #include "broker/coordinator/share/partition.h"
-#include "protocol/record_stream.h"
+#include "protocol/record_cursor.h"
 #include "protocol/search/where.h"
 
-/* A larger or malformed record, and the rest of its batch, pass the filter with an unknown key. */
-enum { SHARE_MAX_EXAMINED_BYTES = 4 * 1024 * 1024 };
-
-/* Set the first six fields, and zero the others. */
+/* Set the first seven fields, and zero the others. A record above max_record_bytes, and the rest of
+ * a batch that cannot be read, pass the filter with an unknown key. */
 struct share_scan {
     struct view batches; /* all visible ones with offsets in [next, below) */
     int64_t next;        /* the offsets before it are examined */
@@ -17,22 +15,22 @@ struct share_scan {
     size_t max_entries;
     const struct where *filter; /* may be null */
     uint64_t seed;              /* of the hashes */
+    size_t max_record_bytes;    /* as in record_cursor.h */
 
-    bool has_unreadable;    /* the filter could not read a part of a record */
+    bool has_unreadable;    /* the filter could not read a record, or a part of one */
     struct buffer entries;  /* struct share_entry: the records that match */
     struct buffer filtered; /* struct share_span: the others */
     size_t filtered_bytes;
 
     /* Private. */
-    struct record_stream stream;
-    struct record_iterator iterator; /* over the batch, or the end of `unpacked` */
-    struct buffer unpacked;
+    struct record_cursor cursor;
+    bool is_in_batch;
     struct record record;
     const struct where *undecided; /* the rest of the filter for that record, or null */
     int64_t unknown_below;
 };
 
-/* Makes at most one comparison on a record, or unpacks up to 64 KiB. False at the end. */
+/* Makes at most one comparison on a record, or decompresses about 32 KiB. False at the end. */
 bool share_scan_step(struct share_scan *scan);
 
 /* Releases its memory, also the entries. */

@@ -11,10 +11,10 @@
 #include "broker/coordinator/group/records.h"
 #include "broker/coordinator/share/state.h"
 #include "protocol/control.h"
-#include "protocol/records.h"
+#include "protocol/record_cursor.h"
 #include "storage/remote/inventory.h"
 
-/* For the offsets of the topic, and for one decompressed batch. */
+/* For the offsets of the topic, and for one record. */
 enum { MAX_BYTES = 32 * 1024 * 1024 };
 
 #define GROUP_OFFSET describe_backup_operations_response_offset
@@ -42,7 +42,7 @@ struct replay {
     size_t bytes; /* with the results of earlier partitions */
     struct entry *committed;
     struct list pending;
-    struct buffer scratch;
+    struct record_cursor cursor;
 };
 
 static bool read_share(const struct replay *replay, const struct record *record,
@@ -133,7 +133,6 @@ static void end_transaction(struct replay *replay, int64_t producer_id, bool com
 static enum status replay_batch(struct replay *replay, struct view batch,
                                 const struct batch_header *header)
 {
-    struct view bytes;
     struct record record;
     struct GROUP_OFFSET value;
     bool commits;
@@ -145,12 +144,11 @@ static enum status replay_batch(struct replay *replay, struct view batch,
         return STATUS_OK;
     }
     struct batch_header checked;
-    if (batch_validate(batch, &checked) != STATUS_OK ||
-        batch_unpack(batch, header, MAX_BYTES, &replay->scratch, &bytes) != STATUS_OK) {
-        return store_fail(&replay->operation->job.error, STATUS_CORRUPT, "a batch is corrupt");
-    }
-    struct record_iterator records = record_iterator_start(header, bytes);
-    while (replay->bytes <= MAX_BYTES && record_next(&records, &record) == STATUS_OK) {
+    enum status status = batch_validate(batch, &checked) == STATUS_OK ? STATUS_OK : STATUS_CORRUPT;
+    replay->cursor.max_record_bytes = MAX_BYTES;
+    record_cursor_start(&replay->cursor, batch, header);
+    while (status == STATUS_OK && replay->bytes <= MAX_BYTES &&
+           (status = record_cursor_next(&replay->cursor, NULL, &record)) == STATUS_OK) {
         if (record.key.data == NULL ||
             !(replay->is_share ? read_share : read_commit)(replay, &record, &value)) {
             continue;
@@ -162,6 +160,9 @@ static enum status replay_batch(struct replay *replay, struct view batch,
         } else {
             apply(replay, entry);
         }
+    }
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
+        return store_fail(&replay->operation->job.error, STATUS_CORRUPT, "a batch is corrupt");
     }
     return replay->bytes <= MAX_BYTES ? STATUS_OK
                                       : store_fail(&replay->operation->job.error, STATUS_LIMIT,
@@ -269,6 +270,6 @@ enum status restore_read_offsets(struct operation *operation,
     enum status status = replay_topic(&replay, TOPIC_CONSUMER_OFFSETS);
     replay.is_share = true;
     status = status == STATUS_OK ? replay_topic(&replay, TOPIC_SHARE_GROUP_STATE) : status;
-    buffer_free(&replay.scratch);
+    record_cursor_free(&replay.cursor);
     return status;
 }

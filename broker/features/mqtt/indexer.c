@@ -89,6 +89,11 @@ enum read_outcome mqtt_indexer_read(struct mqtt_indexer *indexer, struct replica
     if (outcome == READ_OK && copy.next_offset > offset) {
         int64_t to =
             mqtt_walk(&indexer->walk, buffer_view(&copy.batches), offset, copy.next_offset);
+        if (to == offset) {
+            buffer_free(&copy.batches);
+            batch_reader_wait(indexer->walk.shard, reader);
+            return READ_PENDING;
+        }
         if (covered->count == MAX_COVERED) { /* this set must not grow to a superset */
             spans_drop_below(covered, covered->items[0].to);
         }

@@ -1,14 +1,14 @@
-/* A batch is unpacked whole, so a larger one than the limit is skipped. */
+/* A walk skips only the records that Produce would reject. */
 #include "broker/features/mqtt/walk.h"
 
 #include <assert.h>
 #include <inttypes.h>
 
+#include "base/min_max.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/replica/read.h"
 #include "io/problems.h"
-
-enum { MAX_UNPACKED_BYTES = 16 * 1024 * 1024 };
 
 void mqtt_walk_skip(const struct mqtt_walk *walk, int64_t offset, int64_t count, const char *cause)
 {
@@ -22,39 +22,55 @@ void mqtt_walk_skip(const struct mqtt_walk *walk, int64_t offset, int64_t count,
     }
 }
 
-int64_t mqtt_walk(struct mqtt_walk *walk, struct view batches, int64_t from, int64_t to)
+/* Visits the batch's records from *from on, and moves that. False ends the walk. */
+static bool walk_batch(struct mqtt_walk *walk, struct batch_reader *reader, struct view batch,
+                       const struct batch_header *header, int64_t *from, int64_t to)
 {
-    struct view batch;
-    struct batch_header header;
-    struct buffer unpacked = {0};
-    size_t work = 0;
-    assert(from < to);
-    while (batch_next(&batches, &batch, &header) == STATUS_OK && header.base_offset < to) {
-        int64_t first = from;
-        int64_t last = batch_last_offset(&header);
-        struct view records;
-        struct record record;
-        if (batch.length <= MAX_UNPACKED_BYTES &&
-            batch_unpack(batch, &header, MAX_UNPACKED_BYTES, &unpacked, &records) == STATUS_OK) {
-            struct record_iterator iterator = record_iterator_start(&header, records);
-            while (from < to && record_next(&iterator, &record) == STATUS_OK) {
-                if (record.offset >= from && record.offset <= last && record.offset < to) {
-                    from = record.offset + 1;
-                    to = walk->visit(walk, &record) ? to : from;
-                }
-            }
-            work += records.length;
-        } else {
-            mqtt_walk_skip(walk, header.base_offset, header.record_count,
-                           "their batch exceeds 16 MiB");
-            work += MAX_UNPACKED_BYTES;
+    const struct record *record = &reader->record;
+    int64_t end = min_i64(batch_last_offset(header) + 1, to);
+    while (*from < end) {
+        enum status status = batch_reader_find(reader, batch, header, *from, INT64_MIN);
+        if (status == STATUS_BUSY) {
+            return false;
         }
-        if (work >= MAX_UNPACKED_BYTES && last >= first && last < to) {
-            to = last + 1;
+        if (status == STATUS_CORRUPT || status == STATUS_UNSUPPORTED) {
+            mqtt_walk_skip(walk, *from, end - *from, "their batch cannot be read");
+        }
+        if ((status != STATUS_OK && status != STATUS_LIMIT) || record->offset >= end) {
+            *from = end;
+            break;
+        }
+        *from = record->offset + 1;
+        if (status == STATUS_LIMIT ||
+            (batch_compression(header) != COMPRESSION_NONE &&
+             record_cost_bytes(record->body.length, record->header_count) >
+                 reader->max_record_bytes)) {
+            mqtt_walk_skip(walk, record->offset, 1,
+                           "they expand beyond 16 MiB and the topic's max.message.bytes");
+        } else if (!walk->visit(walk, record)) {
+            return false;
         }
     }
-    buffer_free(&unpacked);
-    return to;
+    return true;
+}
+
+int64_t mqtt_walk(struct mqtt_walk *walk, struct view batches, int64_t from, int64_t to)
+{
+    const struct topic_image *topic = metadata_topic_by_id(walk->shard->metadata, walk->topic_id);
+    struct batch_reader reader = {
+        walk->shard, walk->topic_id, walk->partition,
+        record_limit_bytes(topic != NULL ? topic_image_settings(topic)->max_message_bytes : 0)};
+    struct view batch;
+    struct batch_header header;
+    bool goes_on = true;
+    assert(from < to);
+    while (goes_on && batch_next(&batches, &batch, &header) == STATUS_OK &&
+           header.base_offset < to) {
+        from = max_i64(from, header.base_offset);
+        goes_on = walk_batch(walk, &reader, batch, &header, &from, to);
+    }
+    batch_reader_end(&reader);
+    return goes_on ? to : from;
 }
 
 void mqtt_seek_result(const struct mqtt_read_response *response, int64_t from, struct spans *spans,

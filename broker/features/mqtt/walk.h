@@ -15,7 +15,7 @@ struct mqtt_walk {
 };
 
 /* Visits the records from `from` up to `to`, which the batches cover. Returns the offset at which
- * the next walk starts; it is above `from`. */
+ * the next walk starts. If that is `from`, the batch needs more attempts (see batch_reader). */
 int64_t mqtt_walk(struct mqtt_walk *walk, struct view batches, int64_t from, int64_t to);
 
 /* Adds the result of a seek from this offset to the set, as spans_add does. */

@@ -9,8 +9,10 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/quorum/lag/metadata_barrier.h"
+#include "broker/replica/read.h"
 #include "broker/replica/status.h"
 #include "broker/features/share/leader.h"
 #include "broker/features/share/shard_state.h"
@@ -25,7 +27,7 @@
 
 enum { PRODUCE_VERSION = 9, TIMEOUT_MS = 30000 };
 enum { RETRY_MS = 250 };
-enum { BATCH_MAX_BYTES = 1024 * 1024, UNPACKED_MAX_BYTES = 128 * 1024 * 1024 };
+enum { BATCH_MAX_BYTES = 1024 * 1024 };
 enum { HEADER_COUNT = 6, RECORD_OVERHEAD_BYTES = 32, HEADER_OVERHEAD_BYTES = 6 };
 
 struct range {
@@ -158,11 +160,9 @@ static const char *problem_of(const struct share_leader *leader, const struct to
 /* Reads records in ascending order from a copy of some batches of the log. */
 struct originals {
     struct read_copy copy; /* has all records from the first dead letter to its next offset */
-    struct buffer unpacked;
-    struct view left;
-    struct record_iterator iterator;
-    int64_t batch_last; /* of the iterator's batch */
-    struct record record;
+    struct view left;      /* its batches, from the one with the latest original */
+    struct batch_reader reader;
+    bool must_wait; /* for the reader's next attempt */
 };
 
 /* Records that retention has deleted get letters without a copy. */
@@ -182,33 +182,23 @@ static enum read_outcome read_originals(struct dead_letters *job, struct origina
     return outcome;
 }
 
-/* Null if the log no longer has the record, or its batch cannot be unpacked. */
-static const struct record *find_original(struct originals *originals, int64_t offset)
+/* STATUS_NOT_FOUND if the log no longer has the record. Else as batch_reader_find. */
+static enum status find_original(struct originals *originals, int64_t offset)
 {
+    struct view rest = originals->left;
+    struct view batch;
+    struct batch_header header;
     assert(offset >= 0 && offset < originals->copy.next_offset);
-    while (originals->batch_last < offset) {
-        struct view batch;
-        struct view records;
-        struct batch_header header;
-        if (batch_next(&originals->left, &batch, &header) != STATUS_OK) {
-            return NULL;
+    do {
+        originals->left = rest;
+        if (batch_next(&rest, &batch, &header) != STATUS_OK) {
+            return STATUS_NOT_FOUND;
         }
-        originals->batch_last = batch_last_offset(&header);
-        originals->iterator = (struct record_iterator){0};
-        if (originals->batch_last >= offset &&
-            batch_unpack(batch, &header, UNPACKED_MAX_BYTES, &originals->unpacked, &records) ==
-                STATUS_OK) {
-            originals->iterator = record_iterator_start(&header, records);
-        }
-    }
-    while (originals->record.offset < offset) {
-        struct record next;
-        if (record_next(&originals->iterator, &next) != STATUS_OK) {
-            return NULL;
-        }
-        originals->record = next;
-    }
-    return originals->record.offset == offset ? &originals->record : NULL;
+    } while (batch_last_offset(&header) < offset);
+    enum status status = batch_reader_find(&originals->reader, batch, &header, offset, INT64_MIN);
+    bool has_record = status == STATUS_OK || status == STATUS_LIMIT;
+    originals->must_wait = status == STATUS_BUSY;
+    return has_record && originals->reader.record.offset != offset ? STATUS_NOT_FOUND : status;
 }
 
 /* ---- The batch ------------------------------------------------------------------------------ */
@@ -221,9 +211,9 @@ struct letter_batch {
     const char *problem;
 };
 
-/* False if the letter does not fit, or has a problem. */
+/* False if the letter does not fit, has a problem, or its original is not reached yet. */
 static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
-                       const struct share_run *run, int64_t offset, const struct record *original)
+                       const struct share_run *run, int64_t offset, struct originals *originals)
 {
     assert(run->state == SHARE_ARCHIVING && offset >= run->first && offset <= run->last);
     enum { NUMBER_BYTES = 24 };
@@ -240,8 +230,12 @@ static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
         {VIEW_LITERAL("__dlq.errors.message"),
          view_text(run->is_rejected ? "Offset rejected by client."
                                     : "Offset delivery count exceeded the threshold.")}};
-    struct view key = original != NULL ? original->key : VIEW_NULL;
-    struct view value = original != NULL ? original->value : VIEW_NULL;
+    enum status status = find_original(originals, offset);
+    if (status == STATUS_BUSY) {
+        return false;
+    }
+    struct view key = status == STATUS_OK ? originals->reader.record.key : VIEW_NULL;
+    struct view value = status == STATUS_OK ? originals->reader.record.value : VIEW_NULL;
     size_t used = batch->builder.records.length;
     size_t bytes = BATCH_HEADER_BYTES + used + RECORD_OVERHEAD_BYTES;
     for (size_t i = 0; i < HEADER_COUNT; i++) {
@@ -260,13 +254,14 @@ static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
                                                   : "it is compacted, and the letter has no key";
         return false;
     }
-    if (!fits) {
+    if (!fits || (status != STATUS_OK && status != STATUS_NOT_FOUND)) {
         problem_note(
             PROBLEM_QUEUE_LARGE_LETTER,
             ABOUT(.subject = leader->group, .topic = topic_name(leader), .group = leader->group),
-            "Cannot write a dead letter of share group %.*s to topic %.*s: the record exceeds "
-            "max.message.bytes. The letter has only its headers.",
-            VIEW_PRINT(leader->group), VIEW_PRINT(topic_name(leader)));
+            "Cannot write a dead letter of share group %.*s to topic %.*s: the record %s. The "
+            "letter has only its headers.",
+            VIEW_PRINT(leader->group), VIEW_PRINT(topic_name(leader)),
+            !fits || status == STATUS_LIMIT ? "exceeds max.message.bytes" : "cannot be read");
     }
     batch_builder_add(&batch->builder, clock_wall_ms(), key, value, headers, HEADER_COUNT);
     return true;
@@ -281,8 +276,7 @@ static void add_letters(struct dead_letters *job, struct letter_batch *batch,
     for (; run != NULL; run = share_partition_dead_letters(machine, run->last + 1)) {
         struct range range = {run->first, run->first - 1};
         while (range.last < run->last && range.last + 1 < originals->copy.next_offset &&
-               add_letter(batch, job->leader, run, range.last + 1,
-                          find_original(originals, range.last + 1))) {
+               add_letter(batch, job->leader, run, range.last + 1, originals)) {
             range.last++;
         }
         if (range.last >= range.first) {
@@ -327,24 +321,31 @@ static void write_batch(struct dead_letters *job, struct partition *partition,
                         const struct topic_image *topic, int64_t from)
 {
     const struct topic_settings *settings = topic_image_settings(topic);
+    const struct topic_image *source = partition_place(partition).topic;
+    size_t max_bytes = max_u64(record_limit_bytes(topic_image_settings(source)->max_message_bytes),
+                               record_limit_bytes(settings->max_message_bytes));
     struct originals originals = {
-        .copy.next_offset = INT64_MAX, .batch_last = -1, .record.offset = -1};
+        .copy.next_offset = INT64_MAX,
+        .reader = {job->leader->shard, source->id, job->leader->partition, max_bytes}};
     enum read_outcome outcome = READ_OK;
     if (view_is(text_of(job->leader, GROUP_CONFIG_ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE),
                 "true")) {
         outcome = read_originals(job, &originals, partition, from);
     }
     if (outcome == READ_OK) {
-        struct letter_batch batch = {.source = partition_place(partition).topic->name,
+        struct letter_batch batch = {.source = source->name,
                                      .max_bytes = (size_t)settings->max_message_bytes,
                                      .needs_keys = settings->compacts};
         batch_builder_start(&batch.builder);
         add_letters(job, &batch, &originals);
+        batch_reader_end(&originals.reader);
         if (job->ranges.length > 0) {
             struct buffer bytes = {0};
             batch_builder_finish(&batch.builder, 0, &bytes);
             produce(job, topic, buffer_view(&bytes));
             buffer_free(&bytes);
+        } else if (originals.must_wait) {
+            batch_reader_wait(job->leader->shard, &job->reader);
         } else {
             fail(job, batch.problem != NULL ? batch.problem : "the original cannot be read");
         }
@@ -352,7 +353,6 @@ static void write_batch(struct dead_letters *job, struct partition *partition,
         fail(job, "the original cannot be read");
     }
     buffer_free(&originals.copy.batches);
-    buffer_free(&originals.unpacked);
 }
 
 static void attempt_due(struct shard_timer *timer);

@@ -1,13 +1,10 @@
 /* Batches out of memory or files, unpacked and handed over record by record. Reads block, a bounded
  * piece at a time. */
-#include "broker/replica/append.h"
 #include "broker/replica/log_reader.h"
 
 #include <assert.h>
 
 #include "storage/verify/log_repair.h"
-
-enum { UNPACKED_BATCH_BYTES = BATCH_LIMIT_MAX_BYTES };
 
 void log_reader_start(struct log_reader *reader, struct partition_log *log,
                       void (*each)(void *context, const struct batch_header *header,
@@ -29,14 +26,9 @@ enum status log_reader_batch(struct log_reader *reader, struct view batch)
     if (batch_has(&header, BATCH_CONTROL) && !reader->reads_control) {
         return STATUS_OK;
     }
-    struct view records;
-    status = batch_unpack(batch, &header, UNPACKED_BATCH_BYTES, &reader->scratch, &records);
-    if (status != STATUS_OK) {
-        return STATUS_CORRUPT;
-    }
-    struct record_iterator iterator = record_iterator_start(&header, records);
     struct record record;
-    while ((status = record_next(&iterator, &record)) == STATUS_OK) {
+    record_cursor_start(&reader->cursor, batch, &header);
+    while ((status = record_cursor_next(&reader->cursor, NULL, &record)) == STATUS_OK) {
         if (record.offset >= reader->offset) {
             reader->each(reader->context, &header, &record);
         }
@@ -87,5 +79,5 @@ void log_reader_free(struct log_reader *reader)
 {
     log_pin_release(&reader->pin);
     buffer_free(&reader->bytes);
-    buffer_free(&reader->scratch);
+    record_cursor_free(&reader->cursor);
 }

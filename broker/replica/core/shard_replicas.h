@@ -71,11 +71,12 @@ struct replicas {
     struct producer_memory producers;
     struct cleaner *cleaner; /* jobs/compaction/cleaner.h */
     struct delay_queue delay_queue;
-    struct remote_shard *remote; /* jobs/tiering/remote_shard.h; null without a remote store */
-    struct chunk_cache *chunks;  /* read/chunk_cache.h; likewise */
-    uint64_t window_bytes;       /* of entries that all groups keep for peers */
-    uint64_t window_max_bytes;   /* their share of the memory budget */
-    uint64_t lag_ms;             /* replica.lag.time.max.ms (in_sync.h) */
+    struct remote_shard *remote;     /* jobs/tiering/remote_shard.h; null without a remote store */
+    struct chunk_cache *chunks;      /* read/chunk_cache.h; likewise */
+    struct batch_bookmark *bookmark; /* read/batch_reader.c */
+    uint64_t window_bytes;           /* of entries that all groups keep for peers */
+    uint64_t window_max_bytes;       /* their share of the memory budget */
+    uint64_t lag_ms;                 /* replica.lag.time.max.ms (in_sync.h) */
     uint64_t next_log_ms[REPLICAS_LOGS];
     uint64_t next_gone_ms;          /* when to look for nodes that groups can rest without */
     struct raft_limits raft_limits; /* of the topics' groups */

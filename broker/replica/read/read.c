@@ -35,6 +35,7 @@ void replica_reader_cancel(struct replica_reader *reader)
 {
     log_prefetch_cancel(&reader->prefetch);
     list_unlink(&reader->download.link);
+    reader->searched_below = 0;
 }
 
 struct read_mark replica_mark(const struct partition *partition, bool is_slow)
@@ -235,21 +236,72 @@ enum read_outcome replica_copy_batch(struct replica_reader *reader, struct parti
     return local_outcome(reader, partition, copy_batches(partition, batch.base_offset, &one, out));
 }
 
-enum read_outcome replica_find_time(struct replica_reader *reader, struct partition *partition,
-                                    int64_t timestamp_ms, struct log_time_offset *found)
+/* ---- Lookups by time ------------------------------------------------------------------------ */
+
+/* One attempt. */
+struct time_search {
+    struct batch_finder finder;
+    struct replica_reader *reader;
+    struct batch_reader batches;
+    bool must_wait;
+};
+
+static enum status find_in_batch(struct batch_finder *finder, struct view batch,
+                                 const struct batch_header *header, struct log_time_offset *wanted)
 {
-    begin_attempt(reader);
-    enum status status = remote_read_find_time(partition, timestamp_ms, found);
+    struct time_search *search = container_of(finder, struct time_search, finder);
+    const struct record *record = &search->batches.record;
+    if (batch_last_offset(header) < search->reader->searched_below) {
+        return STATUS_NOT_FOUND;
+    }
+    enum status status =
+        batch_reader_find(&search->batches, batch, header, wanted->offset, wanted->timestamp_ms);
+    if (status == STATUS_OK || status == STATUS_LIMIT) {
+        *wanted = (struct log_time_offset){record->offset, record->timestamp, header->leader_epoch};
+        return STATUS_OK;
+    }
+    if (status == STATUS_NOT_FOUND) {
+        search->reader->searched_below = batch_last_offset(header) + 1;
+    }
+    search->must_wait = status == STATUS_BUSY;
+    return status == STATUS_UNSUPPORTED ? STATUS_CORRUPT : status;
+}
+
+static enum read_outcome find_time(struct time_search *search, struct partition *partition,
+                                   int64_t timestamp_ms, struct log_time_offset *found)
+{
+    struct replica_reader *reader = search->reader;
+    struct batch_finder *finder = &search->finder;
+    enum status status = remote_read_find_time(partition, timestamp_ms, finder, found);
     if (status != STATUS_NOT_FOUND) {
-        return remote_outcome(reader, partition, status);
+        return search->must_wait ? READ_PENDING : remote_outcome(reader, partition, status);
     }
     log_prefetch_begin(&reader->prefetch, partition->group->dir->logs, range_loaded);
     status = timestamp_ms == READ_MAX_TIMESTAMP
-                 ? partition_log_find_max_time(partition->log, found)
-                 : partition_log_find_time(partition->log, timestamp_ms, found);
-    if (log_prefetch_submit(&reader->prefetch)) {
+                 ? partition_log_find_max_time(partition->log, finder, found)
+                 : partition_log_find_time(partition->log, timestamp_ms, finder, found);
+    if (log_prefetch_submit(&reader->prefetch) || search->must_wait) {
         return READ_PENDING;
     }
     /* Clients do not expect CORRUPT_MESSAGE from ListOffsets. */
     return local_outcome(reader, partition, status == STATUS_CORRUPT ? STATUS_IO : status);
+}
+
+enum read_outcome replica_find_time(struct replica_reader *reader, struct partition *partition,
+                                    int64_t timestamp_ms, struct log_time_offset *found)
+{
+    const struct group *group = partition->group;
+    struct time_search search = {
+        {find_in_batch},
+        reader,
+        {group->shard, group->topic->id, partition->number, .max_record_bytes = 1}};
+    begin_attempt(reader);
+    enum read_outcome outcome = find_time(&search, partition, timestamp_ms, found);
+    batch_reader_end(&search.batches);
+    if (outcome != READ_PENDING) {
+        reader->searched_below = 0;
+    } else if (!replica_reader_is_pending(reader)) {
+        batch_reader_wait(group->shard, reader);
+    }
+    return outcome;
 }

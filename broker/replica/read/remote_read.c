@@ -140,35 +140,24 @@ struct search {
     const struct partition *partition;
     int64_t start_offset;
     int64_t timestamp_ms;
+    struct batch_finder *finder;
     struct log_time_offset *found;
 };
 
 static enum status search_chunk(const struct search *search, struct view rest)
 {
-    struct buffer scratch = {0};
     struct view batch;
     struct batch_header header;
     enum status status = STATUS_NOT_FOUND;
     while (status == STATUS_NOT_FOUND && batch_next(&rest, &batch, &header) == STATUS_OK) {
-        struct view records;
-        struct record record;
-        if (header.max_timestamp < search->timestamp_ms ||
-            batch_last_offset(&header) < search->start_offset) {
-            continue;
-        }
-        status = batch_unpack(batch, &header, BATCH_LIMIT_MAX_BYTES, &scratch, &records);
-        struct record_iterator iterator =
-            record_iterator_start(&header, status == STATUS_OK ? records : VIEW_EMPTY);
-        while (status == STATUS_OK && (status = record_next(&iterator, &record)) == STATUS_OK) {
-            if (record.offset >= search->start_offset && record.timestamp >= search->timestamp_ms) {
-                *search->found =
-                    (struct log_time_offset){record.offset, record.timestamp, header.leader_epoch};
-                break;
-            }
+        struct log_time_offset wanted = {search->start_offset, search->timestamp_ms};
+        if (header.max_timestamp >= search->timestamp_ms &&
+            batch_last_offset(&header) >= search->start_offset) {
+            status = search->finder->find(search->finder, batch, &header, &wanted);
+            *search->found = status == STATUS_OK ? wanted : *search->found;
         }
     }
-    buffer_free(&scratch);
-    return status == STATUS_OK || status == STATUS_NOT_FOUND ? status : STATUS_IO;
+    return status == STATUS_CORRUPT ? STATUS_IO : status;
 }
 
 static enum status search_segment(const struct search *search, const struct remote_segment *segment)
@@ -193,10 +182,11 @@ static enum status search_segment(const struct search *search, const struct remo
 }
 
 enum status remote_read_find_time(const struct partition *partition, int64_t timestamp_ms,
-                                  struct log_time_offset *found)
+                                  struct batch_finder *finder, struct log_time_offset *found)
 {
     const struct segment_list *list = partition_remote_segments(partition);
-    struct search search = {partition, partition_start_offset(partition), timestamp_ms, found};
+    struct search search = {partition, partition_start_offset(partition), timestamp_ms, finder,
+                            found};
     int64_t local_start = partition_log_start(partition->log);
     enum status status = STATUS_NOT_FOUND;
     assert(timestamp_ms >= 0 || timestamp_ms == READ_MAX_TIMESTAMP);

@@ -28,6 +28,7 @@ MUST_USE enum status remote_read(const struct partition *partition,
 /* As partition_log_find_time, or for READ_MAX_TIMESTAMP as partition_log_find_max_time. With
  * STATUS_NOT_FOUND the local log has the result. */
 MUST_USE enum status remote_read_find_time(const struct partition *partition, int64_t timestamp_ms,
+                                           struct batch_finder *finder,
                                            struct log_time_offset *found);
 
 /* Changes whenever a download ends on the partition's shard. */

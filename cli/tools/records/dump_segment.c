@@ -199,7 +199,7 @@ static void print_record(const struct batch_header *header, const struct record 
 
 struct walk {
     const struct dump_file *file;
-    struct buffer scratch;
+    struct record_cursor cursor;
     int64_t last_offset;
     bool has_gap;
 };
@@ -207,12 +207,11 @@ struct walk {
 static bool print_records(struct walk *walk, struct view batch, const struct batch_header *header,
                           const struct dump_settings *settings)
 {
-    struct view records = VIEW_EMPTY;
     struct record record;
-    enum status status =
-        batch_unpack(batch, header, FETCHED_MAX_BATCH_BYTES, &walk->scratch, &records);
-    struct record_iterator iterator = record_iterator_start(header, records);
-    while (status == STATUS_OK && (status = record_next(&iterator, &record)) == STATUS_OK) {
+    enum status status;
+    walk->cursor.max_record_bytes = FETCHED_MAX_RECORD_BYTES;
+    record_cursor_start(&walk->cursor, batch, header);
+    while ((status = record_cursor_next(&walk->cursor, NULL, &record)) == STATUS_OK) {
         if (walk->last_offset >= 0 && record.offset - 1 != walk->last_offset) {
             if (!walk->has_gap) {
                 command_error("Non-consecutive offsets in %s", walk->file->path);
@@ -256,6 +255,6 @@ bool dump_segment(const struct dump_file *file, const struct dump_settings *sett
         printf("Found %zu invalid bytes at the end of %s\n", file->bytes.length - position,
                file->name);
     }
-    buffer_free(&walk.scratch);
+    record_cursor_free(&walk.cursor);
     return is_readable;
 }

@@ -198,7 +198,7 @@ bool admin_trace(struct client *client, struct arena *arena, struct trace *trace
         return true;
     }
     partition_reader_init(&scan.reader, client, FETCH_BYTES);
-    scan.reader.fetched.max_batch_bytes = TRACE_BATCH_MAX_BYTES;
+    fetched_limit(&scan.reader.fetched, TRACE_BATCH_MAX_BYTES);
     bool is_done = read_page(&scan);
     partition_reader_free(&scan.reader);
     if (!is_done && client_failure(client).code == KAFKA_TOPIC_AUTHORIZATION_FAILED) {

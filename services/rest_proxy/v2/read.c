@@ -14,7 +14,6 @@ enum {
     SLICE_MS = 100,
     FETCH_MAX_BYTES = 1024 * 1024,
     FIRST_BATCH_BYTES = 16 * 1024,
-    BATCH_GROWTH = 2
 };
 enum { RESPONSE_PART = 8 }; /* of the memory that one request may have */
 
@@ -45,11 +44,11 @@ static const char *const media_types[] = {
 /* False at the end of the Fetch response. */
 static bool take_next(struct reading *reading)
 {
-    size_t *limit = &reading->fetcher->fetched.max_batch_bytes;
     enum status status;
-    while ((status = consumer_next(reading->consumer, &reading->next)) == STATUS_LIMIT) {
-        rest_hold(reading->exchange, *limit * (BATCH_GROWTH - 1));
-        *limit *= BATCH_GROWTH;
+    size_t more;
+    while ((status = consumer_next(reading->consumer, &reading->next)) == STATUS_LIMIT &&
+           (more = fetched_raise_limit(&reading->fetcher->fetched)) > 0) {
+        rest_hold(reading->exchange, more);
     }
     rest_check(reading->exchange, status == STATUS_OK || status == STATUS_NOT_FOUND);
     reading->unsent = status == STATUS_OK ? reading->fetcher->current : NULL;
@@ -199,7 +198,7 @@ static void respond(struct task *task, void *context)
     consumer_settings_of(reading->consumer)->fetch_max_bytes =
         (int32_t)min_i64(fetch_bytes, 2 * reading->limits.max_bytes + FIRST_BATCH_BYTES);
     reading->fetcher = consumer_fetcher(reading->consumer);
-    reading->fetcher->fetched.max_batch_bytes = FIRST_BATCH_BYTES;
+    fetched_limit(&reading->fetcher->fetched, FIRST_BATCH_BYTES);
     rest_put(reading->exchange, "[");
     reading->length = call->response.length;
     bool is_done = task_try(task, collect, reading);

@@ -58,7 +58,7 @@ START_TEST(only_read_committed_hides_aborted_records)
     ck_assert_uint_eq(seen, _i == 1 ? 0x15 : 0x17);
     ck_assert_int_eq(position, 6);
     buffer_free(&log);
-    buffer_free(&fetched.scratch);
+    record_cursor_free(&fetched.cursor);
 }
 END_TEST
 

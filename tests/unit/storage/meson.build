@@ -2,7 +2,7 @@ storage_support = static_library('storage_support', 'support.c',
   dependencies: [storage_dep, io_dep, check])
 foreach name : ['checkpoint', 'file', 'kept_records', 'log_dir', 'log_recovery', 'log_retention',
   'log_time', 'log_writer', 'partition_log', 'producer_snapshot', 'producer_state', 'remote',
-  'journal_timing', 'service_memory', 'sweep',
+  'batch_filter', 'journal_timing', 'service_memory', 'sweep',
   'thread_pool', 'threads']
   test(name, executable('test_' + name, 'test_' + name + '.c', link_with: storage_support,
     dependencies: [storage_dep, io_dep, check]), suite: ['unit', 'storage'], protocol: 'tap',

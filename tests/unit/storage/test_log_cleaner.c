@@ -6,6 +6,7 @@
 #include "storage/compaction/cleaner_checkpoint.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/compaction/offset_map.h"
+#include "tests/unit/storage/time_finder.h"
 
 static struct sim_log f;
 static struct cleaner_limits limits;
@@ -291,7 +292,7 @@ START_TEST(a_lookup_by_time_skips_removed_records)
         sim_clock_pass(10);
     }
     ck_assert(clean());
-    ck_assert_int_eq(partition_log_find_time(f.log, first_ms + 5, &found), STATUS_OK);
+    ck_assert_int_eq(partition_log_find_time(f.log, first_ms + 5, &time_finder, &found), STATUS_OK);
     ck_assert_int_eq(found.offset, 18);
     ck_assert_int_eq(found.timestamp_ms, first_ms + 180);
 }

@@ -12,6 +12,7 @@
 #include "tests/unit/runner.h"
 #include "tests/unit/storage/path_exists.h"
 #include "tests/unit/storage/support.h"
+#include "tests/unit/storage/time_finder.h"
 
 enum { BATCHES = 60, RECORDS = 3, VALUE_BYTES = 300, END = BATCHES * RECORDS };
 
@@ -259,7 +260,8 @@ START_TEST(lost_and_broken_indexes_are_made_again)
             open_at(&f, END);
             ck_assert_str_eq(f.damage.file, "");
             struct log_time_offset found;
-            ck_assert_int_eq(partition_log_find_time(f.log, 1000 + END - 1, &found), STATUS_OK);
+            ck_assert_int_eq(partition_log_find_time(f.log, 1000 + END - 1, &time_finder, &found),
+                             STATUS_OK);
             ck_assert_int_eq(found.offset, END - 1);
             check_content(&f);
             support_pass(&f.support, 1000);

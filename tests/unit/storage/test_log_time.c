@@ -8,6 +8,7 @@
 #include "tests/unit/runner.h"
 #include "tests/unit/storage/path_exists.h"
 #include "tests/unit/storage/support.h"
+#include "tests/unit/storage/time_finder.h"
 
 struct fixture {
     const char *directory;
@@ -47,7 +48,7 @@ static void append(struct fixture *f, int32_t count, int64_t time_ms, int compre
 static int64_t find(struct fixture *f, int64_t time_ms)
 {
     struct log_time_offset found;
-    ck_assert_int_eq(partition_log_find_time(f->log, time_ms, &found), STATUS_OK);
+    ck_assert_int_eq(partition_log_find_time(f->log, time_ms, &time_finder, &found), STATUS_OK);
     ck_assert(found.offset < 0 || found.timestamp_ms >= time_ms);
     ck_assert_int_eq(found.leader_epoch, found.offset < 0 ? -1 : 4);
     return found.offset;
@@ -99,7 +100,7 @@ START_TEST(times_that_do_not_rise_are_found_too)
         ck_assert_int_eq(find(&f, 100), 0);
         ck_assert_int_eq(find(&f, 501), 2);
         ck_assert_int_eq(find(&f, 901), -1);
-        ck_assert_int_eq(partition_log_find_max_time(f.log, &found), STATUS_OK);
+        ck_assert_int_eq(partition_log_find_max_time(f.log, &time_finder, &found), STATUS_OK);
         ck_assert_int_eq(found.offset, 2);
         ck_assert_int_eq(found.timestamp_ms, 900);
         support_pass(&f.support, 60000);

@@ -9,6 +9,7 @@
 #include "storage/flush/unsaved.h"
 #include "storage/log_shard.h"
 #include "tests/unit/storage/sim_log.h"
+#include "tests/unit/storage/time_finder.h"
 
 #define REQUIRE(condition) \
     ((condition) ? (void)0 : ck_abort_msg("round %" PRIu64 ": %s", run.round, #condition))
@@ -192,14 +193,14 @@ static void check_log(struct partition_log *log)
             log_read_release(&read);
         }
         if ((offset + (int64_t)run.round) % 7 == 0 && timestamp_of(offset) > 1000) {
-            OK(partition_log_find_time(log, timestamp_of(offset), &found));
+            OK(partition_log_find_time(log, timestamp_of(offset), &time_finder, &found));
             REQUIRE(found.offset == offset);
         }
         newest = newest < 0 || timestamp_of(offset) > timestamp_of(newest) ? offset : newest;
     }
     if (end > 0) {
         struct log_time_offset found;
-        OK(partition_log_find_max_time(log, &found));
+        OK(partition_log_find_max_time(log, &time_finder, &found));
         REQUIRE(found.offset == newest);
         const int64_t last[PRODUCERS] = {end - 1, (end - 1) / ROUND_BATCHES * ROUND_BATCHES};
         for (int i = 0; i < PRODUCERS; i++) {

@@ -152,11 +152,13 @@ static int slot_count(const struct topic_settings *settings)
     return settings->cleaner_threads < MAX_SLOTS ? settings->cleaner_threads : MAX_SLOTS;
 }
 
-static struct cleaner_limits limits_of(const struct topic_settings *settings, bool is_internal)
+static struct cleaner_limits limits_of(const struct broker *broker,
+                                       const struct topic_settings *settings, bool is_internal)
 {
     int slots = is_internal ? 1 : slot_count(settings);
     assert(slots > 0);
-    int64_t map_bytes = settings->cleaner_map_bytes / slots;
+    int64_t max_bytes = settings->has_default_cleaner_map ? broker->cleaner_map_bytes : INT64_MAX;
+    int64_t map_bytes = min_i64(settings->cleaner_map_bytes, max_bytes) / slots;
     map_bytes = is_internal && map_bytes > INTERNAL_MAP_BYTES ? INTERNAL_MAP_BYTES : map_bytes;
     int32_t step_bytes = settings->cleaner_step_bytes / slots;
     step_bytes = step_bytes < MAX_STEP_BYTES ? step_bytes : MAX_STEP_BYTES;
@@ -189,7 +191,7 @@ static bool start(struct partition *partition, const struct cleaning_plan *plan,
     *run = (struct run){group, partition->number, is_internal, now_ms,
                         partition_log_size_bytes(partition->log)};
     list_push_back(&cleaner->runs, &run->link);
-    struct cleaner_limits limits = limits_of(settings, is_internal);
+    struct cleaner_limits limits = limits_of(group->shard->broker, settings, is_internal);
     claims_take(&group->claims, CLAIM_COMPACTION);
     group_io_begin(group);
     log_cleaner_start(partition->log, plan, &limits, cleaned, run);

@@ -101,6 +101,34 @@ static void fill(struct log *log)
     }
 }
 
+/* Only the record above the limit passes the filter unread, not those behind it. */
+START_TEST(a_record_above_the_limit_has_an_unknown_key)
+{
+    static const uint8_t large[LARGE_BYTES];
+    struct batch_builder builder;
+    struct buffer batch = {0};
+    struct arena arena;
+    batch_builder_start(&builder);
+    builder.header.attributes = COMPRESSION_LZ4;
+    batch_builder_add(&builder, 0, VIEW_LITERAL("a"), (struct view){large, sizeof large}, NULL, 0);
+    batch_builder_add(&builder, 0, VIEW_LITERAL("a"), VIEW_EMPTY, NULL, 0);
+    batch_builder_add(&builder, 0, VIEW_LITERAL("b"), VIEW_EMPTY, NULL, 0);
+    batch_builder_finish(&builder, 1, &batch);
+    struct share_scan scan = {buffer_view(&batch), 0, 3, 10, .max_record_bytes = LARGE_BYTES};
+    arena_init(&arena, SIZE_MAX / 2);
+    ck_assert_ptr_null(where_parse_filter(&arena, VIEW_LITERAL("key = b"), &scan.filter));
+    while (share_scan_step(&scan)) {
+    }
+    const struct share_entry *entries = (void *)scan.entries.data;
+    ck_assert_uint_eq(scan.entries.length, 2 * sizeof *entries);
+    ck_assert(entries[0].offset == 0 && entries[0].hash == SHARE_UNKNOWN_KEY);
+    ck_assert(entries[1].offset == 2 && *entries[1].key == 'b' && scan.has_unreadable);
+    share_scan_free(&scan);
+    arena_free(&arena);
+    buffer_free(&batch);
+}
+END_TEST
+
 START_TEST(scans_find_each_match_once)
 {
     struct log log = {_i};
@@ -207,6 +235,7 @@ int main(void)
     TCase *tests = tcase_create("share_records");
     tcase_set_timeout(tests, 120);
     tcase_add_test(tests, a_filter_compares_keys_headers_and_values);
+    tcase_add_test(tests, a_record_above_the_limit_has_an_unknown_key);
     tcase_add_loop_test(tests, scans_find_each_match_once, 0, 30);
     tcase_add_loop_test(tests, thinned_batches_keep_the_acquired_records, 0, 30);
     suite_add_tcase(suite, tests);
