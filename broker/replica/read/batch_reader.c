@@ -131,10 +131,28 @@ static bool open_batch(struct batch_reader *reader, struct view batch,
         return true;
     }
     reader->cursor.max_record_bytes = reader->max_record_bytes;
+    reader->cursor.decompressor.max_history_bytes = ATTEMPT_CREDIT;
     record_cursor_start(&reader->cursor, batch, header);
     reader->status = STATUS_BUSY;
     return !is_reserved(bookmark) || batch_compression(header) == COMPRESSION_NONE ||
            !shard_slice_is_over(reader->shard);
+}
+
+/* Only one cursor of a shard has a large history, so that one takes the bookmark's place. */
+static enum status read_next(struct batch_reader *reader)
+{
+    struct batch_bookmark *bookmark = reader->shard->replicas->bookmark;
+    struct record_cursor *cursor = &reader->cursor;
+    enum status status = record_cursor_next(cursor, &reader->credit, &reader->record);
+    if (status != STATUS_UNSUPPORTED || cursor->decompressor.max_history_bytes == 0) {
+        return status;
+    }
+    if (is_reserved(bookmark)) {
+        return STATUS_BUSY;
+    }
+    drop(bookmark);
+    cursor->decompressor.max_history_bytes = 0;
+    return record_cursor_next(cursor, &reader->credit, &reader->record);
 }
 
 enum status batch_reader_find(struct batch_reader *reader, struct view batch,
@@ -157,7 +175,7 @@ enum status batch_reader_find(struct batch_reader *reader, struct view batch,
                        : reader->status != STATUS_BUSY || !is_first) {
             return reader->status;
         }
-        reader->status = record_cursor_next(&reader->cursor, &reader->credit, &reader->record);
+        reader->status = read_next(reader);
     }
 }
 
