@@ -48,7 +48,8 @@ class Journal(contextlib.ExitStack):
     """A resource. The stack ends after the brokers."""
 
     settings = SMALL
-    partitions = 30
+    load = {}
+    starts = 3  # of a single node, whose elections may end before the journal asks for room
 
     def prepare(self, broker):
         """Before the first start."""
@@ -61,8 +62,10 @@ class Journal(contextlib.ExitStack):
 
 
 class DefaultJournal(Journal):
-    settings = {}
-    partitions = 201
+    """Small writes are padded, so they fill the journal before the memory for unwritten logs."""
+
+    settings, starts = {}, 1
+    load = {"partitions": 60, "batch_bytes": 4100, "per_request": 1}
 
 
 class Device(Journal):
@@ -80,13 +83,14 @@ class FullDevice(Journal):
     def fill(self, cluster, load):
         super().fill(cluster, load)
         for broker in cluster.nodes.values():
-            os.truncate(broker.device.take_the_rest(), (broker.device.mib - 33) * MIB)
+            rest = broker.device.take_the_rest()
+            os.truncate(rest, os.path.getsize(rest) - 32 * 1024)  # for the stamps
 
 
 class Disk(Journal):
     """Producers fill the disk, and another program takes the rest."""
 
-    settings = {}
+    settings, starts = {}, 1
     disk_mib = 160
 
     def prepare(self, broker):
@@ -114,7 +118,7 @@ class Disk(Journal):
 
 
 class JournalAndDisk(Disk):
-    settings = SMALL
+    settings, starts = SMALL, 3
 
     def fill(self, cluster, load):
         full_journal.fill(cluster, load)
@@ -131,7 +135,7 @@ class Memory(Journal):
     """Clients fill the shares that a start loads again, and then a slow disk those of traffic."""
 
     budget = 48 * MIB
-    settings = {"ottla.memory.bytes": budget}
+    settings, starts = {"ottla.memory.bytes": budget}, 1
 
     def fill(self, cluster, load):
         cluster.create_on(floods.WIDE, *[list(cluster)] * floods.WIDE_PARTITIONS)
@@ -155,8 +159,8 @@ class Memory(Journal):
 class Descriptors(Journal):
     """There are more logs than descriptors, and idle connections take what the logs leave."""
 
-    settings = SOON
-    partitions = 300
+    settings, starts = SOON, 1
+    load = {"partitions": 300}
 
     def prepare(self, broker):
         broker.prefix = ["prlimit", f"--nofile={FILES}"]
@@ -175,12 +179,14 @@ def starts_again(kind, how, count):
         cluster = new_cluster(count, kind.settings)
         for broker in cluster.nodes.values():
             filled.prepare(broker)
-        with cluster, Load(cluster, kind.partitions) as load:
-            filled.fill(cluster, load)
-            end(cluster, how)
-            with load.without_commits():
-                start(cluster)
-            filled.free(cluster, load)
+        with cluster, Load(cluster, **kind.load) as load:
+            for _ in range(kind.starts if count == 1 else 1):
+                filled.fill(cluster, load)
+                end(cluster, how)
+                with load.without_commits():
+                    start(cluster)
+                filled.free(cluster, load)
+                load.wait_progress()
             return load.check()
 
 

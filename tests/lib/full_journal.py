@@ -38,7 +38,7 @@ SMALL = {"journal.size.bytes": 32 * MIB}
 BATCH_BYTES = 10000  # too few to bypass the journal
 GROUP, COMMITTED = "g", ("sole", 0)
 PAUSE_S = 0.1
-START_S = 60
+FILL_S, START_S = 600, 60
 
 
 def new_cluster(count, settings=SMALL):
@@ -64,9 +64,9 @@ class Load(contextlib.AbstractContextManager):
     """A producer for each topic and node, and a consumer group's commits. The topic `sole` has one
     replica, and in a cluster `all` has one on each node."""
 
-    def __init__(self, cluster, partitions=30, batch_bytes=BATCH_BYTES):
+    def __init__(self, cluster, partitions=30, batch_bytes=BATCH_BYTES, per_request=5000):
         self.cluster, self.tail = cluster, Tail(bytes(batch_bytes))
-        self.pause_s = PAUSE_S
+        self.per_request, self.pause_s = per_request, PAUSE_S
         self.acknowledged = {}  # {(topic, partition): {offset: number}}
         self.committed = 0
         self.committing = threading.Lock()
@@ -118,7 +118,11 @@ class Load(contextlib.AbstractContextManager):
         with self.cluster.connect(node, 5) as client:
             led = [one for _, one, leader in client.metadata([topic])[topic][1] if leader == node]
             data = batch([b"%010d" % number], tail=self.tail)
-            results = list(produce_to_all(client, topic, led, data)) if led else []
+            parts = [led[at : at + self.per_request] for at in range(0, len(led), self.per_request)]
+            return bool(parts) and all(self.write(client, topic, p, number, data) for p in parts)
+
+    def write(self, client, topic, partitions, number, data):
+        results = list(produce_to_all(client, topic, partitions, data))
         for partition, error, offset in results:
             assert error in RETRIABLE | {NONE}, (topic, partition, error)
             if error == NONE:
@@ -221,7 +225,14 @@ def fill(cluster, load, nodes=None):
     for broker in brokers:
         broker.fault("STALL on /groups/")
     load.pause_s = 0
-    until("full journals", lambda: all(map(is_full, brokers)))
+    written = []
+
+    def take_no_writes():
+        written.append(metrics.Scrape(*brokers).total("ottla_journal_written_bytes_total"))
+        return written[-3:] == written[-1:] * 3 and all(map(is_full, brokers))
+
+    is_small = "journal.size.bytes" in brokers[0].overrides  # else scrapes would slow a long fill
+    wait_for("full journals", take_no_writes, FILL_S, 0.1 if is_small else 1)
     load.pause_s = PAUSE_S
 
 
