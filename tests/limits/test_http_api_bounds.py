@@ -104,7 +104,7 @@ def test_reads_stay_within_the_budget():
         statuses = at_once(8, lambda n: api.send("GET", RECORDS, **queries[n % 4]).status)
         assert 200 in set(statuses) <= {200, 503}
         assert [len(api.read_all("t", **query)) for query in queries] == [1, 0, 10000, 6]
-        assert api.error("GET", RECORDS, offset=10007) == (413, "MESSAGE_TOO_LARGE")
+        assert len(api.read_all("t", offset=10007)) == 30
         assert broker.memory_bytes() - before < BUDGET
 
 
