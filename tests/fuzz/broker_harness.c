@@ -70,22 +70,24 @@ void __wrap_crash_report_install(const char *version)
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-*) */
 
-static bool has_text(const char *line, size_t length, const char *text)
+/* After the time. The rest of a line may have an input's text. */
+static bool begins_with(const char *line, size_t length, const char *text)
 {
-    return memmem(line, length, text, strlen(text)) != NULL;
+    size_t at = strlen("2000-01-01T00:00:00.000Z ");
+    return length >= at + strlen(text) && memcmp(line + at, text, strlen(text)) == 0;
 }
 
 static void read_log_line(const char *line, size_t length)
 {
-    bool is_finding = has_text(line, length, "ERROR api: Cannot encode the response");
+    bool is_finding = begins_with(line, length, "ERROR api: Cannot encode the response");
     if (is_finding || getenv("OTTLA_FUZZ_LOG") != NULL) {
         (void)fwrite(line, 1, length, stderr);
     }
     assert(!is_finding);
-    if (has_text(line, length, "INFO server: ready after")) {
+    if (begins_with(line, length, "INFO server: ready after")) {
         atomic_store(&is_ready, true);
     }
-    if (fuzzed_world.is_trusting && has_text(line, length, "ERROR cluster: Stopping")) {
+    if (fuzzed_world.is_trusting && begins_with(line, length, "ERROR cluster: Stopping")) {
         atomic_store(&has_named_cause, true);
     }
 }

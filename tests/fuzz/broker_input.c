@@ -12,13 +12,12 @@
 #include "base/bytes.h"
 #include "protocol/crc32c.h"
 
-#define SEPARATOR "\n--\n"
 #define LAST_ID "Last"
 #define LAST_API_VERSIONS "\0\0\0\x0a\0\x12\0\0" LAST_ID "\0\0"
 #define PINGREQ "\xc0\0"
 #define PINGRESP "\xd0\0"
 
-enum { ID_BYTES = 16, SILENCE_MS = 30, RAW_SILENCE_MS = 2, MAX_READS = 200 };
+enum { ID_BYTES = 16, SILENCE_MS = 20, RAW_SILENCE_MS = 2, MAX_READS = 200 };
 enum { LENGTH_AT = 8, LENGTH_END = 12, MAGIC_AT = 16, CRC_AT = 17, CRC_END = 21, BATCH_BYTES = 61 };
 
 static uint8_t *find(uint8_t *data, size_t length, struct view wanted)
@@ -115,7 +114,7 @@ static bool exchange(uint16_t port, struct buffer *bytes, struct view last, int 
 
 static bool send_framed(uint16_t port, enum framing framing, const struct buffer *input)
 {
-    const struct view separator = VIEW_LITERAL(SEPARATOR);
+    const struct view separator = VIEW_LITERAL(INPUT_SEPARATOR);
     struct buffer out = {0};
     bool is_open = true;
     for (size_t at = 0, length = 0; at < input->length; at += length + separator.length) {

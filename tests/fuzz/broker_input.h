@@ -11,6 +11,8 @@
 
 #include "base/view.h"
 
+#define INPUT_SEPARATOR "\n--\n"
+
 enum { INPUT_IS_RAW = 0x80 };
 
 enum framing {

@@ -64,7 +64,7 @@ executable('fuzz_provision', 'fuzz_provision.c', '../../cli/dev/fault_json.c',
 # The whole broker, which starts and stops many times in one process.
 foreach name : ['broker', 'peer']
   executable('fuzz_' + name, 'fuzz_' + name + '.c', 'broker_harness.c', 'broker_input.c',
-    dependencies: program_dep,
+    'broker_mutator.c', dependencies: program_dep,
     c_args: ['-fsanitize=fuzzer', '-DWORLD_SCRIPT="@0@/world.py"'.format(meson.current_source_dir())],
     link_args: ['-fsanitize=fuzzer', '-Wl,--wrap=log_output_start',
       '-Wl,--wrap=log_output_finish', '-Wl,--wrap=crash_report_install'])
