@@ -38,6 +38,9 @@ TAGS = {
     "full_device_*": "ci",
     "journal_and_disk_*": "ci",
     "default_journal_*": "slow",
+    "*device_stopped_*": "slow",
+    "journal_and_disk_stopped_*": "slow",
+    "memory_stopped_all_three": "slow",
 }
 SOON = {"checkpoint.interval.ms": 1000}
 FILES = 256
