@@ -227,16 +227,19 @@ static void finish(void)
 }
 
 /* With so many features, libFuzzer's entropic schedule takes most of the time. A running broker
- * keeps memory between inputs, so leaks are looked for only at the exit. */
+ * keeps memory between inputs, so leaks are looked for only at the exit. Few mutations in a
+ * row keep most inputs well formed. */
 static void add_options(int *count, char ***words)
 {
     static char schedule[] = "-entropic=0";
     static char leaks[] = "-detect_leaks=0";
+    static char depth[] = "-mutate_depth=2";
     static char **all;
-    all = memory_new_zero((size_t)*count + 3, sizeof *all);
+    all = memory_new_zero((size_t)*count + 4, sizeof *all);
     memcpy(all, *words, (size_t)*count * sizeof *all);
     all[(*count)++] = schedule;
     all[(*count)++] = leaks;
+    all[(*count)++] = depth;
     *words = all;
 }
 

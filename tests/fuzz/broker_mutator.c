@@ -197,13 +197,19 @@ static struct view choose_message(struct mutation *mutation, const uint8_t *data
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max_size, unsigned seed)
 {
     struct mutation mutation = {seed};
-    if (size < 2 || data[0] >= fuzzed_world.port_count || below(&mutation, 3) == 0 ||
-        fuzzed_world.framings[data[0]] != FRAMING_KAFKA) {
+    if (size < 2 || data[0] >= fuzzed_world.port_count) {
+        return LLVMFuzzerMutate(data, size, max_size);
+    }
+    const struct view request = choose_message(&mutation, data, size);
+    const uint8_t *rest = request.data + request.length;
+    unsigned way = below(&mutation, 8);
+    if (way == 0) { /* cuts it, more often near its end, behind the header */
+        return (size_t)(rest - data) - below(&mutation, below(&mutation, request.length + 1) + 1);
+    }
+    if (way <= 2 || fuzzed_world.framings[data[0]] != FRAMING_KAFKA) {
         return LLVMFuzzerMutate(data, size, max_size);
     }
     struct buffer out = {0};
-    const struct view request = choose_message(&mutation, data, size);
-    const uint8_t *rest = request.data + request.length;
     arena_init(&mutation.arena, ARENA_BYTES);
     buffer_append(&out, data, (size_t)(request.data - data));
     bool is_changed = change_request(&mutation, request, &out);
