@@ -19,7 +19,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import crashes
 import metrics
-from client import Client, batch, until, wait_for, wait_log
+from client import Client, batch, until, wait_equal, wait_for, wait_log
 from ottla import BINARY, Broker, all_descriptors, on_leash
 
 TAGS = {"*": "uninstrumented"}
@@ -82,6 +82,16 @@ def test_a_fatal_signal_is_logged_and_the_next_start_reports_it():
         assert events[1:7] == ["This node crashed at", "ready after"] * 3
 
 
+def blocking(broker, number):
+    names = []
+    for status in Path(f"/proc/{broker.pid}/task").glob("*/status"):
+        with suppress(OSError):  # a thread may end meanwhile
+            fields = dict(line.split(":", 1) for line in status.read_text().splitlines())
+            if int(fields["SigBlk"], 16) >> (number - 1) & 1:
+                names.append(fields["Name"].strip())
+    return names
+
+
 def test_every_thread_and_every_fatal_signal_leave_a_report():
     """A fault in a thread that blocks its signal would end the process without the handler."""
     sent = (signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2, signal.SIGXCPU, signal.SIGXFSZ)
@@ -89,9 +99,8 @@ def test_every_thread_and_every_fatal_signal_leave_a_report():
         signal.signal(number, signal.SIG_DFL)  # a broker inherits what is ignored
     with doomed({"ottla.audit.log": "stderr"}) as broker:
         write(broker.start(), "t")
-        for status in Path(f"/proc/{broker.pid}/task").glob("*/status"):
-            fields = dict(line.split(":", 1) for line in status.read_text().splitlines())
-            assert not int(fields["SigBlk"], 16) >> (signal.SIGSEGV - 1) & 1, fields["Name"]
+        # The C library blocks all signals while it creates a thread.
+        wait_equal("threads that block SIGSEGV", lambda: blocking(broker, signal.SIGSEGV), [])
         deaths = [(thread, signal.SIGSEGV) for thread in ("log", "audit", "journal")]
         for thread, number in deaths + [("shard-0", number) for number in sent]:
             crashes.crash(broker, thread, number)
