@@ -165,8 +165,8 @@ static void die(void)
 /* Also the handler of the alarm, on any thread. The cause is saved before the stack is read. */
 static void run_steps(int unused)
 {
-    static void (*const steps[])(void) = {describe_cause, log_cause, save, read_stack,
-                                          log_stack,      save,      log_output_finish};
+    static void (*const steps[])(void) = {
+        describe_cause, log_cause, save, read_stack, log_stack, save, log_output_finish};
     (void)unused;
     is_reporting = true;
     for (size_t i; (i = atomic_fetch_add(&report.next_step, 1)) < sizeof steps / sizeof *steps;) {

@@ -50,15 +50,20 @@ static void choose(struct mutation *mutation, const struct message_struct *struc
     for (unsigned i = 0; i < structure->field_count; i++) {
         const struct message_field *field = &structure->fields[i];
         uint8_t *value = at + field->offset;
-        int32_t count = field_exists(field, mutation->version);
-        if (count > 0 && (field->flags & FIELD_ARRAY) != 0) {
+        if (!field_exists(field, mutation->version)) {
+            continue;
+        }
+        int32_t count = 1;
+        if ((field->flags & FIELD_ARRAY) != 0) {
             offer(mutation, field, value, false);
             count = field_array(value).count;
+        } else if ((field->flags & FIELD_POINTER) != 0) {
+            count = field_pointer(value) != NULL;
         }
         if (count > 0 && (field->flags & (FIELD_ARRAY | FIELD_POINTER)) != 0) {
             value = *(uint8_t **)(void *)value;
         }
-        for (; value != NULL && count > 0; count--, value += field_value_size(field)) {
+        for (; count > 0; count--, value += field_value_size(field)) {
             if (field->kind == FIELD_STRUCT) {
                 choose(mutation, field->structure, value);
             } else {
