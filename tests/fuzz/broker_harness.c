@@ -227,19 +227,19 @@ static void finish(void)
 }
 
 /* With so many features, libFuzzer's entropic schedule takes most of the time. A running broker
- * keeps memory between inputs, so leaks are looked for only at the exit. Few mutations in a
- * row keep most inputs well formed. */
+ * keeps memory between inputs, so leaks are looked for only at the exit. Few mutations in a row
+ * keep most inputs well formed, and a short input has few requests to wait for. */
 static void add_options(int *count, char ***words)
 {
-    static char schedule[] = "-entropic=0";
-    static char leaks[] = "-detect_leaks=0";
-    static char depth[] = "-mutate_depth=2";
+    static char options[][20] = {"-entropic=0", "-detect_leaks=0", "-mutate_depth=2",
+                                 "-max_len=2048"};
     static char **all;
-    all = memory_new_zero((size_t)*count + 4, sizeof *all);
+    size_t added = sizeof options / sizeof *options;
+    all = memory_new_zero((size_t)*count + added + 1, sizeof *all);
     memcpy(all, *words, (size_t)*count * sizeof *all);
-    all[(*count)++] = schedule;
-    all[(*count)++] = leaks;
-    all[(*count)++] = depth;
+    for (size_t i = 0; i < added; i++) {
+        all[(*count)++] = options[i];
+    }
     *words = all;
 }
 
