@@ -33,7 +33,6 @@ def test_every_page_keeps_its_name_and_two_builds_are_equal():
         pages = {str(one.relative_to(docs).with_suffix(".html")) for one in docs.rglob("*.md")}
         internals = {one for one in pages if one.startswith("internals/")}
         assert pages - first.keys() == {"README.html", *internals} and "index.html" in first
-        assert b"guide/broker-failures.html#" in first["failures.html"]
         (index,) = (text for name, text in first.items() if name.startswith("searchindex"))
         assert b"reference/logins.html#" in index and b"internals/raft.html" not in index
         assert site(TOP, home).returncode == 0 and contents(home) == first

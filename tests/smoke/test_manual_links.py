@@ -54,19 +54,11 @@ def test_the_indexes_list_every_page():
         assert not missing, missing
 
 
-def test_what_releases_print_leads_somewhere():
-    printed = re.findall(r"(?m)^docs/\S+", (ROOT / "tests/upgrade/printed_pages.txt").read_text())
-    assert not [one for one in printed if is_broken(one)]
-    old = {ROOT / one.partition("#")[0] for one in printed}
-    assert old == {*DOCS.glob("*.md")} - {DOCS / "README.md"}
-    assert not [(page, path) for page in PAGES for path, _ in links(page) if path in old]
-
-
 def test_the_source_names_pages_that_exist():
     search = ["grep", "-rIohE", r"docs/[a-z/-]+\.md(#[a-z0-9-]+)?", "--exclude-dir=node_modules"]
     named = {*subprocess.check_output([*search, *SOURCES], cwd=ROOT, text=True).split()}
     assert len(named) > 30
-    assert not [one for one in named if is_broken(one) or one.count("/") < 2]
+    assert not [one for one in named if is_broken(one)]
 
 
 def test_the_guide_is_about_the_product_of_today():

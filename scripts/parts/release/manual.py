@@ -1,7 +1,7 @@
 """Builds the manual as a site with search, and fails on a broken link.
 
 The rows of docs/README.md become the site's sections, and a link to any other page, such as one of
-the internals, becomes text. Files outside docs/ go below project/. The old names of pages redirect.
+the internals, becomes text. Files outside docs/ go below project/.
 """
 
 import argparse
@@ -91,18 +91,6 @@ def summary(folder: Path) -> str:
     return "\n".join(lines) + "\n"
 
 
-def redirects() -> str:
-    """Each heading of an old page has a link to its new place."""
-    lines = ["[output.html.redirect]"]
-    for page in sorted({*DOCS.glob("*.md")} - {INDEX}):
-        for marks, heading, path, anchor in re.findall(
-            r"(?m)^(#+) (.*)\n\n.*?\]\(([^)#]+)\.md([^)]*)\)", page.read_text()
-        ):
-            old = "" if marks == "#" else "#" + heading.lower().replace(" ", "-")
-            lines.append(f'"/{page.stem}.html{old}" = "{path}.html{anchor}"')
-    return "\n".join(lines) + "\n"
-
-
 def add_ranking(site: Path) -> None:
     """Appends it to the index, so that it is loaded before the first search, and only for one."""
     library = npm_packages(SCRIPTS) / "minisearch"
@@ -122,7 +110,7 @@ def build(site: Path) -> None:
         book = Path(name)
         stage(INDEX, book / "src")
         (book / "src/SUMMARY.md").write_text(summary(book / "src"))
-        (book / "book.toml").write_text(BOOK + redirects())
+        (book / "book.toml").write_text(BOOK)
         (book / "ottla.css").write_text(STYLE)
         shutil.copy(SCRIPTS / "tables.js", book)
         run(tools / "mdbook", "build", cwd=book)
