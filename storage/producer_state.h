@@ -123,7 +123,7 @@ void producer_state_drop_proposed(struct producer_state *state, int64_t offset);
 void producer_state_update(struct producer_state *state, const struct producer_batch *batch);
 
 /* Forgets committed batches that reach `offset` or beyond it: a snapshot was ahead of what a power
- * loss left of the log (flush policy interval). */
+ * loss left of the log (write caching). */
 void producer_state_forget_from(struct producer_state *state, int64_t offset);
 
 /* A transaction marker (control batch) of the producer is in the log at `offset`: its transaction

@@ -107,14 +107,6 @@ static enum config_source source_of(enum config_origin origin)
     }
 }
 
-/* flush.policy=interval is the older way to set ottla.write.caching. */
-static bool is_cached_by_policy(const struct config *config, enum config_key key)
-{
-    return key == TOPIC_CONFIG_WRITE_CACHING &&
-           config_origin(config, CONFIG_OTTLA_WRITE_CACHING) == CONFIG_ORIGIN_DEFAULT &&
-           view_is(config_text(config, CONFIG_FLUSH_POLICY), "interval");
-}
-
 enum status topic_config_effective(const struct config *config,
                                    const struct topic_override *overrides, uint32_t count,
                                    enum config_key key, struct arena *arena, struct view *value,
@@ -126,11 +118,6 @@ enum status topic_config_effective(const struct config *config,
     if (override != NULL) {
         *value = override->value;
         *source = CONFIG_SOURCE_TOPIC;
-        return STATUS_OK;
-    }
-    if (is_cached_by_policy(config, key)) {
-        *value = VIEW_LITERAL("true");
-        *source = source_of(config_origin(config, CONFIG_FLUSH_POLICY));
         return STATUS_OK;
     }
     *source = CONFIG_SOURCE_DEFAULT;
@@ -171,9 +158,6 @@ static struct view text_of(const struct resolver *from, enum config_key key)
     const struct topic_override *override = topic_override_find(from->overrides, from->count, key);
     if (override != NULL) {
         return override->value;
-    }
-    if (is_cached_by_policy(from->config, key)) {
-        return VIEW_LITERAL("true");
     }
     const struct config_synonym *synonym = synonym_in_use(from->config, key);
     if (synonym == NULL) {

@@ -65,7 +65,7 @@ def test_which_topics_are_synced_before_the_response():
         "dead-letters": ({"errors_deadletterqueue_group_enable": "true"}, 5),
         "_schemas": ({}, 5),
     }
-    with tiering.single({**volumes.SETTINGS, **NO_SYNCS, "flush.policy": "interval"}) as cluster:
+    with tiering.single({**volumes.SETTINGS, **NO_SYNCS, "ottla.write.caching": "true"}) as cluster:
         for name, (configs, _) in topics.items():
             cluster.create_topic(name, **configs)
             volumes.write(cluster, b"v", 5, name)

@@ -47,7 +47,7 @@ KNOWN = [
     # ---- Settings
     *group("Keys that only Ottla has.", *[
         ("*.configs." + key, "'ABSENT'") for key in (
-            "ottla.*", "journal.*", "checkpoint.interval.ms", "flush.policy", "cluster.id",
+            "ottla.*", "journal.*", "checkpoint.interval.ms", "cluster.id",
             "super.users", "allow.everyone.if.no.acl.found", "write.caching")]),
     *group("Kafka needs a controller listener and a node id, which a single Ottla does not.",
            *configs("controller.quorum.bootstrap.servers.*", "controller.listener.names.*",

@@ -71,6 +71,7 @@ def key_changes(old, new, corrected, widened):
 def keys(release):
     old = key_table(release.git("show", f"{release.commit}:{KEYS}"))
     new = key_table(Path(TOP, KEYS).read_text())
+    del old["broker", "flush.policy"]  # removed, with a step in the changelog
     assert len(old) > 400 and not old.keys() - new.keys(), old.keys() - new.keys()
     corrected = CORRECTED if release.level < 6 else {}
     widened = WIDENED if release.level < 7 else ()

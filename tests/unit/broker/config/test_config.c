@@ -69,7 +69,7 @@ START_TEST(nothing_configured_is_one_node)
     ck_assert(view_is(directories[0], "./data"));
     ck_assert(config_bool(config, CONFIG_AUTO_CREATE_TOPICS_ENABLE));
     ck_assert_str_eq(config_string(config, CONFIG_LISTENERS), "PLAINTEXT://:9092");
-    ck_assert_str_eq(config_string(config, CONFIG_FLUSH_POLICY), "durable");
+    ck_assert_str_eq(config_string(config, CONFIG_OTTLA_TWO_REPLICAS_FAILOVER), "auto");
     ck_assert_ptr_null(config_string(config, CONFIG_CLUSTER_ID));
     ck_assert(!config_has(config, CONFIG_LOG_RETENTION_MS));
     ck_assert_int_eq(config_int(config, CONFIG_OTTLA_TOPIC_PARTITION_GROUPS), 64);
@@ -135,9 +135,9 @@ START_TEST(a_wrong_value_stops_the_start)
 {
     refused("num.partitions=0", "Invalid value 0 for configuration num.partitions: must be a whole "
                                 "number of 32 bits, 1 to 100000");
-    refused("flush.policy=sometimes",
-            "Invalid value sometimes for configuration flush.policy: must be a text, one of "
-            "durable, interval");
+    refused("ottla.two.replicas.failover=sometimes",
+            "Invalid value sometimes for configuration ottla.two.replicas.failover: must be a "
+            "text, one of auto, true, false");
     refused("num.partitions", "--override num.partitions: must be key=value");
     refused("log.dir=", "log.dirs and log.dir name no directory");
 }

@@ -187,7 +187,6 @@ START_TEST(every_broker_key_is_as_in_kafka)
         own += strncmp(config_keys[i].name, "ottla.", 6) == 0 ||
                strncmp(config_keys[i].name, "journal.", 8) == 0 ||
                strcmp(config_keys[i].name, "cluster.id") == 0 ||
-               strcmp(config_keys[i].name, "flush.policy") == 0 ||
                i == CONFIG_SUPER_USERS || i == CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND ||
                strcmp(config_keys[i].name, "checkpoint.interval.ms") == 0;
     }
@@ -300,10 +299,10 @@ END_TEST
 
 START_TEST(documentation_only_when_asked)
 {
-    struct ROW *row = row_of(describe(CONFIG_RESOURCE_BROKER, "1"), "flush.policy");
+    struct ROW *row = row_of(describe(CONFIG_RESOURCE_BROKER, "1"), "ottla.shards");
     ck_assert_ptr_null(row->documentation.data);
     request.include_documentation = true;
-    row = row_of(describe(CONFIG_RESOURCE_BROKER, "1"), "flush.policy");
+    row = row_of(describe(CONFIG_RESOURCE_BROKER, "1"), "ottla.shards");
     ck_assert_uint_gt(row->documentation.length, 20);
 }
 END_TEST
