@@ -51,7 +51,6 @@ struct parser {
     bool ignores_case;
     bool is_filter;
     bool is_negated; /* by the enclosing `not`s */
-    bool is_extended;
     int terms;
     struct view error;
 };
@@ -132,7 +131,6 @@ static struct view take_single_quoted(struct parser *parser)
         text[length++] = (uint8_t)*at;
     }
     parser->at = at + 1;
-    parser->is_extended = true;
     return (struct view){text, length};
 }
 
@@ -221,21 +219,19 @@ static int take_operator(struct parser *parser)
     static const struct {
         const char *token;
         int outcomes;
-        bool is_extended;
     } operators[] = {{"<=", LESS | EQUAL},
                      {">=", GREATER | EQUAL},
                      {"!=", ANY_OUTCOME & ~EQUAL},
-                     {"<>", ANY_OUTCOME & ~EQUAL, true},
+                     {"<>", ANY_OUTCOME & ~EQUAL},
                      {"==", EQUAL},
                      {"=", EQUAL},
                      {"<", LESS},
                      {">", GREATER},
-                     {"in", IN_LIST, true},
+                     {"in", IN_LIST},
                      {"contains", CONTAINS},
                      {"exists", ANY_OUTCOME}};
     for (size_t i = 0; i < sizeof operators / sizeof *operators; i++) {
         if (take(parser, operators[i].token)) {
-            parser->is_extended |= operators[i].is_extended;
             return operators[i].outcomes;
         }
     }
@@ -349,7 +345,6 @@ static struct where *parse_comparison(struct parser *parser)
         return expected(parser, "a field");
     }
     bool has_not = take(parser, "not");
-    parser->is_extended |= has_not;
     where->is_negated = parser->is_negated != has_not;
     where->is_filter = parser->is_filter;
     where->outcomes = take_operator(parser);
@@ -381,7 +376,6 @@ static struct where *parse_term(struct parser *parser)
         return NULL;
     }
     if (take_not(parser)) {
-        parser->is_extended = true;
         parser->is_negated = !parser->is_negated;
         struct where *negated = parse_term(parser);
         parser->is_negated = !parser->is_negated;
@@ -435,30 +429,20 @@ const char *where_parse(struct arena *arena, const char *text, bool ignores_case
     return parse(&(struct parser){arena, text, "\"where\"", ignores_case}, where);
 }
 
-static const char *parse_filter(struct parser *parser, struct view text, const struct where **where)
+const char *where_parse_filter(struct arena *arena, struct view text, const struct where **where)
 {
-    parser->at = memcpy(arena_take(parser->arena, text.length + 1, 1), text.data, text.length);
-    parser->subject = "The filter";
-    parser->is_filter = true;
-    if (strlen(parser->at) < text.length) {
+    const char *copy = memcpy(arena_take(arena, text.length + 1, 1), text.data, text.length);
+    if (strlen(copy) < text.length) {
         *where = NULL;
         return "The filter has a zero byte.";
     }
-    return parse(parser, where);
+    return parse(&(struct parser){arena, copy, "The filter", .is_filter = true}, where);
 }
 
-const char *where_parse_filter(struct arena *arena, struct view text, const struct where **where)
+const char *where_check_filter(struct arena *arena, struct view text)
 {
-    return parse_filter(&(struct parser){arena}, text, where);
-}
-
-const char *where_check_filter(struct arena *arena, struct view text, bool *is_extended)
-{
-    struct parser parser = {arena};
     const struct where *where;
-    const char *error = text.length > 0 ? parse_filter(&parser, text, &where) : NULL;
-    *is_extended = parser.is_extended;
-    return error;
+    return text.length > 0 ? where_parse_filter(arena, text, &where) : NULL;
 }
 
 static int outcome_of(int order)

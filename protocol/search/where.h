@@ -19,9 +19,8 @@ MUST_USE const char *where_parse(struct arena *arena, const char *text, bool ign
 MUST_USE const char *where_parse_filter(struct arena *arena, struct view text,
                                         const struct where **where);
 
-/* The error message of where_parse_filter, or null; the empty text is valid. `is_extended`: the
- * filter has syntax that release 0.6.0 rejects or reads differently. */
-MUST_USE const char *where_check_filter(struct arena *arena, struct view text, bool *is_extended);
+/* The error message of where_parse_filter, or null; the empty text is valid. */
+MUST_USE const char *where_check_filter(struct arena *arena, struct view text);
 
 /* Each comparison is one pass over a part of the record. If it cannot read that part, it is met in
  * a filter, so that no job is dropped unread, and not met in a search. */

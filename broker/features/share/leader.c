@@ -117,10 +117,9 @@ static struct view text_of(const struct share_leader *leader, enum config_key ke
 static void check_filter(struct share_leader *leader)
 {
     struct arena arena;
-    bool is_extended;
     arena_init(&arena, SIZE_MAX / 2);
     const char *error =
-        where_check_filter(&arena, text_of(leader, GROUP_CONFIG_OTTLA_SHARE_FILTER), &is_extended);
+        where_check_filter(&arena, text_of(leader, GROUP_CONFIG_OTTLA_SHARE_FILTER));
     leader->has_invalid_filter = error != NULL;
     arena_free(&arena);
     if (leader->has_invalid_filter) {

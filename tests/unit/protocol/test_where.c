@@ -181,27 +181,18 @@ START_TEST(a_filter_passes_what_it_cannot_read)
 }
 END_TEST
 
-START_TEST(new_syntax_is_recognized_and_bounded)
+START_TEST(a_filter_may_be_empty_and_its_terms_are_bounded)
 {
-    static const struct example examples[] = {{"", NO},
-                                              {"key = \"it's not in\" or (key != in)", NO},
-                                              {"key = 'a'", YES},
-                                              {"key in (a)", YES},
-                                              {"key <> a", YES},
-                                              {"not key = a", YES},
-                                              {"key not exists", YES}};
-    bool is_extended;
-    for (size_t i = 0; i < sizeof examples / sizeof *examples; i++) {
-        ck_assert_ptr_null(where_check_filter(&arena, view_text(examples[i].text), &is_extended));
-        ck_assert_msg(is_extended == examples[i].result, "%s", examples[i].text);
-    }
+    ck_assert_ptr_null(where_check_filter(&arena, VIEW_EMPTY));
+    ck_assert_ptr_null(
+        where_check_filter(&arena, VIEW_LITERAL("key = \"it's not in\" or (key != in)")));
     struct view list = VIEW_LITERAL("0");
     struct view negated = VIEW_LITERAL("key = a");
     for (int terms = 1; terms <= WHERE_MAX_TERMS + 1; terms++) {
         struct view text = arena_format(&arena, "key in (%.*s)", VIEW_PRINT(list));
         bool fits = terms <= WHERE_MAX_TERMS;
-        ck_assert((where_check_filter(&arena, text, &is_extended) == NULL) == fits);
-        ck_assert((where_check_filter(&arena, negated, &is_extended) == NULL) == fits);
+        ck_assert((where_check_filter(&arena, text) == NULL) == fits);
+        ck_assert((where_check_filter(&arena, negated) == NULL) == fits);
         list = arena_format(&arena, "%.*s,%d", VIEW_PRINT(list), terms);
         negated = arena_format(&arena, "not %.*s", VIEW_PRINT(negated));
     }
@@ -285,7 +276,7 @@ int main(void)
     tcase_add_test(tests, other_spellings_mean_what_they_say);
     tcase_add_test(tests, other_spellings_are_rejected);
     tcase_add_test(tests, a_filter_passes_what_it_cannot_read);
-    tcase_add_test(tests, new_syntax_is_recognized_and_bounded);
+    tcase_add_test(tests, a_filter_may_be_empty_and_its_terms_are_bounded);
     tcase_add_loop_test(tests, seeded_conditions_follow_the_model, 0, 10);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
