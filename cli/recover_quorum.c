@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "broker/config/listeners.h"
-#include "broker/metadata/format_level.h"
 #include "broker/metadata/image.h"
 #include "broker/peer/node_level.h"
 #include "broker/quorum/recovery/recovery_file.h"
@@ -45,8 +44,7 @@ static bool open_existing(struct recovery *recovery, const char *path)
         .has_peers = true,
     };
     return log_dir_open(&settings, &recovery->dir) == STATUS_OK &&
-           node_level_read(path, &recovery->format_level) == STATUS_OK &&
-           recovery_open_journal(recovery, false);
+           recovery_read_level(recovery, path) && recovery_open_journal(recovery, false);
 }
 
 /* If the log ends with the entry of an earlier run, the source of that run still decides which
@@ -187,7 +185,7 @@ static bool copy_source(struct recovery *node, const char *path, const struct so
         return false;
     }
     node->status = recovery_file_write(path, source->next, RECOVERY_COPYING);
-    if (node->status == STATUS_OK && source->recovery->format_level > FORMAT_LEVEL_FIRST) {
+    if (node->status == STATUS_OK) {
         node->status = node_level_write(path, source->recovery->format_level);
     }
     if (node->status == STATUS_OK) {

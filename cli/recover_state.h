@@ -36,6 +36,9 @@ struct recovery {
 /* Prints the reason, and returns false. */
 bool recovery_refuse(const char *why);
 
+/* Reads a directory's format level. A recovery writes at least the floor, as a start does. */
+bool recovery_read_level(struct recovery *recovery, const char *path);
+
 /* Opens and locks the metadata directory, and reads its directory table. */
 bool recovery_open_directory(struct recovery *recovery, const char *path);
 
