@@ -158,7 +158,7 @@ static bool check_feature(const char *text, const struct feature features[FEATUR
     }
     const struct feature *feature = features_find(features, name);
     int64_t fixed = feature == NULL ? 0 : feature->level;
-    /* Release 0.1.0 took level 0 for the features of transactions and groups. */
+    /* Scripts for Kafka turn the features of transactions and groups off with level 0. */
     if (level < fixed && feature->lowest == 0 && !view_is(name, "kraft.version")) {
         fprintf(stderr,
                 "ottla: --feature %s has no effect: the level is %d, and clients of the "

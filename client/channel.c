@@ -79,7 +79,7 @@ static int16_t channel_version(const struct channel *channel, const struct chann
     const struct api *api = api_find(request->api);
     assert(api != NULL);
     if (api_is_private(api->key)) {
-        /* Not advertised: an older Ottla closes the connection, and Kafka would log an error. */
+        /* Not advertised, and Kafka would log an error. */
         bool is_known =
             api_is_for_peers(api->key) || cluster_origin_of(&channel->versions).is_ottla;
         return (int16_t)(is_known ? api->first_version : -1);
@@ -464,7 +464,7 @@ static bool act_as(struct channel *channel, uint64_t deadline)
     /* The connection has the node's own rights, so it must not stay open. */
     bool is_interrupted = channel->failure.code == FAILURE_INTERRUPTED;
     return fail(channel, is_interrupted ? FAILURE_INTERRUPTED : KAFKA_NETWORK_EXCEPTION,
-                "PeerActAs failed; the broker may be of an older release");
+                "PeerActAs failed");
 }
 
 static bool is_in_broker(const struct client_proxy *proxy)

@@ -9,8 +9,6 @@
 struct cluster_origin {
     bool is_met;
     bool is_ottla;
-    bool is_told; /* the node's release sends the mark */
-    int16_t format_level;
     uint32_t mark; /* a hash; 0: not known */
 };
 

@@ -13,7 +13,7 @@
 #include "base/planted.h"
 #include "raft/state.h"
 
-/* The `round` of a VOTE and of a VOTE_REPLY. Release 0.5.0 and older send 0, and repeat a vote. */
+/* The `round` of a VOTE and of a VOTE_REPLY. A repeated vote has 0. */
 enum { REQUEST_RECOUNT = 1, REPLY_FIRST_COUNT = 1 };
 
 bool raft_in_lease(const struct raft *raft)

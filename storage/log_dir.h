@@ -5,8 +5,7 @@
  *   .incomplete                    see log_dir_is_incomplete
  *   meta.properties                version, cluster.id, node.id, directory.id
  *   journal/                       see storage/journal/journal.h
- *   replica-journal/               its name in a secondary directory; releases up to 0.2.0 take the
- *                                  one directory with journal/ for the node's
+ *   replica-journal/               its name in a secondary directory
  *   metadata.directory             in a secondary directory: the id of the metadata directory
  *   groups/                        see storage/checkpoint_store.h
  *   TOPIC-PARTITION/               see storage/partition_log.h

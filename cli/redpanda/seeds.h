@@ -13,7 +13,7 @@ enum seeds_patience {
 struct seeds_reply {
     bool is_given;
     bool is_secured;
-    struct cluster_properties properties; /* unknown to a release up to 0.6.0 */
+    struct cluster_properties properties;
 };
 
 /* `login` may have no name. Returns an error message, also after a signal, or null. */

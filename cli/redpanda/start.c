@@ -64,7 +64,7 @@ static bool report_unmet(struct arena *arena, struct strings names, bool has_run
 }
 
 /* A node that has run without a setting still starts, so that an upgrade causes no outage. For the
- * safeguards, that is a node of a release up to 0.5.0. */
+ * safeguards, that is a node whose volume a release up to 0.5.0 has formatted. */
 static bool check_unused(const struct start *start, bool is_inherited)
 {
     struct arena *arena = start->arena;
@@ -174,12 +174,12 @@ static const char *follow_cluster(struct start *start, const struct plan *plan,
     }
     is_untold &= error == NULL && cluster->values.count == 0 && start->bootstrap.name != NULL;
     if (is_untold && start->joins) {
-        return "the seeds have a release that cannot tell the cluster's properties. Upgrade them, "
-               "or give this node their .bootstrap.yaml";
+        return "the seeds do not know the cluster's properties. Give this node their "
+               ".bootstrap.yaml";
     }
     if (is_untold && !start->is_new) {
         log_warn(LOG, "No seed has told the cluster's properties, and this node has none. Restart "
-                      "it while a seed runs this release.");
+                      "it while a seed runs.");
     }
     if (cluster->users.node_password == NULL && start->bootstrap.name != NULL) {
         cluster->users.first_user = start->bootstrap.name;

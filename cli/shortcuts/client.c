@@ -137,8 +137,8 @@ static int finish(const struct command *command, const struct client_list *clien
                              clients->omitted);
     }
     if (clients->silent_nodes.count > 0) {
-        code = command_error("The list lacks these brokers, which are unreachable, or Apache Kafka "
-                             "or an older Ottla: %s.",
+        code = command_error("The list lacks these brokers, which are unreachable or are not "
+                             "Ottla: %s.",
                              ints_join(command->arena, clients->silent_nodes, ", "));
     }
     return code;

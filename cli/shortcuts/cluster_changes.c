@@ -47,7 +47,7 @@ int people_changes(struct command *command)
     json_decref(list.items);
     if (list.silent_nodes.count > 0) {
         return command_error("The list lacks changes of these brokers, which are unreachable, "
-                             "could not store them, or are Apache Kafka or an older Ottla: %s.",
+                             "could not store them, or are not Ottla: %s.",
                              ints_join(command->arena, list.silent_nodes, ", "));
     }
     return 0;

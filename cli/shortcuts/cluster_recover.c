@@ -127,7 +127,7 @@ int people_recover(struct command *command)
         moves = rewind_await(command, survivors, start_ms, false);
     }
     json_t *rows = json_array();
-    bool is_complete = !moves.is_pending; /* a broker of release 0.4.0 does not respond */
+    bool is_complete = !moves.is_pending;
     EACH_FIELD(partition, survey.partitions) {
         is_complete = add_row(command->arena, rows, partition, results, moves) && is_complete;
     }

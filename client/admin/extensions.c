@@ -15,34 +15,19 @@ bool admin_call_broker(struct client *client, const struct call *call, uint64_t 
     return now < end && client_call_once(client, call, deadline < end ? deadline : end);
 }
 
-/* A broker without the request closes the connection, as one that crashes does. Only the first
- * accepts new connections and does it again. */
 bool admin_call_extension(struct client *client, const struct call *call, const char *inability)
 {
-    enum { MAX_CLOSED_CONNECTIONS = 3 };
-    struct retry retry = client_retry_start(client);
-    int closed = 0;
-    do {
-        if (client_connect(client, call->target, 0, retry.deadline) == NULL) {
-            continue;
-        }
-        if (client_call_once(client, call, retry.deadline)) {
-            return true;
-        }
-        int code = client_failure(client).code;
-        if (code == KAFKA_UNSUPPORTED_VERSION ||
-            (code == KAFKA_NETWORK_EXCEPTION && ++closed == MAX_CLOSED_CONNECTIONS)) {
-            return failure_set(client_last_failure(client), KAFKA_UNSUPPORTED_VERSION,
-                               "%s: it is Apache Kafka or an older Ottla.", inability);
-        }
-    } while (client_backoff(client, &retry));
-    return false;
+    if (client_call(client, call)) {
+        return true;
+    }
+    return admin_lacks_extension(client) &&
+           failure_set(client_last_failure(client), KAFKA_UNSUPPORTED_VERSION,
+                       "%s: the broker is not Ottla.", inability);
 }
 
 bool admin_lacks_extension(const struct client *client)
 {
-    int code = client_failure(client).code;
-    return code == KAFKA_UNSUPPORTED_VERSION || code == KAFKA_NETWORK_EXCEPTION;
+    return client_failure(client).code == KAFKA_UNSUPPORTED_VERSION;
 }
 
 bool admin_describe_load(struct client *client, struct arena *arena, struct broker_loads *loads)
@@ -136,19 +121,12 @@ bool admin_describe_rebalance(struct client *client, struct arena *arena, const 
     struct describe_rebalance_response response;
     const struct call call = {
         TO_COORDINATOR(group), {API_DESCRIBE_REBALANCE, &request}, &response, arena};
-    struct retry retry = client_retry_start(client);
     *rebalance = (struct group_rebalance){-1, NULL};
-    do {
-        if (client_call_once(client, &call, retry.deadline)) {
-            *rebalance =
-                (struct group_rebalance){response.time_ms, text_or_null(arena, response.reason)};
-            return client_check(client, response.error_code, VIEW_NULL);
-        }
-        if (admin_lacks_extension(client)) {
-            return true;
-        }
-    } while (client_backoff(client, &retry));
-    return false;
+    if (!client_call(client, &call)) {
+        return admin_lacks_extension(client);
+    }
+    *rebalance = (struct group_rebalance){response.time_ms, text_or_null(arena, response.reason)};
+    return client_check(client, response.error_code, VIEW_NULL);
 }
 
 bool admin_describe_survivors(struct client *client, struct arena *arena,

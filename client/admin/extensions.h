@@ -1,6 +1,5 @@
-/* Ottla's own requests (protocol/schemas/extensions.schema). A node of an older release closes the
- * connection at each of them, so they are not sent again after a lost connection. To other brokers
- * they are not sent at all, and fail with UNSUPPORTED_VERSION. */
+/* Ottla's own requests (protocol/schemas/extensions.schema). To other brokers they are not sent,
+ * and fail with UNSUPPORTED_VERSION. */
 #ifndef OTTLA_CLIENT_ADMIN_EXTENSIONS_H
 #define OTTLA_CLIENT_ADMIN_EXTENSIONS_H
 
@@ -44,7 +43,7 @@ MUST_USE bool admin_call_broker(struct client *client, const struct call *call, 
 MUST_USE bool admin_call_extension(struct client *client, const struct call *call,
                                    const char *inability);
 
-/* Whether the last failure may mean that the broker is Apache Kafka or an older Ottla. */
+/* Whether the last failure means that the broker is not Ottla. */
 bool admin_lacks_extension(const struct client *client);
 
 /* The load of each broker that responds. */
@@ -64,7 +63,7 @@ MUST_USE bool admin_list_delayed(struct client *client, struct arena *arena,
                                  struct delayed_topics *topics);
 
 /* The start of the group's last rebalance, as far as its coordinator knows it. It is also
- * unknown if the coordinator rejects or closes the connection. */
+ * unknown if the coordinator is not Ottla. */
 MUST_USE bool admin_describe_rebalance(struct client *client, struct arena *arena,
                                        const char *group, struct group_rebalance *rebalance);
 

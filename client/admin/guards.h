@@ -12,7 +12,7 @@ struct internal_topics {
     const char *schema_topic; /* ottla.schema.registry.topic; null: unknown */
 };
 
-/* Apache Kafka and older releases leave it unknown. */
+/* Apache Kafka leaves it unknown. */
 MUST_USE bool guards_read_internal(struct client *client, struct arena *arena,
                                    struct internal_topics *internal);
 

@@ -20,8 +20,8 @@ bool partition_counts_are_healthy(struct partition_counts counts);
 
 struct broker_health {
     const char *state; /* "up", "fenced" or "unreachable" */
-    /* The broker's own verdict. Null also if it is Kafka or an older release, or if the user may
-     * not describe the cluster. */
+    /* The broker's own verdict. Null also if it is Kafka, or if the user may not describe the
+     * cluster. */
     const char *problem;
     bool is_up;
     bool is_healthy;

@@ -11,7 +11,7 @@ struct share_offset {
     int32_t leader_epoch;
     int64_t lag; /* the records from the start offset on that await delivery */
     int16_t error_code;
-    struct share_outcomes outcomes; /* zeros from Kafka and from release 0.6.0 */
+    struct share_outcomes outcomes; /* zeros from Kafka */
 };
 
 struct share_offsets {

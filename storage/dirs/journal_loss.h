@@ -1,5 +1,5 @@
 /* The mark of a lost journal: the empty file `lost` in the journal's home, which is in the data
- * directory. Release 0.5.0 ignores it. All functions block. */
+ * directory. All functions block. */
 #ifndef OTTLA_STORAGE_DIRS_JOURNAL_LOSS_H
 #define OTTLA_STORAGE_DIRS_JOURNAL_LOSS_H
 

@@ -1,5 +1,5 @@
 /* In its envelope, for each log: start offset, end offset, last epoch, count, and the segments.
- * The gaps of all logs follow, so release 0.3.0 reads a complete manifest and rejects another. */
+ * The gaps of all logs follow. A manifest that release 0.3.0 has written has none. */
 #include "storage/remote/partition_manifest.h"
 
 #include <assert.h>

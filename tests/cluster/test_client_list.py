@@ -142,7 +142,7 @@ def test_a_cluster_counts_errors_once_and_names_a_missing_broker():
             assert {"request": request, "error": error, "count": 3 * count} in listed
         assert ids(cluster, "--errors").count("faulty") == 3
         cluster.kill(3)
-        assert "older Ottla: 3." in text(cluster, "client", "list", status=1)
+        assert "not Ottla: 3." in text(cluster, "client", "list", status=1)
         assert not Api(cluster[1]).get("/clients/errors")["complete"]
 
 

@@ -139,7 +139,7 @@ enum status meeting_prepare(struct plan *plan, const struct config *config, stru
     member->self.process = text_uuid(&member->arena, random_uuid());
     const char *error = open_session(plan, config, member);
     if (error != NULL) {
-        /* A lone broker of release 0.2.0 started with any value. */
+        /* A lone broker needs no ZooKeeper, so it starts with any value. */
         bool is_needed = member->sign != NULL || has_roster;
         log_at(is_needed ? LOG_ERROR : LOG_WARN, MEMBER_LOG, "%s.%s", error,
                is_needed ? "" : " Running as a single node.");

@@ -9,14 +9,8 @@ bool admin_list_backups(struct client *client, struct arena *arena, const char *
                         struct list_backups_response *response)
 {
     const struct list_backups_request request = {view_text(topic)};
-    if (!client_request(client, TO_ANY, API_LIST_BACKUPS, &request, arena, response) ||
-        !client_check(client, response->error_code, response->error_message)) {
-        return false;
-    }
-    return topic == NULL || response->backups_count <= 0 ||
-           !uuid_is_zero(response->backups->topic_id) ||
-           client_check(client, KAFKA_UNSUPPORTED_VERSION,
-                        VIEW_LITERAL("The broker is too old to list the backups of a topic."));
+    return client_request(client, TO_ANY, API_LIST_BACKUPS, &request, arena, response) &&
+           client_check(client, response->error_code, response->error_message);
 }
 
 bool admin_start_backup_operation(struct client *client, struct arena *arena,
@@ -28,7 +22,8 @@ bool admin_start_backup_operation(struct client *client, struct arena *arena,
     for (size_t i = 0; i < sizeof texts / sizeof(struct view *); i++) {
         *texts[i] = texts[i]->data != NULL ? *texts[i] : VIEW_EMPTY;
     }
-    /* Release 0.3.0 would ignore these fields. Accepted losses have to be known in full. */
+    /* A controller of 0.7.0 checks its format level for these fields only under this name.
+     * Accepted losses have to be known in full. */
     if (view_is(request->operation, "restore") &&
         (request->is_dry_run || request->accepts_loss || request->to_last_upload ||
          request->wants_offsets || request->folder.data != NULL)) {

@@ -23,14 +23,11 @@ static const char *read_load(struct client *client, struct arena *arena,
     struct describe_load_response load;
     const struct call call = {
         TO_NODE(broker->node.id), {API_DESCRIBE_LOAD, &request}, &load, arena};
-    const char *is_other = "This is Apache Kafka or an older Ottla.";
     if (!client_call_once(client, &call, client_retry_start(client).deadline)) {
-        return admin_lacks_extension(client) ? is_other : last_failure(client, arena);
+        return admin_lacks_extension(client) ? "This broker is not Ottla."
+                                             : last_failure(client, arena);
     }
     broker->load = load;
-    if (load.error_code == KAFKA_NONE && !load.has_findings) {
-        return is_other;
-    }
     return load.listeners_count > 0 ? NULL
                                     : "They need Describe and DescribeConfigs on the cluster.";
 }

@@ -122,7 +122,7 @@ static void check_listener(struct exam *exam,
     }
 }
 
-/* For Apache Kafka and older releases, which have no live findings. */
+/* For Apache Kafka, which has no live findings. */
 static void check_directory(struct exam *exam, const struct log_dir_info *dir)
 {
     if (dir->error_code != KAFKA_NONE) {
@@ -143,20 +143,13 @@ static void check_directory(struct exam *exam, const struct log_dir_info *dir)
 
 static void check_journal(struct exam *exam, const struct describe_load_response_journal *journal)
 {
-    const char *data_dir = text_of(exam->arena, journal->data_dir);
-    if (journal->path.length == 0) {
-        report(exam, SEVERITY_WARNING, "journal",
-               text_format(exam->arena,
-                           "ottla.journal.dirs is set, but the journal is still in %s.", data_dir),
-               "It moves at the first start at format level 8. Check the level with ottla cluster "
-               "upgrade, then restart the broker. See "
-               "docs/reference/disks.md#a-device-for-the-journal.");
-    } else if (journal->shares_device) {
+    if (journal->shares_device) {
         report(exam, SEVERITY_WARNING, "journal",
                text_format(exam->arena,
                            "The journal %s is on the file system of %s, so its syncs wait behind "
                            "the logs' writes.",
-                           text_of(exam->arena, journal->path), data_dir),
+                           text_of(exam->arena, journal->path),
+                           text_of(exam->arena, journal->data_dir)),
                "Name a directory on another device in ottla.journal.dirs, or remove that key. See "
                "docs/reference/disks.md#a-device-for-the-journal.");
     }
@@ -222,7 +215,7 @@ static void check_broker(struct exam *exam)
                text_format(exam->arena,
                            "Not all checks of disks, listeners, certificates and backups ran. %s",
                            broker->unknown),
-               "Run ottla doctor as an administrator, against brokers of this release.");
+               "Run ottla doctor as an administrator, against brokers of Ottla.");
     }
 }
 
@@ -522,7 +515,7 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
     struct findings sorted = {0};
     const struct findings live = doctor_live_findings(arena, facts);
     EACH(finding, live) {
-        /* check_mirror has the same problems, also from older releases. */
+        /* check_mirror has the same problems. */
         if (facts->mirrors.count == 0 || strcmp(finding->check, "mirror") != 0) {
             *ARRAY_PUSH(arena, exam.found) = *finding;
         }

@@ -25,7 +25,7 @@ struct topic_use {
     } holds;
 };
 
-/* Sorted by name. Empty for Apache Kafka and older releases. */
+/* Sorted by name. Empty for Apache Kafka. */
 struct topic_uses {
     struct topic_use *items;
     int32_t count;

@@ -29,9 +29,7 @@ const PAGES: Record<string, [label: string, path: string]> = {
   backup: ["Backups", "/backups"],
 };
 
-function Links({ check, subject, transactional_id, topic, group: named, brokers }: Finding) {
-  // A broker of 0.6.0 has the group only as the subject.
-  const group = named ?? (check === "group" || check === "transaction" ? subject : null);
+function Links({ check, transactional_id, topic, group, brokers }: Finding) {
   const page = PAGES[check];
   return (
     <>

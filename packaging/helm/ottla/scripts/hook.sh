@@ -66,13 +66,8 @@ provision() {
   [ "${RESTORE-}" != true ] || wait_for_restore
   unregister_surplus
   # A rollback cannot remove the partitions that an upgrade has added.
-  if [[ $(ottla apply --help 2>&1) == *--keep-partitions* ]]; then
-    retry 30 admin apply --file /etc/ottla/chart/provision.yaml \
-      --add-partitions --keep-partitions --change-replication --update-passwords
-  else # the image of release 0.4.0
-    retry 30 admin apply --file /etc/ottla/chart/provision.yaml \
-      --add-partitions --change-replication --update-passwords
-  fi
+  retry 30 admin apply --file /etc/ottla/chart/provision.yaml \
+    --add-partitions --keep-partitions --change-replication --update-passwords
 }
 
 write_client_settings
