@@ -27,8 +27,8 @@ from format_level import FORMAT_LEVEL
 from identity_providers import AUDIENCE, ISSUER, SigningKey
 from kcat import kcat
 
-RELEASE_0_4_0 = "8c2a3f33c608faa862dc5a305e371ecd9db659ca"
-OLD_IMAGE, NEXT_IMAGE = "localhost/ottla:0.4.0", "localhost/ottla:next"
+RELEASE_0_7_0 = "3cf322922a5b3fce5dca03dc7ac9eecfadf7031e"
+OLD_IMAGE, NEXT_IMAGE = "localhost/ottla:0.7.0", "localhost/ottla:next"
 ORDERS = {"topics": [{"name": "orders", "partitions": 12}]}
 ADMIN = ("-Xsasl.mechanism=SCRAM-SHA-512", "-Xsasl.username=admin", "-Xsasl.password=secret")
 TLS = {"tls": {"enabled": True, "secret": "certificate"}}
@@ -441,16 +441,16 @@ def records(*options):
     return engine.run(*words, check=False).stdout.split()
 
 
-def use_chart_of_0_4_0(release):
-    export = f"git archive {RELEASE_0_4_0}:packaging/helm | tar -x -C {release.home}"
+def use_chart_of_0_7_0(release):
+    export = f"git archive {RELEASE_0_7_0}:packaging/helm | tar -x -C {release.home}"
     engine.run("sh", "-c", export, cwd=engine.TOP)
     release.chart = str(release.home / "ottla")
 
 
-def test_release_0_4_0_is_upgraded_and_gets_tls_and_sasl():
+def test_release_0_7_0_is_upgraded_and_gets_tls_and_sasl():
     values = {"image": image(OLD_IMAGE), "external": ON, "topics": [{"name": "orders"}]}
     with Release("upgrade", values) as release:
-        use_chart_of_0_4_0(release)
+        use_chart_of_0_7_0(release)
         release.apply()
         release.ottla("produce", "orders", "kept")
         release.chart, release.min_ready = CHART, 3
@@ -473,27 +473,26 @@ def test_release_0_4_0_is_upgraded_and_gets_tls_and_sasl():
         assert release.min_ready == 2
 
 
-def test_helm_rolls_back_to_release_0_4_0():
+def test_helm_rolls_back_to_release_0_7_0():
     def levels():
         found = json.loads(release.ottla("cluster", "upgrade", "--json"))
         return found["level"], [one["max_level"] for one in found["brokers"]]
 
     with Release("rollback", {"image": image(OLD_IMAGE), **ORDERS}) as release:
-        use_chart_of_0_4_0(release)
+        use_chart_of_0_7_0(release)
         release.apply()
         release.chart = CHART
         with Load(release) as load:
             load.flows()
             release.apply(image=image(engine.IMAGE))
-            assert levels() == (7, [FORMAT_LEVEL] * 3)
+            assert levels() == (10, [FORMAT_LEVEL] * 3)
             load.flows()
             release.roll_back()
             for number in range(3):
-                assert "ottla 0.4.0" in release.execute("ottla", "--version", pod=number)
+                assert "ottla 0.7.0" in release.execute("ottla", "--version", pod=number)
             load.flows()
-            # The uninstall must be this chart's: the hook of 0.4.0 can hold two pods for 555 s.
             release.apply()
-            assert levels() == (7, [FORMAT_LEVEL] * 3)
+            assert levels() == (10, [FORMAT_LEVEL] * 3)
 
 
 def test_a_new_cluster_is_restored_from_a_backup():
@@ -529,7 +528,7 @@ def test_the_machine_keeps_its_kernel_settings():
 def prepare():
     chart_clients.haproxy()
     engine.podman("tag", engine.IMAGE, NEXT_IMAGE)
-    engine.build_with_binary(OLD_IMAGE, binary=releases.binary(RELEASE_0_4_0))
+    engine.build_with_binary(OLD_IMAGE, binary=releases.binary(RELEASE_0_7_0))
     nodes.install(engine.IMAGE, NEXT_IMAGE, OLD_IMAGE)
 
 
