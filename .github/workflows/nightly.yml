@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        tier: [full, nightly 120]
+        tier: [full, ecosystem, nightly 120]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -181,7 +181,7 @@ def test_clients_cannot_write_it_and_need_a_right_to_read_it():
         )
 
 
-@cases.tag("slow")
+@cases.tag("slow", "impatient")
 def test_consumers_go_on_while_the_archive_is_down():
     source = random.Random(OPTIONS.seed)
     with three_nodes() as (cluster, _):

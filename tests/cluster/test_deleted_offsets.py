@@ -100,6 +100,7 @@ def test_a_new_topic_inherits_no_offset_without_a_topic_id():
         assert [served_offset(cluster, coordinator, one) for one in ("again", "kept")] == [1, 8]
 
 
+@cases.tag("impatient")
 def test_a_coordinator_with_older_metadata_keeps_the_offsets_of_the_new_topic():
     with SeparateRoles(1, 3, SETTINGS) as cluster:
         start_with_offsets(cluster)

@@ -54,6 +54,7 @@ def loads(api):
     return {one["id"]: one for one in api.get("/stats")["brokers"]}
 
 
+@cases.tag("impatient")
 def test_stats_count_the_traffic_of_each_broker():
     with started() as (cluster, api):
         cluster.create_on("t", [2], [3])

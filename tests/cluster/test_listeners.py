@@ -48,6 +48,7 @@ def test_partition_data_takes_the_inter_broker_listener():
         assert carried(cluster.controller, b"named-in-metadata")
 
 
+@cases.tag("impatient")
 def test_partition_data_does_not_fall_back_to_the_controller_listener():
     with tapped_cluster() as cluster, cluster:
         cluster.create_on("t", [1, 2, 3])

@@ -70,7 +70,7 @@ def test_a_step_does_not_undo_another_in_a_shared_group():
         assert errors == [NONE, INVALID_ASSIGNMENT]
 
 
-@cases.tag("ci")
+@cases.tag("ci", "impatient")
 def test_the_reports_of_all_shards_share_metadata_commits():
     """Without that, each of the 32 shards needs a commit of its own."""
     shards = {node: {"ottla.shards": 32} for node in (2, 3)}

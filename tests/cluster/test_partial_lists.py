@@ -75,6 +75,7 @@ def test_replicated_coordinators_keep_the_lists_whole():
         assert api.get("/groups")["total"] == 6
 
 
+@cases.tag("impatient")
 def test_a_frozen_broker_is_not_up():
     with Deployment(settings={"broker.session.timeout.ms": 60000}) as cluster:
         api = Api(cluster[1])

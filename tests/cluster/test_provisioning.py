@@ -428,6 +428,7 @@ def test_a_start_that_is_killed_anywhere_is_completed_by_the_next():
                 assert output("apply", "-f", path, *target) == "Nothing to change.\n"
 
 
+@cases.tag("impatient")
 def test_a_topic_that_waits_for_a_broker_is_not_auto_created():
     text = "topics: [{name: orders, partitions: 6, replicationFactor: 3, records: orders.jsonl}]\n"
     address = f"127.0.0.1:{free_port()}"

@@ -69,7 +69,7 @@ def test_racing_nodes_agree_and_read_each_others_writes():
         assert len(cluster.partition(1, "_schemas", 0)["replicaNodes"]) == 3
 
 
-@cases.tag("slow")
+@cases.tag("slow", "impatient")
 def test_a_broker_that_times_out_does_not_confirm_that_the_topic_is_missing():
     """It may be the only one whose metadata has the topic."""
     with Relay() as relay:

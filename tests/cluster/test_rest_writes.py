@@ -137,7 +137,7 @@ def test_a_cluster_that_cannot_take_a_record_gives_503():
         assert (status, line["error_code"]) == (503, 50003)
 
 
-@cases.tag("ci")
+@cases.tag("ci", "impatient")
 def test_a_write_without_a_response_is_repeated_and_stored_once():
     cluster = Cluster(3, {"replica.lag.time.max.ms": 60000})
     add_to(cluster[1])

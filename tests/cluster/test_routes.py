@@ -102,6 +102,7 @@ def process_of_broker(cluster):
     return process
 
 
+@cases.tag("impatient")
 def test_a_controllers_late_report_does_not_replace_a_leaders_own():
     """The leader is only silent for a moment. Its link stays, so it repeats no announcement."""
     with SeparateRoles(1, 2, {"ottla.shards": 1, "broker.session.timeout.ms": 60000}) as cluster:

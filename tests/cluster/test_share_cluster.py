@@ -134,6 +134,7 @@ def test_a_former_leader_ends_the_wait_and_names_its_successor():
         assert list(drain(queue, 0)) == [0]
 
 
+@cases.tag("impatient")
 def test_a_paused_leader_delivers_nothing_that_its_successor_has_completed():
     with started(3, PATIENT) as cluster:
         queue = Queue.create(cluster, "t")
@@ -154,6 +155,7 @@ def test_a_paused_leader_delivers_nothing_that_its_successor_has_completed():
         assert queue.summary()["startOffset"] == 2
 
 
+@cases.tag("impatient")
 def test_a_leader_without_its_quorum_delivers_nothing():
     """It cannot tell whether a successor has completed the records."""
     with started(3, PATIENT) as cluster:

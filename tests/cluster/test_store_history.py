@@ -54,7 +54,7 @@ def test_a_copy_of_the_disks_changes_nothing_in_the_store():
         ottla(live, "backup", "create")
 
 
-@cases.tag("ci")
+@cases.tag("ci", "impatient")
 def test_a_deposed_controller_does_not_take_newer_tokens_for_a_fork():
     """It resumes while the others are paused, and so checks the store with its old metadata."""
     with tiered(3) as (cluster, store):

@@ -153,6 +153,7 @@ def stable_offset(cluster, group, topic):
     return found["errorCode"], found["committedOffset"]
 
 
+@cases.tag("impatient")
 def test_a_decided_transaction_is_finished_by_the_next_coordinator():
     for version in (1, 2):
         with started() as cluster:
@@ -254,6 +255,7 @@ def test_a_deleted_topic_does_not_hold_a_transaction():
         assert read_committed(cluster, "kept") == ([b"k"], True)
 
 
+@cases.tag("impatient")
 def test_an_abandoned_end_does_not_end_the_next_transaction():
     """Version 1. The broker is paused so that it gets the request together with the close."""
     with started(1) as cluster:

@@ -183,7 +183,7 @@ def test_zookeeper_starts_late_and_loses_its_data():
         wait_for("the roster", lambda: members(server, server.address) == [1, 2, 3])
 
 
-@cases.tag("slow")
+@cases.tag("slow", "impatient")
 def test_a_new_broker_outwaits_a_member_whose_connection_hangs():
     """As with a starting ZooKeeper, which accepts connections and never serves them."""
     with Stack() as stack:

@@ -10,9 +10,11 @@ import functools
 import os
 import random
 import sys
+from fnmatch import fnmatchcase
 
 import log_check
 import ottla
+import patience
 import tiers
 from results import add_row
 
@@ -26,9 +28,22 @@ def stem_of(path):
     return os.path.splitext(os.path.basename(path))[0].replace("test_", "", 1)
 
 
-def tag(*_):
+def tag(*names):
     """Marks a case for scripts/test, which reads the tags from the source (tests/runner/tags.py)."""
-    return lambda case: case
+    def marked(case):
+        case.tags = {*getattr(case, "tags", ()), *names}
+        return case
+
+    return marked
+
+
+def tagged(layer, stem, name, scope):
+    """The case, under the conditions that its tags ask for."""
+    case = scope["test_" + name]
+    tags = {*getattr(case, "tags", ()), *tiers.rules_for(layer, "%s:%s" % (stem, name))}
+    for pattern, words in scope.get("TAGS", {}).items():
+        tags.update(words.split() if fnmatchcase(name, pattern) else ())
+    return patience.for_case(tags)(case)
 
 
 def skip_all(layer, why):
@@ -81,5 +96,5 @@ def main(layer, scope, options=()):
     ottla.Broker.checks_health = layer == "disk"
     ottla.Broker.checks_jobs = layer in ("cluster", "aged") and not ottla.IS_INSTRUMENTED
     stem = stem_of(sys.argv[0])
-    run(layer, [("%s:%s" % (stem, name), cases[name]) for name in chosen.cases or cases],
-        chosen.seed)
+    run(layer, [("%s:%s" % (stem, name), tagged(layer, stem, name, scope))
+                for name in chosen.cases or cases], chosen.seed)

@@ -14,7 +14,7 @@ count from 1; cluster.connect(2) is a client.Client of node 2; at the end all ar
     cluster.wait_brokers(3)
 
 The loss of nodes is what a cluster is for, so that asking goes to any node that runs; state is
-waited for, never slept for.
+waited for, never slept for. New nodes wait 10 s for a silent one: see patience.py.
 
 Failure modes: BrokerError, as in ottla.py, for a broker that does not start, does not stop or
 leaves a sanitizer's report; AssertionError from the waits when the state does not come in time, with
@@ -26,6 +26,7 @@ import uuid
 from base64 import urlsafe_b64encode
 
 import log_check
+import patience
 from client import DEADLINE_S, LOST, Client, until, wait_for
 from ottla import Broker, check_health, free_port
 
@@ -138,6 +139,7 @@ class Cluster:
 
     def pause(self, node):
         """SIGSTOP, as when its machine or container is paused: its connections stay open."""
+        patience.forbid(any(one.is_patient for one in self.nodes.values()), "pauses a node")
         process = self.nodes[node].process
         log_check.note_fault()
         process.send_signal(signal.SIGSTOP)

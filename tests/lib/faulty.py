@@ -20,6 +20,7 @@ import time
 
 import health
 import log_check
+import patience
 from ottla import TOP, Broker
 
 DISK_SHIM = os.path.join(TOP, "tests", "disk", "shim.c")
@@ -99,6 +100,10 @@ class Faulty(Triggered, Broker):
     def __init__(self, *arguments, **named):
         super().__init__(*arguments, **named)
         self.preload(os.path.join(self.own_dir, "fault"), self.data_dir)
+
+    def fault(self, how):
+        patience.forbid(self.is_patient and how.startswith("STALL"), "stalls a disk")
+        super().fault(how)
 
     def heal(self):
         """Unless the test is failing already, a fault that has lasted must show in the verdict."""

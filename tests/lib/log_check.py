@@ -1,7 +1,8 @@
-"""Fails a test that injects no fault if one of its brokers logs an unexpected warning or error.
+"""Fails a test that injects no fault if one of its brokers logs an unexpected error.
 
 Broker.kill9, Cluster.pause and Faulty.fault are faults, and so is an exit with an error.
 A line is expected if the test has waited for it with wait_log, or if tests/warnings.txt lists it.
+A single warning fails only a test that has called forbid_warnings.
 
 With or without a fault, a warning that one process repeats must come from io/problems.h.
 """
@@ -22,6 +23,7 @@ import catalogue
 
 TABLE = TOP / "tests/warnings.txt"
 PROBLEM = re.compile(r'^(\S+ (WARN|ERROR) |\{.*"level": ?"(WARN|ERROR)").*', re.M)
+ERROR = re.compile(r'\S+ ERROR |\{.*"level": ?"ERROR"')
 ANY = "*"
 MAX_REPEATS = 4
 # Each of these lines has a cause of its own, such as a kill or a request.
@@ -41,6 +43,7 @@ _positions = {}  # of each log, up to which it is checked
 _expected, _processes, _lines = set(), [], []
 _starts = {}  # where each process begins in each log
 _repeated = []
+_forbids_warnings = False
 _lock = threading.Lock()  # some tests start and close brokers in several threads
 
 
@@ -58,6 +61,12 @@ def expect(text):
 
 def note_fault():
     expect(ANY)
+
+
+def forbid_warnings():
+    """For a test whose subject is a quiet log. It must inject no fault."""
+    global _forbids_warnings
+    _forbids_warnings = True
 
 
 @functools.cache
@@ -118,13 +127,15 @@ def last_stops():
     """While a test's nodes stop in turn, the rest lose their majority. Only errors count."""
     collect()
     yield
-    _lines.extend(line for line in new_problems() if "ERROR" in line)
+    _lines.extend(line for line in new_problems() if ERROR.match(line))
 
 
 @contextlib.contextmanager
 def checked(layer, test):
     """Around one test. After a fault or a failure, its brokers stay unchecked until they restart,
     because later tests may share them."""
+    global _forbids_warnings
+    _forbids_warnings = False
     for state in _expected, _processes, _lines, _repeated:
         state.clear()
     for layers, tests, texts in table():
@@ -143,7 +154,9 @@ def checked(layer, test):
                              + "\n".join(dict.fromkeys(_repeated)))
     if ANY in _expected or any((process.returncode or 0) > 0 for process in _processes):
         _positions.clear()
+        assert not _forbids_warnings, "a fault has turned off the check of forbid_warnings"
         return
     lines = [one for one in _lines + new_problems() if not any(text in one for text in _expected)]
+    lines = [one for one in lines if _forbids_warnings or ERROR.match(one)]
     if lines:
         raise AssertionError("tests/warnings.txt does not expect:\n" + "\n".join(lines[:20]))

@@ -26,6 +26,7 @@ import tempfile
 import time
 
 import log_check
+import patience
 from leash import on_leash
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -125,6 +126,8 @@ class Broker:
     binary = None  # the program of the next start, if not OTTLA_BIN
     checks_health = False  # at its end (health.py)
     checks_jobs = False  # their CPU time, in its log
+    has_run = False
+    is_patient = False  # its last start had the long timeout of patience.py
     start_timeout_s = 30
     stop_timeout_s = 30
 
@@ -165,6 +168,10 @@ class Broker:
             return int(re.search(rf"{field}:\s*(\d+)", status.read())[1]) << 10
 
     # ---- life
+    def starts_patient(self):
+        is_new = not self.has_run and not os.path.exists(self.data_dir)
+        return is_new and patience.applies_to(self.overrides)
+
     def command(self):
         binary = self.binary or os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
         words = self.prefix + [binary, "server"]
@@ -174,6 +181,8 @@ class Broker:
                     "ottla.http.listener": ""}
         if SHARDS:
             settings["ottla.shards"] = SHARDS
+        if self.starts_patient():
+            settings[patience.KEY] = patience.TIMEOUT_MS
         settings.update(self.overrides)
         for key, value in settings.items():
             words += ["--override", "%s=%s" % (key, value)]
@@ -184,8 +193,10 @@ class Broker:
         assert self.process is None, "already started"
         log = open(self.log_path, "ab")
         position = log.tell()
+        command = self.command()
+        self.is_patient, self.has_run = self.starts_patient(), True
         self.process = subprocess.Popen(
-            self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+            command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
             env={**os.environ, **self.env}, cwd=self.own_dir,
             preexec_fn=on_leash(all_descriptors))
         log.close()

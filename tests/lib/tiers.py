@@ -3,9 +3,11 @@ at full size."""
 
 import functools
 import os
+from fnmatch import fnmatchcase
 from pathlib import Path
 
 FIXED_SEED = 1
+RULES = Path(__file__).resolve().parents[1] / "tiers.txt"
 
 
 def tier():
@@ -26,6 +28,19 @@ def selection():
 def includes(test):
     """True if a layer's run.py is to run this test."""
     return selection() is None or test in selection()
+
+
+@functools.cache
+def rule_lines():
+    """{line number: words} of tests/tiers.txt."""
+    lines = [line.partition("#")[0].split() for line in RULES.read_text().splitlines()]
+    return {number: words for number, words in enumerate(lines, 1) if words}
+
+
+def rules_for(layer, test):
+    """The tags and other rules that tests/tiers.txt gives the test."""
+    lines = rule_lines().values()
+    return {words[0] for words in lines if words[1] == layer and fnmatchcase(test, words[2])}
 
 
 def cores():

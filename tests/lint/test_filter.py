@@ -58,8 +58,17 @@ def names(tests):
     return {f"{test.layer} {test.name}" for test in tests}
 
 
-def selected(layer, name_filter, tier="full"):
-    return [test.name for test in select(tier, layer, "--only", name_filter)]
+def layers_in(named):
+    return {name.split()[0] for name in named}
+
+
+def selected(layer, name_filter, *tier):
+    return [test.name for test in select(*tier, layer, "--only", name_filter)]
+
+
+def changeable():
+    """The tests from which `changed` selects."""
+    return select("full") + select("ecosystem")
 
 
 def scripts_test(*words):
@@ -96,15 +105,21 @@ def test_the_tier_applies_beside_the_filter():
     assert "full_disk:full_tmpfs" not in selected("disk", "full_disk:", "default")
 
 
-def test_full_and_nightly_have_every_test():
+def test_full_ecosystem_and_nightly_have_every_test():
     quick, default, ci, full = (names(select(one)) for one in ("quick", "default", "ci", "full"))
     every, nightly = names(select(*LAYERS)), names(select("nightly"))
     fresh = {f"systems debian-{one}:readme" for one in ("12", "13", "testing")}
-    assert quick < default < ci < full and full | nightly == every | fresh and not every & fresh
-    assert {name.split()[0] for name in every - full} == {"oracle", "planted", "search"}
+    ecosystem = names(select("ecosystem"))
+    assert quick < default < full and default < ci < full | ecosystem and not full & ecosystem
+    assert full | ecosystem | nightly == every | fresh and not every & fresh
+    assert layers_in(every - full - ecosystem) == {"oracle", "planted", "search"}
+    assert layers_in(ci - full) == {"apps", "containers", "kafka", "systems"}
+    foreign = {"kafka", "suites", "apps", "containers", "systems", "release", "scale", "aged"}
+    assert layers_in(ecosystem) - layers_in(full) == foreign
+    assert not any("realtime" in test.tags for test in select("full"))
     assert "disk bit_flips:one_node" in nightly
     wanted = {"lint", "sanitize", "upgrade", "fuzz", "clients", "restarts", "console", "containers"}
-    assert wanted <= {name.split()[0] for name in ci - default}
+    assert wanted <= layers_in(ci - default)
 
 
 def test_the_default_tier_needs_one_build_and_no_other_runtime():
@@ -130,17 +145,18 @@ def test_expected_warnings_name_existing_cases():
             assert any(fnmatchcase(name, pattern) for name in known), f"warnings.txt: {pattern}"
 
 
-def test_full_runs_the_brokers_under_sanitizers_and_ci_a_sample():
+def test_nightly_runs_the_brokers_under_sanitizers_and_ci_a_sample():
     def further(tier):
         return {(one.run_name, one.program, one.shards) for one in select(tier) if one.variant}
 
     wanted = {("disk-san", "corruption", 4), ("field-san", "run", 4), ("cluster-tsan", "share", 4)}
-    assert set() == further("default") < further("ci") < further("full") >= wanted
+    assert set() == further("default") == further("full") == further("ecosystem")
+    assert set() < further("ci") < further("nightly") >= wanted
     assert {one.run_name for one in select("field-san")} == {"field-san"}
 
 
 def test_features_name_existing_paths_and_tests():
-    table, tests = changes.features(), select("full")
+    table, tests = changes.features(), changeable()
     for prefix in table:
         assert any(path.startswith(prefix) for path in inputs.all_files()), prefix
     for text in {one for filters in table.values() for one in filters} - {changes.WHOLE_TIER}:
@@ -158,7 +174,7 @@ def test_a_change_selects_the_tests_of_its_feature():
         ("README.md", "smoke first_steps:readme_on_one_node"),
         ("a_new_folder/a.c", "disk full_disk:full_ext4"),
     ):
-        found = names(changes.affected(select("full"), {path}))
+        found = names(changes.affected(changeable(), {path}))
         assert wanted in found and unrelated not in found, (path, wanted in found)
 
 

@@ -13,10 +13,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("lib", "runner")]
 
 import cases
+import plan
 import pytest_setup
+import scheduler
 from client import wait_for
 from ottla import TOP
 
@@ -62,7 +64,7 @@ class Tree:
         self.append("tests/tiers.txt", "slow crash a:listed\nargs crash a --count 2\n")
         for name in ("tests", "targets"):
             self.append(f"build/meson-info/intro-{name}.json", "[]")
-        self.append("tests/warnings.txt", "crash a:listed\n  num.partitons\n")
+        self.append("tests/warnings.txt", "crash a:listed\n  disk is gone\n")
         self.append("build-sanitize/ottla", "")
         shutil.copy(BINARY, self.home / "build/ottla")
         self.env = {"PATH": os.environ["PATH"], "HOME": home, "OTTLA_RESULTS": "build/results"}
@@ -106,10 +108,68 @@ def test_the_default_tier_has_every_case_without_a_tag():
         assert re.search(r"\nTime: \d+:\d\d.*\n1 passed, 0 failed, 0 skipped\n$", tree.output)
 
 
-def test_the_full_tier_runs_each_case_once_and_realtime_ones_last():
+def test_a_layer_runs_each_case_once_and_realtime_ones_last():
     with tree_with(a=TAGGED) as tree:
         rest = [(f"a:{name}", "PASS", "") for name in ("java", "listed", "slow", "timed")]
-        assert tree.run("full") == [("a:new", "PASS", "9"), *rest]
+        assert tree.run("crash") == [("a:new", "PASS", "9"), *rest]
+        assert tree.run("full --fresh") == [("a:new", "PASS", "9"), *rest[:-1]]
+
+
+def test_the_ecosystem_tier_resumes_and_has_a_verdict_for_each_layer():
+    with tree_with(a=TAGGED) as tree:
+        tree.append("tests/runner/layer_table.py", 'LAYERS["apps"] = Layer("ecosystem")\n')
+        foreign = SCRIPT.format("def test_x(): assert 0").replace('"crash"', '"apps"')
+        tree.append("tests/apps/test_b.py", foreign)
+        for resumes in (False, True):
+            assert sorted(row[0] for row in tree.run("ecosystem", 1)) == ["a:timed", "b:x"]
+            verdicts = re.findall(r"(?m)^(\w+)[ \d]+ (ok|FAIL)$", tree.output)
+            assert verdicts == [("apps", "FAIL"), ("crash", "ok")]
+            assert ("1 programs passed before" in tree.output) == resumes
+        assert "b:x" not in [row[0] for row in tree.run("full")]
+
+
+def test_idle_cores_get_more_slow_programs_and_busy_ones_fewer():
+    ticks = [0, 0]  # idle and all
+    slow = plan.Task([], [], slots=plan.CORE)
+
+    def admitted_after(seconds, idle_share):
+        for _ in range(seconds):
+            ticks[:] = ticks[0] + 100 * idle_share, ticks[1] + 100
+            capacity.adjust(tuple(ticks))
+        running = []
+        while capacity.admits(slow, running):
+            running.append(slow)
+        return len(running)
+
+    capacity = scheduler.Capacity(6, tuple(ticks))
+    steps = (0, 0), (3, 0.5), (60, 0.5), (6, 0), (60, 0.05)
+    assert [admitted_after(*step) for step in steps] == [2, 3, 6, 4, 2]
+
+
+def test_only_the_first_start_in_an_ordinary_case_is_patient():
+    body = """
+from cluster import Cluster
+KEY, TAGS = "ottla.node.silent.ms", {"by_pattern": "impatient"}
+def timeouts(settings=None):
+    with Cluster(1, settings) as cluster:
+        first = cluster.configs(4, "1", [KEY])[KEY]
+        cluster.restart(1)
+        return first + " " + cluster.configs(4, "1", [KEY])[KEY]
+def test_ordinary(): return timeouts()
+def test_own(): return timeouts({KEY: 700})
+def test_by_pattern(): return timeouts()
+def test_by_rule(): return timeouts()
+@cases.tag("realtime")
+def test_timed(): return timeouts()
+def test_pause():
+    with Cluster(1) as cluster: cluster.pause(1)
+"""
+    with tree_with(a=body) as tree:
+        tree.append("tests/tiers.txt", "impatient crash a:by_rule\n")
+        notes = {name[2:]: note for name, _, note in tree.run("crash", 1)}
+        assert "needs the tag impatient" in notes.pop("pause")
+        defaults = dict.fromkeys(("by_pattern", "by_rule", "timed"), "500 500")
+        assert notes == {"ordinary": "10000 500", "own": "700 700"} | defaults
 
 
 def test_scripts_run_side_by_side_but_realtime_cases_do_not():
@@ -120,7 +180,7 @@ def test_scripts_run_side_by_side_but_realtime_cases_do_not():
         "def test_alone():\n os.mkdir('taken'); time.sleep(1); os.rmdir('taken')"
     )
     with tree_with(a=meet.format("a", "b"), b=meet.format("b", "a")) as tree:
-        assert len(tree.run("full")) == 4
+        assert len(tree.run("crash")) == 4
 
 
 def test_the_filter_selects_by_name():
@@ -186,14 +246,26 @@ def test_a_sanitizers_report_fails_a_test_that_does_not_look():
         assert [row[1] for row in tree.run("--sanitizer address", status=1)] == ["PASS", "FAIL"]
 
 
-def test_an_unexpected_warning_fails_a_case_without_a_fault():
-    case = "def test_{}():\n with ottla.Broker({{'num.partitons': 1}}) as broker: {}\n"
-    steps = {"awaited": "client.wait_log(broker, 'num.partitons')", "killed": "broker.kill9()"}
-    steps |= {"listed": "pass", "other": "pass"}
-    with tree_with(a="".join(case.format(*step) for step in steps.items())) as tree:
-        tree.append("tests/warnings.txt", "* * finding\n")  # about this machine
-        (failed,) = [row for row in tree.run("full", status=1) if row[1] != "PASS"]
-        assert failed[0] == "a:other" and "num.partitons is unknown" in failed[2]
+def test_an_error_or_a_repeated_warning_fails_a_case_and_one_warning_does_not():
+    body = """
+import log_check
+def logs(level, count=1, then=lambda broker: None):
+    with ottla.Broker() as broker:
+        with open(broker.log_path, "a") as log:
+            log.write(count * f"2027 {level} storage: The disk is gone.\\n")
+        then(broker)
+def test_awaited(): logs("ERROR", then=lambda broker: client.wait_log(broker, "is gone"))
+def test_killed(): logs("ERROR", then=ottla.Broker.kill9)
+def test_listed(): logs("ERROR")
+def test_error(): logs("ERROR")
+def test_forbidden(): log_check.forbid_warnings(); logs("WARN")
+def test_warning(): logs("WARN")
+def test_repeated(): logs("WARN", 5)
+"""
+    with tree_with(a=body) as tree:
+        failed = {name: note for name, verdict, note in tree.run("full", 1) if verdict != "PASS"}
+        assert list(failed) == ["a:error", "a:forbidden", "a:repeated"]
+        assert all("The disk is gone" in note for note in failed.values())
 
 
 def test_a_script_that_dies_or_leaves_out_a_case_is_a_failure():

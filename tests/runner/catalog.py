@@ -13,7 +13,7 @@ from pathlib import Path
 
 import tags
 from cases import stem_of
-from layer_table import BUILD, TESTS, UsageError
+from layer_table import BUILD, LAYERS, TESTS, UsageError, is_within
 
 # The interpreter of scripts/test, which has Debian's modules. An editor's pytest may have another.
 PYTHON = shutil.which("/usr/bin/python3") or sys.executable
@@ -51,6 +51,13 @@ class Test:
     @property
     def tier(self):
         return tags.tier_of(self.layer, self.tags)
+
+    def is_in(self, tier):
+        """Whether quick, default, ci, full or ecosystem runs it."""
+        is_ecosystem = "ecosystem" in (self.tier, LAYERS[self.layer].tier)
+        if tier in ("full", "ecosystem") and is_ecosystem != (tier == "ecosystem"):
+            return False
+        return is_within(self.tier, tier)
 
     def matches(self, text):
         text = text.lower()

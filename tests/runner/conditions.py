@@ -6,11 +6,17 @@
 
 from dataclasses import replace
 
+import catalog
 import tags
 from layer_table import LAYERS, UsageError
 
 SHARDS = 4  # of the further runs; the default follows the cores, which are often two
 VARIANTS = {"address": "sanitize", "thread": "threads"}
+# {tier: [(build, rule of tests/tiers.txt, the tier whose tests run again)]}
+REPEATS = {
+    "ci": [("sanitize", "sample", "ci")],
+    "nightly": [("sanitize", "address", "full"), ("threads", "thread", "full")],
+}
 # A sanitizer changes time and memory use, and coverage changes time.
 MEASURING = {"realtime", "uninstrumented"}
 # These build or package programs of their own, or run none.
@@ -23,23 +29,27 @@ def takes(test, variant):
     return not variant or LAYERS[test.layer].variant in ("", variant)
 
 
-def further_runs(tests, layers, tier):
-    rules = {"ci": {"sanitize": "sample"}, "full": {"sanitize": "address", "threads": "thread"}}
+def named_by(rule, layers, tier):
+    """The tier's tests that have this rule in tests/tiers.txt."""
+    ruled = {layer for kind, layer, _, _ in tags.rules() if kind == rule}
+    tests = [test for layer in layers if layer in ruled for test in catalog.tests_of(layer)]
+    return [one for one in tests if one.is_in(tier) and tags.has_rule(rule, one.layer, one.name)]
+
+
+def further_runs(layers, tier):
     return [
         replace(test, variant=variant, shards=SHARDS)
-        for variant, rule in rules.get(tier, {}).items()
+        for variant, rule, source in REPEATS.get(tier, ())
         if variant in layers
-        for test in tests
-        if tags.has_rule(rule, test.layer, test.name)
-        and takes(test, variant)
-        and "asan" not in test.tags
+        for test in named_by(rule, layers, source)
+        if takes(test, variant) and "asan" not in test.tags
     ]
 
 
 def apply(tests, layers, options):
     """The runs of the selected tests."""
     if not (options.variant or options.shards):
-        return tests + further_runs(tests, layers, options.tier)
+        return tests + further_runs(layers, options.tier)
     for layer in set(options.layers) & set(OWN_PROGRAMS):
         raise UsageError(f"the layer {layer} takes no other build or number of shards")
     return [

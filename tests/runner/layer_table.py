@@ -8,8 +8,9 @@ TOP = Path(__file__).resolve().parents[2]
 TESTS = TOP / "tests"
 BUILD = Path(os.environ.get("OTTLA_BUILD") or TOP / "build").resolve()
 
-# Each tier contains those before it, except nightly.
-TIERS = ("quick", "default", "ci", "full", "nightly")
+# Each tier up to full contains those before it, except that ci's samples of the ecosystem's layers
+# are in ecosystem and not in full.
+TIERS = ("quick", "default", "ci", "full", "ecosystem", "nightly")
 
 KERBEROS = "krb5-kdc krb5-admin-server krb5-user python3-gssapi libsasl2-modules-gssapi-mit"
 CLIENTS = "librdkafka-dev"
@@ -42,17 +43,19 @@ LAYERS = {
     "field": Layer("default", CLIENTS),
     "clients": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "restarts": Layer("full"),
-    "scale": Layer("full"),
-    "aged": Layer("full", CLIENTS, uses_java=False),
-    "apps": Layer("full", f"{CLIENTS} strace"),
+    "scale": Layer("ecosystem"),
+    "aged": Layer("ecosystem", CLIENTS, uses_java=False),
+    "apps": Layer("ecosystem", f"{CLIENTS} strace"),
     "tools": Layer("default", f"{CLIENTS} {KERBEROS}"),
     "testkit": Layer("full"),
     "console": Layer("full", "chromium fonts-liberation", uses_java=False),
-    "suites": Layer("full", f"{CLIENTS} g++ make rapidjson-dev"),
-    "kafka": Layer("full", KERBEROS),
-    "containers": Layer("full", f"{PODMAN} {KERBEROS}"),
-    "release": Layer("full", f"{PODMAN} libc6-arm64-cross qemu-user-static rpm", uses_java=False),
-    "systems": Layer("ci", "debootstrap debian-archive-keyring", uses_java=False),
+    "suites": Layer("ecosystem", f"{CLIENTS} g++ make rapidjson-dev"),
+    "kafka": Layer("ecosystem", KERBEROS),
+    "containers": Layer("ecosystem", f"{PODMAN} {KERBEROS}"),
+    "release": Layer(
+        "ecosystem", f"{PODMAN} libc6-arm64-cross qemu-user-static rpm", uses_java=False
+    ),
+    "systems": Layer("ecosystem", "debootstrap debian-archive-keyring", uses_java=False),
     "oracle": Layer("nightly", CLIENTS),
     "planted": Layer("nightly", CLIENTS, uses_java=False),
     "search": Layer("nightly", f"{CLIENTS} {CLANG}"),

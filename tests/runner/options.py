@@ -17,7 +17,7 @@ VALUES |= {"--sanitizer": " or ".join(VARIANTS), "--shards": "a number"}
 
 @dataclass
 class Options:
-    tier: str = ""  # one of TIERS, or "changed"
+    tier: str = ""  # one of TIERS, "changed", or "layers" if only layers are named
     layers: tuple = field(default_factory=tuple)
     only: str = ""
     revision: str = "HEAD"
@@ -37,7 +37,7 @@ class Options:
 
     @property
     def is_full_size(self):
-        return self.tier in ("full", "nightly", "changed")
+        return self.tier not in ("quick", "default", "ci")
 
 
 def number(name, text, low, high):
@@ -124,8 +124,8 @@ def parse(arguments):
         raise UsageError("--reference runs Kafka, which has no other build or shards")
     runs_again |= options.variant == "coverage"
     options.runs_again = runs_again
-    options.resumes = options.tier == "full" and not runs_again
-    options.tier = options.tier or ("full" if options.layers else "default")
+    options.resumes = options.tier in ("full", "ecosystem") and not runs_again
+    options.tier = options.tier or ("layers" if options.layers else "default")
     new_seed = random.SystemRandom().randrange(2, 1 << 30)
     options.seed = options.seed or (new_seed if options.tier == "nightly" else tiers.FIXED_SEED)
     slots = os.environ.get("OTTLA_JOBS") or str(min(3 * tiers.cores(), 24))

@@ -138,7 +138,7 @@ def task_of(tests, options):
     task.env["OTTLA_TIER"] = "full" if options.is_full_size else options.tier
     task.env["OTTLA_SEED"] = str(options.seed)
     task.is_alone = "realtime" in first.tags or first.layer in ALONE
-    task.slots = options.slots if task.is_alone else min(slots_of(tests, options), options.slots)
+    task.slots = min(slots_of(tests, options), options.slots)
     return task
 
 

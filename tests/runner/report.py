@@ -24,6 +24,11 @@ def counts(found):
     return f"{total['PASS']} passed, {total['FAIL']} failed, {total['SKIP']} skipped"
 
 
+def mark_of(found):
+    verdicts = {row.verdict for row in found}
+    return "FAIL" if "FAIL" in verdicts else "ok" if "PASS" in verdicts else "skip"
+
+
 def repeat_command(task, row, options):
     first = task.tests[0]
     words = ["coverage"] if first.variant == "coverage" else []
@@ -93,8 +98,7 @@ class Report:
         self.done += 1
         self.add(found, ended.task.tests)
         failed = [row for row in found if row.verdict == "FAIL"]
-        mark = "FAIL" if failed else "ok" if any(row.verdict == "PASS" for row in found) else "skip"
-        self.say(f"{mark:4} {ended.task.title} ({len(found)} in {ended.seconds:.1f} s)")
+        self.say(f"{mark_of(found):4} {ended.task.title} ({len(found)} in {ended.seconds:.1f} s)")
         for index, row in enumerate(failed):
             command = repeat_command(ended.task, row, self.options)
             self.failures.append(f"FAIL {row.layer} {row.test}: {row.note}\n  repeat: {command}")
@@ -113,11 +117,12 @@ class Report:
         slow = sorted((row for row in self.rows if row.seconds >= 1), key=lambda row: -row.seconds)
         lines = ["", "slowest tests:"] if slow else []
         lines += [f"{row.seconds:7.1f} s  {row.layer} {row.test}" for row in slow[:SLOWEST]]
-        lines += ["", f"{'layer':13} {'passed':>7} {'failed':>7} {'skipped':>7}"]
+        lines += ["", f"{'layer':13} {'passed':>7} {'failed':>7} {'skipped':>7}  verdict"]
         total = collections.Counter((row.layer, row.verdict) for row in self.rows)
         for layer in sorted({row.layer for row in self.rows}):
             cells = [f"{total[layer, verdict]:7}" for verdict in ("PASS", "FAIL", "SKIP")]
-            lines.append(" ".join([f"{layer:13}", *cells]))
+            own = [row for row in self.rows if row.layer == layer]
+            lines.append(" ".join([f"{layer:13}", *cells, "", mark_of(own)]))
         skipped = [row for row in self.rows if row.verdict == "SKIP"]
         lines += [f"SKIP {row.layer} {row.test}: {row.note}" for row in skipped]
         lines += [*self.failures, "", f"Results and logs are in {self.folder}"]

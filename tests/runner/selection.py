@@ -16,8 +16,8 @@ USES_SEED = re.compile(r"\.seed\b|\brandom\.[a-z]")
 def layers_of(options):
     layers = list(options.layers or (WITH_REFERENCE if options.reference else LAYERS))
     if not options.layers and not options.reference:
-        # The tag `ci` takes tests from layers of the full tier.
-        limit = "full" if options.tier in ("ci", "changed") else options.tier
+        # The tag `ci` takes tests from layers of the slower tiers.
+        limit = "ecosystem" if options.tier in ("ci", "changed") else options.tier
         layers = [layer for layer in layers if is_within(LAYERS[layer].tier, limit)]
     if os.environ.get("OTTLA_CONSOLE") == "false":
         if layers == ["console"]:
@@ -31,29 +31,34 @@ def uses_seed(script):
     return bool(USES_SEED.search(script.read_text()))
 
 
-def in_tier(tests, tier, is_named):
+def in_tier(tests, options):
     """The tier's part of the tests of one layer."""
+    tier = options.tier
     if tier == "nightly":
         return [
             test
             for test in tests
             if test.tier == tier or (test.kind == "script" and uses_seed(test.source))
         ]
-    found = [test for test in tests if is_within(test.tier, tier)]
-    if found or not is_named:
+    if tier in ("layers", "changed"):
+        found = [test for test in tests if test.tier != "nightly"]
+    else:
+        found = [test for test in tests if test.is_in(tier)]
+    if found or not (options.layers or options.reference):
         return found
-    return [test for test in tests if tier == "full" or not test.tags & {"slow", "realtime"}]
+    # The layer is named, but lies outside the tier.
+    if options.is_full_size:
+        return [test for test in tests if "nightly" not in test.tags]
+    return [test for test in tests if not test.tags & {"slow", "realtime"}]
 
 
 def select(options):
-    layers, found = layers_of(options), []
-    tier = "full" if options.tier == "changed" else options.tier
-    for layer in layers:
-        found += in_tier(catalog.tests_of(layer), tier, options.layers or options.reference)
+    layers = layers_of(options)
+    found = [test for layer in layers for test in in_tier(catalog.tests_of(layer), options)]
     if options.tier == "changed":
         found = changes.affected(found, changes.since(options.revision))
-    found = [test for test in found if test.matches(options.only)]
     found = conditions.apply(found, layers, options)
+    found = [test for test in found if test.matches(options.only)]
     if not found:
         what = f"has '{options.only}' in its name" if options.only else "is selected"
         where = f"tier: {options.tier}; searched: {' '.join(layers)}"

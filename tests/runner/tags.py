@@ -15,7 +15,8 @@ import ast
 import functools
 from fnmatch import fnmatchcase
 
-from layer_table import LAYERS, TESTS, TIERS, UsageError
+import tiers
+from layer_table import LAYERS, TIERS, UsageError
 
 # The fastest tier that runs a test with the tag.
 TIER_OF = {
@@ -25,9 +26,11 @@ TIER_OF = {
     "asan": "ci",  # runs against the broker built with ASan and UBSan
     "ci": "ci",  # too long for the default tier, or the sample of a slower layer
     "slow": "full",
-    "realtime": "full",  # has an upper bound on elapsed time, and so runs alone
+    "realtime": "ecosystem",  # has an upper bound on elapsed time, and so runs alone
+    "foreign": "ecosystem",  # can fail by a known fault of another program
     "nightly": "nightly",  # repeats a whole tier
     "uninstrumented": "quick",  # measures or limits the process, so it runs without a sanitizer
+    "impatient": "quick",  # its clusters have the default failure detection timeout
 }
 OTHER_RULES = ("args", "address", "sample", "thread")  # of tests/tiers.txt
 
@@ -41,7 +44,8 @@ def checked(tags, place):
 
 def tier_of(layer, tags):
     base = "ci" if "ci" in tags else LAYERS[layer].tier
-    return max([base, *(TIER_OF[tag] for tag in tags)], key=TIERS.index)
+    tier = max([base, *(TIER_OF[tag] for tag in tags)], key=TIERS.index)
+    return "ecosystem" if (tier, LAYERS[layer].tier) == ("full", "ecosystem") else tier
 
 
 def decorator_arguments(function, name):
@@ -78,13 +82,10 @@ def add_patterns(module, path, cases):
 def rules():
     """[(a tag or another rule, layer, pattern, further words)] of tests/tiers.txt."""
     found = []
-    for number, line in enumerate((TESTS / "tiers.txt").read_text().splitlines(), 1):
-        words = line.partition("#")[0].split()
-        if not words:
-            continue
+    for number, words in tiers.rule_lines().items():
         is_known = len(words) >= 3 and words[0] in (*TIER_OF, *OTHER_RULES) and words[1] in LAYERS
         if not is_known or (words[0] == "args") != (len(words) > 3):
-            raise UsageError(f"tests/tiers.txt:{number}: not a rule: {line}")
+            raise UsageError(f"tests/tiers.txt:{number}: not a rule: {' '.join(words)}")
         found.append((*words[:3], words[3:]))
     return found
 
