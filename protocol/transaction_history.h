@@ -6,7 +6,7 @@
 #include "base/view.h"
 
 struct transaction_history {
-    bool is_known;          /* false from a tool, or from release 0.5.0 or older */
+    bool is_known;          /* false from a tool */
     int32_t committed_from; /* all ended transactions of the epochs [from, to) have committed */
     int32_t committed_to;
     int64_t unwritten; /* the bits of partitions that the current one has no record in */

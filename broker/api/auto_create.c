@@ -103,8 +103,6 @@ void auto_create_go(struct auto_create *create, void (*done)(struct auto_create 
 
 /* ---- At the leader's ----------------------------------------------------------------------- */
 
-enum { DECODED_MAX_BYTES = 64 * 1024 * 1024 };
-
 struct creation {
     struct metadata_command command;
     struct request *request;
@@ -147,23 +145,8 @@ static void ended(struct metadata_command *command, int16_t error)
     request_answer(request, request->home, &response);
 }
 
-/* The body of an older release ends after the names. */
-static void read_settings(struct request *request)
-{
-    struct peer_auto_create_request *whole = request_take(request, 1, sizeof *whole);
-    struct view body = request->body;
-    size_t limit_bytes = request->arena.limit_bytes;
-    request->arena.limit_bytes = DECODED_MAX_BYTES;
-    if (message_decode(&peer_auto_create_request_type, AUTO_CREATE_BODY_VERSION, &body,
-                       &request->arena, whole) == STATUS_OK) {
-        request->message = whole;
-    }
-    request->arena.limit_bytes = limit_bytes;
-}
-
 void peer_auto_create_handle(struct request *request)
 {
-    read_settings(request);
     const struct peer_auto_create_request *message = request->message;
     struct creation *creation = request_take(request, 1, sizeof *creation);
     assert(message->names_count >= 0); /* never null on the wire */

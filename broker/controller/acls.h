@@ -12,7 +12,7 @@ enum {
     ACL_TEXT_MAX_BYTES = 2048,    /* of a resource name, a principal or a host */
 };
 
-/* CreateAcls, from FORMAT_LEVEL_SECURITY on. An ACL that exists already is no error. */
+/* CreateAcls. An ACL that exists already is no error. */
 MUST_USE enum status controller_create_acls(const struct controller *controller,
                                             const struct create_acls_request *request,
                                             struct arena *arena, struct record_list *records,

@@ -1,6 +1,6 @@
 /* The lost tails that a shard's coordinators know, and the groups that they have moved back
- * (docs/internals/replication.md, "Lost tails"). The metadata has the tails from format level 9 on.
- * A leader's report may bring one sooner, and is the only source below that level.
+ * (docs/internals/replication.md, "Lost tails"). The metadata has the tails, and a leader's report
+ * may bring one sooner.
  *
  * A report is for one machine, and ends with it. A later machine would apply it to offsets that
  * another node has taken since, without knowing of it. */

@@ -113,7 +113,6 @@ static void add_nodes(const struct image *image, struct record_list *records)
     }
 }
 
-/* Release 0.1.0 cannot read the record, so a snapshot of the first level has none. */
 static void add_format_level(const struct image *image, struct record_list *records)
 {
     if (image->format_level > FORMAT_LEVEL_FIRST) {

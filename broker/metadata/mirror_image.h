@@ -1,5 +1,5 @@
-/* The mirrors of the metadata log and their topics. Their records may be written from
- * FORMAT_LEVEL_MIRRORS on. Each cluster image shares the tables of its time. Start it zeroed. */
+/* The mirrors of the metadata log and their topics. Each cluster image shares the tables of its
+ * time. Start it zeroed. */
 #ifndef OTTLA_BROKER_METADATA_MIRROR_IMAGE_H
 #define OTTLA_BROKER_METADATA_MIRROR_IMAGE_H
 

@@ -1,6 +1,5 @@
-/* The ACLs, SCRAM credentials, delegation tokens and client quotas of the metadata log. Their
- * records may be written from FORMAT_LEVEL_SECURITY on. The image has the latest tables, and each
- * cluster image shares those of its time. Start it zeroed. */
+/* The ACLs, SCRAM credentials, delegation tokens and client quotas of the metadata log. The image
+ * has the latest tables, and each cluster image shares those of its time. Start it zeroed. */
 #ifndef OTTLA_BROKER_METADATA_SECURITY_IMAGE_H
 #define OTTLA_BROKER_METADATA_SECURITY_IMAGE_H
 

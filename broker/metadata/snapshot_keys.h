@@ -1,7 +1,7 @@
 /* The keys of a snapshot's records in the metadata log. No other record has a key.
  *
- * A snapshot of several batches needs FORMAT_LEVEL_SNAPSHOT_PARTS. They follow each other. A
- * snapshot counts only at the start of the log, and only with its last batch. */
+ * The batches of a snapshot follow each other. A snapshot counts only at the start of the log, and
+ * only with its last batch. */
 #ifndef OTTLA_BROKER_METADATA_SNAPSHOT_KEYS_H
 #define OTTLA_BROKER_METADATA_SNAPSHOT_KEYS_H
 

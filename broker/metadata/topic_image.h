@@ -37,7 +37,7 @@ struct partition_group {
     int16_t target_count;     /* of the replicas are the target; 0: the group stays */
     int16_t original_count;   /* likewise; see partition_group_original */
     struct raft_grant grant;
-    int32_t move_epoch;       /* rises with each reassignment from format level 9 on, and stays */
+    int32_t move_epoch;       /* rises with each reassignment, and stays */
     uint64_t planned;         /* of a group with several partitions: those that reassignments named
                                * for its target; bit n % 64 stands for its nth partition */
 };

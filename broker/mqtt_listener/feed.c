@@ -208,7 +208,7 @@ static void read_done(struct node_call *call, const void *message)
                     response->tail_epoch == feed->tail_epoch;
     feed->leader_epoch = is_valid ? response->leader_epoch : feed->leader_epoch;
     bool has_advanced = is_valid && response->next_offset > read->request.offset;
-    if (is_valid && response->start_offset > 0) { /* the probes of release 0.3.0 give 0 */
+    if (is_valid) {
         feed->log_start = response->start_offset;
     }
     if (read == &feed->seek) {

@@ -3,8 +3,7 @@
  * The main link to a node carries the metadata log, requests to the controller, leader
  * announcements and heartbeats. If it does not end on the node's inter-broker listener, the
  * response to PeerHello names that listener, and a broker opens a data link to it for all traffic
- * of partitions. While the data link is down, that traffic is dropped. Release 0.2.0 and older name
- * no listener, so their partition traffic stays on the main link.
+ * of partitions. While the data link is down, that traffic is dropped.
  */
 #ifndef OTTLA_BROKER_PEER_DATA_LINK_H
 #define OTTLA_BROKER_PEER_DATA_LINK_H

@@ -298,7 +298,7 @@ const char *histories_compare_recovery(struct histories *histories, struct histo
                                        int64_t batch_term)
 {
     const struct history_recovery own = histories_recovery(histories);
-    /* A node that went back to release 0.4.0 announces no recovery, but has its batches. */
+    /* A directory that release 0.4.0 wrote after a recovery has its batches, but not its record. */
     if (histories == NULL || other.time_ms == own.time_ms ||
         (other.time_ms == 0 && batch_term >= own.term)) {
         return NULL;

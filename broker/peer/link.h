@@ -78,7 +78,6 @@ struct peer_link {
     struct places places;
     struct place place;          /* the one being tried, or where it is up */
     enum link_state state;
-    int16_t version;             /* of the peer protocol, while it is up */
     int16_t max_format_level;    /* that the other node reads, while it is up */
     int16_t announced_level;     /* this node's format level, as last sent on this connection */
     struct transport *transport; /* null: none */

@@ -76,7 +76,7 @@ static void assign(struct liveness *liveness, struct liveness_node *node, int32_
     node->heard_ms = node->since_ms = node->first_report_ms = node->last_report_ms = 0;
     node->wall_ms = 0;
     node->metadata = LIVENESS_NOT_ASKED;
-    node->max_format_level = node->version = 0;
+    node->max_format_level = 0;
     node->disk_latency_us = 0;
     node->is_relayed = node->is_disk_slow = node->is_disk_full = false;
     node->is_foreign = node->back_told = false;

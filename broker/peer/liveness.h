@@ -48,7 +48,6 @@ struct liveness_node {
     _Atomic int64_t wall_ms;     /* from its last PeerClock; 0: there was none */
     atomic_int metadata;         /* enum liveness_metadata */
     _Atomic int16_t max_format_level; /* from its last accepted PeerHello; 0: there was none */
-    _Atomic int16_t version;     /* of the peer protocol, by its last PeerHello; 0: none came */
     _Atomic uint64_t reached[LIVENESS_NODES / 64]; /* routes/reach.h: a bit for each table entry */
     _Atomic uint64_t first_report_ms; /* of the controllers' current series of reports about it */
     _Atomic uint64_t last_report_ms;

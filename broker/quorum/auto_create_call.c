@@ -28,7 +28,7 @@ void auto_create_encode(const struct broker *broker, struct view *names, int32_t
     }
     body->length = 0;
     /* a client's request cannot hold a longer name */
-    message_encode_valid(&peer_auto_create_request_type, AUTO_CREATE_BODY_VERSION, &request, body);
+    message_encode_valid(&peer_auto_create_request_type, 0, &request, body);
 }
 
 void auto_create_call(struct shard *shard, struct controller_call *call, struct view name,

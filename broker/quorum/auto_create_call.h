@@ -6,9 +6,6 @@
 #include "broker/quorum/controller_call.h"
 #include "messages/create_topics.h"
 
-/* The version of a PeerAutoCreate body. The header says 0, so older releases read its start. */
-enum { AUTO_CREATE_BODY_VERSION = 1 };
-
 /* Replaces the content of `body` with a PeerAutoCreate request. */
 void auto_create_encode(const struct broker *broker, struct view *names, int32_t count,
                         struct buffer *body);

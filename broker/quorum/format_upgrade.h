@@ -1,6 +1,7 @@
 /* Raising the cluster format level (metadata/format_level.h). The active controller writes a
  * FormatLevelRecord as soon as every node has announced in PeerHello that it reads a higher level.
  * With ottla.format.level.auto=false, an existing cluster waits for format_upgrade_finalize.
+ * A cluster below the floor rises to it in any case, with the active controller's first record.
  * Everything here runs on shard 0. */
 #ifndef OTTLA_BROKER_QUORUM_FORMAT_UPGRADE_H
 #define OTTLA_BROKER_QUORUM_FORMAT_UPGRADE_H
@@ -34,7 +35,7 @@ MUST_USE bool format_upgrade_finalize(struct broker *broker, int16_t level,
 /* Single-node mode: calls `then` when the level is the latest or held, or raising it has failed. */
 void format_upgrade_before(struct broker *broker, void (*then)(struct broker *broker));
 
-/* The image has changed: makes the node's level follow it, and logs a new level. */
+/* The image is new or has changed: makes the node's level follow it, and logs a new level. */
 void format_upgrade_applied(struct metadata_log *log);
 
 /* Raises the level when the last node has been upgraded, and until then logs which one is left. */

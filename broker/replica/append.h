@@ -226,7 +226,7 @@ struct transaction_marker {
     int64_t producer_id;
     int16_t epoch;
     int32_t coordinator_epoch;
-    int64_t number; /* within the coordinator epoch; 0 from a tool or from release 0.4.0 */
+    int64_t number; /* within the coordinator epoch; 0 from a tool */
     bool commit;
     bool raises_epoch; /* transaction version 2: its epoch is above that of its transaction */
     struct transaction_history history;

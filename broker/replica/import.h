@@ -5,7 +5,7 @@
  * transactions are not checked, but the producer state follows them. Backpressure and the rules for
  * a full disk apply as to a producer.
  *
- * The caller keeps other writers away from the partition, and needs FORMAT_LEVEL_IMPORT. */
+ * The caller keeps other writers away from the partition. */
 #ifndef OTTLA_BROKER_REPLICA_IMPORT_H
 #define OTTLA_BROKER_REPLICA_IMPORT_H
 
@@ -57,7 +57,7 @@ void import_free(struct import *import);
  *
  * STAGING_DISCARD drops what is staged, STAGING_APPEND adds records, and STAGING_COMPLETE records
  * the final offset. STAGING_RELEASE drops an incomplete set, and of a complete one those whose
- * delivery the mirror has copied since. It is idempotent. Staging needs FORMAT_LEVEL_CUTOVER. */
+ * delivery the mirror has copied since. It is idempotent. */
 
 /* Start it zeroed. */
 struct staged_delays {

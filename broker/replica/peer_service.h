@@ -66,8 +66,8 @@ struct install_partition {
     int64_t log_start;
     int64_t end_offset;
     struct view producers;      /* of a tiered partition: a snapshot as of end_offset; else empty */
-    struct view past_producers; /* encoded; empty from a leader of release 0.3.0 or older */
-    struct producer_horizon horizon; /* zero from a leader of release 0.6.0 or older */
+    struct view past_producers; /* encoded */
+    struct producer_horizon horizon;
 };
 
 /* PeerInstall: the state that a follower must reach by reading the leader's logs. */

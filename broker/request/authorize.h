@@ -63,8 +63,8 @@ int32_t request_authorized_operations(const struct request *request, enum acl_re
                                       struct view name);
 
 /* Puts the sender into a request for another node. Returns the version to encode it with: 0, which
- * has no sender, for a null one and below FORMAT_LEVEL_SECURITY. */
-int16_t request_sender_forward(const struct request_sender *sender, const struct shard *here,
+ * has no sender, for a null one. */
+int16_t request_sender_forward(const struct request_sender *sender,
                                struct peer_forward_request *forward);
 
 #endif

@@ -54,7 +54,7 @@ void node_forward(struct shard *shard, struct peer_call *call, const struct requ
 {
     struct buffer bytes = {0};
     call->api_key = API_PEER_FORWARD;
-    call->api_version = request_sender_forward(sender, shard, request);
+    call->api_version = request_sender_forward(sender, request);
     message_encode_valid(&peer_forward_request_type, call->api_version, request, &bytes);
     peers_call(shard, call, buffer_view(&bytes));
     buffer_free(&bytes);

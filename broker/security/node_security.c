@@ -83,7 +83,7 @@ static bool prepare_login(struct node_security *security, struct entry *entry, s
     return entry->dial.sasl != NULL;
 }
 
-/* A controller-only node dials brokers of release 0.3.0 or older, and may have no login there. */
+/* A controller-only node without a login for the inter-broker listener tries its own. */
 static bool prepare_sasl(struct node_security *security, struct entry *entry)
 {
     struct view name = view_text(entry->name);

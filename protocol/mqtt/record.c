@@ -69,8 +69,7 @@ static struct record_header header_of(const struct mqtt_property *property, stru
                                                                            : property->value};
 }
 
-void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *message,
-                     bool names_user)
+void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *message)
 {
     assert(message->topic.data != NULL && message->payload.data != NULL);
     struct record_header few[FIXED_HEADERS];
@@ -84,7 +83,7 @@ void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *m
     int32_t count = 0;
     headers[count++] = (struct record_header){VIEW_LITERAL(QOS), digit((uint32_t)message->qos)};
     headers[count++] = (struct record_header){VIEW_LITERAL(CLIENT_ID), message->client_id};
-    if (names_user && !view_is(message->user, MQTT_ANONYMOUS)) {
+    if (!view_is(message->user, MQTT_ANONYMOUS)) {
         headers[count++] = (struct record_header){VIEW_LITERAL(USERNAME), message->user};
     }
     if (message->retain) {

@@ -13,9 +13,8 @@
 /* Appends the properties of a PUBLISH or will that subscribers get unchanged. */
 void mqtt_forwarded_properties(struct view properties, struct buffer *out);
 
-/* Adds the message's record to the batch, and with `names_user` its authenticated user. */
-void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *message,
-                     bool names_user);
+/* Adds the message's record to the batch. */
+void mqtt_record_add(struct batch_builder *builder, const struct mqtt_message *message);
 
 /* The partition of a topic's records. All topics of a Sparkplug B edge node go with its NBIRTH. */
 int32_t mqtt_record_partition(struct view topic, int32_t partition_count);

@@ -42,7 +42,7 @@ static void add_sizes(struct exchange *exchange, struct topic_infos topics, int3
     }
 }
 
-/* Only then is DescribeRemoteLogs sent, which a broker of release 0.2.0 does not know. */
+/* Only then is DescribeRemoteLogs sent, which lists all remote logs of a broker. */
 static bool has_remote_data(struct exchange *exchange, struct topic_partitions led)
 {
     struct partition_offsets tiered;

@@ -37,22 +37,13 @@ static json_t *retained_json(const struct describe_mqtt_response_row *row)
                      unless_negative(row->expiry_seconds));
 }
 
-static bool check(struct exchange *exchange, int16_t error)
-{
-    if (error == KAFKA_UNSUPPORTED_VERSION) {
-        api_fail(exchange, error, "This needs format level 7. Upgrade all nodes.");
-        return false;
-    }
-    return client_check(exchange->client, error, VIEW_NULL);
-}
-
 static bool describe(struct exchange *exchange, const struct describe_mqtt_request *request,
                      struct describe_mqtt_response *response)
 {
     return api_ready(exchange) &&
            client_request(exchange->client, TO_ANY, API_DESCRIBE_MQTT, request, exchange->arena,
                           response) &&
-           check(exchange, response->error_code);
+           client_check(exchange->client, response->error_code, VIEW_NULL);
 }
 
 static json_t *not_found(struct exchange *exchange, enum list_kind kind)
@@ -134,7 +125,7 @@ static json_t *remove_one(struct exchange *exchange, enum list_kind kind)
     if (response.error_code == KAFKA_RESOURCE_NOT_FOUND) {
         return not_found(exchange, kind);
     }
-    return check(exchange, response.error_code) ? json_object() : NULL;
+    return client_check(exchange->client, response.error_code, VIEW_NULL) ? json_object() : NULL;
 }
 
 json_t *api_list_mqtt_clients(struct exchange *exchange)

@@ -109,7 +109,7 @@ def test_a_user_without_rights_is_denied_every_api():
                 nodes = client.call("DescribeCluster", 1, endpointType=2)
                 assert (nodes["errorCode"], nodes["brokers"]) == (CLUSTER_DENIED, [])
                 hello = {"clusterId": cluster.cluster_id, "nodeId": 2, "wantedId": 1}
-                response = client.call("PeerHello", 1, **PEER_VERSIONS, **hello, shardCount=1)
+                response = client.call("PeerHello", 2, **PEER_VERSIONS, **hello, shardCount=1)
                 assert (response["errorCode"], response["clusterId"]) == (CLUSTER_DENIED, "")
             for key in PRIVATE_KEYS[1:]:
                 with users.connect(broker, "mallory", controller_port) as client:

@@ -40,7 +40,7 @@ def test_no_transaction_ends_during_the_cut():
             producer = TransactionalProducer(client, "pay")
             producer.send("t", 0, [b"open"])
             hello = link.call(
-                "PeerHello", 1, **PEER_VERSIONS, clusterId=cluster.cluster_id, nodeId=2,
+                "PeerHello", 2, **PEER_VERSIONS, clusterId=cluster.cluster_id, nodeId=2,
                 incarnation=b"x" * 16, shard=0, shardCount=1, wantedId=1, host="", port=0,
             )  # fmt: skip
             assert hello["errorCode"] == NONE, hello

@@ -13,9 +13,11 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases  # noqa: E402
+import wire  # noqa: E402
 from client import wait_for  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from faulty import HeldClock  # noqa: E402
+from format_level import PEER_VERSIONS  # noqa: E402
 from ottla import Broker, free_port  # noqa: E402
 
 BEAT_MS, SILENT_MS = 100, 500
@@ -240,8 +242,10 @@ def frame(key, body):
 def hello(broker, versions, cluster):
     """(correlation id, error) of a hello by node 9 of that cluster to node 1."""
     with socket.create_connection(("127.0.0.1", broker.port), 10) as sock:
-        sock.sendall(frame(PEER_HELLO, struct.pack(">hhh", *versions, len(cluster)) + cluster +
-                           struct.pack(">i16siiihH", 9, bytes(16), 0, 1, 1, 0, 0) + bytes(16)))
+        fields = {**PEER_VERSIONS, "leastVersion": versions[0], "lastVersion": versions[1],
+                  "clusterId": cluster, "nodeId": 9, "shardCount": 1, "wantedId": 1}
+        body = wire.encode_fields(fields, wire.MESSAGES["PeerHelloRequest"].fields, 2, False)
+        sock.sendall(frame(PEER_HELLO, body))
         return struct.unpack(">ih", received(sock)[4:10])
 
 
@@ -253,9 +257,10 @@ def test_stranger_may_not_speak_as_a_node():
                 assert received(sock) == b""
         with open(broker.log_path) as log:
             assert "must send PeerHello first" in log.read()
-        for versions, expected in (((1, 1), INCONSISTENT_CLUSTER_ID), ((1, 9), INCONSISTENT_CLUSTER_ID),
-                                   ((0, 0), UNSUPPORTED_VERSION), ((8, 9), UNSUPPORTED_VERSION)):
-            assert hello(broker, versions, b"another") == (7, expected), versions
+        for versions, expected in (((7, 7), INCONSISTENT_CLUSTER_ID),
+                                   ((2, 9), INCONSISTENT_CLUSTER_ID),
+                                   ((2, 6), UNSUPPORTED_VERSION), ((8, 9), UNSUPPORTED_VERSION)):
+            assert hello(broker, versions, "another") == (7, expected), versions
         with open(broker.log_path) as log:
             assert "node 9 supports peer protocol versions 8 to 9" in log.read()
         with socket.create_connection(("127.0.0.1", broker.port), 10) as sock:

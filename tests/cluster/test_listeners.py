@@ -71,7 +71,7 @@ def test_the_controller_listener_serves_no_partition_data():
         with Client(cluster.controller[1].target_port) as link:
             wait_for("node 3's absence", lambda: "Node 3 is unreach" in cluster[1].log_tail(1000))
             hello = link.call(
-                "PeerHello", 1, **PEER_VERSIONS, clusterId=cluster.cluster_id, nodeId=3,
+                "PeerHello", 2, **PEER_VERSIONS, clusterId=cluster.cluster_id, nodeId=3,
                 incarnation=b"x" * 16, shard=0, shardCount=1, wantedId=1, host="", port=0,
             )  # fmt: skip
             assert hello["errorCode"] == NONE, hello

@@ -24,7 +24,7 @@ def connect(cluster):
 
 def hello(link, cluster, node):
     fields = {"clusterId": cluster.cluster_id, "incarnation": b"x" * 16, "shardCount": 1}
-    return link.call("PeerHello", 1, **PEER_VERSIONS, **fields, nodeId=node, wantedId=1)
+    return link.call("PeerHello", 2, **PEER_VERSIONS, **fields, nodeId=node, wantedId=1)
 
 
 def register(link, cluster, node, port):

@@ -19,7 +19,7 @@ import cases  # noqa: E402
 import wire  # noqa: E402
 from client import NONE, Client, batch, wait_for  # noqa: E402
 from faulty import Faulty
-from format_level import FORMAT_LEVEL, PEER_VERSIONS
+from format_level import FORMAT_LEVEL, PEER_PROTOCOL, PEER_VERSIONS
 from cluster import Cluster, new_cluster_id  # noqa: E402
 from ottla import TOP, answers, free_port  # noqa: E402
 
@@ -547,7 +547,7 @@ class Stranger:
         self.listener = socket.create_server(("127.0.0.1", 0))
         threading.Thread(target=self.take, daemon=True).start()
         self.link = wire.Conn(controller)
-        assert self.link.call("PeerHello", 1, **self.itself, **PEER_VERSIONS, shard=0,
+        assert self.link.call("PeerHello", 2, **self.itself, **PEER_VERSIONS, shard=0,
                               shardCount=1, wantedId=1, host="127.0.0.1",
                               port=self.listener.getsockname()[1])["errorCode"] == NONE
         threading.Thread(target=self.beat, daemon=True).start()
@@ -576,8 +576,8 @@ class Stranger:
         correlation = link.recv(4096)[8:12]
         answer = correlation + wire.encode_fields(
             {**self.itself, "errorCode": NONE, "errorMessage": None, "keepsMetadata": True,
-             "version": 2, "maxFormatLevel": FORMAT_LEVEL},
-            wire.MESSAGES["PeerHelloResponse"].fields, 1, False)
+             "version": PEER_PROTOCOL, "maxFormatLevel": FORMAT_LEVEL},
+            wire.MESSAGES["PeerHelloResponse"].fields, 2, False)
         link.sendall(struct.pack(">i", len(answer)) + answer)
         with contextlib.suppress(OSError):
             while link.recv(4096):
@@ -735,8 +735,7 @@ def test_features_are_told_and_stay_as_they_are():
                  "The controller does not support the given upgrade type."),
                 ("kraft.version", 1, 2, "Can't downgrade to a newer version."),
                 ("transaction.version", 3, 1, "Local controller 1 only supports versions 0-2"),
-                ("transaction.version", 0, 2, "It rises only with an upgrade of all nodes, and "
-                 "cannot be lowered."),
+                ("transaction.version", 0, 2, "It is always on, and cannot be lowered."),
                 ("no.feature", 1, 1, "Local controller 1 does not support this feature.")]:
             found = update(client, feature, level, kind)
             assert found[:2] == (INVALID_UPDATE, start % (level, feature) + why), found

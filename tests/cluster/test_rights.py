@@ -23,7 +23,7 @@ def hello(client, cluster, node):
     """The error of a PeerHello to `node`; None if the connection is closed instead."""
     try:
         return client.call(
-            "PeerHello", 1, **PEER_VERSIONS, clusterId=cluster.cluster_id,
+            "PeerHello", 2, **PEER_VERSIONS, clusterId=cluster.cluster_id,
             nodeId=STRANGER, incarnation=b"x" * 16, shard=0, shardCount=1, wantedId=node, host="",
             port=0,
         )["errorCode"]  # fmt: skip

@@ -80,7 +80,7 @@ def is_rejected(port, api, **fields):
 
 def hello(client, cluster, process, node=1):
     fields = {"clusterId": cluster.cluster_id, "wantedId": node, "shardCount": 1}
-    return client.call("PeerHello", 1, **PEER_VERSIONS, **process, **fields)
+    return client.call("PeerHello", 2, **PEER_VERSIONS, **process, **fields)
 
 
 def greet(client, cluster, process):
@@ -212,7 +212,7 @@ def test_a_relay_serves_only_known_processes_and_keeps_listeners_apart():
                     assert response["errorCode"] == BROKER_NOT_AVAILABLE, response
             with Client(port) as client:
                 assert client.call("PeerRelay", 0, **process, targetId=2)["errorCode"] == NONE
-                assert client.call("PeerHello", 1, **PEER_VERSIONS)["nodeId"] == 2
+                assert client.call("PeerHello", 2, **PEER_VERSIONS)["nodeId"] == 2
 
 
 if __name__ == "__main__":

@@ -50,7 +50,7 @@ static void publish(const struct mqtt_packet *packet, struct view all)
     message.retain = packet->retain;
     message.offset = 0;
     batch_builder_start(&builder);
-    mqtt_record_add(&builder, &message, true);
+    mqtt_record_add(&builder, &message);
     assert(mqtt_record_partition(message.topic, 6) < 6);
     assert(builder.records.length <= mqtt_record_max_bytes(&message));
     deliver(&builder.header, buffer_view(&builder.records), &message);

@@ -99,9 +99,9 @@ def settings(world, ports, folder):
 
 
 def hello(node=2):
-    """The fields of PeerHello, in version 3."""
+    """The fields of PeerHello, in version 2."""
     return {
-        "leastVersion": 1,
+        "leastVersion": PEER_PROTOCOL,
         "lastVersion": PEER_PROTOCOL,
         "clusterId": CLUSTER_ID,
         "nodeId": node,
@@ -131,7 +131,7 @@ def sized(data):
 
 def greeting(node=2):
     """PeerHello's header always says version 0."""
-    return request("PeerHello", 0, body_of("PeerHello", 3, hello(node)))
+    return request("PeerHello", 0, body_of("PeerHello", 2, hello(node)))
 
 
 def openings(port):
@@ -145,7 +145,7 @@ def link(ports, node=2):
     """The main link of that node, without which its data links are rejected."""
     client = Client(ports["controller"])
     client.send_raw(greeting(node))
-    response = wire.decode_answer("PeerHello", 3, client.receive_raw()[4:])
+    response = wire.decode_answer("PeerHello", 2, client.receive_raw()[4:])
     assert response["errorCode"] == NONE, response
     return client
 

@@ -9,8 +9,12 @@ with open(os.path.join(TOP, "broker", "metadata", "format_level.h")) as header:
 with open(os.path.join(TOP, "broker", "peer", "hello.h")) as header:
     PEER_PROTOCOL = int(re.search(r"HELLO_VERSION_LAST = (\d+)", header.read())[1])
 
-# The fields with which a PeerHello of version 1 passes for today's build.
-PEER_VERSIONS = {"leastVersion": 1, "lastVersion": 2, "maxFormatLevel": FORMAT_LEVEL}
+# The fields with which a PeerHello of version 2 passes for today's build.
+PEER_VERSIONS = {
+    "leastVersion": PEER_PROTOCOL,
+    "lastVersion": PEER_PROTOCOL,
+    "maxFormatLevel": FORMAT_LEVEL,
+}
 
 
 def finalized(cluster, node):

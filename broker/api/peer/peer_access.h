@@ -25,7 +25,7 @@ bool peer_access_allows_node(struct shard *shard, const struct listener *listene
                              struct uuid incarnation);
 
 /* Whether the peer of this connection may read and write partitions through it. On a controller
- * listener, only a broker of release 0.2.0 or older may. */
+ * listener, no registered broker may. */
 bool peer_access_allows_partitions(const struct connection *connection);
 
 /* The same for the traffic of one partition group. A sender that the metadata does not name is left
@@ -35,8 +35,7 @@ bool peer_access_allows_group(const struct connection *connection, int64_t group
 /* The same for a decoded catch-up or compaction request; true for any other. */
 bool peer_access_allows_request(const struct request *request);
 
-/* Whether the sender of a PeerActAs is a registered broker. Release 0.2.0 sends no incarnation,
- * which is accepted only while a broker of that release runs. */
+/* Whether the sender of a PeerActAs is a registered broker. */
 bool peer_access_allows_acting(const struct shard *shard, struct uuid incarnation);
 
 /* Why the connection may not send this API key, or null. A peer must also still read this node's

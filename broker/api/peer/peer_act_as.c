@@ -25,18 +25,14 @@ static bool is_address(struct view text)
     return is_valid;
 }
 
-/* The header says version 0 whatever the body has. The fields that it lacks are zero. */
+/* The header says version 0, also if the body has the groups of version 1. */
 static struct peer_act_as_request read_whole(struct request *request)
 {
     struct peer_act_as_request longer;
-    for (int16_t version = 2; version > 0; version--) {
-        struct view body = request->body;
-        if (message_decode(&peer_act_as_request_type, version, &body, &request->arena, &longer) ==
-            STATUS_OK) {
-            return longer;
-        }
-    }
-    return *(const struct peer_act_as_request *)request->message;
+    struct view body = request->body;
+    enum status status =
+        message_decode(&peer_act_as_request_type, 1, &body, &request->arena, &longer);
+    return status == STATUS_OK ? longer : *(const struct peer_act_as_request *)request->message;
 }
 
 void peer_act_as_handle(struct request *request)

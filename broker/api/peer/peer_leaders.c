@@ -29,8 +29,7 @@ struct leaders_leg {
     struct mail mail;
     int32_t leader;
     bool is_relayed;             /* by a controller */
-    uint64_t modulus;            /* not 0: the list is complete for the ids with this remainder */
-    uint64_t remainder;
+    bool is_complete;            /* it leads no other group */
     size_t count;
     struct told_leader told[];
 };
@@ -55,7 +54,7 @@ static void end_leadership(const struct shard *shard, uint64_t group, int32_t le
     replicas_leader_ended(shard->replicas, group, leader, epoch);
 }
 
-/* The others of its shard, as far as they are of this shard, are not led by it any more. */
+/* It no longer leads the other groups of this shard. */
 static void end_others(const struct shard *shard, struct leaders_leg *leg)
 {
     struct directory *directory = shard->broker->directory;
@@ -65,7 +64,7 @@ static void end_others(const struct shard *shard, struct leaders_leg *leg)
     for (uint64_t group = directory_next_led(directory, 0, number, count, leg->leader);
          group != DIRECTORY_NO_GROUP;
          group = directory_next_led(directory, group + 1, number, count, leg->leader)) {
-        if (group % leg->modulus == leg->remainder && !is_named(leg, group)) {
+        if (!is_named(leg, group)) {
             end_leadership(shard, group, leg->leader, directory_get(directory, group).epoch);
         }
     }
@@ -99,7 +98,7 @@ static void arrived(struct shard *shard, struct mail *mail)
             end_leadership(shard, told->group, leg->leader, told->epoch);
         }
     }
-    if (leg->modulus > 0) {
+    if (leg->is_complete) {
         end_others(shard, leg);
     }
     free(leg);
@@ -115,17 +114,17 @@ static void post_legs(struct broker *broker, const struct peer_leaders_request *
 {
     size_t counts[SHARDS_MAX] = {0};
     struct leaders_leg *legs[SHARDS_MAX] = {0};
-    bool is_complete = wire->shard >= 0 && wire->shard < wire->shard_count;
-    uint64_t modulus = is_complete ? (uint64_t)wire->shard_count : 0;
+    bool is_complete = wire->shard_count == 1;
     for (int32_t i = 0; i < wire->leaders_count; i++) {
         counts[broker_shard_of(broker, (uint64_t)wire->leaders[i].group)->number]++;
     }
     for (int i = 0; i < broker->shard_count; i++) {
         if (counts[i] > 0 || is_complete) {
             legs[i] = memory_new(sizeof *legs[i] + counts[i] * sizeof legs[i]->told[0]);
-            *legs[i] = (struct leaders_leg){.mail.run = arrived, .leader = leader,
-                                            .is_relayed = is_relayed, .modulus = modulus,
-                                            .remainder = (uint64_t)wire->shard};
+            *legs[i] = (struct leaders_leg){.mail.run = arrived,
+                                            .leader = leader,
+                                            .is_relayed = is_relayed,
+                                            .is_complete = is_complete};
         }
     }
     for (int32_t i = 0; i < wire->leaders_count; i++) {
@@ -151,13 +150,12 @@ static bool is_from_controller(const struct connection *connection)
     return connection->is_reversed || (link != NULL && link->is_to_controller);
 }
 
-/* A relay or the network can deliver an old link's bytes after those of its successor. Releases up
- * to 0.4.0 also announce from their other shards, whose links have no number. */
+/* A relay or the network can deliver an old link's bytes after those of its successor. */
 static bool is_replaced(const struct connection *connection)
 {
     const struct liveness_node *node = connection->peer;
     return connection->peer_since_ms != atomic_load(&node->since_ms) ||
-           (connection->link_number != 0 && connection->link_number < node->announcing_link);
+           connection->link_number < node->announcing_link;
 }
 
 void peer_leaders_handle(struct request *request)
@@ -168,9 +166,7 @@ void peer_leaders_handle(struct request *request)
         request_finish_silently(request, request->home, true);
         return;
     }
-    if (request->connection->link_number != 0) {
-        request->connection->peer->announcing_link = request->connection->link_number;
-    }
+    request->connection->peer->announcing_link = request->connection->link_number;
     const struct peer_leaders_request *wire = request->message;
     if (request->api_version == 0) {
         post_legs(broker, wire, liveness_id(request->connection->peer), false);

@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "protocol/codec.h"
 
-/* Release 0.3.0 must not take a partial backup for a complete one. */
+/* A partial backup is stored with a version that release 0.3.0 rejects. */
 enum { SUMMARY_VERSION = 1, PARTIAL_VERSION = 2 };
 enum { SUMMARY_MAX_BYTES = 4096, METADATA_MAX_BYTES = 128 * 1024 * 1024 };
 enum { MAX_BACKUPS = 100000 };

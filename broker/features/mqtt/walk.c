@@ -76,7 +76,7 @@ int64_t mqtt_walk(struct mqtt_walk *walk, struct view batches, int64_t from, int
 void mqtt_seek_result(const struct mqtt_read_response *response, int64_t from, struct spans *spans,
                       uint32_t limit)
 {
-    if (!response->is_seek && response->next_offset > from) { /* release 0.3.0 has no index */
+    if (!response->is_seek && response->next_offset > from) { /* the request had no filter */
         spans_add(spans, (struct span){from, response->next_offset}, limit);
     }
     for (int32_t i = 0; i < response->spans_count; i++) {

@@ -21,10 +21,6 @@ struct mqtt_write {
 /* The message's views live until `done`. */
 void mqtt_write(struct shard *shard, struct mqtt_write *write);
 
-/* The partition for the messages of an MQTT topic. */
-int32_t mqtt_partition(const struct shard *shard, const struct topic_image *topic,
-                       struct view name);
-
 /* The topic; or null, and its creation is requested. */
 const struct topic_image *mqtt_require_topic(struct shard *shard, struct view name);
 

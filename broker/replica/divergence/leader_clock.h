@@ -7,8 +7,7 @@
 
 struct group;
 
-/* The leader's wall clock as of its last PeerClock; 0 without a leader. The local clock stands in
- * for a leader of release 0.3.0 or older. */
+/* The leader's wall clock as of its last PeerClock; 0 without a leader. */
 int64_t leader_clock_ms(const struct group *group);
 
 /* The earlier of that and the local clock. A leader that is more than a minute ahead of every

@@ -27,6 +27,7 @@
 #include "storage/verify/log_repair.h"
 
 enum {
+    INSTALL_VERSION = 2,
     SENDING_MS = 10 * 60 * 1000, /* the replica itself notices when it gets nothing more */
     PRODUCER_BYTES_MAX = 64 * 1024 * 1024, /* of the snapshots in one request */
 };
@@ -116,7 +117,7 @@ static struct view producers_of(const struct partition *partition, struct arena 
     return copy;
 }
 
-/* They follow the message, where older releases ignore them. */
+/* They follow the message (peer-install.schema). */
 static void append_past_producers(const struct group *group, struct buffer *body)
 {
     for (int32_t i = 0; i < group->partition_count; i++) {
@@ -143,8 +144,7 @@ static void append_horizons(const struct group *group, struct buffer *body)
     }
 }
 
-/* Returns the version of the request. */
-static int16_t encode(const struct group *group, struct buffer *body)
+static void encode(const struct group *group, struct buffer *body)
 {
     size_t room = PRODUCER_BYTES_MAX;
     struct arena arena;
@@ -171,17 +171,12 @@ static int16_t encode(const struct group *group, struct buffer *body)
                 };
         }
     }
-    int16_t version = room < PRODUCER_BYTES_MAX ? 1 : 0;
-    if (request.move_epoch > 0) {
-        version = 2;
-    }
-    message_encode_valid(&peer_install_request_type, version, &request, body);
+    message_encode_valid(&peer_install_request_type, INSTALL_VERSION, &request, body);
     arena_free(&arena);
     append_past_producers(group, body);
     buffer_append_be32(body, (uint32_t)group->lost_tail.event.length);
     lost_tail_save(group, body);
     append_horizons(group, body);
-    return version;
 }
 
 static bool is_under_way(const struct group *group, int32_t node)
@@ -213,7 +208,8 @@ void install_send(struct group *group, int32_t node)
     sending->call = (struct peer_call){
         .node = node, .api_key = API_PEER_INSTALL, .timeout_ms = SENDING_MS, .done = answered};
     list_push_back(&group->installs, &sending->link);
-    sending->call.api_version = encode(group, &body);
+    sending->call.api_version = INSTALL_VERSION;
+    encode(group, &body);
     sending->call.is_metadata = group->id == METADATA_GROUP_ID;
     peers_call(group->shard, &sending->call, buffer_view(&body));
     buffer_free(&body);

@@ -278,7 +278,7 @@ static bool begin_anew(struct partition *partition, int64_t log_start, struct vi
     return start == end_offset || partition_restart(partition, start) == STATUS_OK;
 }
 
-/* No CRC covers a base offset, and a leader of release 0.2.0 checks only the first one. */
+/* No CRC covers a base offset. */
 static bool are_in_order(struct view batches)
 {
     struct view batch;

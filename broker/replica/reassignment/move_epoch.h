@@ -32,9 +32,9 @@ struct move_epoch {
 /* Whether the log and this node's metadata have the same epoch. */
 bool move_epoch_is_current(const struct group *group);
 
-/* Whether a leader may make the target the voters. Without an epoch, as below format level 9,
- * nothing shows that its metadata is stale, so it must have reached an active controller for long
- * enough to catch up. */
+/* Whether a leader may make the target the voters. A reassignment that was stored below
+ * format level 9 has no epoch. Nothing then shows that the leader's metadata is stale, so it must
+ * have reached an active controller for long enough to catch up. */
 bool move_epoch_allows_target(const struct group *group);
 
 /* Keeps the shard's controller_contact. Call it at each tick. */

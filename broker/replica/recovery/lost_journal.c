@@ -48,7 +48,7 @@ void lost_journal_open(struct group *group, const struct group_start *start,
     if (is_lost && min_term <= RAFT_MIN_TERM_MAX) {
         raft_restore_vote(group->raft, min_term, RAFT_NO_NODE);
     }
-    /* Release 0.5.0 leaves no mark when it replaces a journal. */
+    /* A directory whose journal release 0.5.0 has replaced has no mark of that. */
     bool lacks_journal = is_lost || (dir->link != NULL && boot == NULL);
     /* New entries would start at index 1, and pass for all that the replica ever had. */
     bool starts_over = raft_last_index(group->raft) == 0 && !group_is_replicated(group);

@@ -149,8 +149,7 @@ static void copy_on(const struct sim_node *node)
     }
     struct shard *shard = broker_shard_of(broker, topic->groups[0].id);
     const struct group *group = replicas_group(shard->replicas, topic->groups[0].id);
-    if (group == NULL || !group->leads ||
-        shard->metadata->cluster->format_level < FORMAT_LEVEL_IMPORT) {
+    if (group == NULL || !group->leads) {
         return;
     }
     int64_t end_offset = copier->import.end_offset;

@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "broker/metadata/format_level.h"
+#include "broker/metadata/move_record.h"
 #include "broker/peer/liveness.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "messages/alter_partition_reassignments.h"
@@ -28,20 +28,22 @@ static struct {
     struct contents acked;
     struct caller admin;
     bool is_in_zone[NODES + 1];
-    bool is_level_held;
-    bool has_old_leaders; /* those of release 0.5.0 promote without a controller */
+    bool lacks_epochs;    /* as reassignments that were stored below format level 9 */
+    bool has_old_leaders; /* which promote without a controller, as in logs of release 0.5.0 */
 } state;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
-int16_t __real_liveness_max_format_level(const struct liveness_node *node);
-int16_t __wrap_liveness_max_format_level(const struct liveness_node *node);
+void __real_move_record_add(struct record_list *records, struct uuid topic_id,
+                            const struct partition_group *group);
+void __wrap_move_record_add(struct record_list *records, struct uuid topic_id,
+                            const struct partition_group *group);
 
-int16_t __wrap_liveness_max_format_level(const struct liveness_node *node)
+void __wrap_move_record_add(struct record_list *records, struct uuid topic_id,
+                            const struct partition_group *group)
 {
-    if (state.is_level_held) {
-        return FORMAT_LEVEL_MOVE_IDS - 1;
-    }
-    return __real_liveness_max_format_level(node);
+    struct partition_group stored = *group;
+    stored.move_epoch = state.lacks_epochs ? 0 : group->move_epoch;
+    __real_move_record_add(records, topic_id, &stored);
 }
 
 bool __real_move_epoch_allows_target(const struct group *group);
@@ -305,7 +307,7 @@ static void run_round(void)
         crash_brokers();
     }
     memset(state.is_in_zone, 0, sizeof state.is_in_zone);
-    state.is_level_held = state.is_level_held && !world_chance(4);
+    state.lacks_epochs = state.lacks_epochs && !world_chance(4);
     for (int i = 0; i < CONTROLLERS; i++) {
         node_start(&cluster.nodes[i]);
     }
@@ -320,8 +322,8 @@ static void run_round(void)
 
 static void run_cluster(void)
 {
-    state.is_level_held = world_chance(3);
-    state.has_old_leaders = state.is_level_held && !world_chance(4);
+    state.lacks_epochs = world_chance(3);
+    state.has_old_leaders = state.lacks_epochs && !world_chance(4);
     caller_start(&state.admin, NODES_MAX + 2, NULL);
     cluster_start(NODES, false, false, world.seed);
     cluster.controller_count = CONTROLLERS;
@@ -332,9 +334,8 @@ static void run_cluster(void)
         node_start(&cluster.nodes[i]);
     }
     scenario_settle();
-    int16_t level = cluster.nodes[0].broker->shards[0].metadata->cluster->format_level;
-    world_require((level < FORMAT_LEVEL_MOVE_IDS) == state.is_level_held, "format level %d", level);
-    world_say("format level %d, %d replicas", level, scenario.replication_factor);
+    world_say("%s reassignment epochs, %d replicas", state.lacks_epochs ? "no" : "with",
+              scenario.replication_factor);
     for (uint64_t rounds = 1 + world_random(2); rounds > 0; rounds--) {
         run_round();
     }

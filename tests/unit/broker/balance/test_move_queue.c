@@ -1,6 +1,5 @@
 /* A finished move starts the next one of the same plan, unless the cluster has changed. */
 #include "broker/features/balance/commands.h"
-#include "broker/metadata/format_level.h"
 #include "messages/ottla_records.h"
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"
@@ -15,8 +14,6 @@ static struct move_queue queue;
 static void set_up(void)
 {
     world_start(&world, SETTINGS("ottla.topic.partition.groups=200"));
-    record_list_add(&world.records, &format_level_record_type, 0,
-                    &(struct format_level_record){FORMAT_LEVEL_BALANCE});
     world_add_brokers(&world, 1);
     world_create(&world, "t", PARTITIONS, 1);
     world_add_brokers(&world, 2);

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/metadata/format_level.h"
 #include "messages/ottla_records.h"
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"
@@ -288,9 +287,6 @@ START_TEST(no_step_undoes_another)
     unsigned seed = (unsigned)_i;
     int32_t accepted[PARTITIONS] = {0};
     int32_t stride = 1 + rand_r(&seed) % (PARTITIONS - 1);
-    record_list_add(&world.records, &format_level_record_type, 0,
-                    &(struct format_level_record){FORMAT_LEVEL_PLANS});
-    world_commit(&world);
     world_create(&world, "wide", PARTITIONS, 1);
     for (int32_t n = 0; n < PARTITIONS;) {
         fresh_request("wide");
@@ -335,13 +331,6 @@ START_TEST(a_cluster_separates_up_to_1024_partitions)
 }
 END_TEST
 
-static void set_level(int16_t level)
-{
-    record_list_add(&world.records, &format_level_record_type, 0,
-                    &(struct format_level_record){.level = level});
-    world_commit(&world);
-}
-
 static void raise_epoch(int32_t epoch)
 {
     controller_raise_move_epoch(&world.controller, world_topic(&world, "t")->id, group_of(1)->id,
@@ -349,33 +338,29 @@ static void raise_epoch(int32_t epoch)
     world_commit(&world);
 }
 
-START_TEST(the_epoch_counts_reassignments_from_level_9_on)
+START_TEST(the_epoch_counts_reassignments)
 {
-    set_level(FORMAT_LEVEL_MOVE_IDS - 1);
     settle();
     want(1, 3, 5, 2, 4);
     ck_assert_int_eq(send(), KAFKA_NONE);
-    raise_epoch(5);
-    ck_assert_int_eq(group_of(1)->move_epoch, 0);
-    set_level(FORMAT_LEVEL_MOVE_IDS);
+    ck_assert_int_eq(group_of(1)->move_epoch, 1);
     want(1, -1, 0, 0, 0);
     ck_assert_int_eq(send(), KAFKA_NONE);
-    ck_assert_int_eq(group_of(1)->move_epoch, 1);
+    ck_assert_int_eq(group_of(1)->move_epoch, 2);
     settle();
     want(1, 3, 3, 2, 1); /* only another order */
     ck_assert_int_eq(send(), KAFKA_NONE);
-    ck_assert_int_eq(group_of(1)->move_epoch, 1);
+    ck_assert_int_eq(group_of(1)->move_epoch, 2);
     reload_from_snapshot();
-    ck_assert_int_eq(group_of(1)->move_epoch, 1);
+    ck_assert_int_eq(group_of(1)->move_epoch, 2);
     want(1, 3, 5, 2, 4);
     ck_assert_int_eq(send(), KAFKA_NONE);
-    ck_assert_int_eq(group_of(1)->move_epoch, 2);
+    ck_assert_int_eq(group_of(1)->move_epoch, 3);
 }
 END_TEST
 
 START_TEST(a_lost_epoch_is_taken_from_the_partition_group)
 {
-    set_level(FORMAT_LEVEL_MOVE_IDS);
     settle();
     want(1, 3, 5, 2, 4);
     ck_assert_int_eq(send(), KAFKA_NONE);
@@ -402,7 +387,7 @@ int main(void)
     tcase_add_test(tests, what_cannot_be_is_refused);
     tcase_add_test(tests, a_move_is_not_given_up_while_nobody_from_before_is_there);
     tcase_add_test(tests, a_snapshot_keeps_moves);
-    tcase_add_test(tests, the_epoch_counts_reassignments_from_level_9_on);
+    tcase_add_test(tests, the_epoch_counts_reassignments);
     tcase_add_test(tests, a_lost_epoch_is_taken_from_the_partition_group);
     tcase_add_loop_test(tests, no_step_undoes_another, 0, 50);
     tcase_add_test(tests, a_cluster_separates_up_to_1024_partitions);

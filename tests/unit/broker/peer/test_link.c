@@ -338,8 +338,7 @@ static int count_led(const struct node *node)
     return count;
 }
 
-/* Like release 0.4.0 with `_i` shards, node 1 lists the leaderships of each in turn: none. */
-START_TEST(a_list_for_one_remainder_ends_no_other_leadership)
+START_TEST(only_a_complete_list_ends_the_leaderships_that_it_lacks)
 {
     struct world world = open_linked_world();
     struct broker *sender = &world.nodes[0]->broker;
@@ -348,12 +347,16 @@ START_TEST(a_list_for_one_remainder_ends_no_other_leadership)
         peers_tell_leader(broker_shard_of(sender, group), group, 1, 0);
     }
     RUN_UNTIL(&world, count_led(world.nodes[1]) == 60);
-    for (int32_t shard = 0; shard < _i; shard++) {
-        const struct peer_leaders_request all = {.shard = shard, .shard_count = _i};
-        link_send(peers_link(&sender->shards[0], 2), API_PEER_LEADERS, 0, &all);
-        RUN_UNTIL(&world, count_led(world.nodes[1]) == 60 - (shard + 1) * 60 / _i);
-        ck_assert_int_eq(directory_get(receiver->directory, (uint64_t)shard).leader, -1);
-    }
+    struct peer_link *link = peers_link(&sender->shards[0], 2);
+    struct peer_leaders_request_leader added = {.group = 60, .epoch = 1, .leads = true};
+    struct peer_leaders_request list = {.leaders = &added, .leaders_count = 1};
+    link_send(link, API_PEER_LEADERS, 0, &list);
+    RUN_UNTIL(&world, directory_get(receiver->directory, 60).leader == 1);
+    ck_assert_int_eq(count_led(world.nodes[1]), 60);
+    list.shard_count = 1;
+    link_send(link, API_PEER_LEADERS, 0, &list);
+    RUN_UNTIL(&world, count_led(world.nodes[1]) == 0);
+    ck_assert_int_eq(directory_get(receiver->directory, 60).leader, 1);
     close_world(&world);
 }
 END_TEST
@@ -758,7 +761,7 @@ int main(void)
     tcase_add_test(tests, an_address_that_is_none_is_waited_with);
     tcase_add_test(tests, the_wrong_node_is_noticed);
     tcase_add_test(tests, leaders_are_told);
-    tcase_add_loop_test(tests, a_list_for_one_remainder_ends_no_other_leadership, 1, 7);
+    tcase_add_test(tests, only_a_complete_list_ends_the_leaderships_that_it_lacks);
     tcase_add_test(tests, raft_messages_arrive);
     tcase_add_test(tests, what_nobody_takes_is_dropped);
     tcase_add_test(tests, calls_are_answered);
