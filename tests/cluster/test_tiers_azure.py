@@ -29,7 +29,7 @@ from ottla import Broker
 from s3_server import serving
 from tiering import NO_AWS, Log, new_cluster, numbered, ottla, single
 
-TAGS = {"*": "node", "shared_*": "slow"}
+TAGS = {"*": "node", "shared_*": "slow", "shared_a_leader_dies_*": "impatient"}
 
 AZURE = "ottla.remote.azure."
 AUDIENCE = "https://storage.azure.com/"

@@ -141,6 +141,7 @@ def test_a_hang_times_out_and_fails_a_backup():
         assert ottla(cluster, "backup", "list") == [] and log.read() == numbered(0, 50)
 
 
+@cases.tag("impatient")
 def test_a_leader_dies_or_is_deposed_at_every_step():
     s3 = server()
     steps = [("PUT", r"\.log$"), ("PUT", r"\.chunks$"), ("GET", "%2F0%2F($|&)"), ("DELETE", "")]
