@@ -13,7 +13,7 @@ import metrics
 import network
 from certificates import Authority
 from client import batch, wait_for
-from cluster import log_bytes
+from log_files import wait_written
 from separate_roles import SeparateRoles
 
 SETTINGS = {"ottla.node.silent.ms": 2000, "ottla.shards": 2}
@@ -47,8 +47,7 @@ def replicate(cluster, topic, assignment):
         cluster.wait_leader(topic, partition)
         cluster.produce(topic, partition, batch([value]))
         for node in replicas:
-            place = (cluster[node].data_dir, topic, partition)
-            wait_for("the record", lambda v=value, p=place: v in log_bytes(*p), 60)
+            wait_written(cluster[node], topic, partition, text=value)
 
 
 @cases.tag("ci")

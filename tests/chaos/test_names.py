@@ -14,9 +14,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import network
 from client import batch, until, wait_log
-from cluster import Cluster, log_bytes
+from cluster import Cluster
 from commands import run_ottla
 from leash import on_leash
+from log_files import wait_written
 from membership import format_node
 from name_server import named_network
 from ottla import BINARY
@@ -52,8 +53,7 @@ def replicate(cluster):
         value = os.urandom(16)
         cluster.produce("t", partition, batch([value]), timeout_s=60)
         for node in cluster:
-            place = (cluster[node].data_dir, "t", partition)
-            until("the record", lambda v=value, p=place: v in log_bytes(*p))
+            wait_written(cluster[node], "t", partition, text=value)
 
 
 def break_links(net, cluster):

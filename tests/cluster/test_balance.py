@@ -13,8 +13,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import metrics
 from client import batch, wait_for
-from cluster import Cluster, log_bytes
+from cluster import Cluster
 from http_api import Api
+from log_files import wait_written
 from ottla import Broker
 
 DEADLINE_S = 90
@@ -93,8 +94,7 @@ def fill(cluster, placement, batches=1, size=1000):
 def check_logs(cluster):
     for partition, nodes in enumerate(replicas(cluster)):
         for node in nodes:
-            path = cluster[node].data_dir
-            wait("the records", lambda p=partition, d=path: b"<%d>" % p in log_bytes(d, "t", p))
+            wait_written(cluster[node], "t", partition, text=b"<%d>" % partition)
 
 
 def test_a_drain_warns_of_racks_and_a_rebalance_repairs_them():

@@ -12,6 +12,7 @@ import cases  # noqa: E402
 import kafka_peer  # noqa: E402
 from client import NONE, batch, wait_for  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from log_files import wait_written  # noqa: E402
 
 REASSIGN = "reassign.ReassignPartitionsCommand"
 TOPIC, BROKER, LOGGER, GROUP = 2, 4, 8, 32
@@ -184,6 +185,7 @@ def test_one_broker_has_its_own():
         alter(cluster, "brokers", "", {"log.retention.bytes": 1 << 20})
         wait_for("the others remove",
                  lambda: segments(cluster, 1) < 4 and segments(cluster, 3) < 4)
+        wait_written(cluster[2], "t")
         assert segments(cluster, 2) == 4
         wait_for("2 keeps all", lambda: row(cluster, 2, TOPIC, "t", "retention.bytes") == (
             "-1", DYNAMIC_BROKER))

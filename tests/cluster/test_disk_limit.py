@@ -15,6 +15,7 @@ import tiering
 from client import NONE, STORAGE_ERROR, Tail, batch, read_batches, wait_for, wait_log
 from http_api import Api
 from log_check import expect
+from log_files import wait_written
 from steering import started, text, until
 from transactional import TransactionalProducer
 
@@ -41,18 +42,7 @@ def write(cluster, topic, mib, partitions=1):
         for partition in range(partitions):
             bulk.write_all(cluster, topic, partition, [QUARTER_MIB] * 8)
     for partition in range(partitions):
-        until("the segments", lambda at=partition: is_written(cluster, topic, at))
-
-
-def is_written(cluster, topic, partition):
-    log = tiering.Log(cluster, topic, partition)
-    home = Path(cluster[log.leader()].own_dir)
-    files = home.glob(f"*/{topic}-{partition}/*.log")
-    try:
-        ends = [int(one.stem) + one.stat().st_size // len(QUARTER_MIB) for one in files]
-    except FileNotFoundError:
-        return False
-    return max(ends, default=0) >= log.offset()
+        wait_written(cluster[cluster.wait_leader(topic, partition)], topic, partition)
 
 
 def stored(broker, topic="*"):

@@ -21,6 +21,7 @@ from histories import (
     stack,
     wait_stopped,
 )
+from log_files import wait_written
 
 
 def test_a_broker_with_a_longer_log():
@@ -101,7 +102,7 @@ def test_a_voter_with_a_longer_log_does_not_lead_the_others():
         for topic in names("old", 6):
             cluster.create_topic(topic)
         cluster.produce("old0", 0, batch([b"old"]))
-        wait_for("the replica", lambda: log_bytes(cluster[3].data_dir, "old0", 0))
+        wait_written(cluster[3], "old0")
         for node in (3, 1, 2):
             cluster.stop(node)
         old = cluster[3].data_dir + ".old"

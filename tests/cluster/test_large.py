@@ -9,8 +9,9 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases  # noqa: E402
-from client import Tail, batch, read_batches, wait_for  # noqa: E402
+from client import Tail, batch, read_batches  # noqa: E402
 from cluster import Cluster, log_bytes  # noqa: E402
+from log_files import wait_written  # noqa: E402
 
 SIZES = (262144, 9000, 100, 700001, 70000)   # of the last record of each batch
 
@@ -45,8 +46,7 @@ def test_all_replicas_have_the_same_bytes():
         cluster.start_all()
         write(cluster, range(40, 60), tails)
         for node in cluster:
-            wait_for("node %d has all" % node,
-                     lambda n=node: len(read_batches(log_bytes(cluster[n].data_dir, "t", 0))) == 60)
+            wait_written(cluster[node], "t")
         for node in cluster:
             cluster.stop(node)
         check(cluster, 60, tails)

@@ -13,6 +13,7 @@ import cases
 import metrics
 from client import Client, Tail, batch, wait_for
 from cluster import Cluster, log_bytes
+from log_files import wait_written
 from mirroring import Mirror, read_log, split
 from ottla import Broker
 from scripted_source import TOPIC, ScriptedSource
@@ -74,12 +75,9 @@ def test_every_replica_has_the_gaps_after_kills_and_a_lost_disk():
         mirror.run("promote")
         expected = split(source.log())
         for node in target:
-
-            def is_equal(node=node):
-                stored = split(log_bytes(target[node].data_dir, TOPIC, 0))
-                return [one for one in stored if one[0] >= source.start] == expected
-
-            wait_for(f"the log of node {node}", is_equal, 30, 0.2)
+            wait_written(target[node], TOPIC)
+            stored = split(log_bytes(target[node].data_dir, TOPIC, 0))
+            assert [one for one in stored if one[0] >= source.start] == expected
             assert "offline" not in target[node].log_tail(10000)
         assert target.produce(TOPIC, 0, batch([b"next"])) == source.end
 

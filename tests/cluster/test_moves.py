@@ -11,8 +11,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases  # noqa: E402
 from client import LOST, NONE, batch, read_batches, wait_for  # noqa: E402
-from cluster import Cluster  # noqa: E402
+from cluster import Cluster, log_bytes  # noqa: E402
 from faulty import Faulty  # noqa: E402
+from log_files import wait_written  # noqa: E402
 
 TIMED_OUT = 7
 UNKNOWN_TOPIC, INVALID_ASSIGNMENT, INVALID_FACTOR = 3, 39, 38
@@ -440,19 +441,12 @@ def test_elections():
 
 def whole_copy(cluster, node, topic, count):
     """Waits until the node has all in its own directory, and has it after a restart too."""
-    path = os.path.join(cluster[node].data_dir, topic + "-0")
     wait_for("all replicas in sync", lambda: len(
         cluster.partition(1, topic, 0)["isrNodes"]) == 3, 30)
     for _ in range(2):
-        def found():
-            data = b""
-            for name in sorted(os.listdir(path) if os.path.exists(path) else ()):
-                if name.endswith(".log"):
-                    with open(os.path.join(path, name), "rb") as log:
-                        data += log.read()
-            return sum(len(one.values) for one in read_batches(data))
-
-        wait_for("%d records in %s" % (count, path), lambda: found() == count, 30)
+        wait_written(cluster[node], topic)
+        stored = read_batches(log_bytes(cluster[node].data_dir, topic, 0))
+        assert sum(len(one.values) for one in stored) == count
         assert "offline" not in cluster[node].log_tail(1000), cluster[node].log_tail(20)
         cluster.restart(node)
 

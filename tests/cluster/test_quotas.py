@@ -19,6 +19,7 @@ import metrics
 from certificates import Authority
 from client import LOST, Client, batch, read_batches, wait_for
 from cluster import Cluster
+from log_files import wait_written
 from ottla import Broker, free_port
 
 UNSUPPORTED_VERSION, INVALID_REQUEST, POLICY_VIOLATION, THROTTLING_QUOTA_EXCEEDED = 35, 42, 44, 89
@@ -332,9 +333,7 @@ def test_nodes_are_not_throttled_on_the_listener_that_they_share_with_clients():
 
             wait_for("the links", is_back)
             assert produce(client, 100_000) > 0
-            size = os.path.getsize
-            log = os.path.join(cluster[3].data_dir, "t-0", "0" * 20 + ".log")
-            wait_for("the replica", lambda: os.path.exists(log) and size(log) > 100_000)
+            wait_written(cluster[3], "t", text=b"x" * 100_000)
 
 
 def test_a_stock_client_with_a_certificate_is_slowed_and_loses_nothing():

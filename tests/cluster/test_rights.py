@@ -9,9 +9,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import wire
-from client import LOST, NONE, Client, batch, read_batches, wait_for
+from client import LOST, NONE, Client, batch, read_batches
 from format_level import PEER_VERSIONS
 from cluster import Cluster, log_bytes
+from log_files import wait_written
 from ottla import free_port
 
 STRANGER = 99
@@ -86,12 +87,9 @@ def test_a_stranger_on_the_controller_listener_cannot_write_or_read_a_log():
                 assert (read["errorCode"], read["batches"]) == (CLUSTER_AUTHORIZATION_FAILED, b"")
         assert "not a member of the cluster" in cluster[follower].log_tail(1000)
         assert cluster.produce("t", 0, batch([b"second"])) == 1
-
-        def values():
-            found = read_batches(log_bytes(cluster[follower].data_dir, "t", 0))
-            return len(found) == 2 and [one.values for one in found]
-
-        assert wait_for("the follower's log", values) == [[b"first"], [b"second"]]
+        wait_written(cluster[follower], "t", end=2)
+        found = read_batches(log_bytes(cluster[follower].data_dir, "t", 0))
+        assert [one.values for one in found] == [[b"first"], [b"second"]]
 
 
 if __name__ == "__main__":

@@ -11,8 +11,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import checkpoint_files
 import stale_metadata as stale
-from client import NONE, wait_for, wait_log
+from client import NONE, wait_log
 from cluster import log_bytes
+from log_files import wait_written
 from stale_metadata import CONTROLLER, ORIGINAL, TARGET
 
 
@@ -48,7 +49,7 @@ def test_a_replica_that_missed_its_removal_waits_for_a_leader():
     with stale.SeparateRoles(1, 4, stale.SETTINGS) as cluster:
         cluster.create_on("t", [2, 3, 4])
         written = stale.write(cluster, [2, 3, 4], b"before")
-        wait_for("records on node 4", lambda: log_bytes(cluster[4].data_dir, "t", 0))
+        wait_written(cluster[4], "t")
         cluster.kill(4)
         assert cluster.reassign("t", [2, 3, 5], 2) == NONE
         cluster.wait_replicas("t", [2, 3, 5], [2, 3, 5])

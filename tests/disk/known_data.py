@@ -10,6 +10,7 @@ import metrics
 import wire
 from client import BATCH_HEADER, COORDINATOR_BUSY, LOST, NONE, TRANSACTION_KEY, batch, wait_for
 from cluster import Cluster, log_bytes
+from log_files import wait_written
 from journal_dump import FRAME, FRAME_MAGIC, PAGE
 from transactional import TransactionalProducer
 
@@ -225,6 +226,7 @@ class KnownData:
             b"second 0",
             b"first 2 ",
         ]
+        wait_written(self.cluster[1], "plain")
         self.whole_log = log_bytes(self.cluster[1].data_dir, "plain", 0)
         for offset in range(PLAIN_BATCHES):  # the answer is the log's bytes from this position on
             name = f"plain at {offset}"

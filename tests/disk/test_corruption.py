@@ -13,6 +13,7 @@ from account import log_says
 from client import NONE, Client, batch, wait_for
 from cluster import Cluster, log_bytes
 from disk_files import evict, flip, skip_without_eviction
+from log_files import wait_written
 from journal_dump import FRAME
 from known_data import PLAIN_BATCHES, RETENTION_MS, KnownData, batch_positions, files, frames
 from ottla import Broker
@@ -107,7 +108,8 @@ def test_a_wrong_epoch_above_the_checkpoint_is_replaced_from_the_journal():
             served = served_batches(broker)
             whole = b"".join(one["bytes"] for one in served)
             path = os.path.join(broker.data_dir, "t-0", f"{0:020}.log")
-            wait_for("the write", lambda p=path, w=whole: os.path.exists(p) and read(p) == w)
+            wait_written(broker, "t")
+            assert read(path) == whole
             broker.kill9()
             epoch = served[-2]["epoch"] if is_lower else served[-1]["epoch"] | 1 << 16
             assert epoch != served[-1]["epoch"]

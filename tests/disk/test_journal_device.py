@@ -25,6 +25,7 @@ from cluster import Cluster
 from commands import run_ottla
 from faulty import Faulty
 from log_dirs import SMALL
+from log_files import wait_written
 from test_quorum import add_voter, growing_cluster, wait_members
 
 DIRS, LOST = "ottla.journal.dirs", "ottla.journal.lost.ids"
@@ -195,14 +196,10 @@ def test_a_single_broker_keeps_its_logs_when_the_journals_are_declared_lost():
 
 
 def write_to_the_logs(broker):
-    def has(folder, data):
-        segment = Path(broker.data_dir, folder, "0" * 20 + ".log")
-        return segment.exists() and data in segment.read_bytes()
-
     create(broker, "orders")
     produce(broker, b"kept", "orders")
-    until("the topic in its log", lambda: has("__cluster_metadata-0", b"orders"))
-    until("the record in its log", lambda: has("orders-0", b"kept"))
+    wait_written(broker, "__cluster_metadata", text=b"orders")
+    wait_written(broker, "orders", text=b"kept")
 
 
 def check_the_next_crash(broker):
@@ -266,10 +263,9 @@ def test_a_copied_data_directory_does_not_take_the_journal_of_its_original():
 def test_no_acknowledgement_waits_for_the_data_disk():
     with new_broker() as broker, Client(broker.port) as client:
         client.create_topic("t")
-        segment = Path(broker.data_dir, "t-0", "0" * 20 + ".log")
         for offset in range(10):
             if offset == 5:  # only a segment that is on the disk could take placed batches
-                until("the segment", lambda: segment.exists() and segment.stat().st_size > 2 << 20)
+                wait_written(broker, "t")
                 broker.fault("STALL")
             assert client.produce("t", 0, batch([b"x"], tail=LARGE)) == (NONE, offset)
         assert client.list_offset("t", 0)[2] == 10

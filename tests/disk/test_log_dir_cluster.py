@@ -20,6 +20,7 @@ from disk_files import flip
 from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
 from log_dirs import configure, describe, move, places, spread, use, wait_no_copy, wait_places
+from log_files import wait_written
 from mounts import Mounted, enter_namespace
 
 INVALID_REPLICATION_FACTOR = 38
@@ -65,7 +66,7 @@ def test_a_segment_that_is_repaired_during_its_move_arrives_repaired():
         data, source = batch([b"x" * 100000]), Path(second(broker), name)
         for _ in range(20):
             cluster.produce("t", 0, data)
-        wait_for("the log", lambda: source.exists() and source.stat().st_size > 20 * len(data))
+        wait_written(broker, "t")
         good = source.read_bytes()
         flip(source, 30, 0)
         configure(broker, log_dirs.RATE, "1000")
@@ -75,7 +76,8 @@ def test_a_segment_that_is_repaired_during_its_move_arrives_repaired():
             "a copy of the corrupt byte",
             lambda: any(one.stat().st_size > 30 for one in target.glob(f"moving/*/{name}")),
         )
-        run_ottla("scrub", "start", "-b", broker.bootstrap)
+        # Its status is 1 if the scrub has found the corruption already.
+        run_ottla("scrub", "start", "-b", broker.bootstrap, status=None)
         log_says(broker, "Repaired offsets")
         assert places(broker, "t", future=True) == {0: broker.data_dir}
         configure(broker, log_dirs.RATE, None)

@@ -20,6 +20,7 @@ from client import LOST as DISCONNECTS
 from client import NONE, Client, batch, until, wait_log
 from cluster import PROTOCOL_MAP, new_cluster_id
 from commands import run_ottla
+from log_files import wait_written
 from ottla import free_port
 from sweep import KILL, Fault, Node, sweep
 from test_io_errors import command
@@ -49,10 +50,6 @@ def segment(directory, folder):
     return Path(directory, folder, "0" * 20 + ".log")
 
 
-def wait_written(path, data):
-    until(f"{data!r} in {path}", lambda: path.exists() and data in path.read_bytes())
-
-
 def use_device(node, lost=""):
     node.overrides |= NO_CHECKPOINTS | {DIRS: f"{node.disks}/fast", LOST: lost}
 
@@ -72,9 +69,9 @@ def producer_id(node):
 
 def fill(node, topic):
     """Writes a record to a partition in each directory, and waits until the logs have it."""
-    for partition, directory in enumerate(node.dirs):
+    for partition in range(len(node.dirs)):
         produce(node, b"kept", topic, partition)
-        wait_written(segment(directory, f"{topic}-{partition}"), b"kept")
+        wait_written(node, topic, partition, text=b"kept")
 
 
 def write_beyond_the_checkpoints(node):
@@ -209,7 +206,7 @@ def test_a_sole_replica_without_a_checkpoint_ends_at_a_hole_of_a_power_cut():
         for value in (b"kept", b"hole", b"last"):
             produce(node, value)
         log = segment(node.dirs[0], "t-0")
-        wait_written(log, b"last")
+        wait_written(node, "t", text=b"last")
         node.kill9()
         log.write_bytes(log.read_bytes().replace(b"hole", bytes(4)))
         assert 1 not in checkpoint_files.read(node.disks / "a")
@@ -253,7 +250,7 @@ def voter_without_journals():
         create(node, "late", len(PARTITIONS))
         log_dirs.move(node, "late", dict(enumerate(node.dirs)))
         fill(node, "late")
-        wait_written(segment(node.dirs[0], METADATA[0]), b"late")
+        wait_written(node, "__cluster_metadata", text=b"late")
         node.kill9()
         shutil.rmtree(node.disks / "fast")
         advice = rejection(node, "recover", "--cluster-id", CLUSTER_ID)
@@ -337,10 +334,10 @@ def test_all_controllers_lose_their_journals_and_follow_the_manual():
     with new_cluster(NO_CHECKPOINTS) as cluster:
         cluster.produce("t", 0, batch([b"kept"]))
         for node in cluster:
-            wait_written(segment(cluster[node].data_dir, "t-0"), b"kept")
+            wait_written(cluster[node], "t", text=b"kept")
         cluster.create_on("late", [1, 2, 3])
         for node in cluster:
-            wait_written(segment(cluster[node].data_dir, METADATA[0]), b"late")
+            wait_written(cluster[node], "__cluster_metadata", text=b"late")
         for node in cluster:
             cluster.pause(node)
         ends = {}

@@ -14,6 +14,7 @@ import checkpoint_files
 from client import NONE, STORAGE_ERROR, Client, batch, read_batches, wait_for  # noqa: E402
 from cluster import Cluster, log_bytes  # noqa: E402
 from faulty import Faulty  # noqa: E402
+from log_files import wait_written  # noqa: E402
 from ottla import Broker  # noqa: E402
 
 JOURNAL = 33554432
@@ -143,8 +144,9 @@ def test_a_node_with_a_damaged_replica_follows_the_others():
         os.truncate(log_path(data_dir), 150000)
         cluster.start(node)
         turn_over(cluster[cluster.leader("b")].port)
-        wait_for("all have all of b", lambda: len({len(log_bytes(cluster[n].data_dir, "b", 0))
-                                                   for n in (1, 2, 3)}) == 1)
+        for one in cluster:
+            wait_written(cluster[one], "b")
+        assert len({len(log_bytes(cluster[one].data_dir, "b", 0)) for one in cluster}) == 1
 
 
 OPTIONS = None

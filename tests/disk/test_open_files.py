@@ -12,6 +12,7 @@ import cases
 from account import log_says
 from client import NONE, STORAGE_ERROR, Client, batch, read_batches, wait_for
 from faulty import Faulty
+from log_files import wait_written
 from ottla import Broker
 
 CHUNK = 2000
@@ -92,9 +93,7 @@ def test_writes_wait_for_a_descriptor():
         broker.heal()
         with open(broker.data_dir + "/changes.jsonl", "a+") as changes:
             wait_for("the change", lambda: changes.seek(0) == 0 and "987654321" in changes.read())
-        segment = broker.data_dir + "/t-0/00000000000000000000.log"
-        size = 2 * len(batch([b"a"]))
-        wait_for("the log", lambda: os.path.exists(segment) and os.path.getsize(segment) == size)
+        wait_written(broker, "t", end=2)
         assert " ERROR " not in broker.log(), broker.log()
 
 

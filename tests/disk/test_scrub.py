@@ -18,6 +18,7 @@ from client import batch, until, wait_log
 from cluster import log_bytes
 from commands import run_ottla
 from disk_files import flip
+from log_files import wait_written
 from known_data import batch_positions, files
 from tiering import metric
 
@@ -48,10 +49,9 @@ def fill(cluster, topic, sizes):
     batches = [batch_of(size) for size in sizes]
     for data in batches:
         cluster.produce(topic, 0, data)
-    total = sum(map(len, batches))
     for broker in cluster.nodes.values():
-        until("the log", lambda b=broker: len(log_bytes(b.data_dir, topic, 0)) >= total)
-    return total
+        wait_written(broker, topic)
+    return sum(map(len, batches))
 
 
 @cases.tag("slow")

@@ -2,8 +2,8 @@
 
 import contextlib
 
-from client import wait_for
-from cluster import Cluster, log_bytes
+from cluster import Cluster
+from log_files import wait_written
 from ottla import free_port
 from relay import Relay
 
@@ -47,8 +47,5 @@ def carried(relays, text):
 
 def wait_replicated(cluster, topic, text, nodes):
     """Waits until partition 0 has the text on each of the nodes."""
-    wait_for(
-        f"{text} on nodes {nodes}",
-        lambda: all(text in log_bytes(cluster[node].data_dir, topic, 0) for node in nodes),
-        60,
-    )
+    for node in nodes:
+        wait_written(cluster[node], topic, text=text)

@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases  # noqa: E402
 from client import (FETCH, LOST, NONE, PRODUCE, Client, batch, fetch_body,  # noqa: E402
                     produce_body, wait_for)
+from log_files import wait_written  # noqa: E402
 from hostile import MIB, Watched, framed, header, open_files_suffice, received_exactly  # noqa: E402
 from ottla import Broker, free_port  # noqa: E402
 
@@ -283,8 +284,7 @@ def test_open_files_are_left_for_logs():
         wait_for("a line in the log",
                  lambda: "limit on open files" in open(watched.broker.log_path).read())
         assert writer.produce("new", 0, batch([b"x"]))[0] == NONE
-        log = os.path.join(watched.broker.data_dir, "new-0", "%020d.log" % 0)
-        wait_for("its log", lambda: os.path.exists(log) and os.path.getsize(log) > 0)
+        wait_written(watched.broker, "new", end=1)
         assert writer.produce("new", 0, batch([b"x"]))[0] == NONE
 
 

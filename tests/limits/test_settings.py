@@ -8,6 +8,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases  # noqa: E402
 from client import NONE, Client, batch, read_batches, wait_for  # noqa: E402
+from log_files import wait_written  # noqa: E402
 from ottla import Broker  # noqa: E402
 
 
@@ -67,10 +68,8 @@ def kept_open(settings, partitions=100):
             for partition in range(partitions):
                 data = batch([b"%d" % partition + b"x" * 400])
                 wait_for("a leader", lambda: client.produce("t", partition, data)[0] == NONE)
-        logs = [os.path.join(broker.data_dir, "t-%d" % number, "0" * 20 + ".log")
-                for number in range(partitions)]
-        wait_for("all logs to be files",
-                 lambda: all(os.path.exists(path) and os.path.getsize(path) for path in logs))
+        for partition in range(partitions):
+            wait_written(broker, "t", partition)
         with Client(broker.port) as client:
             for partition in range(partitions):
                 batches = read_batches(client.fetch("t", partition, 0).records)
