@@ -25,6 +25,7 @@ import subprocess
 import tempfile
 import time
 
+import delays
 import log_check
 import patience
 from leash import on_leash
@@ -195,9 +196,10 @@ class Broker:
         position = log.tell()
         command = self.command()
         self.is_patient, self.has_run = self.starts_patient(), True
+        env = {**os.environ, **self.env}
         self.process = subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-            env={**os.environ, **self.env}, cwd=self.own_dir,
+            env=delays.added_to(env) if delays.IS_ON else env, cwd=self.own_dir,
             preexec_fn=on_leash(all_descriptors))
         log.close()
         if self.kind == "ottla" and self.binary in (None, BINARY):  # no earlier release

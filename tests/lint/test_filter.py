@@ -17,6 +17,7 @@ import changes
 import inputs
 import log_check
 import options
+import plan
 import prepare
 import selection
 import tags
@@ -153,6 +154,16 @@ def test_nightly_runs_the_brokers_under_sanitizers_and_ci_a_sample():
     assert set() == further("default") == further("full") == further("ecosystem")
     assert set() < further("ci") < further("nightly") >= wanted
     assert {one.run_name for one in select("field-san")} == {"field-san"}
+
+
+def test_nightly_runs_the_brokers_of_ci_under_delays():
+    delayed = [test for test in select("nightly") if test.has_delays]
+    assert {"cluster-delays", "disk-delays", "field-delays"} <= {one.run_name for one in delayed}
+    assert names(delayed) < names(select("ci"))
+    tasks = plan.tasks_of(delayed, options.parse(["nightly"]))
+    assert {task.env["OTTLA_TIER"] for task in tasks} == {"ci"}
+    asked = select("limits", "--delays")
+    assert not any(test.tags & {"realtime", "uninstrumented"} for test in asked)
 
 
 def test_features_name_existing_paths_and_tests():

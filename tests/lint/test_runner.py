@@ -240,6 +240,23 @@ def test_b(): pass
         assert tree.run(status=1, program=re.search(r"repeat: (.*)", tree.output)[1]) == first
 
 
+def test_delays_are_preloaded_beside_other_libraries_and_have_their_own_rows():
+    body = """
+import faulty
+def test_a():
+    with faulty.Faulty() as broker:
+        maps, env = (open(f"/proc/{broker.pid}/{name}").read() for name in ("maps", "environ"))
+    libraries = {line.split()[-1] for line in maps.splitlines() if "shim.so" in line}
+    assert False, (len(libraries), "DELAY_SEED=7" in env)
+"""
+    with tree_with(a=body) as tree:
+        for name in ("disk/shim.c", "chaos/delay_shim.c"):
+            tree.append("tests/" + name, Path(TOP, "tests", name).read_text())
+        first = tree.run("--delays --seed 7", 1)
+        assert "(2, True)" in first[0][2] and "FAIL crash-delays a:a" in tree.output
+        assert tree.run(status=1, program=re.search(r"repeat: (.*)", tree.output)[1]) == first
+
+
 def test_a_sanitizers_report_fails_a_test_that_does_not_look():
     body = "def test_a(): print('ERROR: AddressSanitizer', file=open(ottla.Broker().log_path, 'w'))"
     with tree_with(a=body) as tree:

@@ -42,11 +42,13 @@ class Test:
     labels: tuple = ()  # further names that a filter may match
     variant: str = ""  # the build, and the brokers' shards, where conditions.py has chosen them
     shards: int = 0
+    has_delays: bool = False  # its brokers run under tests/chaos/delay_shim.c
 
     @property
     def run_name(self):
         """Its layer in the results."""
-        return self.layer + {"sanitize": "-san", "threads": "-tsan"}.get(self.variant, "")
+        build = {"sanitize": "-san", "threads": "-tsan"}.get(self.variant, "")
+        return self.layer + build + ("-delays" if self.has_delays else "")
 
     @property
     def tier(self):

@@ -1,7 +1,8 @@
-"""The build and the number of shards that a test's brokers have.
+"""The build, the number of shards and the injected delays that a test's brokers have.
 
---sanitizer, --shards and `coverage` change them for all selected tests. Without those, the layers
-`sanitize` and `threads` bring further runs of the other layers' tests, which tests/tiers.txt names.
+--sanitizer, --shards, --delays and `coverage` change them for all selected tests. Without those,
+ci and nightly have further runs of the tests that tests/tiers.txt names. Those under a sanitizer
+need the layer `sanitize` or `threads` to be selected.
 """
 
 from dataclasses import replace
@@ -17,16 +18,21 @@ REPEATS = {
     "ci": [("sanitize", "sample", "ci")],
     "nightly": [("sanitize", "address", "full"), ("threads", "thread", "full")],
 }
-# A sanitizer changes time and memory use, and coverage changes time.
+# A sanitizer changes time and memory use, and coverage and delays change time.
 MEASURING = {"realtime", "uninstrumented"}
 # These build or package programs of their own, or run none.
 OWN_PROGRAMS = ("lint", "fuzz", "containers", "release", "systems", "planted", "search")
+TIMED_LAYERS = ("scale", "aged")
 
 
 def takes(test, variant):
     if test.layer in OWN_PROGRAMS or (variant and test.tags & MEASURING):
         return False
     return not variant or LAYERS[test.layer].variant in ("", variant)
+
+
+def takes_delays(test):
+    return test.kind != "meson" and test.layer not in TIMED_LAYERS and not test.tags & MEASURING
 
 
 def named_by(rule, layers, tier):
@@ -37,7 +43,8 @@ def named_by(rule, layers, tier):
 
 
 def further_runs(layers, tier):
-    return [
+    delayed = named_by("delays", layers, "ci") if tier == "nightly" else []
+    return [replace(test, has_delays=True) for test in delayed if takes_delays(test)] + [
         replace(test, variant=variant, shards=SHARDS)
         for variant, rule, source in REPEATS.get(tier, ())
         if variant in layers
@@ -48,19 +55,25 @@ def further_runs(layers, tier):
 
 def apply(tests, layers, options):
     """The runs of the selected tests."""
-    if not (options.variant or options.shards):
+    if not (options.variant or options.shards or options.delays):
         return tests + further_runs(layers, options.tier)
     for layer in set(options.layers) & set(OWN_PROGRAMS):
-        raise UsageError(f"the layer {layer} takes no other build or number of shards")
+        raise UsageError(f"the layer {layer} takes no other build, shards or delays")
     return [
-        replace(test, variant=options.variant, shards=options.shards)
+        replace(test, variant=options.variant, shards=options.shards, has_delays=options.delays)
         for test in tests
-        if takes(test, options.variant)
+        if takes(test, options.variant) and (takes_delays(test) or not options.delays)
     ]
+
+
+def sized_for(test, options):
+    """The options of the test's run. Nightly's runs under delays are those of the ci tier."""
+    return replace(options, tier="ci") if test.has_delays and not options.delays else options
 
 
 def options_of(test):
     """The words of scripts/test that run the test in the same way."""
     names = [name for name, variant in VARIANTS.items() if variant == test.variant]
     words = ["--sanitizer", *names] if names else []
+    words += ["--delays"] if test.has_delays else []
     return words + (["--shards", str(test.shards)] if test.shards else [])

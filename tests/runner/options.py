@@ -10,7 +10,7 @@ from conditions import VARIANTS
 from layer_table import LAYERS, TIERS, UsageError
 
 LAYER_LIST = "Layers: " + " ".join(LAYERS)
-SWITCHES = ("--stress", "--fresh", "--list", "--reference")
+SWITCHES = ("--stress", "--fresh", "--list", "--reference", "--delays")
 VALUES = {"--only": "a filter", "--repeat": "a number", "--seed": "a number", "--after": "a folder"}
 VALUES |= {"--sanitizer": " or ".join(VARIANTS), "--shards": "a number"}
 
@@ -28,6 +28,7 @@ class Options:
     variant: str = ""  # the build, if not the layer's own
     shards: int = 0
     slots: int = 0
+    delays: bool = False
     stress: bool = False
     fresh: bool = False
     list: bool = False
@@ -120,8 +121,8 @@ def parse(arguments):
     set_words(options, words)
     options.reference |= os.environ.get("OTTLA_TEST_REFERENCE") == "kafka"
     runs_again = options.fresh or options.stress or options.repeat > 1 or options.reference
-    if options.reference and (options.variant or options.shards):
-        raise UsageError("--reference runs Kafka, which has no other build or shards")
+    if options.reference and (options.variant or options.shards or options.delays):
+        raise UsageError("--reference runs Kafka, which has no other build, shards or delays")
     runs_again |= options.variant == "coverage"
     options.runs_again = runs_again
     options.resumes = options.tier in ("full", "ecosystem") and not runs_again

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import catalog
+import conditions
 import tags
 from layer_table import BUILD, LAYERS, build_dir, is_within
 
@@ -99,6 +100,8 @@ def python_task(tests, short, options):
             task.env[name] = f"{ours}:{os.environ.get(name, '')}"
     if first.shards:
         task.env["OTTLA_TEST_SHARDS"] = str(first.shards)
+    if first.has_delays:
+        task.env["OTTLA_TEST_DELAYS"] = "1"
     if first.layer == "kafka":
         task.env["OTTLA_METHOD"] = options.only.partition(":")[2]
     if first.kind == "script":
@@ -128,6 +131,7 @@ def slots_of(tests, options):
 
 def task_of(tests, options):
     first = tests[0]
+    options = conditions.sized_for(first, options)
     short = [] if options.is_full_size else tags.short_arguments(first.layer, first.program)
     if first.kind == "meson":
         task = meson_task(first, short)

@@ -31,6 +31,7 @@ def mark_of(found):
 
 def repeat_command(task, row, options):
     first = task.tests[0]
+    options = conditions.sized_for(first, options)
     words = ["coverage"] if first.variant == "coverage" else []
     words += [] if options.is_full_size else [options.tier.replace("quick", "default")]
     words += ["nightly", str(options.minutes)] if first.kind == "search" else []
@@ -117,12 +118,12 @@ class Report:
         slow = sorted((row for row in self.rows if row.seconds >= 1), key=lambda row: -row.seconds)
         lines = ["", "slowest tests:"] if slow else []
         lines += [f"{row.seconds:7.1f} s  {row.layer} {row.test}" for row in slow[:SLOWEST]]
-        lines += ["", f"{'layer':13} {'passed':>7} {'failed':>7} {'skipped':>7}  verdict"]
+        lines += ["", f"{'layer':18} {'passed':>7} {'failed':>7} {'skipped':>7}  verdict"]
         total = collections.Counter((row.layer, row.verdict) for row in self.rows)
         for layer in sorted({row.layer for row in self.rows}):
             cells = [f"{total[layer, verdict]:7}" for verdict in ("PASS", "FAIL", "SKIP")]
             own = [row for row in self.rows if row.layer == layer]
-            lines.append(" ".join([f"{layer:13}", *cells, "", mark_of(own)]))
+            lines.append(" ".join([f"{layer:18}", *cells, "", mark_of(own)]))
         skipped = [row for row in self.rows if row.verdict == "SKIP"]
         lines += [f"SKIP {row.layer} {row.test}: {row.note}" for row in skipped]
         lines += [*self.failures, "", f"Results and logs are in {self.folder}"]

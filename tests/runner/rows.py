@@ -64,7 +64,8 @@ def of_task(task, folder, status, seconds):
     is_clean = "OTTLA_VARIANT" in task.env and all(row.verdict != "FAIL" for row in found)
     if is_clean and (report := sanitizer_report(folder)):
         found.append(Row(first.layer, first.program, "FAIL", seconds, report))
-    return [row._replace(layer=first.run_name) if first.variant else row for row in found]
+    is_renamed = first.run_name != first.layer
+    return [row._replace(layer=first.run_name) if is_renamed else row for row in found]
 
 
 def reported_rows(task, folder, status, seconds):

@@ -32,7 +32,7 @@ TIER_OF = {
     "uninstrumented": "quick",  # measures or limits the process, so it runs without a sanitizer
     "impatient": "quick",  # its clusters have the default failure detection timeout
 }
-OTHER_RULES = ("args", "address", "sample", "thread")  # of tests/tiers.txt
+OTHER_RULES = ("args", "address", "sample", "thread", "delays")  # of tests/tiers.txt
 
 
 def checked(tags, place):
