@@ -166,6 +166,15 @@ def test_nightly_runs_the_brokers_of_ci_under_delays():
     assert not any(test.tags & {"realtime", "uninstrumented"} for test in asked)
 
 
+def test_the_deep_static_analysis_is_left_to_nightly_and_the_layer():
+    def size(*tier):
+        chosen = options.parse([*tier, "lint", "--only", "clang-tidy:"])
+        (task,) = plan.tasks_of(selection.select(chosen), chosen)
+        return task.env["OTTLA_TIER"]
+
+    assert (size("ci"), size("full"), size("nightly"), size()) == ("ci", "ci", "full", "full")
+
+
 def test_features_name_existing_paths_and_tests():
     table, tests = changes.features(), changeable()
     for prefix in table:

@@ -54,6 +54,10 @@ class Test:
     def tier(self):
         return tags.tier_of(self.layer, self.tags)
 
+    @property
+    def is_linter(self):
+        return (self.layer, self.kind) == ("lint", "runner")
+
     def is_in(self, tier):
         """Whether quick, default, ci, full or ecosystem runs it."""
         is_ecosystem = "ecosystem" in (self.tier, LAYERS[self.layer].tier)

@@ -47,7 +47,7 @@ def affected(tests, paths):
     def is_affected(test):
         if test.layer == "unit":
             return True
-        if (test.layer, test.kind) == ("lint", "runner"):
+        if test.is_linter:
             checked = test.name.partition(":")[2]
             return any(checked in (path, path.partition("/")[0], "") for path in paths)
         if WHOLE_TIER in filters and is_within(test.tier, "default"):

@@ -67,8 +67,11 @@ def apply(tests, layers, options):
 
 
 def sized_for(test, options):
-    """The options of the test's run. Nightly's runs under delays are those of the ci tier."""
-    return replace(options, tier="ci") if test.has_delays and not options.delays else options
+    """The options of the test's run. Two kinds of runs have the size of the ci tier: nightly's
+    under delays, and full's of the linters, whose deep analysis is left to nightly."""
+    is_short = test.has_delays and not options.delays
+    is_short |= test.is_linter and options.tier == "full"
+    return replace(options, tier="ci") if is_short else options
 
 
 def options_of(test):

@@ -63,7 +63,7 @@ def targets_of(tests):
     targets = catalog.introspect(BUILD, "targets", "id")
     found = {}
     for test in tests:
-        if test.layer == "fuzz" or (test.layer, test.kind) == ("lint", "runner"):
+        if test.layer == "fuzz" or test.is_linter:
             continue
         keys = entries[test.name]["depends"] if test.name in entries else []
         paths = [os.path.relpath(targets[key]["filename"][0], BUILD) for key in keys]

@@ -38,7 +38,9 @@ def in_tier(tests, options):
         return [
             test
             for test in tests
-            if test.tier == tier or (test.kind == "script" and uses_seed(test.source))
+            if test.tier == tier
+            or test.is_linter
+            or (test.kind == "script" and uses_seed(test.source))
         ]
     if tier in ("layers", "changed"):
         found = [test for test in tests if test.tier != "nightly"]
