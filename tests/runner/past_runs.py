@@ -36,13 +36,19 @@ def duration_entry(task):
     return entry("durations", [task.title, task.env["OTTLA_TIER"]])
 
 
+def guess(test):
+    """The seconds of a test that has never run here."""
+    if test.kind == "meson":
+        return 60 if test.layer == "sim" else 1
+    return 30 if "slow" in test.tags else 4
+
+
 def estimate(task):
     """The seconds that the task will take."""
     try:
-        each = float(duration_entry(task).read_text())
+        return float(duration_entry(task).read_text()) * len(task.tests)
     except (OSError, ValueError):
-        each = 60 if task.layer == "sim" else 1 if task.tests[0].kind == "meson" else 4
-    return each * len(task.tests)
+        return sum(map(guess, task.tests))
 
 
 def save_duration(task, seconds):
