@@ -18,7 +18,6 @@
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/server/disk_watchdog.h"
-#include "broker/server/journal_dirs.h"
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
 #include "io/problems.h"
@@ -421,7 +420,7 @@ static void watch_storage(void *context, uint64_t life)
     enter(node);
     disk_watchdog_check(node->broker);
     bool again = storage_watch_recovered(node->broker) || cluster_is_joined(node->broker) ||
-                 dirs_need_restart(node) || journal_dirs_need_restart(node->broker);
+                 dirs_need_restart(node);
     bool failed = atomic_load(&node->broker->storage_failure) == STATUS_IO;
     leave();
     check_histories(node);

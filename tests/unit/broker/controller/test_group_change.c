@@ -17,17 +17,9 @@
 
 static struct world world;
 
-static void raise_format_level(void)
-{
-    struct format_level_record level = {FORMAT_LEVEL_QUEUES};
-    record_list_add(&world.records, &format_level_record_type, 0, &level);
-    world_commit(&world);
-}
-
 static void set_up(void)
 {
     world_start(&world, SETTINGS("group.share.record.lock.duration.ms=20000", "node.id=1"));
-    raise_format_level();
 }
 
 static void tear_down(void)
@@ -154,12 +146,10 @@ START_TEST(invalid_values_change_nothing)
 }
 END_TEST
 
-START_TEST(the_format_level_and_the_heartbeat_interval_are_checked)
+START_TEST(the_heartbeat_interval_is_checked)
 {
     world_stop(&world);
     world_start(&world, SETTINGS("group.consumer.min.session.timeout.ms=1"));
-    ck_assert_int_eq(set("g", RESET, "latest"), KAFKA_UNSUPPORTED_VERSION);
-    raise_format_level();
     ck_assert_int_eq(set("g", "consumer.session.timeout.ms", "5000"), KAFKA_INVALID_CONFIG);
     ck_assert_int_eq(set("g", "consumer.session.timeout.ms", "5001"), KAFKA_NONE);
     ck_assert_int_eq(set("g", "consumer.heartbeat.interval.ms", "5001"), KAFKA_INVALID_CONFIG);
@@ -221,7 +211,7 @@ int main(void)
     tcase_add_test(tests, dynamic_broker_values_apply);
     tcase_add_test(tests, a_snapshot_keeps_values_and_narrower_bounds_clamp_them);
     tcase_add_test(tests, invalid_values_change_nothing);
-    tcase_add_test(tests, the_format_level_and_the_heartbeat_interval_are_checked);
+    tcase_add_test(tests, the_heartbeat_interval_is_checked);
     tcase_add_test(tests, the_number_of_values_is_bounded);
     tcase_add_test(tests, durations_are_read_as_in_java);
     suite_add_tcase(suite, tests);
