@@ -341,21 +341,22 @@ static void raise_epoch(int32_t epoch)
 START_TEST(the_epoch_counts_reassignments)
 {
     settle();
+    int32_t before = group_of(1)->move_epoch;
     want(1, 3, 5, 2, 4);
     ck_assert_int_eq(send(), KAFKA_NONE);
-    ck_assert_int_eq(group_of(1)->move_epoch, 1);
+    ck_assert_int_eq(group_of(1)->move_epoch, before + 1);
     want(1, -1, 0, 0, 0);
     ck_assert_int_eq(send(), KAFKA_NONE);
-    ck_assert_int_eq(group_of(1)->move_epoch, 2);
+    ck_assert_int_eq(group_of(1)->move_epoch, before + 2);
     settle();
     want(1, 3, 3, 2, 1); /* only another order */
     ck_assert_int_eq(send(), KAFKA_NONE);
-    ck_assert_int_eq(group_of(1)->move_epoch, 2);
+    ck_assert_int_eq(group_of(1)->move_epoch, before + 2);
     reload_from_snapshot();
-    ck_assert_int_eq(group_of(1)->move_epoch, 2);
+    ck_assert_int_eq(group_of(1)->move_epoch, before + 2);
     want(1, 3, 5, 2, 4);
     ck_assert_int_eq(send(), KAFKA_NONE);
-    ck_assert_int_eq(group_of(1)->move_epoch, 3);
+    ck_assert_int_eq(group_of(1)->move_epoch, before + 3);
 }
 END_TEST
 

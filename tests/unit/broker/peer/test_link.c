@@ -56,6 +56,7 @@ static struct node *open_node(int32_t id, const char *cluster_id)
     char why[CONFIG_WHY_BYTES];
     ck_assert_int_eq(config_load(&(struct config_sources){0}, &node->config, why), STATUS_OK);
     broker->config = node->config;
+    broker->node_level->level = FORMAT_LEVEL_LATEST; /* it has no directory to store a rise in */
     broker->node_id = id;
     broker->cluster_id = cluster_id;
     broker->shard_count = SHARDS;
