@@ -19,7 +19,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the upgrade test builds earlier releases
+          fetch-depth: 0 # the upgrade test builds the last release
           persist-credentials: false
       - run: .ci/in-debian .ci/run
       - if: failure()

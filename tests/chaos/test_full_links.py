@@ -14,11 +14,10 @@ import time
 from dataclasses import dataclass, field
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "lib"), os.path.join(HERE, "..", "upgrade")]
+sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import cases
 import network
-import releases
 import toolchains
 from certificates import Authority
 from client import DEADLINE_S, NONE, read_batches, until, wait_for
@@ -34,7 +33,6 @@ TAGS = {
     "burst_beside_*": "realtime",
     "catch_up_*": "realtime",
 }
-RELEASE_0_6_0 = "de7c2d9a449af65e5a67290fdcbebc58dabecd42"
 SETTINGS = {"offsets.topic.num.partitions": 3, "min.insync.replicas": 2}
 RECORD_BYTES, PARTITIONS, BURST_PRODUCERS = 100_000, 12, 3
 IDEMPOTENT = {"enable.idempotence": True}
@@ -47,7 +45,6 @@ class Variant:
     shards: int = 2
     has_tls: bool = False  # between brokers
     controllers: int = 0  # separate ones
-    has_old_node: bool = False
     settings: dict = field(default_factory=dict)
     max_wait_s: float = 3  # of a quiet write, a commit and a topic's creation
     # Only of bursts:
@@ -77,7 +74,6 @@ BURSTS = {
     "with_1_shard": Variant(shards=1),
     "with_16_shards": Variant(shards=16),
     "with_separate_controllers": Variant(controllers=3),
-    "with_a_node_of_0_6_0": Variant(has_old_node=True, properties=IDEMPOTENT),
     # Each quiet partition gets its next write before the last one is acknowledged.
     "beside_steady_writes": Variant(quiet_rate=240, max_wait_s=1.5),
     "beside_replaying_consumers": Variant(mbit=60, replays=4),
@@ -86,9 +82,8 @@ CATCH_UPS = {
     "over_a_narrow_link": Variant(megabytes=72),
     "with_tls_and_1_shard": Variant(mbit=12, megabytes=48, shards=1, has_tls=True),
     "with_16_shards": Variant(megabytes=72, shards=16),
-    # Two reads are in flight, but not from a leader that cannot read ahead.
+    # Two reads are in flight.
     "at_a_distance": Variant(megabytes=48, partitions=2, round_trip_ms=80),
-    "from_0_6_0": Variant(megabytes=48, partitions=2, round_trip_ms=80, has_old_node=True),
 }
 
 
@@ -104,8 +99,6 @@ class Run:
         self.brokers = self.cluster.broker_ids
         if variant.has_tls:
             self.cluster.secure(Authority(stack.enter_context(tempfile.TemporaryDirectory())))
-        if variant.has_old_node:
-            self.cluster[self.brokers[0]].binary = releases.binary(RELEASE_0_6_0)
         stack.enter_context(self.cluster)
 
     def create(self, topic, assignment):
@@ -247,7 +240,7 @@ def play_burst(run, epochs):
         waits["commit"] = max(waits["commit"], seconds_of(commit, run.cluster, acked))
         if "creation" not in waits and acked > variant.records / 4:
             waits["creation"] = seconds_of(run.create, "new", spread(3, run.brokers))
-        if not variant.has_old_node and len(elections_since(run.cluster, epochs)) > PARTITIONS:
+        if len(elections_since(run.cluster, epochs)) > PARTITIONS:
             run.net.heal()  # the case has failed, and could take minutes
         return all(one.is_done() for one in burst) and "creation" in waits
 
@@ -288,10 +281,9 @@ def burst(variant):
         note = f"{seconds:.1f} s; " + ", ".join(f"{k} {s:.2f} s" for k, s in waits.items())
         print(f"{note}; that was {slowest.label}, due after {slowest.due - start:.2f} s")
         faults = run.record_faults()
-        if not variant.has_old_node:
-            faults["elections"] = sum(elections_since(cluster, epochs).values())
-            faults["fencings"] = run.fencings()
-            faults |= {name: s for name, s in waits.items() if s > variant.max_wait_s}
+        faults["elections"] = sum(elections_since(cluster, epochs).values())
+        faults["fencings"] = run.fencings()
+        faults |= {name: s for name, s in waits.items() if s > variant.max_wait_s}
         assert_none(faults)
         return note
 

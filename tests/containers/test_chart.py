@@ -27,7 +27,7 @@ from format_level import FORMAT_LEVEL
 from identity_providers import AUDIENCE, ISSUER, SigningKey
 from kcat import kcat
 
-RELEASE_0_7_0 = "3cf322922a5b3fce5dca03dc7ac9eecfadf7031e"
+RELEASE_0_7_0 = releases.BY_VERSION["0.7.0"]
 OLD_IMAGE, NEXT_IMAGE = "localhost/ottla:0.7.0", "localhost/ottla:next"
 ORDERS = {"topics": [{"name": "orders", "partitions": 12}]}
 ADMIN = ("-Xsasl.mechanism=SCRAM-SHA-512", "-Xsasl.username=admin", "-Xsasl.password=secret")
@@ -442,7 +442,7 @@ def records(*options):
 
 
 def use_chart_of_0_7_0(release):
-    export = f"git archive {RELEASE_0_7_0}:packaging/helm | tar -x -C {release.home}"
+    export = f"git archive {RELEASE_0_7_0.commit}:packaging/helm | tar -x -C {release.home}"
     engine.run("sh", "-c", export, cwd=engine.TOP)
     release.chart = str(release.home / "ottla")
 
@@ -528,7 +528,7 @@ def test_the_machine_keeps_its_kernel_settings():
 def prepare():
     chart_clients.haproxy()
     engine.podman("tag", engine.IMAGE, NEXT_IMAGE)
-    engine.build_with_binary(OLD_IMAGE, binary=releases.binary(RELEASE_0_7_0))
+    engine.build_with_binary(OLD_IMAGE, binary=RELEASE_0_7_0.binary())
     nodes.install(engine.IMAGE, NEXT_IMAGE, OLD_IMAGE)
 
 

@@ -237,8 +237,7 @@ def test_the_health_check_follows_the_broker():
 
 def prepare():
     """Builds the image of the first release."""
-    commit = releases.commits()[0]
-    binary = releases.binary(commit)
+    commit, binary = releases.ALL[0].commit, releases.ALL[0].binary()
     with tempfile.TemporaryDirectory() as context:
         engine.write(context + "/Dockerfile", subprocess.check_output(
             ["git", "-C", TOP, "show", commit + ":Dockerfile"], text=True))

@@ -45,6 +45,7 @@ SHARDS = os.environ.get("OTTLA_TEST_SHARDS")  # unless a test sets them
 REFERENCE = os.environ.get("OTTLA_TEST_REFERENCE") == "kafka"
 # Of all test processes of this user, wherever their data is.
 PORT_LOCKS = os.path.join(tempfile.gettempdir(), "ottla-ports-%d" % os.getuid())
+PORTS = (12000, 32000)
 _held_ports = []  # lock files of the ports this process has taken; closed when it ends
 
 
@@ -79,7 +80,7 @@ def free_ports(count, step):
     """The first of so many ports in a row, a multiple of `step`; likewise."""
     os.makedirs(PORT_LOCKS, exist_ok=True)
     for _ in range(1000):
-        first = random.SystemRandom().randrange(12000, 32000 - count) // step * step
+        first = random.SystemRandom().randrange(PORTS[0], PORTS[1] - count) // step * step
         locks = [hold_port(port) for port in range(first, first + count)]
         if None not in locks:
             _held_ports.extend(locks)

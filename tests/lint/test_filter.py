@@ -45,7 +45,7 @@ EXAMPLES = (
     ("kafka", "kafka.tools", "TopicCommandTest", "FetchRequestTest"),
     ("kafka", "FetchRequestTest:testZStd", "FetchRequestTest", "OffsetFetchRequestTest"),
     ("oracle", "transactions", "read_committed", "fetch"),
-    ("upgrade", "one_node_killed", "data:one_node_killed_from_8ff5503", None),
+    ("upgrade", "one_node_killed", "data:one_node_killed_from_0.1.0", None),
     ("containers", "stacks:", None, None),
     ("console", "truncated_with_login", "topics:a_topic_is_truncated_with_login", None),
 )

@@ -28,7 +28,7 @@ RUNNERS = {
 }
 THREADED = ("threads", "net_mailbox")  # the unit tests of code that several threads use
 SEARCHES = ("everything", "sim_cluster", "fuzz")
-GENERATES_CASES = re.compile(r'globals\(\)(\[f?"test_|\.update)|releases\.\w*for|"test_" \+')
+GENERATES_CASES = re.compile(r'globals\(\)(\[f?"test_|\.update)|for_last|cases_for|"test_" \+')
 
 
 @dataclass

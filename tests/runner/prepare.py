@@ -101,7 +101,7 @@ def prepare(tests):
         shell("say", "building the fuzz targets")
         shell("logged", TESTS / "fuzz" / "run.sh", build_dir("fuzz"), "build", *fuzzed)
     if "upgrade" in layers:
-        shell("say", "building the releases, unless they are cached")
+        shell("say", "building the last release, unless it is cached")
         # If that fails, each case says why.
         names = [test.name for test in tests if test.layer == "upgrade"]
         command = [sys.executable, TESTS / "upgrade/releases.py", *names]

@@ -6,7 +6,7 @@ toolchain when they are imported.
     @cases.tag("slow", "jvm")
     def test_a_case(): ...
 
-    TAGS = {"*": "jvm", "*_from_8ff5503": "slow"}     # for a whole script, and for generated cases
+    TAGS = {"*": "jvm", "*_from_0.1.0*": "slow"}     # for a whole script, and for generated cases
 
 tests/tiers.txt has the tags of the other tests.
 """

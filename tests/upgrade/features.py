@@ -16,7 +16,7 @@ import sasl
 import share
 import wire
 from client import NONE, Tail, batch, error_codes, wait_for
-from format_level import stored_level
+from clusters import FOREVER_MS, in_the_future
 from kcat import kcat
 from ottla import free_port
 from state import State, at_coordinator, at_leader, read_log, values
@@ -37,9 +37,7 @@ SETTINGS = {
     "group.share.assignment.interval.ms": 0,
 }
 UNSTABLE_OFFSET_COMMIT = 88
-JOURNAL_BYTES = "ottla_journal_written_bytes_total"
 RUN_BYTES = "ottla_log_run_bytes_total"
-RUNS_LEVEL = 6
 PLACED_PADDING = bytes(140000)  # above ottla.journal.bypass.bytes
 
 
@@ -107,7 +105,8 @@ class Transactions:
         for commit in (True, False):
             self.begin()
             self.end(commit)
-        self.begin()
+        with in_the_future(cluster):
+            self.begin()
 
     def begin(self):
         producer, index = self.producer, len(self.written)
@@ -116,7 +115,8 @@ class Transactions:
         self.first_offset = producer.send(self.topic, 0, [value])
         assert producer.add(self.held, 0) == NONE
         identity = (producer.id, producer.epoch, index)
-        records = delayed.batch([(value, delayed.after(0))], identity, delayed.TRANSACTIONAL)
+        due = delayed.at(delayed.now_ms())
+        records = delayed.batch([(value, due)], identity, delayed.TRANSACTIONAL)
         sent = delayed.produce(self.cluster, self.held, records, transactionalId=self.topic)
         assert sent["errorCode"] == NONE, sent
         fields = {
@@ -171,9 +171,9 @@ class Compaction:
 
     def __init__(self, cluster, number):
         self.cluster, self.topic, self.latest = cluster, f"table{number}", {}
-        cluster.create_topic(
-            self.topic, cleanup_policy="compact", segment_ms=100, max_compaction_lag_ms=100
-        )
+        configs = {"segment_ms": 100, "max_compaction_lag_ms": 100}
+        configs["delete_retention_ms"] = FOREVER_MS  # a mirror does not copy a broker's default
+        cluster.create_topic(self.topic, cleanup_policy="compact", **configs)
         self.write([("kept", "1"), ("changed", "1"), ("deleted", "1"), ("deleted", None)])
 
     def write(self, pairs):
@@ -203,7 +203,8 @@ class DelayedRecords:
         self.cluster, self.topic = cluster, f"delayed{number}"
         cluster.create_topic(self.topic, **delayed.ENABLED)
         producer, now = delayed.Producer(cluster, self.topic), delayed.now_ms()
-        producer.send([(b"late", delayed.at(now + delayed.HOUR_MS))] * 2)
+        with in_the_future(cluster) as ahead_ms:
+            producer.send([(b"late", delayed.at(now + ahead_ms + delayed.HOUR_MS))] * 2)
         producer.send([(b"delivered", delayed.at(now))])
         delayed.wait_value(cluster, self.topic, b"delivered")
         producer.send([(b"soon", delayed.at(delayed.now_ms() + 1000))])
@@ -339,17 +340,11 @@ class PlacedBatches:
         self.written.append(text + (PLACED_PADDING if tail else b""))
 
     def send_placed(self):
-        """True if the leader placed the batch, or is an upgraded node that places nothing until
-        the format level rises. Release 0.2.0 shows it only by the growth of its journal, to which
-        other load adds."""
+        """True if the leader placed the batch."""
         leader = self.cluster[self.cluster.wait_leader(self.topic)]
-        before = metrics.Scrape(leader)
+        before = metrics.Scrape(leader).total(RUN_BYTES)
         self.send(self.tail)
-        after = metrics.Scrape(leader)
-        if not before.select(RUN_BYTES):
-            return after.total(JOURNAL_BYTES) - before.total(JOURNAL_BYTES) < len(PLACED_PADDING)
-        placed = after.total(RUN_BYTES) - before.total(RUN_BYTES)
-        return placed >= len(PLACED_PADDING) or stored_level(leader) < RUNS_LEVEL
+        return metrics.Scrape(leader).total(RUN_BYTES) - before >= len(PLACED_PADDING)
 
     def check(self):
         for node in self.cluster:  # reads each replica, as the leader
@@ -378,11 +373,5 @@ class FeatureState(State):
         for part in self.parts:
             part.check()
 
-
-def install(cluster, release):
-    """Makes the release every node's binary, and returns the class of the state that it stores."""
-    for node in cluster:
-        cluster[node].binary = release
-        if not release.is_first:
-            configure(cluster[node])
-    return State if release.is_first else FeatureState
+    def check_open_transaction(self):
+        assert self.parts[self.KINDS.index(Transactions)].producer.state() == "Ongoing"

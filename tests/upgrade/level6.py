@@ -21,6 +21,7 @@ import mqtt
 import registry
 import tiering
 from client import NONE, PRODUCE, Tail, batch, produce_body, read_produce, wait_for
+from clusters import FOREVER_MS, NO_EXPIRY, of_size
 from features import Compaction, Router, wait_equal
 from state import TOPIC, at_coordinator, at_leader, read_log, values
 from tiering import EARLIEST, EARLIEST_LOCAL, Log, numbered, until
@@ -29,6 +30,11 @@ from transactional import TransactionalProducer
 INVALID_RECORD = 87
 SETTINGS = {
     **mirroring.SMALL,
+    **NO_EXPIRY,
+    "ottla.backup.retention.ms": -1,
+    "ottla.backup.verify.interval.ms": 0,
+    "ottla.remote.delete.grace.ms": FOREVER_MS,
+    "ottla.scrub.interval.ms": 0,
     "auto.leader.rebalance.enable": "false",
     "remote.log.storage.system.enable": "true",
     "remote.log.manager.task.interval.ms": 100,
@@ -36,13 +42,18 @@ SETTINGS = {
     "ottla.journal.bypass.bytes": 16384,
     "ottla.node.silent.ms": 5000,  # no failover because the machine is loaded
 }
+SOURCE_SETTINGS = mirroring.SMALL | NO_EXPIRY | {"log.cleaner.backoff.ms": 100}
+STORED = mqtt.STORED | {"session_expiry": 0xFFFFFFFF}  # never
 
 
-def configure(broker):
-    """Call it before the first start."""
-    broker.env |= tiering.NO_AWS
-    broker.dirs = log_dirs.spread(broker)
-    mqtt.enable(broker)
+def new_cluster(nodes, settings):
+    """Its nodes have two data directories and an MQTT listener."""
+    cluster = of_size(nodes, SETTINGS | settings)
+    for broker in cluster.nodes.values():
+        broker.env |= tiering.NO_AWS
+        broker.dirs = log_dirs.spread(broker)
+        mqtt.enable(broker)
+    return cluster
 
 
 def ottla(cluster, *words, status=0):
@@ -50,13 +61,19 @@ def ottla(cluster, *words, status=0):
     With another exit status than 0, the text of both outputs."""
     binary = getattr(cluster, "tool", cluster[1].command()[0])
     command = [binary, *map(str, words), "--json", "-b", cluster.bootstrap]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=300)
+    env = os.environ | getattr(cluster, "env", {})
+    done = subprocess.run(command, capture_output=True, text=True, timeout=300, env=env)
     assert done.returncode == status, done
     return done.stdout + done.stderr if status else json.loads(done.stdout)
 
 
 def expect(found, expected):
     assert found == expected, f"found {found}, expected {expected}"
+
+
+def check(kinds):
+    for kind in kinds:
+        kind.check()
 
 
 def each_leader(cluster, topic, nodes=None):
@@ -281,8 +298,8 @@ class Mqtt:
 
     def __init__(self, cluster):
         self.cluster, self.round = cluster, 0
-        mqtt.subscriber(cluster[1], "queue/#", "device", **mqtt.STORED).disconnect()
-        sender = mqtt.connect(cluster[1], "sender", **mqtt.STORED)
+        mqtt.subscriber(cluster[1], "queue/#", "device", **STORED).disconnect()
+        sender = mqtt.connect(cluster[1], "sender", **STORED)
         for topic, payload in (("kept", "old"), ("kept", "new"), ("cleared", "x"), ("cleared", "")):
             sender.publish("retained/" + topic, payload, retain=True, **self.PROPERTIES)
         self.write(sender)
@@ -301,7 +318,7 @@ class Mqtt:
 
     def check(self):
         broker = self.cluster[len(self.cluster)]
-        sender, device = (mqtt.connect(broker, one, **mqtt.STORED) for one in ("sender", "device"))
+        sender, device = (mqtt.connect(broker, one, **STORED) for one in ("sender", "device"))
         assert sender.connack.present and device.connack.present, "a session is lost"
         self.send_unreleased(sender, True)
         sender.ack(mqtt.PUBREL, self.PACKET_ID)
@@ -325,7 +342,8 @@ class Mirrors:
 
     def __init__(self, cluster, source):
         self.cluster, self.source, self.end = cluster, source, 0
-        source.create_topic("live")
+        source.create_topic("live", retention_ms=-1)
+        self.address = source.bootstrap
         table = Compaction(source, 0)
         for value in "23":
             table.write([("changed", value)])
@@ -353,11 +371,19 @@ class Mirrors:
     def check(self):
         for _ in each_leader(self.cluster, self.table):
             expect(self.read_table(), self.gapped)
+        self.check_mirrors()
+        if self.address != self.source.bootstrap:  # an archive's source has a new port
+            self.address = self.source.bootstrap
+            for name in ("live", self.table):
+                ottla(self.cluster, "mirror", "alter", name, "--from", self.address)
         self.write()
+        self.check_mirrors()
+
+    def check_mirrors(self):
         for topic, state in (("live", "running"), (self.table, "paused")):
             status = ottla(self.cluster, "mirror", "status", topic)
             keys = ("state", "source", "pattern", "sync_interval_ms", "throttle_bytes")
-            expect([*map(status.get, keys)], [state, self.source.bootstrap, topic, 200, 7000000])
+            expect([*map(status.get, keys)], [state, self.address, topic, 200, 7000000])
             with at_leader(self.cluster, topic) as client:
                 error, _ = client.produce(topic, 0, batch([b"x"], key=b"k"))
             expect(error, mirroring.POLICY_VIOLATION)
@@ -371,6 +397,7 @@ class ConsumptionArchive:
         cluster.create_topic("traced", ottla_consumption_archive_enable="true")
         Log(cluster, "traced").fill(5)
         self.write()
+        cluster.alter_configs(TOPIC, "__consumption_archive", {"retention.ms": "-1"})
 
     def trace(self):
         events = ottla(self.cluster, "trace", "traced", 0, 2)

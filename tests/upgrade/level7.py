@@ -19,12 +19,12 @@ import registry
 import volumes
 from client import NONE, batch, until, wait_equal, wait_for
 from cluster import Cluster
+from clusters import DAY_MS, in_the_future, restart_all
 from disk_files import flip
 from kcat import kcat
 from level6 import commit, each_leader, expect, files, ottla
 from mirroring import POLICY_VIOLATION
 from state import BROKER, TOPIC, at_leader
-from test_data import restart_all
 from tiering import EARLIEST, Log, numbered
 
 INVALID_REPLICA_ASSIGNMENT, INVALID_REQUEST = 39, 42
@@ -46,9 +46,12 @@ def read_values(cluster, topic):
 
 
 def send_delayed(cluster, topic, count):
-    """Creates a topic with records that wait for an hour."""
-    cluster.create_topic(topic, **delayed.ENABLED)
-    delayed.Producer(cluster, topic).send([(b"late", delayed.after(delayed.HOUR_MS))] * count)
+    """Creates a topic with records that wait."""
+    cluster.create_topic(topic, retention_ms=-1, **delayed.ENABLED)
+    producer = delayed.Producer(cluster, topic)
+    with in_the_future(cluster) as ahead_ms:
+        due = delayed.at(delayed.now_ms() + ahead_ms + delayed.HOUR_MS)
+        producer.send([(b"late", due)] * count)
 
 
 class Written:
@@ -166,13 +169,9 @@ class PastProducers:
         cluster.create_topic("t")
         producers = past_producers.new_producers(cluster, 2 * self.PAIRS)
         self.unused, self.expired = producers[::2], producers[1::2]
-        # From 0.6.0 on, the expiry ignores the records' timestamps.
-        is_current = cluster[1].binary is None or cluster[1].binary.level >= 9
-        if is_current:
-            cluster.alter_configs(BROKER, "", {"producer.id.expiration.ms": "1000"})
+        cluster.alter_configs(BROKER, "", {"producer.id.expiration.ms": "1000"})
         past_producers.write_and_expire(cluster, self.expired)
-        if is_current:
-            cluster.alter_configs(BROKER, "", {"producer.id.expiration.ms": None})
+        cluster.alter_configs(BROKER, "", {"producer.id.expiration.ms": None})
         with past_producers.at_leader(cluster) as client:
             expect(client.delete_records("t", 0, -1), (self.PAIRS, NONE))
         restart_all(cluster, Cluster.stop, cluster[1].binary)
@@ -215,6 +214,7 @@ class TopicGuards:
         cluster.create_topic(
             "guarded",
             internal_segment_bytes=200,
+            retention_ms=DAY_MS,
             ottla_deletion_protection_enable="true",
             ottla_retention_groups="slow",
         )
@@ -318,6 +318,7 @@ class Mirrors:
 
     def __init__(self, cluster, source):
         self.cluster, self.is_staged = cluster, True
+        self.source, self.address = source, source.bootstrap
         self.source_id = source.metadata(1, [])["clusterId"]
         for name in ("gapped", "promoted", "staged"):
             send_delayed(source, name, 2)
@@ -331,10 +332,11 @@ class Mirrors:
                 expect(client.delete_records(name, 0, -1), (8, NONE))
             self.run("resume", name)
             wait_equal("the end of the copy", Log(cluster, name).offset, log.offset())
-        self.run("promote", "promoted", "--accept-loss")
-        assert self.GAP in self.run("promote", "staged", status=1)
-        leader = cluster[cluster.wait_leader("staged")]
-        until("the staged records", lambda: b"late" in content(files(leader, "staged-0/*/*.log")))
+        with in_the_future(cluster):
+            self.run("promote", "promoted", "--accept-loss")
+            assert self.GAP in self.run("promote", "staged", status=1)
+            leader = cluster[cluster.wait_leader("staged")]
+            until("the staging", lambda: b"late" in content(files(leader, "staged-0/*/*.log")))
 
     def run(self, *words, status=0):
         return ottla(self.cluster, "mirror", *words, status=status)
@@ -347,11 +349,16 @@ class Mirrors:
 
     def check(self):
         self.wait_status("gapped", "source_id", self.source_id)
+        if self.address != self.source.bootstrap:  # an archive's source has a new port
+            self.address = self.source.bootstrap
+            for name in ("gapped", "staged"):
+                self.run("alter", name, "--from", self.address)
         self.wait_status("gapped", "problems", "deleted 3 offsets of partition 0")
         self.wait_status("promoted", "losses", self.GAP)
         delayed.wait_waiting(self.cluster, "promoted", 2)
         if self.is_staged and any(self.cluster[node].binary is None for node in self.cluster):
-            self.run("promote", "staged", "--accept-loss")
+            with in_the_future(self.cluster):  # a mirror copies no longer delay than two years
+                self.run("promote", "staged", "--accept-loss")
             self.is_staged = False
         if not self.is_staged:
             delayed.wait_waiting(self.cluster, "staged", 2)
@@ -393,12 +400,13 @@ class RegistryMarker:
     """The mark in _schemas by which a registry that 0.3.0 never wrote serves older Java clients."""
 
     def __init__(self, cluster):
-        self.cluster, self.api = cluster, registry.of_broker(cluster[1])
-        self.number = self.api.register("marked", '"int"')
+        self.cluster = cluster
+        self.number = registry.of_broker(cluster[1]).register("marked", '"int"')
         assert b'"legacyDefault":true' in b"".join(read_values(cluster, "_schemas"))
 
     def check(self):
-        java = registry.Registry(self.api.port, self.api.prefix, {"User-Agent": "Java/17.0.9"})
+        api = registry.of_broker(self.cluster[1])
+        java = registry.Registry(api.port, api.prefix, {"User-Agent": "Java/17.0.9"})
         expect(java.get(f"/schemas/ids/{self.number}"), {"schema": '"int"'})
 
 

@@ -15,11 +15,11 @@ import level7
 import mirroring
 from client import NONE, batch, until, wait_equal
 from cluster import Cluster
+from clusters import NO_EXPIRY, SingleNode, restart_all
 from level6 import commit, committed, each_leader, expect, files, ottla
 from level7 import Written, content, read_values
 from past_producers import NOT_ENOUGH_REPLICAS, new_producers
 from state import at_leader
-from test_data import SingleNode, restart_all
 
 SETTINGS = level7.SETTINGS
 PRODUCER_ID_GAP = 1 << 33
@@ -39,7 +39,10 @@ def identity(cluster, topic):
 
 def twin_of(cluster):
     """A broker with the same cluster id, as the source of a mirror that keeps the identity."""
-    return SingleNode(mirroring.SMALL | {"cluster.id": cluster.metadata(1, [])["clusterId"]})
+    cluster_id = cluster.metadata(1, [])["clusterId"]
+    twin = SingleNode(mirroring.SMALL | NO_EXPIRY | {"cluster.id": cluster_id})
+    twin[1].env |= cluster[1].env
+    return twin
 
 
 class RecoveredQuorum:
@@ -141,7 +144,7 @@ class SwitchedTopic:
 
     def __init__(self, cluster, source):
         self.cluster = cluster
-        source.create_topic(self.TOPIC)
+        source.create_topic(self.TOPIC, retention_ms=-1)
         self.log = Written(source, self.TOPIC)
         for _ in range(self.COPIED):
             self.log.append()
@@ -187,11 +190,14 @@ class JournalDevice:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        for broker in cluster.nodes.values():
-            broker.overrides["ottla.journal.dirs"] = str(self.root(broker))
+        self.configure()
         restart_all(cluster, Cluster.stop, cluster[1].binary)
         cluster.create_topic("journaled")
         self.log = Written(cluster, "journaled")
+
+    def configure(self):
+        for broker in self.cluster.nodes.values():
+            broker.overrides["ottla.journal.dirs"] = str(self.root(broker))
 
     @staticmethod
     def root(broker):

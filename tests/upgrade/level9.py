@@ -9,26 +9,24 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import checkpoint_files
 import level8
 import mqtt
-import checkpoint_files
 import share
 import volumes
 import wire
 from client import NONE, SHARE_KEY, batch, error_codes, until, wait_equal
 from cluster import Cluster
+from clusters import DAY_MS, FOREVER_MS, in_the_future, restart_all, wait_in_sync
 from features import Router, consume
-from level6 import commit, committed, each_leader, expect, files, ottla
+from level6 import STORED, commit, committed, each_leader, expect, files, ottla
 from level7 import Written
 from state import TOPIC, at_coordinator, at_leader
-from test_data import restart_all
-from test_rolling import wait_in_sync
 from transactional import TransactionalProducer
 
 SETTINGS = level8.SETTINGS | share.SETTINGS
 CHECKS = 4  # the max number for one kind
 CONTROL, COMMIT_KEY, ABORT_KEY = 0x20, b"\0\0\0\1", b"\0\0\0\0"
-DAY_MS = 86400000
 
 
 def stored_batches(cluster, topic):
@@ -88,7 +86,7 @@ class LostTails:
         self.queue = new_queue(cluster, "mqtt")
         commit(cluster, "reader", "mqtt", 0)
         for name in ("reader", *self.absent):
-            mqtt.subscriber(cluster[1], "a", name, **mqtt.STORED).disconnect()
+            mqtt.subscriber(cluster[1], "a", name, **STORED).disconnect()
         self.producers = [TransactionalProducer(Router(cluster, one), one) for one in self.absent]
         for producer in self.producers:
             producer.send("markers", 0, [b"committed"])
@@ -110,8 +108,9 @@ class LostTails:
         self.read_on("lost", 5)
         for name in self.absent:
             self.receive(name, self.payloads)
-        for producer in self.producers:
-            producer.end(True)
+        with in_the_future(self.cluster):
+            for producer in self.producers:
+                producer.end(True)
         self.payloads = []
 
     def survivors(self):
@@ -122,7 +121,7 @@ class LostTails:
         return committed(self.cluster, "reader", "mqtt"), self.queue.summary()["startOffset"]
 
     def receive(self, name, payloads):
-        device = mqtt.connect(self.cluster[1], name, **mqtt.STORED)
+        device = mqtt.connect(self.cluster[1], name, **STORED)
         expect(device.payloads(len(payloads)), payloads)
         device.disconnect()
 
@@ -174,7 +173,7 @@ class OffsetIds:
         self.offset += 1
         topics = [{"name": self.NAME, "partitions": [{"committedOffset": self.offset}]}]
         with at_coordinator(self.cluster, self.NAME) as client:
-            fields = {"groupId": self.NAME, "retentionTimeMs": DAY_MS, "topics": topics}
+            fields = {"groupId": self.NAME, "retentionTimeMs": FOREVER_MS, "topics": topics}
             expect(error_codes(client.call("OffsetCommit", 2, **fields)), {NONE})
         stored = [
             record["value"]
@@ -196,11 +195,14 @@ class PreferredRack:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        for node in cluster:
-            cluster[node].overrides["broker.rack"] = f"rack{node}"
+        self.configure()
         restart_all(cluster, Cluster.stop, cluster[1].binary)
         cluster.create_on("racked", [1, 2, 3])
         self.prefer(3)
+
+    def configure(self):
+        for node in self.cluster:
+            self.cluster[node].overrides["broker.rack"] = f"rack{node}"
 
     def prefer(self, node):
         self.node = node
@@ -247,7 +249,7 @@ class ImportedTransactionalId:
 
     def __init__(self, cluster, source):
         self.cluster, self.values = cluster, []
-        source.create_topic(self.NAME)
+        source.create_topic(self.NAME, retention_ms=-1)
         self.producer = TransactionalProducer(Router(source, self.NAME), self.NAME)
         self.write()
         level8.SwitchedTopic(cluster, source).promote()
@@ -294,7 +296,7 @@ def write_kinds(cluster, store, source):
     kinds = [SegmentSummaries(cluster)]
     if len(cluster) == 3:
         kinds.append(PreferredRack(cluster))
-    with level8.twin_of(cluster) as twin:
+    with in_the_future(cluster), level8.twin_of(cluster) as twin:
         kinds.append(ImportedTransactionalId(cluster, twin))
     if len(cluster) == 3:
         kinds += [LostTails(cluster), MoveEpoch(cluster)]

@@ -1,17 +1,17 @@
-"""The released brokers: each commit of releases.txt, built from the git history.
+"""The releases of releases.txt, and their binaries, built from the git history.
 
 A binary is built once and kept in OTTLA_CACHE. If it is not there and the history lacks the commit
-(a shallow clone, or no .git), the tests of that release are skipped, or fail with CI=true.
+(a shallow clone, or no .git), the tests that need it are skipped, or fail with CI=true.
 
-usage: releases.py [CASE..]      builds them all, or those that these cases name
+usage: releases.py [CASE..]      builds the last release, unless none of these cases needs it
 """
 import functools
-import math
 import os
 import shutil
 import subprocess
 import sys
 import tempfile
+from typing import NamedTuple
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
@@ -19,17 +19,6 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 import cases
 import toolchains
 from ottla import TOP
-
-
-def levels():
-    """{commit: its highest format level}, the oldest first."""
-    with open(os.path.join(HERE, "releases.txt")) as lines:
-        rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
-    return {commit: int(level) for commit, level in rows}
-
-
-def commits():
-    return list(levels())
 
 
 def build(commit, folder):
@@ -62,17 +51,9 @@ def build(commit, folder):
         shutil.copy(os.path.join(source, "build", "ottla"), folder)
 
 
-def binary(commit):
-    with toolchains.cached("release-" + commit, []) as (folder, new):
-        if new:
-            build(commit, folder)
-    return os.path.join(folder, "ottla")
+class Binary(str):
+    """The path of a release's program."""
 
-
-class Release(str):
-    """The path of a release's binary."""
-
-    is_first = False  # 0.1.0, which has format level 1 and none of the later features
     commit = ""
     level = 0
 
@@ -84,43 +65,48 @@ class Release(str):
         return done.stdout
 
 
-def run_case(scenario, commit):
+class Release(NamedTuple):
+    version: str
+    commit: str
+    level: int
+
+    def binary(self):
+        with toolchains.cached("release-" + self.commit, []) as (folder, new):
+            if new:
+                build(self.commit, folder)
+        found = Binary(os.path.join(folder, "ottla"))
+        found.commit, found.level = self.commit, self.level
+        return found
+
+
+def read_all():
+    with open(os.path.join(HERE, "releases.txt")) as lines:
+        rows = [line.split() for line in lines if line.strip() and not line.startswith("#")]
+    return [Release(version, commit, int(level)) for version, commit, level in rows]
+
+
+ALL = read_all()
+LAST = ALL[-1]
+BY_VERSION = {release.version: release for release in ALL}
+SUFFIX = "_with_" + LAST.version
+
+
+def run_case(scenario):
     try:
-        release = Release(binary(commit))
-        release.commit, release.level = commit, levels()[commit]
-        release.is_first = commit == commits()[0]
-        return scenario(release)
+        return scenario(LAST.binary())
     except toolchains.Unavailable as why:
         raise cases.Skip(why) from why
 
 
-def cases_for(selected, scenarios):
-    """Cases for cases.main: NAME_from_COMMIT calls the scenario with the Release."""
-    return {f"test_{name}_from_{commit[:7]}": functools.partial(run_case, scenario, commit)
-            for commit in selected for name, scenario in scenarios.items()}
-
-
-def for_each(**scenarios):
-    return cases_for(commits(), scenarios)
-
-
-def for_first(**scenarios):
-    """For scenarios that need a node of format level 1."""
-    return cases_for(commits()[:1], scenarios)
-
-
-def for_later(**scenarios):
-    return cases_for(commits()[1:], scenarios)
-
-
-def for_levels(first, last=math.inf, /, **scenarios):
-    """For the releases whose highest format level is in this inclusive range."""
-    return cases_for([one for one, level in levels().items() if first <= level <= last], scenarios)
+def for_last(**scenarios):
+    """Cases for cases.main: NAME_with_VERSION calls the scenario with the last release's Binary."""
+    return {f"test_{name}{SUFFIX}": functools.partial(run_case, scenario)
+            for name, scenario in scenarios.items()}
 
 
 if __name__ == "__main__":
     try:
-        named = " ".join(sys.argv[1:] or commits())
-        print("\n".join(binary(commit) for commit in commits() if commit[:7] in named))
+        if SUFFIX in " ".join(sys.argv[1:] or [SUFFIX]):
+            print(LAST.binary())
     except toolchains.Missing as missing:
         sys.exit(str(missing))

@@ -17,6 +17,7 @@ from client import (
     read_batches,
     wait_for,
 )
+from clusters import NO_EXPIRY
 from kcat import kcat
 
 TOPIC, BROKER = 2, 4
@@ -24,7 +25,7 @@ OFFSET_OUT_OF_RANGE, OUT_OF_ORDER_SEQUENCE = 1, 45
 SESSION_MS = 600000
 RECORDS, BULK_BATCHES, BULK_PADDING = 50, 25, bytes(60000)
 SETTINGS = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 4,
-            "auto.create.topics.enable": "false"}
+            "auto.create.topics.enable": "false", **NO_EXPIRY}
 
 
 def at_leader(cluster, topic, partition=0):
@@ -84,7 +85,7 @@ class State:
     def check(self):
         for topic, partitions in self.topics.items():
             self.cluster.wait_led(topic, partitions)
-        assert self.read_identity() == self.identity
+        assert self.read_identity() == self.identity[:len(self.cluster)]
         self.check_topics()
         self.check_records()
         self.check_producer()

@@ -1,93 +1,110 @@
 #!/usr/bin/env python3
-"""Data written by a release opens whole with today's build: after a clean stop and after kill -9,
-on one node and on three.
+"""Data of each release opens whole with today's build: after a clean stop and after kill -9, on one
+node and on three. This script has the kinds of data of state.py and features.py.
 """
-import functools
+
 import os
-import subprocess
+import re
 import sys
+from functools import partial
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import archives
 import cases
 import features
 import releases
+from client import wait_equal
 from cluster import Cluster
+from clusters import FLOOR, expect_level, in_the_future, of_size, restart_all, wait_in_sync
 from format_level import FORMAT_LEVEL, stored_level
-from ottla import Broker
 from state import SETTINGS
 
 TAGS = {
     "*_stopped_*": "slow",
-    "a_rollback_*": "slow",
-    "three_*_84aa620": "slow",
-    "*_dd67d65": "slow",
-    "*_8c2a3f3": "slow",
-    "*_7029478": "slow",
-    "three_*_3cf3229": "slow",
-    "*_de7c2d9": "slow",
+    "*_0.[13-7].0_a_year_later": "slow",
+    "three_nodes_*_0.[2-7].0*": "slow",
+    "an_absent_node_*_0.[1-57].0": "slow",
 }
 
 
-class SingleNode(Cluster):
-    """A broker in single-node mode, with Cluster's interface."""
-
-    def __init__(self, overrides):
-        super().__init__(0)
-        self.nodes[1] = Broker({"node.id": 1, **overrides})
-
-
-def restart_all(cluster, end, binary):
-    for node in cluster:
-        end(cluster, node)
-    for node in cluster:
-        cluster[node].binary = binary
-    cluster.start_all()
+def check_guard_line(broker):
+    """Release 0.1.0 takes the first directory.id, and does not start because it is invalid."""
+    text = Path(broker.data_dir, "meta.properties").read_text()
+    guard, own = re.findall(r"(?m)^ ?directory\.id[=:](.*)$", text)
+    assert re.fullmatch(r"[\w-]{22}", own) and not re.fullmatch(r"[\w-]{22}", guard), text
 
 
-def upgrade(nodes, end, release):
-    cluster = SingleNode(SETTINGS) if nodes == 1 else Cluster(nodes, SETTINGS)
-    new_state = features.install(cluster, release)
-    with cluster:
+class OneNode(archives.Scenario):
+    LEVEL, NODES = 1, 1
+
+    def set_up(self):
+        self.cluster = of_size(self.NODES, SETTINGS)
+        for node in self.cluster:
+            features.configure(self.cluster[node])
+
+    def write(self, binary):
         # The first round is in a checkpoint; after a kill the second is in the journal.
-        states = [new_state(cluster, 0).write()]
-        restart_all(cluster, Cluster.stop, release)
-        states.append(new_state(cluster, 1).write())
-        restart_all(cluster, end, None)
-        for state in states:
-            state.check()
-        # Today's build writes on, and reads the mixture.
-        states.append(new_state(cluster, 2).write())
-        restart_all(cluster, end, None)
-        for state in states:
-            state.check()
+        cluster = self.start(binary)
+        self.states = [features.FeatureState(cluster, 0).write()]
+        with in_the_future(cluster):  # or the next visit there would end the open transaction
+            restart_all(cluster, Cluster.stop, binary)
+            self.states[0].check_open_transaction()
+        self.states.append(features.FeatureState(cluster, 1).write())
+        for state in self.states:
+            state.check_open_transaction()
 
+    def check(self):
+        assert stored_level(self.cluster[1]) == self.release.level
+        cluster = self.start()
+        expect_level(cluster, FORMAT_LEVEL)
+        for node in cluster:
+            check_guard_line(cluster[node])
+        self.check_states()
+        if not self.ahead_ms:  # today's build writes on, and reads the mixture
+            self.states.append(features.FeatureState(cluster, 2).write())
+            restart_all(cluster, self.end, None)
+            self.check_states()
 
-def rollback(release):
-    """A node can go back to the release unless the format level has risen."""
-    cluster = SingleNode(SETTINGS)
-    new_state = features.install(cluster, release)
-    with cluster:
-        states, level = [new_state(cluster, 0).write()], stored_level(cluster[1])
-        assert level == release.level, f"releases.txt must have level {level}"
-        restart_all(cluster, Cluster.stop, None)
-        states.append(new_state(cluster, 1).write())
-        if level < FORMAT_LEVEL:
-            cluster.stop(1)
-            cluster[1].binary = release
-            done = subprocess.run(cluster[1].command(), capture_output=True, text=True, timeout=30)
-            assert f"has format level {FORMAT_LEVEL}" in done.stdout + done.stderr, done
-            cluster[1].binary = None
-            cluster.start_all()
-        else:
-            restart_all(cluster, Cluster.stop, release)
-        for state in states:
+    def check_states(self):
+        for state in self.states:
             state.check()
 
+
+class ThreeNodes(OneNode):
+    NODES = 3
+
+
+def with_an_absent_node(release):
+    """Two nodes raise the level and serve all data. The third joins later, and leads."""
+    with archives.unpack(ThreeNodes, release, "killed") as archive:
+        cluster = archive.cluster
+        absent = cluster.nodes.pop(3)
+        try:
+            for node in cluster:
+                cluster.start(node, wait=False)
+            for node in cluster:
+                cluster[node].wait_ready()
+            wait_equal("the brokers", lambda: {1, 2} <= set(cluster.brokers(1)), True)
+            expect_level(cluster, FLOOR)
+            archive.check_states()
+        finally:
+            cluster.nodes[3] = absent
+        assert stored_level(absent) == release.level
+        cluster.start(3)
+        cluster.wait_brokers(3)
+        expect_level(cluster, FORMAT_LEVEL)
+        wait_in_sync(cluster)
+        for topic in archive.states[1].topics:
+            cluster.give_lead(topic, 0, 3)
+        archive.check_states()
+
+
+SCENARIOS = [OneNode, ThreeNodes]
 
 if __name__ == "__main__":
-    cases.main("upgrade", releases.for_later(a_rollback=rollback) | releases.for_each(
-        one_node_stopped=functools.partial(upgrade, 1, Cluster.stop),
-        one_node_killed=functools.partial(upgrade, 1, Cluster.kill),
-        three_nodes_stopped=functools.partial(upgrade, 3, Cluster.stop),
-        three_nodes_killed=functools.partial(upgrade, 3, Cluster.kill)))
+    chosen = archives.cases_for(SCENARIOS)
+    for one in releases.ALL:
+        chosen[f"test_an_absent_node_from_{one.version}"] = partial(with_an_absent_node, one)
+    cases.main("upgrade", chosen)

@@ -7,7 +7,6 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
-import acls
 import cases
 import releases
 import wire
@@ -17,10 +16,9 @@ from format_level import FORMAT_LEVEL, PEER_PROTOCOL, PEER_VERSIONS, level_of, s
 from ottla import Broker
 from state import read_log, values
 
-TAGS = {"a_dead_broker_*_8ff5503": "slow", "an_old_controller_*": "slow"}
-
 UNSUPPORTED_VERSION = 35
-TOO_OLD = (f"the cluster format level is {FORMAT_LEVEL}, but node 3 reads levels up to 1: "
+OLD = releases.LAST.level
+TOO_OLD = (f"the cluster format level is {FORMAT_LEVEL}, but node 3 reads levels up to {OLD}: "
            "upgrade that node")
 
 
@@ -111,22 +109,6 @@ def test_the_level_is_in_snapshots():
             assert node in cluster.brokers(node) and level_of(cluster, node) == FORMAT_LEVEL
 
 
-def downgrade(release):
-    cluster = Cluster(0)
-    cluster.nodes[1] = Broker({"node.id": 1})
-    cluster[1].binary = release
-    with cluster:
-        cluster.create_topic("t")
-        cluster.produce("t", 0, batch([b"kept"]))
-        upgrade(cluster, 1)
-        cluster.kill(1)
-        cluster[1].binary = release
-        assert "meta.properties cannot be read" in failed_start(cluster[1])
-        cluster[1].binary = None
-        cluster.start(1)
-        assert values(read_log(cluster, "t")[1]) == [b"kept"]
-
-
 def late_voter(release):
     """A new cluster does not wait for a voter that is not up, and rejects it if it is old."""
     with running(Cluster(3), 1, 2) as cluster:
@@ -157,8 +139,9 @@ def dead_broker(release):
         for node, binary in ((1, None), (2, None), (2, release), (2, None)):
             upgrade(cluster, node, binary)
             assert node in cluster.brokers(node)
-        wait_logged(cluster[1], "stays at 1, and newer features stay off: node 3 has not connected")
-        assert [(level_of(cluster, n), stored_level(cluster[n])) for n in (1, 2)] == [(1, 1)] * 2
+        wait_logged(cluster[1], "and newer features stay off: node 3 has not connected")
+        for node in (1, 2):
+            assert level_of(cluster, node) == stored_level(cluster[node]) == OLD
         with cluster.connect(1) as client:
             assert client.call("UnregisterBroker", 0, brokerId=3)["errorCode"] == NONE
         wait_level(cluster, (1, 2))
@@ -185,57 +168,31 @@ def old_controller(release):
             upgrade(cluster, 3, release)
         wait_for("the reason", lambda: any("node 3 reads no higher level" in log_of(cluster[node])
                                            for node in (1, 2)), 30, 0.1)
-        assert level_of(cluster, 1) == level_of(cluster, 2) == 1
+        assert level_of(cluster, 1) == level_of(cluster, 2) == OLD
         upgrade(cluster, 3)
         wait_level(cluster, cluster)
 
 
-def early_authorizer(release):
-    """An old controller takes no principal, so the upgraded broker authorizes for it."""
-    cluster = Cluster(2, voters=1)
-    with acls.users() as users:
-        cluster[1].binary = release
-        users.secure(cluster[2])
-        rule = acls.acl("alice", acls.CREATE, acls.TOPIC, "hers")
-        with cluster:
-            with cluster.connect(2) as admin, users.connect(cluster[2], "alice") as alice:
-                assert admin.create_topics([("t", 1, {})]) == {"t": NONE}
-                assert alice.create_topics([("hers", 1, {})]) == {"hers": acls.CLUSTER_DENIED}
-                assert acls.create(admin, [rule]) == [UNSUPPORTED_VERSION]
-                upgrade(cluster, 1)
-                wait_level(cluster, cluster)
-                acls.grant(admin, rule)
-                created = alice.create_topics([("hers", 1, {}), ("other", 1, {})])
-                assert created == {"hers": NONE, "other": acls.TOPIC_DENIED}
-
-
-def announced_level(release):
-    """A peer's announcement marks the directory and ends the links to old nodes at once."""
-    cluster = Cluster(3)
-    for node in cluster:
-        cluster[node].binary = release
-    with cluster:
-        upgrade(cluster, 1)
-        cluster.wait_brokers(3)
+def test_a_peer_with_a_higher_level_has_no_link():
+    """It may have that level in its hello, or announce it later."""
+    with Cluster(3) as cluster:
         address = cluster[1].overrides["listeners"].rpartition("//")[2]
         hello = {**PEER_VERSIONS, "clusterId": cluster.cluster_id, "nodeId": 9, "wantedId": 1,
-                 "incarnation": os.urandom(16), "shardCount": 1, "lastVersion": 9}
-        newer = wire.Conn(address).call("PeerHello", 1, **hello, formatLevel=FORMAT_LEVEL + 1)
+                 "incarnation": os.urandom(16), "shardCount": 1, "lastVersion": PEER_PROTOCOL + 1}
+        newer = wire.Conn(address).call("PeerHello", 2, **hello, formatLevel=FORMAT_LEVEL + 1)
         assert newer["errorCode"] == UNSUPPORTED_VERSION, newer
         assert f"node 1 reads levels up to {FORMAT_LEVEL}" in newer["errorMessage"], newer
-        for level, logged, stored in ((FORMAT_LEVEL + 1, "does not read the peer's", 1),
-                                      (FORMAT_LEVEL, TOO_OLD, FORMAT_LEVEL)):
-            link = wire.Conn(address)
-            accepted = link.call("PeerHello", 1, **hello, formatLevel=1)
-            assert (accepted["errorCode"], accepted["version"]) == (NONE, PEER_PROTOCOL), accepted
-            link.send("PeerFormatLevel", 0, level=level)
-            wait_logged(cluster[1], logged)
-            assert stored_level(cluster[1]) == stored
-        wait_logged(cluster[3], TOO_OLD)
+        link = wire.Conn(address)
+        accepted = link.call("PeerHello", 2, **hello, formatLevel=FORMAT_LEVEL)
+        assert (accepted["errorCode"], accepted["version"]) == (NONE, PEER_PROTOCOL), accepted
+        link.send("PeerFormatLevel", 0, level=FORMAT_LEVEL + 1)
+        wait_logged(cluster[1], "does not read the peer's")
+        assert stored_level(cluster[1]) == FORMAT_LEVEL
 
 
 if __name__ == "__main__":
-    cases.main("upgrade", {**globals(), **releases.for_first(
-        a_late_voter=late_voter, a_dead_broker=dead_broker, an_old_controller=old_controller,
-        an_announced_level=announced_level, no_downgrade=downgrade,
-        an_early_authorizer=early_authorizer)})
+    chosen = dict(globals())
+    if OLD < FORMAT_LEVEL:  # otherwise the last release holds nothing back
+        chosen |= releases.for_last(a_late_voter=late_voter, a_dead_broker=dead_broker,
+                                    an_old_controller=old_controller)
+    cases.main("upgrade", chosen)

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """A release has filled its disk to the last byte, and this build gets out.
 
-Release 0.2.0 leaves no reserve. Later ones leave the part of theirs that they have not used.
+It leaves the part of its reserve that it has not used. Release 0.2.0 had no reserve.
 """
 
 import functools
 import os
 import sys
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
@@ -19,18 +20,10 @@ from full_disk import LARGE, SMALL
 from mounts import Mounted, enter_namespace
 from ottla import Broker
 
-TAGS = {
-    "*_on_ext4_*": "slow",
-    "*_on_xfs_*": "slow",
-    "*_84aa620": "slow",
-    "*_dd67d65": "slow",
-    "*_8c2a3f3": "slow",
-    "*_7029478": "slow",
-    "*_de7c2d9": "slow",
-}
+TAGS = {"*_on_ext4_*": "slow", "*_on_xfs_*": "slow"}
 
 
-def get_out(kind, mib, size, way_out, release):
+def get_out(kind, mib, size, way_out, has_reserve, release):
     with Mounted(kind, mib) as disk:
         broker = Broker(metrics.listener(), data_dir=disk.data)
         broker.binary = release
@@ -39,6 +32,8 @@ def get_out(kind, mib, size, way_out, release):
                 full_disk.create_topics(client)
                 assert full_disk.fill(client, size) == STORAGE_ERROR
             broker.stop()
+            if not has_reserve:
+                Path(broker.data_dir, ".reserve").unlink(missing_ok=True)
             disk.take_the_rest()
             os.truncate(broker.log_path, 0)
             broker.binary = None
@@ -49,7 +44,10 @@ def get_out(kind, mib, size, way_out, release):
 if __name__ == "__main__":
     enter_namespace("upgrade")
     scenarios = {
-        f"{way_out.__name__}_on_{kind}": functools.partial(get_out, kind, mib, size, way_out)
+        f"{way_out.__name__}_on_{kind}{suffix}": functools.partial(
+            get_out, kind, mib, size, way_out, has_reserve
+        )
+        for suffix, has_reserve in (("", True), ("_no_reserve", False))
         for kind, mib, size, way_out in (
             ("ext4", 120, LARGE, full_disk.delete_records),
             ("ext4", 120, SMALL, full_disk.delete_topic),
@@ -60,4 +58,4 @@ if __name__ == "__main__":
             ("xfs", 320, LARGE, full_disk.delete_topic),
         )
     }
-    cases.main("upgrade", releases.for_later(**scenarios))
+    cases.main("upgrade", releases.for_last(**scenarios))

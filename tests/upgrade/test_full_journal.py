@@ -17,17 +17,13 @@ import journal_dump
 import metrics
 import releases
 from client import until
+from clusters import use
 from full_journal import SMALL, Load, end, fill, new_cluster, start, wait_size
 
 SIZE = SMALL["journal.size.bytes"]
 SETTINGS = SMALL | {"checkpoint.interval.ms": 1000}
 MAX_STARTS = 10
 FILES = 4
-
-
-def use(cluster, binary):
-    for broker in cluster.nodes.values():
-        broker.binary = binary
 
 
 def has_no_room(broker):
@@ -86,4 +82,4 @@ if __name__ == "__main__":
         for name, has_hung in (("killed", False), ("hung", True))
         for nodes, count in (("alone", 1), ("all_three", 3))
     }
-    cases.main("upgrade", releases.for_levels(10, 10, **scenarios))
+    cases.main("upgrade", releases.for_last(**scenarios))

@@ -6,28 +6,40 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import archives
 import cases
-import releases
-from histories import SNAPSHOTS, controllers_start_over, stack
+from clusters import NO_EXPIRY, use
+from histories import BROKER, CONTROLLERS, Stack, check_kept, names, wait_stopped
 
-TAGS = {
-    "after_snapshots_*": "slow",
-    "*_dd67d65": "slow",
-    "*_8c2a3f3": "slow",
-    "*_7029478": "slow",
-    "*_de7c2d9": "slow",
-}
+TAGS = {"*_stopped_*": "slow", "*_a_year_later": "slow", "*_0.[2-6].0": "slow"}
 
 
-def killed(release):
-    with stack(binary=release) as cluster:
-        controllers_start_over(cluster, 2, 4, cluster.kill)
+class OtherHistory(archives.Scenario):
+    """After a stop, the metadata logs have so many changes that they lack their first batch."""
+
+    def set_up(self):
+        self.cluster = Stack(NO_EXPIRY | self.snapshots)
+        self.old, self.new = (10, 40) if self.snapshots else (2, 4)
+
+    def write(self, binary):
+        use(self.cluster, binary).start_controllers()
+        self.cluster.start(BROKER)
+        self.cluster.write(names("old", self.old), b"old")
+        self.end(self.cluster, BROKER)
+        self.cluster.kill_controllers()
+
+    def check(self):
+        cluster = self.cluster
+        cluster.set_aside(CONTROLLERS, ".old")
+        cluster.start_controllers()
+        cluster.write_with_another_broker(names("new", self.new))
+        wait_stopped(cluster.start(BROKER, wait=False))
+        check_kept(cluster, names("old", self.old))
+        cluster.stop(BROKER)
+        cluster.kill_controllers()
 
 
-def after_snapshots(release):
-    with stack(SNAPSHOTS, release) as cluster:
-        controllers_start_over(cluster, 10, 40, cluster.stop)
-
+SCENARIOS = [OtherHistory]
 
 if __name__ == "__main__":
-    cases.main("upgrade", releases.for_each(killed=killed, after_snapshots=after_snapshots))
+    cases.main("upgrade", archives.cases_for(SCENARIOS))

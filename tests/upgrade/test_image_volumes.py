@@ -3,15 +3,16 @@
 
 import os
 import sys
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import archives
 import cases
-import releases
 from client import until
+from clusters import FOREVER_MS
 from identity_providers import unsigned_token
-from image_nodes import WAIT_S, Stack, has_record, isolated_roles, keep_record
-from ottla import BINARY
+from image_nodes import WAIT_S, Stack, has_record, isolated_roles
 from redpanda_admin import (
     BOOTSTRAP_FILE,
     HEALTH,
@@ -23,102 +24,150 @@ from redpanda_admin import (
     send,
     takes_token,
     user,
-    voter_count,
 )
 
+TAGS = {"*_a_year_later": "slow"}
+LOGIN = "admin:secret"
 
-def redpanda_stays_closed(release):
-    with Stack() as stack:
-        old, added = seeded(stack, 2, *SASL, RP_BOOTSTRAP_USER="admin:secret")
-        old.words += ("--set redpanda.audit_enabled=true",)
-        old.binary = release
-        old.start().ready().stop()
-        old.binary = BINARY
+
+class Volumes(archives.Scenario):
+    """The archive has /data of each container that `add_nodes` makes."""
+
+    ENDS = ["stopped"]
+
+    def set_up(self):
+        self.stack = self.exits.enter_context(Stack())
+        self.add_nodes()
+
+    def folders(self):
+        nodes = enumerate(self.stack.containers)
+        return {f"volume{number}": Path(node.root, "data") for number, node in nodes}
+
+    def set_clock(self, ahead_ms):
+        super().set_clock(ahead_ms)
+        for node in self.stack.containers:
+            node.env |= self.clock.env | {"ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "")}
+
+    def end_all(self):
+        for node in reversed(self.stack.containers):
+            node.stop()
+
+
+class RedpandaStaysClosed(Volumes):
+    """The first node ran 0.5.0, which had no admin port. The second is new."""
+
+    LEVEL = LAST_LEVEL = 8
+
+    def add_nodes(self):
+        self.old, self.added = seeded(self.stack, 2, *SASL, RP_BOOTSTRAP_USER=LOGIN)
+        self.old.words += ("--set redpanda.audit_enabled=true",)
+
+    def check(self):
+        old = self.old
         assert "cannot honour" in old.start().ready().log()
         assert ":808" not in old.output(*old.words, "--print-settings")
-        for node in (old, added.start().ready()):
+        for node in (old, self.added.start().ready()):
             for path in (USERS, HEALTH, "/v1/brokers", "/v1/cluster_config"):
                 assert send(node.admin + path)[0] == 401, path
             assert send(node.admin + USERS, user("admin", "new"))[0] == 401
-            assert call(node.admin + USERS, login="admin:secret") == ["admin"]
+            assert call(node.admin + USERS, login=LOGIN) == ["admin"]
 
 
-def redpanda_stays_open(release):
+class RedpandaStaysOpen(Volumes):
     """The file .image says that the cluster began with Redpanda's defaults."""
-    with Stack() as stack:
-        (node,) = seeded(stack, 1, *SASL, RP_BOOTSTRAP_USER="admin:secret")
-        for binary in (release, BINARY):
-            node.binary = binary
-            assert call(node.start().ready().admin + USERS) == ["admin"]
-            node.stop()
-            assert ":808" in node.output(*node.words, "--print-settings")
+
+    LEVEL = 9
+
+    def add_nodes(self):
+        (self.node,) = seeded(self.stack, 1, *SASL, RP_BOOTSTRAP_USER=LOGIN)
+
+    def write(self, binary):
+        self.node.binary = binary
+        self.check()
+
+    def check(self):
+        assert call(self.node.start().ready().admin + USERS) == ["admin"]
+        self.node.stop()
+        assert ":808" in self.node.output(*self.node.words, "--print-settings")
 
 
-def redpanda_closes_its_open_node(release):
-    """The last node has joined without the cluster's file. The nodes keep their login."""
-    with Stack() as stack:
-        *nodes, new = seeded(stack, 4, *SASL, RP_BOOTSTRAP_USER="admin:secret")
-        for node in nodes:
-            if node is not nodes[2]:
-                node.write(BOOTSTRAP_FILE, "admin_api_require_auth: true\nlog_retention_ms: -1")
-            node.binary = release
-            node.start().ready()
-        until("three voters", lambda: voter_count(nodes[0], "admin:secret") == 3)
-        assert call(nodes[2].admin + USERS) == ["admin"]
-        new.words = tuple(word for word in new.words if word not in SASL)
-        assert new.start().process.wait(WAIT_S) == 1 and "Upgrade them" in new.log()
-        for node in nodes:
-            node.stop()
-            node.binary = BINARY
-            assert "is_healthy" in call(node.start().ready().admin + HEALTH)
-            until("the closed port", lambda: send(nodes[2].admin + USERS)[0] == 401)
+class RedpandaClosesItsOpenNode(Volumes):
+    """The third node has joined without the cluster's file, and the fourth is new. The nodes keep
+    their login."""
+
+    LEVEL = LAST_LEVEL = 9
+
+    def add_nodes(self):
+        *self.nodes, self.new = seeded(self.stack, 4, *SASL, RP_BOOTSTRAP_USER=LOGIN)
+        self.new.words = tuple(word for word in self.new.words if word not in SASL)
+        for node in self.nodes[:2]:
+            node.write(BOOTSTRAP_FILE, "admin_api_require_auth: true\nlog_retention_ms: -1")
+
+    def check(self):
+        nodes = [node.start() for node in self.nodes]
+        for node in nodes[:2]:
+            assert "is_healthy" in call(node.ready().admin + HEALTH)
+        nodes[2].ready()
+        until("the closed port", lambda: send(nodes[2].admin + USERS)[0] == 401)
         users = nodes[1].admin + USERS
         for method, body in (("PUT", user("admin", "new")), ("DELETE", None)):
-            status, text = send(users + "/admin", body, method, "admin:secret")
+            status, text = send(users + "/admin", body, method, LOGIN)
             assert status == 400 and "log in to each other" in text, text
-        call(users, user("admin"), login="admin:secret")
-        init = stack.add(RPK_BROKERS=f"127.0.0.1:{nodes[1].port}", RPK_USER="admin")
+        call(users, user("admin"), login=LOGIN)
+        init = self.stack.add(RPK_BROKERS=f"127.0.0.1:{nodes[1].port}", RPK_USER="admin")
         create = ("rpk", "security", "user", "create", "admin", "-X", "pass=secret", "-p")
         assert [init.run(*create, password)[0] for password in ("secret", "new")] == [0, 1]
         nodes[2].stop()
-        for node in (nodes[2], new):
+        for node in (nodes[2], self.new):
             assert send(node.start().ready().admin + USERS)[0] == 401
-            assert call(node.admin + USERS, login="admin:secret") == ["admin"]
+            assert "is_healthy" in call(node.admin + HEALTH)
+            assert call(node.admin + USERS, login=LOGIN) == ["admin"]
             assert "log.retention.ms=-1" in node.output(*node.words, "--print-settings")
 
 
-def redpanda_rejects_unsigned_tokens(release):
-    with Stack() as stack:
-        node = redpanda(stack, *SASL, "--set redpanda.sasl_mechanisms=[OAUTHBEARER]")
-        for binary in (release, BINARY):
-            node.binary = binary
-            assert takes_token(node.start().ready(), unsigned_token("admin")) == (binary == release)
-            node.stop()
-        assert "redpanda.sasl_mechanisms=OAUTHBEARER" in node.log()
+class RedpandaRejectsUnsignedTokens(Volumes):
+    """0.6.0 accepted them with these flags."""
+
+    LEVEL = LAST_LEVEL = 9
+
+    def add_nodes(self):
+        self.node = redpanda(self.stack, *SASL, "--set redpanda.sasl_mechanisms=[OAUTHBEARER]")
+
+    def check(self):
+        token = unsigned_token("admin", exp=FOREVER_MS // 1000)
+        assert not takes_token(self.node.start().ready(), token)
+        assert "redpanda.sasl_mechanisms=OAUTHBEARER" in self.node.log()
 
 
-def data_stays_in_place(release):
-    with Stack() as stack:
-        controllers, broker = isolated_roles(stack, 3)
-        broker.write("/proc/self/mountinfo", f"2 1 8:1 /app {broker.root}/data rw - ext4 a rw\n")
-        broker.write("/data/message.json", "{}")
-        for node in (*controllers, broker):
-            node.binary = release
+class DataStaysInPlace(Volumes):
+    """The broker of 0.5.0 has written a record into a volume that it shares with an application."""
+
+    LEVEL = LAST_LEVEL = 8
+
+    def add_nodes(self):
+        self.controllers, self.broker = isolated_roles(self.stack, 3, KAFKA_LOG_RETENTION_MS=-1)
+        mount = f"2 1 8:1 /app {self.broker.root}/data rw - ext4 a rw\n"
+        self.broker.write("/proc/self/mountinfo", mount)
+
+    def check(self):
+        broker = self.broker
+        for node in self.controllers:
             node.start()
-        keep_record(broker.ready(), 1)
-        broker.stop()
-        broker.binary = BINARY
         assert has_record(broker.start().ready())
         broker.stop()
-        for node in [node.wipe() for node in controllers]:
+        for node in [node.wipe() for node in self.controllers]:
             node.start()
         assert broker.start().process.wait(WAIT_S) == 1 and "another history" in broker.log()
         assert os.path.isdir(broker.root + "/data/kept-0")
 
 
+SCENARIOS = [
+    RedpandaStaysClosed,
+    RedpandaStaysOpen,
+    RedpandaClosesItsOpenNode,
+    RedpandaRejectsUnsignedTokens,
+    DataStaysInPlace,
+]
+
 if __name__ == "__main__":
-    scenarios = {one.__name__: one for one in (redpanda_stays_closed, data_stays_in_place)}
-    marked = releases.for_levels(9, redpanda_stays_open=redpanda_stays_open)
-    doors = (redpanda_closes_its_open_node, redpanda_rejects_unsigned_tokens)
-    marked |= releases.for_levels(9, 9, **{one.__name__: one for one in doors})
-    cases.main("upgrade", releases.for_levels(8, 8, **scenarios) | marked)
+    cases.main("upgrade", archives.cases_for(SCENARIOS))

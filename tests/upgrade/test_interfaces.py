@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""A release's keys, flags, APIs, routes, metrics and scripts are all still there."""
+"""The last release's keys, flags, APIs, routes, metrics and scripts are all still there."""
 
 import csv
-import fnmatch
 import io
 import json
 import os
@@ -13,11 +12,11 @@ from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
-import releases
-
 import cases
 import metrics
+import releases
 from client import Client
+from clusters import FLOOR
 from kcat import kcat
 from ottla import TOP, Broker
 
@@ -25,26 +24,6 @@ CURRENT = os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")
 KEYS = "broker/config/keys.tsv"
 LEVELS = "broker/metadata/format_level.h"
 STATUSES = ("rejected", "ignored", "supported")
-# Corrections that the manual lists: values that never worked, and updates that had no effect.
-# They apply only to releases before 0.3.0.
-CORRECTED = {
-    "valid": ("*num.partitions", "offset.metadata.max.bytes", "max.connections.per.ip.overrides"),
-    "update": (
-        "listener*",
-        "principal.builder.class",
-        "sasl.*",
-        "ssl.[cep]*",
-        "ssl.*manager.algorithm",
-        "ssl.secure.random.implementation",
-    ),
-}
-# The new values of keys that 0.4.0 widened. They apply only to releases before it.
-WIDENED = {
-    ("segment.bytes", "valid", "[14,...]"),
-    ("ottla.mqtt.access.rules", "update", "cluster-wide"),
-    ("ottla.mqtt.max.subscriptions", "default", "100000"),
-    ("ottla.mqtt.max.subscriptions", "valid", "[0,...,100000]"),
-}
 FLAG = re.compile(r"(?<![\w-])(?:--[a-z][\w.-]*\w|-[a-zA-Z](?=,))")
 PROSE = ("description", "summary", "title", "example", "examples", "tags")
 LIMITS = ("maximum", "maxLength", "maxItems", "minimum", "minLength", "minItems", "enum", "pattern")
@@ -52,19 +31,14 @@ LIMITS = ("maximum", "maxLength", "maxItems", "minimum", "minLength", "minItems"
 
 def key_table(text):
     rows = csv.DictReader(io.StringIO(text), delimiter="\t", quoting=csv.QUOTE_NONE)
-    table = {(row["scope"], row["name"]): row for row in rows}
-    for row in table.values():  # the releases had one mark for both
-        row["update"] = row["update"].replace("cluster-only", "cluster-wide")
-    return table
+    return {(row["scope"], row["name"]): row for row in rows}
 
 
-def key_changes(old, new, corrected, widened):
+def key_changes(old, new):
     for column in ("type", "default", "valid", "update", "broker_synonyms"):
-        is_corrected = any(fnmatch.fnmatch(old["name"], one) for one in corrected.get(column, ()))
-        is_widened = (old["name"], column, new[column]) in widened
-        if old[column] != new[column] and not is_corrected and not is_widened:
+        if old[column] != new[column]:
             yield f"{old['name']}: {column} {old[column]} is now {new[column]}"
-    if STATUSES.index(new["status"]) < STATUSES.index(old.get("status", "rejected")):
+    if STATUSES.index(new["status"]) < STATUSES.index(old["status"]):
         yield f"{old['name']} is now {new['status']}"
 
 
@@ -73,9 +47,7 @@ def keys(release):
     new = key_table(Path(TOP, KEYS).read_text())
     del old["broker", "flush.policy"]  # removed, with a step in the changelog
     assert len(old) > 400 and not old.keys() - new.keys(), old.keys() - new.keys()
-    corrected = CORRECTED if release.level < 6 else {}
-    widened = WIDENED if release.level < 7 else ()
-    changes = [one for key in old for one in key_changes(old[key], new[key], corrected, widened)]
+    changes = [one for key in old for one in key_changes(old[key], new[key])]
     assert not changes, changes
     return f"{len(old)} keys"
 
@@ -85,11 +57,15 @@ def frozen_levels(release):
 
     def formats(header):
         found = re.findall(r"(FORMAT_LEVEL_\w+) = (\d+)", header)
-        return {(name, int(level)) for name, level in found if int(level) <= release.level}
+        return {name: int(level) for name, level in found}
 
     old = formats(release.git("show", f"{release.commit}:{LEVELS}"))
     new = formats(Path(TOP, LEVELS).read_text())
-    assert max(level for _, level in old) == release.level and old == new, old ^ new
+    assert max(old.values()) == release.level and new.pop("FORMAT_LEVEL_FLOOR") <= release.level
+    # Names below the floor are only about stored data.
+    changed = {name for name, level in new.items() if FLOOR <= level <= release.level} - {*old}
+    changed |= {name for name in old.keys() & new.keys() if old[name] != new[name]}
+    assert not changed, changed
 
 
 def output(binary, *words):
@@ -98,7 +74,7 @@ def output(binary, *words):
 
 
 def flags(release):
-    listing = output(release, "help", "all") if release.level >= 8 else output(release, "--help")
+    listing = output(release, "help", "all")
     names = re.findall(r"^  (?:ottla |(?=kafka-))([a-z][a-z-]+)", listing, re.M)
     overview = output(CURRENT, "help", "all")
     assert "server" in names and not [name for name in names if name not in overview]
@@ -109,7 +85,7 @@ def flags(release):
             new = {*FLAG.findall(overview)}
         assert old <= new, (name, old - new)
         count += len(old)
-    assert count >= (10 if release.is_first else 300), count
+    assert count >= 300, count
     return f"{count} flags"
 
 
@@ -217,9 +193,6 @@ def routes(release):
 
 
 if __name__ == "__main__":
-    cases.main(
-        "upgrade",
-        releases.for_each(keys=keys, flags=flags, scripts=scripts, api_versions=api_versions)
-        | releases.for_later(metrics=metric_names, routes=routes)
-        | releases.for_levels(7, frozen_levels=frozen_levels),
-    )
+    chosen = {one.__name__: one for one in (keys, flags, scripts, api_versions, routes)}
+    chosen |= {"metrics": metric_names, "frozen_levels": frozen_levels}
+    cases.main("upgrade", releases.for_last(**chosen))

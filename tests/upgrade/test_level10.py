@@ -1,17 +1,28 @@
 #!/usr/bin/env python3
-"""Today's build reads a release's data of format level 10, after a clean stop and after kill -9."""
+"""Today's build opens the archives with data of format level 10."""
 
 import os
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import archives
 import cases
 import level10
-import releases
-from test_level6 import scenarios
+from level_scenario import LevelScenario
 
-TAGS = {"*_stopped_*": "slow", "three_nodes_*": "slow", "mixed_*": "slow", "rolling_*": "slow"}
+TAGS = {"*_stopped_*": "slow", "*_a_year_later": "slow", "*_three_nodes_*": "slow"}
+
+
+class Level10OneNode(LevelScenario):
+    KINDS, LEVEL, NODES = level10, 10, 1
+
+
+class Level10ThreeNodes(Level10OneNode):
+    NODES = 3
+
+
+SCENARIOS = [Level10OneNode, Level10ThreeNodes]
 
 if __name__ == "__main__":
-    cases.main("upgrade", releases.for_levels(10, **scenarios(level10)))
+    cases.main("upgrade", archives.cases_for(SCENARIOS))

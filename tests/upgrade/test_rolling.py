@@ -1,177 +1,118 @@
 #!/usr/bin/env python3
-"""Three nodes upgrade from a release to today's build one at a time, under load, and lose nothing.
+"""Three nodes go from the last release to today's build and back, one at a time and under load."""
 
-At each step every node leads a partition, so records replicate from old nodes to new and back.
-"""
-import json
 import os
-import subprocess
 import sys
-from contextlib import contextmanager
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "lib"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import archives
 import cases
 import features
 import releases
-import toolchains
-from client import NONE, wait_for
+import test_level6
+import test_level7
+import test_level8
+import test_level9
+import test_level10
+from client import wait_for, wait_log
 from cluster import Cluster
-from format_level import FORMAT_LEVEL, finalized, level_of, stored_level
+from clusters import FLOOR, HELD, expect_level, replace, use
+from format_level import FORMAT_LEVEL
+from histories import SNAPSHOTS
 from kcat import kcat
-from leash import on_leash
-from state import SETTINGS, at_leader
+from level6 import check
+from rolling import under_load, upgrade_node
+from state import SETTINGS
+from test_data import ThreeNodes
 
-TAGS = {
-    "*_8ff5503": "slow",
-    "*_84aa620": "slow",
-    "*_dd67d65": "slow",
-    "*_8c2a3f3": "slow",
-    "*_7029478": "slow",
-    "*_de7c2d9": "slow",
-}
+TAGS = {"level*": "slow", "held_level_9_*": "slow"}
 
-TOPIC, PARTITIONS, STEP_RECORDS = "load", 3, 50
 COMPACTED, VERSIONS = "compacted", [f"key:{number}" for number in range(20)]
 
 
-def wait_in_sync(cluster):
-    """Waits until every partition has all its replicas in its ISR, on every node."""
-    wait_for("full ISRs", lambda: all(
-        len(partition["isrNodes"]) == len(partition["replicaNodes"]) for node in cluster
-        for topic in cluster.metadata(node)["topics"] for partition in topic["partitions"]), 60)
+def check_compacted_transaction(cluster):
+    def records():
+        options = ["-X", "fetch.wait.max.ms=10", "-X", "isolation.level=read_committed"]
+        return kcat(cluster.bootstrap, "-C", "-t", COMPACTED, "-e", "-q", "-K:", *options)
+
+    options = ["-m", "30", "-X", "transactional.id=late"]
+    kcat(cluster.bootstrap, "-P", "-t", COMPACTED, "-K:", *options, lines=["other:committed"])
+    expected = [VERSIONS[-1], "other:committed"]
+    wait_for("the transaction and the compaction", lambda: records() == expected, 60, 0.2)
 
 
-def end_offset(cluster, partition):
-    with at_leader(cluster, TOPIC, partition) as client:
-        error, _, offset = client.list_offset(TOPIC, partition)
-    return offset if error == NONE else None
-
-
-def wait_progress(cluster):
-    """Waits until the load has added records to every partition."""
-    def ends():
-        found = [end_offset(cluster, partition) for partition in range(PARTITIONS)]
-        return None not in found and found
-
-    before = wait_for("the log end offsets", ends)
-    wait_for("new records in every partition", lambda: (now := ends()) and all(
-        new >= old + STEP_RECORDS for new, old in zip(now, before, strict=True)), 60, 0.1)
-
-
-def spread_leaders(cluster, shift=0):
-    for partition in range(PARTITIONS):
-        cluster.give_lead(TOPIC, partition, (partition + shift) % 3 + 1)
-
-
-def compacted_records(cluster):
-    return kcat(cluster.bootstrap, "-C", "-t", COMPACTED, "-e", "-q", "-K:",
-                "-X", "fetch.wait.max.ms=10", "-X", "isolation.level=read_committed")
-
-
-def check_features_off(cluster, upgraded):
-    for node in upgraded:
-        features = finalized(cluster, node)[0]
-        assert features["ottla.format.level"] == stored_level(cluster[node]) == 1, (node, features)
-        assert not {"transaction.version", "group.version", "share.version",
-                    "streams.version"} & set(features), (node, features)
-        with cluster.connect(node) as client:
-            altered = client.call("IncrementalAlterConfigs", 1, resources=[{
-                "resourceType": 32, "resourceName": "g", "configs": [
-                    {"name": "share.auto.offset.reset", "value": "earliest"}]}])
-        # INVALID_REQUEST from an old active controller, UNSUPPORTED_VERSION from a new one.
-        assert altered["responses"][0]["errorCode"] in (42, 35), altered
-        with cluster.connect(node) as client:
-            found = client.call("FindCoordinator", 1, key="early", keyType=1)
-        assert found["errorCode"] != NONE, found
-    cluster.give_lead(COMPACTED, 0, upgraded[0])
-    assert compacted_records(cluster) == VERSIONS
-
-
-def check_features_on(cluster):
-    wait_for("the latest format level",
-             lambda: all(level_of(cluster, node) == FORMAT_LEVEL for node in cluster))
-    assert all(stored_level(cluster[node]) == FORMAT_LEVEL for node in cluster)
-    assert all(finalized(cluster, node)[0]["transaction.version"] == 2 for node in cluster)
-    assert all(finalized(cluster, node)[0]["share.version"] == 2 for node in cluster)
-    kcat(cluster.bootstrap, "-P", "-t", COMPACTED, "-K:", "-m", "30",
-         "-X", "transactional.id=late", lines=["other:committed"])
-    wait_for("the transaction and the compaction",
-             lambda: compacted_records(cluster) == [VERSIONS[-1], "other:committed"], 60, 0.2)
-    wait_progress(cluster)
-
-
-def upgrade_node(cluster, node, binary=None):
-    cluster.stop(node)
-    wait_progress(cluster)
-    cluster[node].binary = binary
-    cluster.start(node)
-    cluster.wait_brokers(3)
-    wait_in_sync(cluster)
-    spread_leaders(cluster)
-    wait_progress(cluster)
-
-
-def roll(cluster, states, new_state):
-    level = stored_level(cluster[1])
+def there_and_back(release):
+    """Without a hold, the way back is open only while today's build has no newer level."""
+    cluster = Cluster(3, SETTINGS | SNAPSHOTS | {"min.insync.replicas": 2})
     for node in cluster:
-        upgrade_node(cluster, node)
-        if node < 3:  # metadata and groups change while the versions are mixed
-            states.append(new_state(cluster, node).write())
-            if level == 1:
-                check_features_off(cluster, range(1, node + 1))
-            else:
-                assert [level_of(cluster, one) for one in cluster] == [level] * 3
-                states[0].check()
-    check_features_on(cluster)
-
-
-def check_load(cluster, report):
-    assert not report["errors"], report["errors"][:5]
-    expected = [[number, number] for number in range(report["sent"])]
-    for partition in range(PARTITIONS):
-        assert sorted(report["acknowledged"][partition]) == expected, f"acks of {partition}"
-        assert report["consumed"][partition] == expected, f"consumed from {partition}"
-    for shift in range(3):  # reads each replica, as the leader
-        spread_leaders(cluster, shift)
-        for partition in range(PARTITIONS):
-            lines = kcat(cluster.bootstrap, "-C", "-t", TOPIC, "-p", str(partition), "-e", "-q",
-                         "-X", "fetch.wait.max.ms=10", "-f", "%o %s\n")
-            assert [list(map(int, line.split())) for line in lines] == expected, (partition, shift)
-
-
-@contextmanager
-def under_load(cluster):
-    """The clients of load.py run during the block, and must see no error, loss or duplicate."""
-    cluster.create_topic(TOPIC, PARTITIONS)
-    program = [toolchains.python(), os.path.join(HERE, "load.py")]
-    with subprocess.Popen([*program, cluster.bootstrap, TOPIC, str(PARTITIONS)],
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          preexec_fn=on_leash()) as load:
-        try:
-            wait_progress(cluster)
-            yield
-            report = json.loads(load.communicate(timeout=180)[0])
-        finally:
-            load.kill()
-    check_load(cluster, report)
-
-
-def upgrade_under_load(release):
-    cluster = Cluster(3, {**SETTINGS, "min.insync.replicas": 2, "log.cleaner.backoff.ms": 100,
-                          "transaction.state.log.num.partitions": 3})
-    new_state = features.install(cluster, release)
-    with cluster:
-        cluster.create_topic(COMPACTED, cleanup_policy="compact", segment_ms=100,
-                             max_compaction_lag_ms=100)
+        features.configure(cluster[node])
+    with use(cluster, release):
+        configs = {"segment_ms": 100, "max_compaction_lag_ms": 100}
+        cluster.create_topic(COMPACTED, cleanup_policy="compact", **configs)
         kcat(cluster.bootstrap, "-P", "-t", COMPACTED, "-K:", lines=VERSIONS)
-        states = [new_state(cluster, 0).write()]
+        states = [features.FeatureState(cluster, 0).write()]
         with under_load(cluster):
-            roll(cluster, states, new_state)
-        for state in states:
-            state.check()
+            for node in (1, 2):  # metadata and groups change while the releases are mixed
+                upgrade_node(cluster, node)
+                states.append(features.FeatureState(cluster, node).write())
+                expect_level(cluster, release.level)
+                states[0].check()
+            upgrade_node(cluster, 3)
+            expect_level(cluster, FORMAT_LEVEL)
+            check_compacted_transaction(cluster)
+            for node in cluster if release.level == FORMAT_LEVEL else ():
+                upgrade_node(cluster, node, release)
+        check(states)
+
+
+def held_level_9(release):
+    """The release holds the level of 0.6.0. Its controller raises it for the first new node."""
+    with archives.unpack(ThreeNodes, releases.BY_VERSION["0.6.0"], "killed") as archive:
+        cluster = archive.cluster
+        for node in cluster:
+            cluster[node].overrides |= HELD | SNAPSHOTS
+        archive.start(release)
+        controller = cluster.metadata_leader()
+        wait_log(cluster[controller], "until you run `ottla cluster upgrade --finalize`")
+        expect_level(cluster, 9)
+        with under_load(cluster):
+            first, *others = sorted(cluster, key=lambda node: node == controller)
+            upgrade_node(cluster, first)
+            expect_level(cluster, FLOOR)
+            assert cluster.metadata_leader() != first
+            for node in others:
+                upgrade_node(cluster, node)
+            archive.states.append(features.FeatureState(cluster, 2).write())
+            expect_level(cluster, FLOOR)
+            for node in cluster:
+                upgrade_node(cluster, node, release)
+        check(archive.states)
+
+
+def mixed_kinds(kind):
+    """A level's kinds of data in each mixture, with the release's own commands throughout."""
+
+    def scenario(release):
+        with archives.unpack(kind, releases.LAST, "killed") as archive:
+            cluster = archive.cluster
+            archive.prepare()
+            archive.start(release).tool = release
+            with under_load(cluster):
+                for node, binary in ((1, None), (3, None), (1, release)):
+                    upgrade_node(cluster, node, binary)
+                    check(archive.kinds)
+                for node in (2, 1):
+                    replace(cluster, node, None)
+                expect_level(cluster, FORMAT_LEVEL)
+                check(archive.kinds)
+
+    return scenario
 
 
 if __name__ == "__main__":
-    cases.main("upgrade", releases.for_each(one_node_at_a_time=upgrade_under_load))
+    chosen = {"there_and_back": there_and_back, "held_level_9": held_level_9}
+    for script in (test_level6, test_level7, test_level8, test_level9, test_level10):
+        three_nodes = script.SCENARIOS[1]
+        chosen[f"level{three_nodes.LEVEL}"] = mixed_kinds(three_nodes)
+    cases.main("upgrade", releases.for_last(**chosen))

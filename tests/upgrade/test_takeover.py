@@ -3,20 +3,18 @@
 
 import os
 import sys
-from functools import partial
 from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
+import archives
 import cases
-import releases
 import wire
-from cluster import Cluster
+from clusters import NO_EXPIRY, SingleNode
 from level6 import commit, committed, expect
-from test_data import SingleNode, restart_all
 from tiering import Log, numbered
 
-TAGS = {"*_dd67d65": "slow", "*_8c2a3f3": "slow", "*_7029478": "slow", "*_de7c2d9": "slow"}
+TAGS = {"*_a_year_later": "slow", "*_0.[4-6].0": "slow"}
 
 # Of four partitions, Kafka's hash gives this group partition 1, and Ottla's own gives it 3.
 GROUP, PARTITIONS, KAFKA_PARTITION = "billing", 4, 1
@@ -45,22 +43,29 @@ def write_kafka_directory(path, cluster_id):
     Path(path, "meta.properties").write_text(f"version=1\nnode.id=1\ncluster.id={cluster_id}\n")
 
 
-def upgrade(end, release):
-    cluster = SingleNode({"offsets.topic.num.partitions": PARTITIONS})
-    cluster[1].binary = release
-    write_kafka_directory(cluster[1].data_dir, cluster.cluster_id)
-    with cluster:
-        log = Log(cluster, "t")
+class Takeover(archives.Scenario):
+    LEVEL = 6
+
+    def set_up(self):
+        self.cluster = SingleNode(NO_EXPIRY | {"offsets.topic.num.partitions": PARTITIONS})
+
+    def write(self, binary):
+        cluster, log = self.cluster, Log(self.cluster, "t")
+        write_kafka_directory(cluster[1].data_dir, cluster.cluster_id)
+        self.start(binary)
         expect(log.read(), numbered(0, 5))
         log.fill(10)
         commit(cluster, GROUP, "t", 7)
         assert Log(cluster, "__consumer_offsets", KAFKA_PARTITION).offset() > 0
-        restart_all(cluster, end, None)
+
+    def check(self):
+        cluster = self.start()
         expect(cluster.metadata(1, [])["clusterId"], cluster.cluster_id)
-        expect(log.read(), numbered(0, 10))
+        expect(Log(cluster, "t").read(), numbered(0, 10))
         expect(committed(cluster, GROUP, "t"), 7)
 
 
+SCENARIOS = [Takeover]
+
 if __name__ == "__main__":
-    stopped, killed = partial(upgrade, Cluster.stop), partial(upgrade, Cluster.kill)
-    cases.main("upgrade", releases.for_levels(6, stopped=stopped, killed=killed))
+    cases.main("upgrade", archives.cases_for(SCENARIOS))
