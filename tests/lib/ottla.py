@@ -172,7 +172,7 @@ class Broker:
     # ---- life
     def starts_patient(self):
         is_new = not self.has_run and not os.path.exists(self.data_dir)
-        return is_new and patience.applies_to(self.overrides)
+        return is_new and self.kind == "ottla" and patience.applies_to(self.overrides)
 
     def command(self):
         binary = self.binary or os.environ.get("OTTLA_BIN") or os.path.join(TOP, "build", "ottla")

@@ -56,7 +56,7 @@ def further_runs(layers, tier):
 def apply(tests, layers, options):
     """The runs of the selected tests."""
     if not (options.variant or options.shards or options.delays):
-        return tests + further_runs(layers, options.tier)
+        return tests + ([] if options.reference else further_runs(layers, options.tier))
     for layer in set(options.layers) & set(OWN_PROGRAMS):
         raise UsageError(f"the layer {layer} takes no other build, shards or delays")
     return [
