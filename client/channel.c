@@ -151,7 +151,7 @@ static bool send_version(struct channel *channel, const struct channel_request *
     assert(status == STATUS_OK);
     /* PeerActAs has a later body behind a header of version 0 (peer-controller.schema). */
     if (api->key == API_PEER_ACT_AS) {
-        version = api->last_version;
+        version = ((const struct peer_act_as_request *)request->body)->groups.length > 0 ? 1 : 0;
     }
     status = message_encode_to(api->request, version, request->body, output);
     version = header.request_api_version;
