@@ -95,6 +95,9 @@ class Transactions:
     """A committed, an aborted and an open transaction. Each has a record, a delayed record that is
     due at once, and a consumer offset."""
 
+    # In an archive, the open transaction's record has arrived in the future. It is not due before.
+    postponed = ("transaction 2",)
+
     def __init__(self, cluster, number):
         self.cluster, self.topic, self.held = cluster, f"txn{number}", f"held{number}"
         self.written, self.committed = [], []
@@ -105,8 +108,10 @@ class Transactions:
         for commit in (True, False):
             self.begin()
             self.end(commit)
-        with in_the_future(cluster):
+        with in_the_future(cluster) as ahead_ms:
             self.begin()
+        if not ahead_ms:
+            self.postponed = ()
 
     def begin(self):
         producer, index = self.producer, len(self.written)
@@ -151,9 +156,8 @@ class Transactions:
     def check_committed(self):
         cluster, committed = self.cluster, self.committed
         wait_equal("committed records", lambda: consume(cluster, self.topic), committed)
-        wait_equal(
-            "delivered records", lambda: consume(cluster, self.held, "read_uncommitted"), committed
-        )
+        due = [value for value in committed if value not in self.postponed]
+        wait_equal("due records", lambda: consume(cluster, self.held, "read_uncommitted"), due)
         assert self.offset(False) == (NONE, self.written.index(committed[-1]))
 
     def check(self):
@@ -163,6 +167,8 @@ class Transactions:
         assert self.offset(True)[0] == UNSTABLE_OFFSET_COMMIT
         self.end(True)
         self.check_committed()
+        if self.postponed:
+            delayed.wait_waiting(self.cluster, self.held, len(self.postponed))
         self.begin()
 
 
