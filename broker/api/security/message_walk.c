@@ -178,9 +178,13 @@ static void print_array(struct walked at, const struct message_field *field, str
     buffer_append_text(json, count < 0 ? "" : "]");
 }
 
-/* Only the values of known keys that are no passwords are public. */
+/* Only the values of known keys that are no passwords are public. A broker's incarnation lets it
+ * act for any user. */
 static bool is_secret(struct walked at, const struct message_field *field)
 {
+    if (view_starts_with(view_text(field->name), VIEW_LITERAL("incarnation"))) {
+        return true;
+    }
     if (field->kind != FIELD_STRING || strcmp(field->name, "value") != 0) {
         return false;
     }
