@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/key_status.h"
+#include "broker/server/broker.h"
 #include "broker/config/listeners.h"
 
 enum { ARENA_BYTES = 1024 * 1024 };
@@ -52,5 +53,5 @@ int settings_print(const struct config *config)
         }
     }
     config_log_notes(config);
-    return config_check_rejected(config) == STATUS_OK && passes_checks(config) ? 0 : 1;
+    return broker_accepts_keys(config) && passes_checks(config) ? 0 : 1;
 }

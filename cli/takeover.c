@@ -26,7 +26,7 @@ int takeover_command(const struct config *config, struct takeover_options option
         return 1;
     }
     /* Kafka keeps its data if Ottla would not start with these settings. */
-    if (is_pending && config_check_rejected(config) != STATUS_OK) {
+    if (is_pending && !broker_accepts_keys(config)) {
         return 1;
     }
     if (is_pending && options.action == TAKEOVER_RUN) {

@@ -2,6 +2,7 @@
 #include "broker/config/key_status.h"
 
 #include <assert.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -201,15 +202,58 @@ static void log_broker_keys(const struct config *config)
     key_list_log(&list);
 }
 
-/* Other unknown keys are common in files that were written for Kafka and its plug-ins. */
-static void warn_if_mistyped(struct view name)
+/* The key that an unknown name was meant to be; CONFIG_KEY_COUNT for the others, which are common
+ * in files that were written for Kafka and its plug-ins. */
+static enum config_key intended_key(struct view name)
 {
+    enum config_key key = CONFIG_KEY_COUNT;
+    if (config_key_find(CONFIG_SCOPE_TOPIC, name, &key)) {
+        return config_keys[key].synonym_count > 0 ? (enum config_key)config_keys[key].synonyms->key
+                                                  : CONFIG_KEY_COUNT;
+    }
     struct view near = config_key_nearest(CONFIG_SCOPE_BROKER, name);
     bool is_extension = name.length > near.length + strlen(".ms"); /* as a plug-in's keys are */
-    if (near.data != NULL && !is_extension) {
-        log_warn("config", "The key %.*s is unknown, and has no effect. Did you mean %.*s?",
-                 VIEW_PRINT(name), VIEW_PRINT(near));
+    return near.data != NULL && !is_extension && config_key_find(CONFIG_SCOPE_BROKER, near, &key)
+               ? key
+               : CONFIG_KEY_COUNT;
+}
+
+static void warn_if_mistyped(struct view name)
+{
+    enum config_key key = intended_key(name);
+    if (key != CONFIG_KEY_COUNT) {
+        log_warn("config", "The key %.*s is unknown, and has no effect. Did you mean %s?",
+                 VIEW_PRINT(name), config_keys[key].name);
     }
+}
+
+/* Without such a key, records are deleted, open to others, or not backed up. */
+static bool is_vital(enum config_key key)
+{
+    static const char pattern[] =
+        "@(log.retention.@(ms|minutes|hours|bytes)|log.cleanup.policy|offsets.retention.minutes|"
+        "delete.topic.enable|authorizer.class.name|ssl.client.auth|ottla.http.api.*|"
+        "ottla.mqtt.access.*|ottla.remote.url|ottla.backup.*|ottla.restore.*)";
+    return key != CONFIG_KEY_COUNT && fnmatch(pattern, config_keys[key].name, FNM_EXTMATCH) == 0;
+}
+
+enum status config_check_mistyped(const struct config *config)
+{
+    enum status status = STATUS_OK;
+    struct view name = VIEW_NULL;
+    struct view value = VIEW_NULL;
+    for (int i = 0; config_extra_at(config, i, &name, &value); i++) {
+        enum config_key key = intended_key(name);
+        if (is_vital(key) && value.length > 0 && environment_excuse(name) == NULL &&
+            !is_used(config, name) && config_origin(config, key) == CONFIG_ORIGIN_DEFAULT) {
+            log_error("config",
+                      "The key %.*s is unknown, and a new broker does not start without the "
+                      "protection that it may stand for. Rename it to %s, or remove it.",
+                      VIEW_PRINT(name), config_keys[key].name);
+            status = STATUS_INVALID;
+        }
+    }
+    return status;
 }
 
 void config_log_notes(const struct config *config)

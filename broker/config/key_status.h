@@ -33,6 +33,10 @@ void key_list_log(struct key_list *list);
  * neither empty nor the default. STATUS_UNSUPPORTED when there is one. */
 MUST_USE enum status config_check_rejected(const struct config *config);
 
+/* Logs an error for each unknown name that is close to a key for retention, access or backups,
+ * unless that key is set too. STATUS_INVALID when there is one. */
+MUST_USE enum status config_check_mistyped(const struct config *config);
+
 /* Logs the ignored keys and the unknown names that are set. Values are never logged. */
 void config_log_notes(const struct config *config);
 

@@ -323,7 +323,7 @@ static const char *given_directory(struct plan *plan, const struct config *confi
     return chosen;
 }
 
-static void log_choice(const struct survey *survey, const char *path, bool is_given)
+static void log_choice(const struct survey *survey, const char *path)
 {
     const struct mount *mount = mount_of(&survey->mounts, path);
     bool lasts = mount != NULL && !mount->is_anonymous && !mount->is_memory;
@@ -332,10 +332,9 @@ static void log_choice(const struct survey *survey, const char *path, bool is_gi
     } else if (survey->mounted != NULL && (mount == NULL || mount->point != survey->mounted)) {
         log_warn(PLAN_LOG,
                  "Data directory %s is NOT on the volume mounted at %s, and is lost when "
-                 "the container is removed. %s",
-                 path, survey->mounted,
-                 is_given ? "Remove log.dirs (KAFKA_LOG_DIRS), or point it into the volume."
-                          : "It already holds data: stop the broker and move that to the volume.");
+                 "the container is removed. Stop the broker, move its data into the volume, and "
+                 "remove log.dirs (KAFKA_LOG_DIRS) or point it there.",
+                 path, survey->mounted);
     } else if (mount != NULL && mount->is_memory) {
         log_warn(PLAN_LOG, "Data directory %s is in memory, and is lost when the container stops.",
                  path);
@@ -363,6 +362,31 @@ static bool is_overruled(struct plan *plan, const struct config *config, const c
              old, given);
     plan->data_path = old;
     return true;
+}
+
+/* Whether log.dirs names only new directories that end with the container, although a volume is
+ * there for the data. One in memory is meant so, and Kafka's files on the volume may be stale. */
+static bool misses_volume(struct plan *plan, const struct config *config, struct survey *survey)
+{
+    uint32_t count = 0;
+    const struct view *paths = config_data_directories(config, &count);
+    bool misses = (survey->best.rank == RANK_MOUNTED || survey->best.rank == RANK_DATA) &&
+                  survey->foreign == NULL && survey->mounted != NULL &&
+                  access(survey->mounted, W_OK) == 0;
+    for (uint32_t i = 0; i < count && misses; i++) {
+        const char *path = plan_text(plan, "%.*s", VIEW_PRINT(paths[i]));
+        const struct mount *mount = mount_of(&survey->mounts, path);
+        const struct contents found = inspect(survey, path);
+        misses = (mount == NULL || (mount->is_anonymous && !mount->is_memory)) &&
+                 !found.state.is_formatted && !found.is_kafkas;
+    }
+    if (misses) {
+        log_warn(PLAN_LOG,
+                 "Using %s instead of the configured %.*s, which is on no volume and would be lost "
+                 "with the container. Remove log.dirs (KAFKA_LOG_DIRS).",
+                 survey->best.path, VIEW_PRINT(paths[0]));
+    }
+    return misses;
 }
 
 static enum status choose_mounted(struct plan *plan, const struct survey *survey)
@@ -424,6 +448,10 @@ enum status volume_choose(struct plan *plan, const struct config *config)
     struct survey survey = survey_mounts(plan);
     const char *given = given_directory(plan, config, &survey);
     bool is_given = given != NULL && !is_overruled(plan, config, given, &survey);
+    if (is_given && misses_volume(plan, config, &survey)) {
+        given = NULL;
+        is_given = false;
+    }
     if (survey.unreadable != NULL) {
         log_error(PLAN_LOG, "Cannot read %s, which may hold the broker's data. Check the volume.",
                   survey.unreadable);
@@ -452,13 +480,13 @@ enum status volume_choose(struct plan *plan, const struct config *config)
         status = file_exists_in(plan->data_path, MARK_FILE, &is_marked);
         plan->is_inherited = plan->stored.cluster_id[0] != '\0' && !is_marked;
         plan->is_chosen = given == NULL;
-        log_choice(&survey, plan->data_path, is_given);
+        log_choice(&survey, plan->data_path);
     }
     uint32_t count = 0;
     const struct view *paths = is_given ? config_data_directories(config, &count) : NULL;
     for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
         if (!view_is(paths[i], plan->data_path)) {
-            log_choice(&survey, plan_text(plan, "%.*s", VIEW_PRINT(paths[i])), true);
+            log_choice(&survey, plan_text(plan, "%.*s", VIEW_PRINT(paths[i])));
         }
     }
     paths = config_list(config, CONFIG_OTTLA_JOURNAL_DIRS, &count);

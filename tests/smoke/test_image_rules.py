@@ -3,6 +3,7 @@
 
 A temporary directory stands for the container's root, with a mount table of its own.
 """
+
 import glob
 import ipaddress
 import os
@@ -50,8 +51,11 @@ class Root:
     def mount(self, path, source="/var/lib/docker/volumes/app_data/_data", how="rw", kind="ext4"):
         os.makedirs(self.path + path, exist_ok=True)
         point = (self.path + path).replace(" ", "\\040")
-        self.write("/proc/self/mountinfo",
-                   f"2 1 8:1 {source} {point} {how},relatime master:1 - {kind} /dev/sda rw\n", "a")
+        self.write(
+            "/proc/self/mountinfo",
+            f"2 1 8:1 {source} {point} {how},relatime master:1 - {kind} /dev/sda rw\n",
+            "a",
+        )
 
     def put_data(self, path, cluster_id="stored", node_id=1):
         self.write(path + "/meta.properties", f"cluster.id={cluster_id}\nnode.id={node_id}\n")
@@ -62,9 +66,17 @@ class Root:
         self.write(path + "/orders-0/00000000000000000000.log", "records")
 
     def run(self, *words, **env):
-        done = subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=30,
-                              env={"PATH": os.environ["PATH"], "OTTLA_IMAGE_ROOT": self.path,
-                                   **{name: str(value) for name, value in env.items()}})
+        done = subprocess.run(
+            [BINARY, *words],
+            capture_output=True,
+            text=True,
+            timeout=30,
+            env={
+                "PATH": os.environ["PATH"],
+                "OTTLA_IMAGE_ROOT": self.path,
+                **{name: str(value) for name, value in env.items()},
+            },
+        )
         self.log = done.stderr.replace(self.path, "")
         return done.returncode, done.stdout.replace(self.path, "")
 
@@ -109,11 +121,17 @@ def test_listeners():
     assert listeners(KAFKA_LISTENERS="", KAFKA_PORT="tcp://10.0.0.1:9092") == listeners()
     assert listeners(KAFKA_LISTENERS=plain) == listeners()
     assert listeners(**ZOOKEEPER) == (plain, plain)  # an empty host is the container's name
-    assert listeners(KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://kafka:29092")[0] == "PLAINTEXT://:29092"
-    assert listeners(KAFKA_ADVERTISED_HOST_NAME="h", KAFKA_ADVERTISED_PORT=32768) == \
-        (plain, "PLAINTEXT://h:32768")
-    assert listeners(ADVERTISED_HOST_NAME="h", KAFKA_PORT=9095) == \
-        ("PLAINTEXT://:9095", "PLAINTEXT://h:9095")
+    assert (
+        listeners(KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://kafka:29092")[0] == "PLAINTEXT://:29092"
+    )
+    assert listeners(KAFKA_ADVERTISED_HOST_NAME="h", KAFKA_ADVERTISED_PORT=32768) == (
+        plain,
+        "PLAINTEXT://h:32768",
+    )
+    assert listeners(ADVERTISED_HOST_NAME="h", KAFKA_PORT=9095) == (
+        "PLAINTEXT://:9095",
+        "PLAINTEXT://h:9095",
+    )
     voter = {"KAFKA_CONTROLLER_QUORUM_VOTERS": VOTERS, "KAFKA_BROKER_ID": 2}
     assert listeners(**voter)[0] == plain + ",CONTROLLER://:9094"
     assert listeners(**voter, KAFKA_LISTENERS="PLAINTEXT://:9094")[0] == "PLAINTEXT://:9094"
@@ -123,8 +141,9 @@ def test_listeners():
 def test_an_authorizer_is_kept():
     stock = "kafka.security.authorizer.AclAuthorizer"
     with Root() as root:
-        settings = root.settings(KAFKA_AUTHORIZER_CLASS_NAME=stock,
-                                 KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND="True")
+        settings = root.settings(
+            KAFKA_AUTHORIZER_CLASS_NAME=stock, KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND="True"
+        )
         assert settings["authorizer.class.name"] == stock
         assert settings["allow.everyone.if.no.acl.found"].lower() == "true"
         assert "authorizer" in root.error(KAFKA_AUTHORIZER_CLASS_NAME="my.Own")
@@ -143,8 +162,10 @@ def test_ids():
         assert "cluster.id" not in root.settings(KAFKA_CONTROLLER_QUORUM_VOTERS=VOTERS)
         assert root.settings(CLUSTER_ID="new")["cluster.id"] == "stored" and "Keeping" in root.log
         # A member of a larger cluster must not keep another id in silence: the broker rejects it.
-        assert root.settings(CLUSTER_ID="new",
-                             KAFKA_CONTROLLER_QUORUM_VOTERS=VOTERS)["cluster.id"] == "new"
+        assert (
+            root.settings(CLUSTER_ID="new", KAFKA_CONTROLLER_QUORUM_VOTERS=VOTERS)["cluster.id"]
+            == "new"
+        )
 
 
 def test_zookeeper():
@@ -167,11 +188,15 @@ def test_zookeeper():
 
 def test_other_images():
     local = "PLAINTEXT://broker:29092,PLAINTEXT_HOST://localhost:39092"
-    assert listeners(KAFKA_ADVERTISED_LISTENERS=local) == \
-        ("PLAINTEXT://:29092,PLAINTEXT_HOST://:9092", local)
+    assert listeners(KAFKA_ADVERTISED_LISTENERS=local) == (
+        "PLAINTEXT://:29092,PLAINTEXT_HOST://:9092",
+        local,
+    )
     bound = "PLAINTEXT://b:29092,CONTROLLER://b:29093,PLAINTEXT_HOST://0.0.0.0:9092"
-    assert listeners(KAFKA_LISTENERS=bound, KAFKA_CONTROLLER_QUORUM_VOTERS="1@b:29093") == \
-        (bound, "PLAINTEXT://localhost:29092,PLAINTEXT_HOST://localhost:9092")
+    assert listeners(KAFKA_LISTENERS=bound, KAFKA_CONTROLLER_QUORUM_VOTERS="1@b:29093") == (
+        bound,
+        "PLAINTEXT://localhost:29092,PLAINTEXT_HOST://localhost:9092",
+    )
     for debezium in ({"ZOOKEEPER_CONNECT": "z"}, {"NODE_ID": 1}, {"ZOOKEEPER_IP": "z"}):
         host = listeners(**debezium)[1].removeprefix("PLAINTEXT://").removesuffix(":9092")
         with socket.socket() as own:
@@ -181,8 +206,9 @@ def test_other_images():
     assert (found["advertised.listeners"], found["num.partitions"]) == ("PLAINTEXT://h:1", "4")
     assert "num.partitions" not in settings(NUM_PARTITIONS=4)
     assert listeners(ADV_HOST="h", BROKER_PORT=9) == ("PLAINTEXT://:9", "PLAINTEXT://h:9")
-    assert listeners(KRAFT_CONTAINER_HOST_NAME="k")[1] == \
-        "INTERNAL://k:9092,EXTERNAL://localhost:9093"
+    assert (
+        listeners(KRAFT_CONTAINER_HOST_NAME="k")[1] == "INTERNAL://k:9092,EXTERNAL://localhost:9093"
+    )
     with Root("/var/lib/redpanda/data") as root:
         root.settings(ZOOKEEPER_HOST="zk", ZOOKEEPER_PORT="tcp://10.0.0.1:2181")
         assert "ZooKeeper at zk:2181." in root.log
@@ -245,27 +271,41 @@ def test_a_container_that_waits_for_testcontainers_is_not_healthy():
 
 def test_jvm_keys_take_one_line():
     with Root() as root:
-        root.settings(JMX_PORT=9997, KAFKA_HEAP_OPTS="-Xmx1G", KAFKA_ZOOKEEPER_PROTOCOL="SASL",
-                      KAFKA_LOG4J_LOGGERS="kafka=WARN")
+        root.settings(
+            JMX_PORT=9997,
+            KAFKA_HEAP_OPTS="-Xmx1G",
+            KAFKA_ZOOKEEPER_PROTOCOL="SASL",
+            KAFKA_LOG4J_LOGGERS="kafka=WARN",
+        )
         (line,) = [line for line in root.log.splitlines() if " config: " in line]
-        assert set(line.split(": ")[-1].split(", ")) == \
-            {"jmx.port", "heap.opts", "zookeeper.protocol", "log4j.loggers"}
+        assert set(line.split(": ")[-1].split(", ")) == {
+            "jmx.port",
+            "heap.opts",
+            "zookeeper.protocol",
+            "log4j.loggers",
+        }
 
 
 def test_log_levels():
-    for env, level in (({"KAFKA_LOG4J_ROOT_LOGLEVEL": "WARN", "LOG_LEVEL": "DEBUG"}, "warn"),
-                       ({"LOG4J_ROOTLOGGER": "ERROR, stdout"}, "error"),
-                       ({"LOG_LEVEL": "ALL"}, "trace"),
-                       ({"LOG_LEVEL": "chatty", "KAFKA_LOG4J_ROOT_LOGLEVEL": ""}, "info")):
+    for env, level in (
+        ({"KAFKA_LOG4J_ROOT_LOGLEVEL": "WARN", "LOG_LEVEL": "DEBUG"}, "warn"),
+        ({"LOG4J_ROOTLOGGER": "ERROR, stdout"}, "error"),
+        ({"LOG_LEVEL": "ALL"}, "trace"),
+        ({"LOG_LEVEL": "chatty", "KAFKA_LOG4J_ROOT_LOGLEVEL": ""}, "info"),
+    ):
         assert settings(**env).get("ottla.log.level", "info").lower() == level, env
 
 
 def test_commands():
-    found = settings(HOSTNAME_COMMAND="echo h | tr h H", PORT_COMMAND="echo 7",
-                     RACK_COMMAND="echo r", BROKER_ID_COMMAND="echo 4",
-                     KAFKA_LISTENER_SECURITY_PROTOCOL_MAP="B:PLAINTEXT",
-                     KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://_{HOSTNAME_COMMAND}:1,"
-                                                "B://_{HOSTNAME_COMMAND}:_{PORT_COMMAND}")
+    found = settings(
+        HOSTNAME_COMMAND="echo h | tr h H",
+        PORT_COMMAND="echo 7",
+        RACK_COMMAND="echo r",
+        BROKER_ID_COMMAND="echo 4",
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP="B:PLAINTEXT",
+        KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://_{HOSTNAME_COMMAND}:1,"
+        "B://_{HOSTNAME_COMMAND}:_{PORT_COMMAND}",
+    )
     assert found["advertised.listeners"] == "PLAINTEXT://H:1,B://H:7"
     assert (found["broker.rack"], found["node.id"]) == ("r", "4")
     assert listeners(HOSTNAME_COMMAND="echo h")[1] == "PLAINTEXT://h:9092"
@@ -283,8 +323,11 @@ def test_values_in_files():
             assert root.settings(KAFKA_KRAFT_CLUSTER_ID_FILE=path)["cluster.id"] == "secret-id"
         assert "/nowhere" in root.error(KAFKA_CFG_LISTENERS_FILE="/nowhere")
         root.write("/etc/kafka/secrets/creds", "hunter2\n")
-        found = root.settings(KAFKA_CONF_FILE="/nowhere", KAFKA_SSL_KEY_CREDENTIALS="creds",
-                              KAFKA_SSL_KEYSTORE_FILENAME="k.jks")
+        found = root.settings(
+            KAFKA_CONF_FILE="/nowhere",
+            KAFKA_SSL_KEY_CREDENTIALS="creds",
+            KAFKA_SSL_KEYSTORE_FILENAME="k.jks",
+        )
         assert found["ssl.keystore.location"] == "/etc/kafka/secrets/k.jks"
         assert found["ssl.key.password"] == "[hidden]" and "hunter2" not in root.log
 
@@ -305,11 +348,21 @@ def test_properties_files():
 
 
 def test_the_data_goes_to_the_mounted_path():
-    for mounted, below in ((DATA, ""), ("/var/lib/kafka", "/data"), ("/bitnami", "/kafka/data"),
-                           ("/bitnami/kafka", "/data"), ("/kafka", "/data"), ("/kafka/data", ""),
-                           ("/kafka/kafka-logs-a", ""), ("/tmp/kafka-logs", ""), ("/data", ""),
-                           ("/tmp/kraft-combined-logs", ""), ("/data/kafka", ""),
-                           ("/var/lib/kafka/log", ""), ("/opt/kafka/logs", "")):
+    for mounted, below in (
+        (DATA, ""),
+        ("/var/lib/kafka", "/data"),
+        ("/bitnami", "/kafka/data"),
+        ("/bitnami/kafka", "/data"),
+        ("/kafka", "/data"),
+        ("/kafka/data", ""),
+        ("/kafka/kafka-logs-a", ""),
+        ("/tmp/kafka-logs", ""),
+        ("/data", ""),
+        ("/tmp/kraft-combined-logs", ""),
+        ("/data/kafka", ""),
+        ("/var/lib/kafka/log", ""),
+        ("/opt/kafka/logs", ""),
+    ):
         with Root("/tmp", "/etc/kafka/secrets", mounted) as root:
             os.mkdir(root.path + mounted + "/lost+found")
             assert root.settings()["log.dirs"] == mounted + below
@@ -340,9 +393,17 @@ def test_a_directory_with_data_wins():
 
 def test_a_given_directory_is_honoured():
     with Root(DATA) as root:
-        assert root.settings(KAFKA_LOG_DIRS=root.path + "/tmp/logs")["log.dirs"] == "/tmp/logs"
-        assert f"WARN container: Data directory /tmp/logs is NOT on the volume mounted at {DATA}" \
+        beside = {"KAFKA_LOG_DIRS": root.path + "/tmp/logs"}
+        assert root.settings(**beside)["log.dirs"] == DATA  # at a first start, the volume wins
+        assert f"WARN container: Using {DATA} instead of the configured /tmp/logs" in root.log
+        root.put_data(DATA)
+        assert root.settings(**beside)["log.dirs"] == DATA
+        root.put_data("/tmp/logs")
+        assert root.settings(**beside)["log.dirs"] == "/tmp/logs"
+        assert (
+            f"WARN container: Data directory /tmp/logs is NOT on the volume mounted at {DATA}"
             in root.log
+        )
         file = root.write("/mine", f"log.dirs={root.path}{DATA}/sub")
         assert root.settings(file)["log.dirs"] == DATA + "/sub" and "WARN" not in root.log
         root.put_data("/data")  # where the released image put it, whatever the file said
@@ -350,8 +411,12 @@ def test_a_given_directory_is_honoured():
 
 
 def test_a_partial_kafka_volume_is_rejected():
-    for mounted, below in ((DATA, ""), ("/bitnami", "/kafka/data"), ("/kafka", "/kafka-logs-1a2b"),
-                           ("/kafka/data", "/1")):
+    for mounted, below in (
+        (DATA, ""),
+        ("/bitnami", "/kafka/data"),
+        ("/kafka", "/kafka-logs-1a2b"),
+        ("/kafka/data", "/1"),
+    ):
         with Root(mounted) as root:
             root.put_kafka_data(mounted + below)
             assert "docs/guide/migrate.md" in root.error() and mounted + below in root.log
@@ -364,8 +429,12 @@ class Served(Broker):
         super().__init__(env={"OTTLA_IMAGE_ROOT": root.path, **env})
 
     def command(self):
-        return [BINARY, "server", "--override", "listeners=PLAINTEXT://" + self.bootstrap +
-                self.env.get("MORE_LISTENERS", "")]
+        return [
+            BINARY,
+            "server",
+            "--override",
+            "listeners=PLAINTEXT://" + self.bootstrap + self.env.get("MORE_LISTENERS", ""),
+        ]
 
     def wait_ready(self, timeout_s=None):
         wait_for("the ready line", lambda: "Kafka Server started" in self.log())
@@ -380,18 +449,25 @@ def topics_of(broker):
 
 def test_topics_exist_when_the_broker_is_announced():
     with Root() as root:
-        with Served(root, KAFKA_CREATE_TOPICS="a:3:1, b:1:1:compact,c,a:9:1,d:x:1,e:1:3,",
-                    KAFKA_NUM_PARTITIONS="2") as broker:
+        with Served(
+            root,
+            KAFKA_CREATE_TOPICS="a:3:1, b:1:1:compact,c,a:9:1,d:x:1,e:1:3,",
+            KAFKA_NUM_PARTITIONS="2",
+        ) as broker:
             assert topics_of(broker) == {"a": 3, "b": 1, "c": 2}
             assert root.run("container-health")[0] == 0
             log = broker.log()
             assert 'skipping "d:x:1"' in log and "cannot create topic e: " in log
         assert root.run("container-health")[0] == 1
-        with Served(root, KAFKA_CREATE_TOPICS="a:1:1\nf:1:1:compact,delete\n",
-                    KAFKA_CREATE_TOPICS_SEPARATOR="$'\n'") as broker:
+        with Served(
+            root,
+            KAFKA_CREATE_TOPICS="a:1:1\nf:1:1:compact,delete\n",
+            KAFKA_CREATE_TOPICS_SEPARATOR="$'\n'",
+        ) as broker:
             assert topics_of(broker) == {"a": 3, "b": 1, "c": 2, "f": 1}
-            described = root.run("kafka-topics", "--bootstrap-server", broker.bootstrap,
-                                 "--describe", "--topic", "f")[1]
+            described = root.run(
+                "kafka-topics", "--bootstrap-server", broker.bootstrap, "--describe", "--topic", "f"
+            )[1]
             assert "cleanup.policy=compact,delete" in described and "ERROR" not in broker.log()
 
 
@@ -422,9 +498,16 @@ def test_the_health_check_and_the_topics_outlast_a_restart_within_the_process():
     port = free_port()
     voters = f"1@127.0.0.1:{port}"
     second = {"node.id": 2, "process.roles": "broker", "controller.quorum.voters": voters}
-    with Root() as root, Served(
-            root, MORE_LISTENERS=f",CONTROLLER://127.0.0.1:{port}", KAFKA_NODE_ID="1",
-            KAFKA_CONTROLLER_QUORUM_VOTERS=voters, KAFKA_CREATE_TOPICS="a:1:1") as first:
+    with (
+        Root() as root,
+        Served(
+            root,
+            MORE_LISTENERS=f",CONTROLLER://127.0.0.1:{port}",
+            KAFKA_NODE_ID="1",
+            KAFKA_CONTROLLER_QUORUM_VOTERS=voters,
+            KAFKA_CREATE_TOPICS="a:1:1",
+        ) as first,
+    ):
         with Broker(second):
             wait_for("the restart", lambda: first.log().count("Kafka Server started") == 2)
             assert root.run("container-health")[0] == 0
@@ -433,9 +516,14 @@ def test_the_health_check_and_the_topics_outlast_a_restart_within_the_process():
 
 def test_a_dynamic_quorum_of_one_is_formatted():
     port = free_port()
-    with Root() as root, Served(
-            root, MORE_LISTENERS=f",CONTROLLER://127.0.0.2:{port}",
-            KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=f"127.0.0.2:{port}") as broker:
+    with (
+        Root() as root,
+        Served(
+            root,
+            MORE_LISTENERS=f",CONTROLLER://127.0.0.2:{port}",
+            KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=f"127.0.0.2:{port}",
+        ) as broker,
+    ):
         assert "Formatting metadata directory" in broker.log() and topics_of(broker) == {}
 
 

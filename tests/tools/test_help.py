@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """`ottla help`, and the suggestions for mistyped commands, options and keys."""
 
+import os
 import re
+import subprocess
 from pathlib import Path
 
 from harness import broker, connect, main, ours, succeeds
@@ -56,9 +58,30 @@ def test_only_kafkas_tools_name_a_java_class():
 
 
 def test_a_mistyped_broker_key_is_a_warning():
-    with Broker({"log.retention.hour": 1, "my.plugin.setting": "false"}) as node:
-        assert re.search(r"WARN.*log.retention.hour .*mean log.retention.hours\?", node.log())
+    with Broker({"num.partition": 1, "my.plugin.setting": "false"}) as node:
+        assert re.search(r"WARN.*num.partition .*mean num.partitions\?", node.log())
         assert re.findall(r"(\w+) config.*my.plugin.setting", node.log()) == ["INFO"]
+
+
+def test_a_mistyped_vital_key_stops_a_first_start():
+    intended = {
+        "log.retention.hour": "log.retention.hours",
+        "retention.ms": "log.retention.ms",
+        "cleanup.policy": "log.cleanup.policy",
+        "authorizer.class": "authorizer.class.name",
+        "ottla.http.api.readonly": "ottla.http.api.read.only",
+        "ottla.backup.interval": "ottla.backup.interval.ms",
+    }
+    with Broker({"log.retention.hour": 1, "log.retention.hours": 1}) as node:
+        for key, name in intended.items():
+            new = Broker({key: 1})
+            done = subprocess.run(new.command(), capture_output=True, text=True, timeout=60)
+            assert done.returncode == 1 and f"Rename it to {name}," in done.stderr
+            assert not os.path.exists(new.data_dir)
+            new.close()
+        node.overrides = dict.fromkeys(intended, 1)
+        node.restart()  # it has data, and has run with these keys
+        assert node.log().count("Did you mean") == 1 + len(intended)
 
 
 def test_messages_name_only_commands_that_exist():
