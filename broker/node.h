@@ -53,6 +53,7 @@ struct broker {
     atomic_bool stopping;
     atomic_bool closing;           /* leadership is transferred: no partition group opens or ends */
     atomic_int handing_over;       /* shards that still transfer leadership at shutdown */
+    _Atomic uint64_t full_link_ms; /* while it stops: when a link last delivered from a backlog */
     atomic_bool is_joined;         /* another node contacted this one in single-node mode */
     atomic_bool keeps_metadata;    /* the local metadata log is not empty (PeerHello) */
     atomic_int groups_catching_up; /* recovering replicas */

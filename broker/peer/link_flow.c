@@ -98,6 +98,9 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms)
                      "The link to node %d is full: data waits over %d ms for its delivery.",
                      link->node, PROBLEM_LINK_FULL_LIMIT);
     }
+    if (sends && atomic_load(&link->shard->broker->stopping)) {
+        atomic_store(&link->shard->broker->full_link_ms, now_ms);
+    }
     if (sends || receives) {
         peer_calls_extend(link, sends ? before : UINT64_MAX, receives, now_ms);
     }

@@ -63,7 +63,7 @@ struct proposal {
     uint64_t added_ns;    /* monotonic: when the wait began */
     uint64_t synced_ns;   /* when the leader had synced the entry; 0: not yet */
     uint64_t deadline_ms; /* monotonic; 0: none. A sole voter ignores it */
-    bool when_durable;    /* the leader's own sync is enough (acks=1) */
+    bool when_durable;    /* the leader's own sync is enough */
     int32_t copies;       /* synced copies that it needs beyond a majority; 0: none */
     /* STATUS_OK: committed and applied, or durable. STATUS_CLOSED: the leadership ended first, and
      * STATUS_TIMEOUT: the deadline passed; the entry may still commit. STATUS_BUSY: it is applied,

@@ -266,7 +266,7 @@ def burst(variant):
             run.net.limit(node, variant.mbit)
 
         def is_replicated():
-            """With acks=1 the links stay full. After an election, records may be lost for good."""
+            """After an election, records may be stored twice."""
             is_whole = sum(run.ends("burst").values()) >= variant.records
             return is_whole or elections_since(cluster, epochs)
 
@@ -334,6 +334,26 @@ globals().update({f"test_burst_{k}": functools.partial(burst, v) for k, v in BUR
 globals().update(
     {f"test_catch_up_{k}": functools.partial(catch_up, v) for k, v in CATCH_UPS.items()}
 )
+
+
+@cases.tag("realtime")
+def test_a_planned_stop_waits_for_a_full_link():
+    """With write caching, acks=1 does not wait for the followers."""
+    with started(Variant()) as run:
+        for topic in ("durable", "cached"):
+            run.create(topic, [[1, 2, 3]])
+        run.cluster.alter_configs(2, "cached", {"write.caching": "true"})
+        run.wait_settled()
+        run.net.limit(1, 20)
+        producers = [
+            run.produce(one, 1, count=25, properties=ACKS_1) for one in ("durable", "cached")
+        ]
+        until("the cached records", producers[1].is_done)
+        run.cluster.stop(1)
+        run.net.heal()
+        run.stop_producers()
+        run.cluster.start(1)
+        assert run.record_faults()["lost"] == 0
 
 
 @cases.tag("realtime")

@@ -274,11 +274,10 @@ def test_nobody_waits_beyond_the_time_of_the_request():
         assert produce_once(cluster, leader, -1, 10000)[0] == NONE
         for node in others(cluster, leader):
             cluster.freeze(node)
-        error, seconds = produce_once(cluster, leader, 1, 10000)
-        assert error == NONE, "acks=1 needs nobody else: error %d" % error
-        error, seconds = produce_once(cluster, leader, -1, 200)
-        assert error in (TIMED_OUT, NOT_LEADER), error
-        assert seconds < 3, "answered after %.1f s" % seconds
+        for acks in (1, -1):
+            error, seconds = produce_once(cluster, leader, acks, 200)
+            assert error in (TIMED_OUT, NOT_LEADER), error
+            assert seconds < 3, "answered after %.1f s" % seconds
         for node in others(cluster, leader):
             cluster.resume(node)
         cluster.produce("t", 0, batch([b"again"]))

@@ -35,12 +35,12 @@ def values_of(cluster, topic, partition):
 
 
 def write_alone(cluster, node, topic, partitions):
-    """What the node writes before it sees that it leads alone; acks=1 is answered at once."""
+    """What the node writes before it sees that it leads alone."""
     written = {}
     with cluster.connect(node) as client:
         for partition in range(partitions):
             value = b"%d" % partition + b"y" * 50000
-            if client.produce(topic, partition, batch([value]), acks=1)[0] == NONE:
+            if client.propose(topic, partition, batch([value]), 1):
                 written[partition] = value
     return written
 
@@ -71,6 +71,7 @@ def test_acks_1_is_not_far_ahead_of_the_majority():
     no more than the leader's copy is held up when much is not committed."""
     with Cluster(3, SMALL, kind=Faulty) as cluster:
         cluster.create_on("t", [1, 2])
+        cluster.alter_configs(2, "t", {"write.caching": "true"})
         cluster.give_lead("t", 0, 1)
         cluster[2].fault("STALL")
         answered = 0

@@ -369,7 +369,7 @@ def test_replicas_that_differ_become_prefixes_of_the_latest():
         cluster.produce("t", 0, batch([b"two"]))
         with Client(cluster[3].port) as client:
             cluster.pause(4)
-            assert client.produce("t", 0, batch([b"lost"]), acks=1) == (0, 2)
+            assert client.propose("t", 0, batch([b"lost"]))
         for node in (4, 3):
             cluster.kill(node)
         for node in (2, 4):

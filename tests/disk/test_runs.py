@@ -226,7 +226,8 @@ def lose_an_uncommitted_run(loses_journal):
             wait_for("the log writer", lambda: stored(cluster[1]) == sent)
             cluster[2].fault("STALL")
             cluster[3].fault("STALL")
-            assert client.produce("t", 0, UNACKNOWLEDGED, acks=1)[0] == NONE
+            assert client.propose("t", 0, UNACKNOWLEDGED)
+            wait_for("the run", lambda: len(stored(cluster[1])) > len(sent))
         for node in cluster:
             cluster.kill(node)
             cluster[node].heal()

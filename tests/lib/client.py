@@ -305,6 +305,11 @@ class Client(wire.Conn):
         return read_produce(self.answer(
             self.send_body(PRODUCE, 7, produce_body(topic, partition, data, acks), False)))
 
+    def propose(self, topic, partition, data, timeout_ms=500):
+        """Whether the leader has taken a batch that no majority acknowledges in that time."""
+        result = produce_one(self, 9, topic, data, partition, acks=1, timeoutMs=timeout_ms)
+        return result["errorCode"] in (7, 20)  # a timeout, or the end of its leadership
+
     def fetch_many(self, parts, **options):
         """{(topic, partition): Fetched}"""
         return read_fetch(self.answer(self.send_body(FETCH, 5, fetch_body(parts, **options),
