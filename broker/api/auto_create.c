@@ -13,7 +13,6 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/node.h"
 #include "broker/quorum/auto_create_call.h"
-#include "broker/quorum/brokers_to_come.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/replica/status.h"
 #include "broker/request/request_quota.h"
@@ -119,9 +118,8 @@ static void run(struct metadata_command *command, struct image *image,
         .image = image, .ignores_case = replicas_ignore_case(command->wait.from->broker)};
     size_t count = (size_t)message->names_count;
     struct refusal *refusals = request_take(request, count, sizeof *refusals);
-    int to_come = brokers_to_come(command->wait.from->broker, image);
-    enum status status = controller_auto_create(&controller, to_come, message, &request->arena,
-                                                records, refusals);
+    enum status status =
+        controller_auto_create(&controller, message, &request->arena, records, refusals);
     assert(status == STATUS_OK);
     (void)status;
     for (size_t i = 0; i < count; i++) {

@@ -11,6 +11,7 @@
 #include <assert.h>
 
 #include "base/log.h"
+#include "base/min_max.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/topic_name.h"
 #include "broker/config/value.h"
@@ -220,6 +221,13 @@ static enum status fill_broker_row(const struct describer *from, enum config_key
         row->value = row->synonyms[0].value;
     } else {
         add_chain(from, broker, chain_of(&self), row);
+    }
+    /* Debezium, for one, creates its topics with this value. */
+    if (key == CONFIG_DEFAULT_REPLICATION_FACTOR &&
+        config_origin(from->config, key) == CONFIG_ORIGIN_DEFAULT &&
+        from->sources->broker_count < config_int(from->config, key)) {
+        row->value = arena_format(from->arena, "%d", (int)max_i64(from->sources->broker_count, 1));
+        row->synonyms[0].value = row->value;
     }
     return STATUS_OK;
 }

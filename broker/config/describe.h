@@ -35,6 +35,7 @@ struct describe_sources {
     void *context;
     const struct store_setting *store_settings; /* of all brokers */
     size_t store_setting_count;
+    int32_t broker_count;
 };
 
 /* Whether responses list this key of a topic with these overrides. */

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "broker/config/topic_name.h"
+#include "broker/metadata/replication_factor.h"
 #include "messages/peer_controller.h"
 #include "protocol/consumption.h"
 
@@ -18,24 +19,19 @@ enum { MOST_SETTINGS = 3, LEAST_SEGMENT_BYTES = 1024 * 1024 };
 struct internal_topic {
     const char *name;
     enum config_key partitions; /* CONFIG_KEY_COUNT: one */
-    enum config_key replication;
     enum config_key segment_bytes;
     enum config_key min_insync; /* CONFIG_KEY_COUNT: the usual one */
 };
 
 static const struct internal_topic internal_topics[] = {
     {TOPIC_CONSUMER_OFFSETS, CONFIG_OFFSETS_TOPIC_NUM_PARTITIONS,
-     CONFIG_OFFSETS_TOPIC_REPLICATION_FACTOR, CONFIG_OFFSETS_TOPIC_SEGMENT_BYTES,
-     CONFIG_KEY_COUNT},
+     CONFIG_OFFSETS_TOPIC_SEGMENT_BYTES, CONFIG_KEY_COUNT},
     {TOPIC_TRANSACTION_STATE, CONFIG_TRANSACTION_STATE_LOG_NUM_PARTITIONS,
-     CONFIG_TRANSACTION_STATE_LOG_REPLICATION_FACTOR, CONFIG_TRANSACTION_STATE_LOG_SEGMENT_BYTES,
-     CONFIG_TRANSACTION_STATE_LOG_MIN_ISR},
+     CONFIG_TRANSACTION_STATE_LOG_SEGMENT_BYTES, CONFIG_TRANSACTION_STATE_LOG_MIN_ISR},
     {TOPIC_SHARE_GROUP_STATE, CONFIG_SHARE_COORDINATOR_STATE_TOPIC_NUM_PARTITIONS,
-     CONFIG_SHARE_COORDINATOR_STATE_TOPIC_REPLICATION_FACTOR,
      CONFIG_SHARE_COORDINATOR_STATE_TOPIC_SEGMENT_BYTES,
      CONFIG_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR},
-    {TOPIC_MQTT_STATE, CONFIG_KEY_COUNT, CONFIG_OFFSETS_TOPIC_REPLICATION_FACTOR,
-     CONFIG_OTTLA_MQTT_STATE_SEGMENT_BYTES, CONFIG_KEY_COUNT},
+    {TOPIC_MQTT_STATE, CONFIG_KEY_COUNT, CONFIG_OTTLA_MQTT_STATE_SEGMENT_BYTES, CONFIG_KEY_COUNT},
 };
 
 static const struct internal_topic *find_internal(struct view name)
@@ -53,15 +49,14 @@ bool controller_auto_create_uses(enum config_key key)
     bool uses = key == CONFIG_NUM_PARTITIONS || key == CONFIG_DEFAULT_REPLICATION_FACTOR;
     for (size_t i = 0; i < sizeof internal_topics / sizeof *internal_topics; i++) {
         const struct internal_topic *topic = &internal_topics[i];
-        uses |= key == topic->partitions || key == topic->replication ||
+        uses |= key == topic->partitions || key == factor_key(view_text(topic->name)) ||
                 key == topic->segment_bytes || key == topic->min_insync;
     }
     return uses;
 }
 
-/* The requesting broker's value if it has a positive one, else the controller's. */
-static int32_t value_of(const struct command *command, const struct REQUEST *request,
-                        enum config_key key)
+/* The requesting broker's value if it has a positive one, else 0. */
+static int32_t requested(const struct REQUEST *request, enum config_key key)
 {
     assert(controller_auto_create_uses(key));
     for (int32_t i = 0; i < request->settings_count; i++) {
@@ -70,7 +65,15 @@ static int32_t value_of(const struct command *command, const struct REQUEST *req
             return request->settings[i].value;
         }
     }
-    return config_int(controller_config(command->controller), key);
+    return 0;
+}
+
+/* The requesting broker's value, or else the controller's. */
+static int32_t value_of(const struct command *command, const struct REQUEST *request,
+                        enum config_key key)
+{
+    int32_t value = requested(request, key);
+    return value > 0 ? value : config_int(controller_config(command->controller), key);
 }
 
 static int32_t at_most(int32_t value, int32_t limit)
@@ -79,14 +82,15 @@ static int32_t at_most(int32_t value, int32_t limit)
     return value < limit ? value : limit;
 }
 
-/* One node must be able to have the topics that by default want three brokers. But what they are
- * made with they keep: until all brokers are there that count, they are not made. */
-static int32_t most_replicas(const struct command *command)
+static int16_t factor_of(const struct command *command, const struct REQUEST *request,
+                         struct view name)
 {
-    int32_t most = image_broker_count(command->controller->image) + command->brokers_to_come;
-    int32_t least = config_int(controller_config(command->controller),
-                               CONFIG_OTTLA_INTERNAL_TOPIC_MIN_BROKERS);
-    return most > least ? most : least; /* in single-node mode no broker registers */
+    int32_t factor = requested(request, factor_key(name));
+    if (factor == 0 && topic_is_internal(name)) {
+        factor = factor_set_in_cluster(command->controller->image, factor_key(name));
+        factor = factor > 0 ? factor : USUAL_REPLICATION_FACTOR;
+    }
+    return (int16_t)(factor > 0 ? at_most(factor, INT16_MAX) : -1);
 }
 
 /* Topics' own segment.bytes has a least value, which these settings do not have. */
@@ -103,12 +107,10 @@ static enum status wish_internal(const struct command *command, const struct REQ
     if (settings == NULL) {
         return STATUS_LIMIT;
     }
-    int32_t replication = value_of(command, request, internal->replication);
     int32_t segment_bytes = value_of(command, request, internal->segment_bytes);
     topic->num_partitions = internal->partitions != CONFIG_KEY_COUNT
                                 ? value_of(command, request, internal->partitions)
                                 : 1;
-    topic->replication_factor = (int16_t)at_most(replication, most_replicas(command));
     topic->configs = settings;
     settings[topic->configs_count++] =
         (struct SETTING){VIEW_LITERAL("compression.type"), VIEW_LITERAL("producer")};
@@ -116,8 +118,9 @@ static enum status wish_internal(const struct command *command, const struct REQ
         (struct SETTING){segment_key(segment_bytes),
                          arena_format(command->arena, "%d", segment_bytes)};
     if (internal->min_insync != CONFIG_KEY_COUNT) {
+        int32_t brokers = command->broker_count + command->absent_count;
         int32_t min_insync = at_most(value_of(command, request, internal->min_insync),
-                                     topic->replication_factor);
+                                     at_most(topic->replication_factor, brokers > 0 ? brokers : 1));
         struct view text = arena_format(command->arena, "%d", min_insync);
         settings[topic->configs_count++] =
             (struct SETTING){VIEW_LITERAL("min.insync.replicas"), text};
@@ -126,12 +129,9 @@ static enum status wish_internal(const struct command *command, const struct REQ
     return STATUS_OK;
 }
 
-static enum status wish_archive(const struct command *command, const struct REQUEST *request,
-                                struct CREATABLE *topic)
+static enum status wish_archive(const struct command *command, struct CREATABLE *topic)
 {
-    int32_t replication = value_of(command, request, CONFIG_OFFSETS_TOPIC_REPLICATION_FACTOR);
     topic->num_partitions = CONSUMPTION_PARTITIONS;
-    topic->replication_factor = (int16_t)at_most(replication, most_replicas(command));
     topic->configs = arena_take(command->arena, 1, sizeof *topic->configs);
     if (topic->configs == NULL) {
         return STATUS_LIMIT;
@@ -147,15 +147,14 @@ static enum status create(struct command *command, const struct REQUEST *request
     struct CREATABLE topic = create_topics_request_creatable_topic_default;
     topic.name = name;
     topic.num_partitions = value_of(command, request, CONFIG_NUM_PARTITIONS);
-    topic.replication_factor =
-        (int16_t)at_most(value_of(command, request, CONFIG_DEFAULT_REPLICATION_FACTOR), INT16_MAX);
+    topic.replication_factor = factor_of(command, request, name);
     struct topic_wish wish = {.topic = &topic};
     const struct internal_topic *internal = find_internal(name);
     enum status status = STATUS_OK;
     if (internal != NULL || view_is(name, CONSUMPTION_TOPIC)) {
-        wish.is_internal = true;
+        wish.is_internal = topic.may_have_fewer = true;
         status = internal != NULL ? wish_internal(command, request, internal, &topic)
-                                  : wish_archive(command, request, &topic);
+                                  : wish_archive(command, &topic);
     }
     struct topic_plan plan;
     if (status == STATUS_OK) {
@@ -171,7 +170,7 @@ static enum status create(struct command *command, const struct REQUEST *request
     return status;
 }
 
-enum status controller_auto_create(const struct controller *controller, int brokers_to_come,
+enum status controller_auto_create(const struct controller *controller,
                                    const struct REQUEST *request, struct arena *arena,
                                    struct record_list *records, struct refusal *refusals)
 {
@@ -182,7 +181,6 @@ enum status controller_auto_create(const struct controller *controller, int brok
     struct key_set set = {0};
     int64_t partitions = 0;
     enum status status = command_start(&command, controller, arena, records);
-    command.brokers_to_come = brokers_to_come;
     if (status == STATUS_OK) {
         status = key_set_make(arena, names, count, &set);
     }

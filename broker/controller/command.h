@@ -18,7 +18,6 @@ struct command {
     int absent_count;
     const int32_t *cordoned; /* take no new replicas (KIP-1066); in none of the other lists */
     int cordoned_count;
-    int brokers_to_come;    /* that are not registered yet; only internal topics wait for them */
     uint64_t next_group;    /* the next group id to give out */
     struct capacity *capacity; /* of capacity.c; null until the command adds partitions */
     struct new_name **new_names; /* of name_case.c; may be null */

@@ -24,6 +24,9 @@ struct topic_plan {
     int64_t inherited_producer_ids; /* as in TopicRecord */
 };
 
+/* The default.replication.factor of this node, or else of the brokers; 0 if none has set it. */
+int16_t topic_plan_default_factor(const struct command *command);
+
 /* Checks the wish against the image and, when nothing is wrong, fills the plan and gives out its
  * group ids. A mistake is told in *refusal. STATUS_LIMIT when the arena is full. */
 MUST_USE enum status topic_plan_make(struct command *command, const struct topic_wish *wish,

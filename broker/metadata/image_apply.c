@@ -17,6 +17,7 @@
 #include "broker/metadata/lost_tails.h"
 #include "broker/metadata/group_config_table.h"
 #include "broker/metadata/replica_list.h"
+#include "broker/metadata/replication_factor.h"
 #include "messages/mirrors.h"
 #include "messages/ottla_records.h"
 #include "protocol/codec.h"
@@ -117,6 +118,9 @@ static enum status apply_group_replicas(struct image *image, const void *message
     bool is_applied = replica_list_is_valid(group.replicas, group.replica_count) &&
                       image_draft_move(image, &group);
     free(numbers);
+    if (is_applied && record->is_factor_chosen) {
+        image->draft.wanted_factor = FACTOR_CHOSEN;
+    }
     return is_applied ? STATUS_OK : STATUS_INVALID;
 }
 

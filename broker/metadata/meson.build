@@ -4,7 +4,7 @@ metadata_lib = static_library('metadata',
   'image_draft.c',
   'image_settings.c', 'image_snapshot.c', 'image_trial.c', 'metadata_record.c', 'move_record.c',
   'partition_label.c', 'record_table.c', 'replica_list.c', 'security_image.c',
-  'snapshot_keys.c',
+  'replication_factor.c', 'snapshot_keys.c',
   'group_config.c', 'group_config_table.c', 'topic_image.c', 'topic_index.c',
   'topic_refs.c', 'mirror_image.c', 'leader_rank.c', 'lost_tails.c', 'cache/metadata_cache.c',
   include_directories: root, dependencies: [config_dep, protocol_dep])

@@ -3,10 +3,11 @@
 
 #include <assert.h>
 
+#include "broker/metadata/replication_factor.h"
 #include "messages/ottla_records.h"
 
-void move_record_add(struct record_list *records, struct uuid topic_id,
-                     const struct partition_group *group)
+static struct group_replicas_record record_of(struct uuid topic_id,
+                                              const struct partition_group *group)
 {
     struct group_replicas_record record = group_replicas_record_default;
     assert(!uuid_is_zero(topic_id) && group->replica_count > 0);
@@ -24,7 +25,25 @@ void move_record_add(struct record_list *records, struct uuid topic_id,
         record.others_count = group->replica_count - group->target_count;
         record.move_id = partition_group_move(group);
     }
+    return record;
+}
+
+void move_record_add(struct record_list *records, struct uuid topic_id,
+                     const struct partition_group *group)
+{
+    const struct group_replicas_record record = record_of(topic_id, group);
     record_list_add(records, &group_replicas_record_type, 0, &record);
+}
+
+void choice_record_add(struct record_list *records, const struct topic_image *topic,
+                       const struct partition_group *group)
+{
+    struct group_replicas_record record = record_of(topic->id, group);
+    record.is_factor_chosen = true;
+    if (topic->wanted_factor != FACTOR_CHOSEN &&
+        (topic->wanted_factor != FACTOR_UNRECORDED || topic->is_internal)) {
+        record_list_add(records, &group_replicas_record_type, 0, &record);
+    }
 }
 
 void grant_record_add(struct record_list *records, struct uuid topic_id, uint64_t group,

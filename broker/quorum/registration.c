@@ -15,6 +15,7 @@
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/controller/controller.h"
 #include "broker/metadata/leader_rank.h"
+#include "broker/metadata/replication_factor.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/metadata/cluster_image.h"
@@ -210,7 +211,7 @@ static void encode(struct registration *registration)
     char racks_feature[sizeof LEADER_RACKS_FEATURE + LEADER_LIST_MAX_BYTES];
     snprintf(racks_feature, sizeof racks_feature, LEADER_RACKS_FEATURE "%.*s", (int)racks.length,
              (const char *)racks.data);
-    struct broker_registration_request_feature features[] = {
+    struct broker_registration_request_feature features[3 + FACTOR_KEY_COUNT] = {
         {.name = VIEW_LITERAL(CLUSTER_BATCH_FEATURE),
          .max_supported_version =
              (int16_t)(batch_limit_replicated_bytes(broker->dirs[METADATA_DIR].journal) /
@@ -219,6 +220,11 @@ static void encode(struct registration *registration)
         {.name = view_text(racks_feature), .max_supported_version = 1}};
     request.features = features;
     request.features_count = racks.length > 0 ? 3 : 2;
+    for (int i = 0; i < FACTOR_KEY_COUNT; i++) {
+        features[request.features_count++] = (struct broker_registration_request_feature){
+            .name = view_text(config_keys[factor_keys[i]].name),
+            .max_supported_version = factor_set_in(broker->config, factor_keys[i])};
+    }
     request.rack = self->rack;
     request.log_dirs = directories;
     request.log_dirs_count = 0;

@@ -11,7 +11,7 @@
 #include "cli/init/declarations.h"
 #include "client/provision/manifest_files.h"
 
-enum { DEFAULT_PORT = 9092, DEFAULT_HTTP_PORT = 9404, MAX_DEFAULT_REPLICAS = 3, BACKLOG = 1024 };
+enum { DEFAULT_PORT = 9092, DEFAULT_HTTP_PORT = 9404, BACKLOG = 1024 };
 enum { MAX_FIRST_ID = 1000000000 };
 
 #define PORT_RULE "The ports must differ, and be from 0 to 65535."
@@ -290,7 +290,6 @@ static void add_settings(const struct dev_cluster *cluster, const struct dev_nod
                          struct strings *settings)
 {
     static const char *const group_types[] = {"consumer", "share", "streams"};
-    int count = cluster->node_count;
     for (const char *const *setting = test_settings; *setting != NULL; setting++) {
         ADD("%s", *setting);
     }
@@ -299,8 +298,6 @@ static void add_settings(const struct dev_cluster *cluster, const struct dev_nod
         ADD("group.%s.min.heartbeat.interval.ms=100", *type);
         ADD("group.%s.heartbeat.interval.ms=200", *type);
     }
-    ADD("default.replication.factor=%d",
-        count < MAX_DEFAULT_REPLICAS ? count : MAX_DEFAULT_REPLICAS);
     ADD("node.id=%d", node->id);
     ADD("cluster.id=%s", cluster->id);
     ADD("log.dirs=%s/node-%d", cluster->directory, node->id);

@@ -167,6 +167,9 @@ static void fit_values(struct making *making)
         CONFIG_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR,
         CONFIG_DEFAULT_REPLICATION_FACTOR};
     int brokers = image_broker_count(making->plan->image);
+    /* Kafka's default is 1. */
+    set(making, CONFIG_DEFAULT_REPLICATION_FACTOR,
+        value_of(making, CONFIG_DEFAULT_REPLICATION_FACTOR));
     for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
         limit(making, counts[i], 1, brokers > 1 ? brokers : 1);
     }

@@ -147,24 +147,6 @@ static int count_brokers(struct apply *apply)
                : 0;
 }
 
-/* The first schema creates the registry's topic, which keeps the replicas that it gets then. */
-static bool schemas_must_wait(const struct provisioner *self, struct apply *apply)
-{
-    const struct config *config = self->broker->config;
-    int expected = config_int(config, CONFIG_DEFAULT_REPLICATION_FACTOR);
-    if (config_has_role(config, "controller") && self->broker->voter_count > expected) {
-        expected = self->broker->voter_count;
-    }
-    EACH(topic, apply->manifest->topics) {
-        expected = topic->replication_factor > expected ? topic->replication_factor : expected;
-    }
-    if (expected > registry_defaults.replication_factor) {
-        expected = registry_defaults.replication_factor;
-    }
-    return apply->manifest->schemas.count > 0 && self->may_grow && elapsed_ms(self) < PATIENCE_MS &&
-           count_brokers(apply) < expected;
-}
-
 /* A failure does not hold up the start, because this node's own port is closed in any case. */
 static void close_admin_ports(struct provisioner *self, struct apply *apply)
 {
@@ -194,8 +176,6 @@ static void run_step(struct provisioner *self, struct apply *apply, int step)
         apply_acls(apply);
     } else if (step == STEP_GROUPS) {
         apply_groups(apply);
-    } else if (step == STEP_SCHEMAS && schemas_must_wait(self, apply)) {
-        self->outcome = NEEDS_BROKERS;
     } else if (step == STEP_SCHEMAS) {
         apply_schemas(apply);
     } else if (!apply->is_check || !is_optional(self)) {

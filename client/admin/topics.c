@@ -161,6 +161,7 @@ bool admin_create_topic(struct client *client, struct arena *arena, const struct
            (topic->partitions == -1 && topic->replication_factor == -1));
     struct create_topics_request_creatable_topic entry = {view_text(topic->name), topic->partitions,
                                                           topic->replication_factor};
+    entry.may_have_fewer = topic->may_have_fewer;
     for (int32_t i = 0; i < topic->assignment.count; i++) {
         struct ints replicas = topic->assignment.items[i];
         *ADMIN_PUSH(arena, entry.assignments) =

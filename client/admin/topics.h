@@ -17,6 +17,7 @@ struct new_topic {
     struct replica_lists assignment; /* if not empty, both numbers are -1 */
     struct props configs;
     bool validates_only;
+    bool may_have_fewer; /* Ottla then adds the other replicas when it has the brokers */
 };
 
 /* The names of all topics. */

@@ -108,10 +108,12 @@ bool topic_find_start(struct client *client, const char *topic, int64_t *offset)
     return true;
 }
 
-/* The controller also counts the brokers that are down, so the highest factor is tried first. */
+/* Kafka does not lower the factor itself. It also counts the brokers that are down, so the highest
+ * factor is tried first. */
 bool topic_create(struct client *client, const struct registry_settings *settings)
 {
-    struct new_topic topic = {settings->topic, 1, (int16_t)settings->replication_factor};
+    struct new_topic topic = {settings->topic, 1, (int16_t)settings->replication_factor,
+                              .may_have_fewer = true};
     struct arena arena;
     bool is_done;
     assert(topic.replication_factor > 0);

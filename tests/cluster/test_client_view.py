@@ -19,7 +19,7 @@ from faulty import Faulty  # noqa: E402
 from relay import Relay  # noqa: E402
 
 OUT_OF_RANGE, UNKNOWN_TOPIC, NOT_LEADER, NOT_COORDINATOR = 1, 3, 6, 16
-TIMED_OUT, COORDINATOR_NOT_AVAILABLE, TOO_FEW, TOO_FEW_AFTER_APPEND = 7, 15, 19, 20
+TIMED_OUT, TOO_FEW, TOO_FEW_AFTER_APPEND = 7, 19, 20
 INVALID_REPLICATION_FACTOR, INVALID_REQUEST = 38, 42
 FENCED_EPOCH, UNKNOWN_EPOCH, MISMATCHED_ENDPOINT = 74, 75, 114
 FENCED_INSTANCE = 82
@@ -522,20 +522,17 @@ def test_groups_are_served_by_their_coordinator_alone():
                 group for group in groups if found[group] == node), (node, told)
 
 
-def test_committed_offsets_are_not_kept_before_all_brokers_are_there():
+def test_committed_offsets_get_the_replica_of_a_late_broker():
     cluster = Cluster(3)
     try:
         for node in (1, 2):
             cluster.start(node, wait=False)
         cluster.wait_brokers(2, [1, 2])
-        for _ in range(20):
-            assert coordinator(cluster, 1, "g")[0] == COORDINATOR_NOT_AVAILABLE
-            time.sleep(0.05)
-        cluster.start(3)
         wait_coordinator(cluster, "g")
+        cluster.start(3)
         for partition in range(50):
-            told = cluster.partition(2, "__consumer_offsets", partition)
-            assert sorted(told["replicaNodes"]) == [1, 2, 3], told
+            wait_for("three replicas", lambda: [1, 2, 3] == sorted(
+                cluster.partition(2, "__consumer_offsets", partition)["isrNodes"]), 60)
     except BaseException:
         cluster.close(failed=True)
         raise

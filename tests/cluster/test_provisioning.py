@@ -450,8 +450,7 @@ def test_a_topic_that_waits_for_a_broker_is_not_auto_created():
             "the rest", lambda: "Nothing" in ottla("apply", "-n", path, *target).stdout, 60, 0.2
         )
         assert seeds_in(cluster.bootstrap) == SEEDS
-        schemas = cluster.connect(1).call("Metadata", 5, topics=[{"name": "_schemas"}])
-        assert len(schemas["topics"][0]["partitions"][0]["replicaNodes"]) == 3
+        wait_for("the raise", lambda: len(cluster.partition(1, "_schemas", 0)["isrNodes"]) == 3, 60)
 
 
 @cases.tag("jvm", "slow")

@@ -160,7 +160,8 @@ static bool append_next(struct description *description)
                                        .find_group_value = find_group_value,
                                        .context = request->home->metadata,
                                        .store_settings = cluster->store_settings,
-                                       .store_setting_count = cluster->store_setting_count};
+                                       .store_setting_count = cluster->store_setting_count,
+                                       .broker_count = cluster->broker_count};
     struct describe_configs_request one = *(struct describe_configs_request *)request->message;
     one.resources += index - description->denied_count;
     one.resources_count = 1;

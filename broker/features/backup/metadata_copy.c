@@ -12,6 +12,7 @@
 #include "broker/controller/producer_ids.h"
 #include "broker/controller/topic_plan.h"
 #include "broker/metadata/record_table.h"
+#include "broker/metadata/replication_factor.h"
 #include "messages/ottla_records.h"
 #include "protocol/codec.h"
 
@@ -62,6 +63,7 @@ struct backup_metadata_topic metadata_copy_topic(const struct topic_image *topic
         .partition_count = topic->partition_count,
         .group_count = (int32_t)topic->group_count,
         .size_bytes = size_bytes,
+        .wanted_factor = topic->wanted_factor,
         .configs = arena_take(arena, topic->override_count + 1, sizeof *copy.configs)};
     assert(topic->group_count > 0 && !topic_image_settings(topic)->is_restoring);
     partition_group_target(&topic->groups[0], &copy.replication_factor);
@@ -72,21 +74,10 @@ struct backup_metadata_topic metadata_copy_topic(const struct topic_image *topic
     return copy;
 }
 
-static int32_t broker_count(const struct command *command)
-{
-    int32_t count = command->broker_count + command->absent_count;
-    return count > 0 ? count : 1;
-}
-
 /* The value of a config in this cluster. Without tiered storage, all records are restored to
  * disk. */
 static struct view adapt(const struct command *command, struct view name, struct view value)
 {
-    int64_t number;
-    if (view_is(name, "min.insync.replicas") && value.data != NULL &&
-        config_number_parse(value, &number) && number > broker_count(command)) {
-        return arena_format(command->arena, "%d", broker_count(command));
-    }
     return view_is(name, "remote.storage.enable") &&
                    !remote_keys_enable_tiers(controller_config(command->controller))
                ? VIEW_LITERAL("false")
@@ -206,15 +197,15 @@ struct view metadata_restore_topic(struct command *command,
 {
     if (topic->partition_count < 1 || topic->group_count < 1 ||
         topic->group_count > TOPIC_GROUPS_MOST || topic->replication_factor < 1 ||
-        topic->size_bytes < 0 || source->epoch < 0 || source->epoch > MAX_LEADER_EPOCH) {
+        topic->replication_factor > INT16_MAX || topic->size_bytes < 0 || source->epoch < 0 ||
+        source->epoch > MAX_LEADER_EPOCH) {
         return VIEW_LITERAL("its metadata in the backup is invalid");
     }
-    int32_t brokers = broker_count(command);
     const struct create_topics_request_creatable_topic wanted = {
         .name = name,
         .num_partitions = topic->partition_count,
-        .replication_factor =
-            (int16_t)(topic->replication_factor < brokers ? topic->replication_factor : brokers)};
+        .replication_factor = (int16_t)topic->replication_factor,
+        .may_have_fewer = true};
     struct topic_plan plan;
     struct refusal refusal;
     enum status status = topic_plan_make(
@@ -222,6 +213,10 @@ struct view metadata_restore_topic(struct command *command,
     assert(status == STATUS_OK);
     if (refusal.error != KAFKA_NONE) {
         return refusal.why;
+    }
+    if (plan.wanted_factor == FACTOR_UNRECORDED || topic->wanted_factor > plan.wanted_factor ||
+        topic->wanted_factor == FACTOR_DEFAULT) {
+        plan.wanted_factor = topic->wanted_factor;
     }
     plan.id = source->is_cluster ? topic->topic_id
                                  : lineage_topic_id(plan.id, topic->topic_id, &source->backup);

@@ -3,6 +3,7 @@
 
 #include "broker/features/balance/commands.h"
 #include "broker/config/describe.h"
+#include "broker/metadata/move_record.h"
 #include "broker/metadata/replica_list.h"
 
 static void record_cordon(int32_t id, struct view value, struct record_list *records)
@@ -84,6 +85,7 @@ static struct refusal replicate(struct model *model, const struct alter_balance_
                              "The topic has min.insync.replicas=%d. Lower that first.", min_isr)};
         }
         group->factor = factor;
+        group->wanted = 0;
         group->target = model_take(model, factor + group->current_count, sizeof *group->target);
     }
     plan_make(&model->plan, PLAN_REQUIRED);
@@ -92,6 +94,7 @@ static struct refusal replicate(struct model *model, const struct alter_balance_
             return model_shortage(model, g);
         }
     }
+    choice_record_add(records, topic, &topic->groups[0]);
     requests_set(model->image, REQUEST_FACTOR, requests_topic(topic->id).text, factor, records);
     return (struct refusal){0};
 }

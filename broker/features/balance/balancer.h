@@ -1,6 +1,6 @@
 /* The balancer's runtime, on shard 0 of the active controller: it samples the brokers, and runs
- * balance_step as a metadata command. Until it is enabled or asked, it has no state and sends
- * nothing. A failed sample or command is not retried, because the next step starts afresh. */
+ * balance_step as a metadata command. Until it is enabled or asked, or a topic lacks replicas, it
+ * sends nothing. A failed sample or command is not retried, because the next step starts afresh. */
 #ifndef OTTLA_BROKER_FEATURES_BALANCE_BALANCER_H
 #define OTTLA_BROKER_FEATURES_BALANCE_BALANCER_H
 

@@ -8,6 +8,7 @@
 #include "base/min_max.h"
 #include "base/sorted.h"
 #include "broker/metadata/leader_rank.h"
+#include "broker/metadata/replication_factor.h"
 
 void *model_take(const struct model *model, int32_t count, size_t size)
 {
@@ -89,7 +90,7 @@ static void fill_broker(struct model *model, struct samples *samples, int32_t in
 }
 
 static void fill_group(struct model *model, const struct samples *samples, int32_t index,
-                       int32_t factor)
+                       int32_t factor, int32_t wanted)
 {
     struct plan_group *group = &model->plan.groups[index];
     struct model_group *own = &model->groups[index];
@@ -105,8 +106,9 @@ static void fill_group(struct model *model, const struct samples *samples, int32
     partition_group_target(own->place, &group->current_count);
     group->current = current;
     group->factor = factor > 0 ? factor : group->current_count;
-    group->target = model_take(model, factor > group->current_count ? factor : group->current_count,
-                               sizeof *group->target);
+    group->wanted = factor > 0 ? 0 : wanted;
+    int64_t max_count = max_i64(max_i64(group->factor, group->current_count), group->wanted);
+    group->target = model_take(model, (int32_t)max_count, sizeof *group->target);
     group->bytes = own->sample->bytes;
     group->writes = own->sample->writes;
     group->is_pinned =
@@ -139,6 +141,7 @@ static void add_topic(struct model *model, const struct samples *samples,
     const int32_t *ranks = racks.data != NULL ? rank_racks(model, racks) : default_ranks;
     int32_t first = model->plan.group_count;
     int32_t factor = requests_get(model->image, REQUEST_FACTOR, requests_topic(topic->id).text);
+    int32_t wanted = (int32_t)min_i64(factor_wanted(model->image, topic), model->plan.broker_count);
     for (int32_t p = topic->partition_count - 1; p >= 0; p--) {
         assert(topic->slots[p] < topic->group_count);
         model->plan.groups[first + topic->slots[p]].partitions++;
@@ -149,7 +152,7 @@ static void add_topic(struct model *model, const struct samples *samples,
         model->groups[index].topic = topic;
         model->groups[index].place = &topic->groups[g];
         model->plan.groups[index].rack_ranks = ranks;
-        fill_group(model, samples, index, factor);
+        fill_group(model, samples, index, factor, wanted);
     }
 }
 

@@ -281,6 +281,45 @@ static void plan_required(const struct planner *planner, struct plan_group *grou
     }
 }
 
+/* The brokers that came first lead all partitions, so the raise also chooses the leader. */
+static void spread_leader(struct plan *plan, struct plan_group *group)
+{
+    int32_t best = 0;
+    double best_load = broker_at(plan, group, 0)->load[LOAD_LEADERS] - group->partitions;
+    for (int32_t i = 1; i < group->target_count; i++) {
+        const struct plan_broker *broker = broker_at(plan, group, i);
+        if (is_open(broker) && broker->load[LOAD_LEADERS] < best_load) {
+            best = i;
+            best_load = broker->load[LOAD_LEADERS];
+        }
+    }
+    if (best > 0) {
+        put(plan, group, 0, group->target[best], MOVE_FACTOR);
+    }
+}
+
+/* Nobody has asked for a raise, so it fills a disk no further than an optional move. */
+static void plan_raise(const struct planner *planner, struct plan_group *group)
+{
+    struct plan *plan = planner->plan;
+    bool can_move = !group->is_pinned && group->reason == MOVE_NONE;
+    for (int32_t i = 0; i < group->target_count; i++) {
+        can_move = can_move && !broker_at(plan, group, i)->is_down;
+    }
+    while (can_move && group->target_count < group->wanted) {
+        int32_t end = group->target_count;
+        int32_t to = choose_broker(planner, group, end, INT32_MAX, fill_percent(plan));
+        if (to < 0) {
+            group->full_broker = choose_broker(planner, group, end, INT32_MAX, INT32_MAX);
+            break;
+        }
+        put(plan, group, end, to, MOVE_FACTOR);
+    }
+    if (can_move && group->reason != MOVE_NONE) {
+        spread_leader(plan, group);
+    }
+}
+
 /* ---- Optional moves ------------------------------------------------------------------------- */
 
 /* A plan without an optional move would end the rebalance, so the first ones have no budget. */
@@ -544,6 +583,7 @@ static double reset(const struct plan *plan)
         memcpy(group->target, group->current, (size_t)group->current_count * sizeof(int32_t));
         group->target_count = group->current_count;
         group->missing = 0;
+        group->full_broker = -1;
         group->reason = MOVE_NONE;
         group->weight[LOAD_BYTES] = group->bytes < min_bytes ? 0 : group->bytes;
         group->weight[LOAD_WRITES] = group->writes < min_writes ? 0 : group->writes;
@@ -614,6 +654,9 @@ void plan_make(struct plan *plan, enum plan_scope scope)
     set_levels(&planner, scope);
     for (int32_t turn = 0; turn < plan->group_count; turn++) {
         plan_required(&planner, group_at(&planner, turn));
+    }
+    for (int32_t turn = 0; turn < plan->group_count; turn++) {
+        plan_raise(&planner, group_at(&planner, turn));
     }
     if (scope != PLAN_REQUIRED) {
         set_levels(&planner, scope);

@@ -49,18 +49,20 @@ struct plan_broker {
 struct plan_group {
     const int32_t *current; /* during a reassignment, the target of that */
     int32_t current_count;
-    int32_t factor; /* the wanted number of replicas */
+    int32_t factor; /* the required number of replicas */
     int32_t partitions;
     double bytes;     /* of one replica */
     double writes;    /* bytes a second */
     bool is_pinned;   /* it makes no optional move */
     uint64_t avoided; /* plan_broker_bit of the brokers that a move for load must not add */
     const int32_t *rack_ranks; /* for each broker, 0 in the preferred rack; null: all are 0 */
+    int32_t wanted; /* it is raised to so many replicas, as far as brokers and disks allow */
 
     /* Results */
-    int32_t *target; /* the caller provides max(current_count, factor) elements */
+    int32_t *target; /* the caller provides max(current_count, factor, wanted) elements */
     int32_t target_count;
     int32_t missing;         /* required replicas for which no broker is left */
+    int32_t full_broker;     /* the index of one whose disk holds up its raise; or -1 */
     enum move_reason reason; /* MOVE_NONE: the target equals `current` */
     double weight[LOAD_KINDS];
 };

@@ -30,6 +30,7 @@
 #include "broker/replica/transactions/gate.h"
 #include "broker/peer/peers.h"
 #include "io/clock.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
 

@@ -15,6 +15,7 @@
 #include "broker/replica/jobs/jobs.h"
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/tiering/tier_log.h"
+#include "io/clock.h"
 #include "protocol/records.h"
 #include "storage/bypass/log_place.h"
 #include "storage/log_content.h"

@@ -310,8 +310,8 @@ static void check_replication(struct exam *exam)
 {
     const struct cluster_facts *facts = exam->facts;
     const char *raise = text_format(
-        exam->arena, "%s default.replication.factor=3, and run: ottla topic alter TOPIC -r 3",
-        facts->brokers.count < 3 ? "Add a third broker, set" : "Set");
+        exam->arena, "%s: ottla topic alter TOPIC -r 3",
+        facts->brokers.count < 3 ? "Add a third broker. For the topics that remain, run" : "Run");
     check_topics(exam, is_offline,
                  (struct finding){SEVERITY_ERROR, "partitions",
                                   "Topics with partitions that have no leader",

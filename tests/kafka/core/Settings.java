@@ -32,6 +32,8 @@ final class Settings {
         });
         keys.putAll(Program.SMALL);
         keys.put("ottla.legacy.versions.enable", "false");
+        keys.putIfAbsent("default.replication.factor", "1"); // Kafka's defaults
+        keys.putIfAbsent("log.retention.hours", "168");
         if (!node.isBroker)
             keys.putAll(Map.of("ottla.shards", "1", "log.dirs", node.config.metadataLogDir()));
         setListeners(shared);

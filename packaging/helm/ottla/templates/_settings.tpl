@@ -120,7 +120,6 @@ ottla.remote.{{ ternary "azure" "s3" $isAzure }}.endpoint: {{ quote . }}
 
 {{/* Broker keys that `config` may override. */}}
 {{- define "ottla.defaultSettings" -}}
-default.replication.factor: {{ min 3 (include "ottla.replicas" .) }}
 min.insync.replicas: {{ min 2 (include "ottla.replicas" .) }}
 ottla.format.level.auto: false # so that `helm rollback` can go back to the previous image
 ottla.internal.topic.min.brokers: {{ min 3 (include "ottla.replicas" .) }}

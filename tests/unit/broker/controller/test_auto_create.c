@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "broker/metadata/replication_factor.h"
 #include "messages/peer_controller.h"
 #include "tests/unit/broker/controller/world.h"
 #include "tests/unit/runner.h"
@@ -20,22 +21,17 @@ static void tear_down(void)
     world_stop(&world);
 }
 
-static void create_before(int to_come, size_t count, const char *const *texts)
+static void create(size_t count, const char *const *texts)
 {
     struct view names[4];
     for (size_t i = 0; i < count; i++) {
         names[i] = view_text(texts[i]);
     }
     struct peer_auto_create_request wanted = {.names = names, .names_count = (int32_t)count};
-    ck_assert_int_eq(controller_auto_create(&world.controller, to_come, &wanted,
+    ck_assert_int_eq(controller_auto_create(&world.controller, &wanted,
                                             &world.arena, &world.records, refusals),
                      STATUS_OK);
     world_commit(&world);
-}
-
-static void create(size_t count, const char *const *texts)
-{
-    create_before(0, count, texts);
 }
 
 START_TEST(defaults_are_the_brokers)
@@ -104,22 +100,15 @@ START_TEST(small_segments_of_consumer_offsets)
 }
 END_TEST
 
-START_TEST(internal_topics_wait_for_the_brokers_to_come)
+START_TEST(a_topic_with_too_few_replicas_wants_more)
 {
-    create_before(3, 1, SETTINGS("__consumer_offsets"));
-    ck_assert_int_eq(refusals[0].error, KAFKA_INVALID_REPLICATION_FACTOR);
-    world_add_brokers(&world, 1);
-    create_before(2, 1, SETTINGS("__consumer_offsets"));
-    ck_assert_int_eq(refusals[0].error, KAFKA_INVALID_REPLICATION_FACTOR);
     world_add_brokers(&world, 2);
-    create_before(1, 2, SETTINGS("__consumer_offsets", "t"));
-    ck_assert_int_eq(refusals[0].error, KAFKA_INVALID_REPLICATION_FACTOR);
-    ck_assert_int_eq(refusals[1].error, KAFKA_NONE);
-    world_add_brokers(&world, 3);
-    create_before(2, 1, SETTINGS("__consumer_offsets")); /* more than the three that it wants */
-    ck_assert_int_eq(refusals[0].error, KAFKA_NONE);
-    const struct topic_image *topic = world_topic(&world, "__consumer_offsets");
-    ck_assert_int_eq(topic_image_group(topic, 0)->replica_count, 3);
+    create(2, SETTINGS("__consumer_offsets", "t"));
+    ck_assert_int_eq(topic_image_group(world_topic(&world, "t"), 0)->replica_count, 2);
+    ck_assert_int_eq(world_topic(&world, "t")->wanted_factor, FACTOR_DEFAULT);
+    ck_assert_int_eq(world_topic(&world, "__consumer_offsets")->wanted_factor, FACTOR_UNRECORDED);
+    /* These brokers do not tell their keys, like those of release 0.7.0. */
+    ck_assert_int_eq(factor_wanted(world.image, world_topic(&world, "__consumer_offsets")), 0);
 }
 END_TEST
 
@@ -162,7 +151,7 @@ int main(void)
     tcase_add_test(tests, a_default_replication_that_cannot_be_is_refused);
     tcase_add_test(tests, consumer_offsets_on_one_node);
     tcase_add_test(tests, small_segments_of_consumer_offsets);
-    tcase_add_test(tests, internal_topics_wait_for_the_brokers_to_come);
+    tcase_add_test(tests, a_topic_with_too_few_replicas_wants_more);
     tcase_add_test(tests, two_brokers_are_all_that_there_will_be);
     tcase_add_test(tests, transaction_state_on_five_nodes);
     tcase_add_test(tests, min_insync_is_never_above_the_replication);

@@ -205,7 +205,7 @@ START_TEST(internal_topics_do_not_grow)
     struct view name = view_text("__consumer_offsets");
     struct refusal refusal;
     struct peer_auto_create_request wanted = {.names = &name, .names_count = 1};
-    ck_assert_int_eq(controller_auto_create(&world.controller, 0, &wanted, &world.arena,
+    ck_assert_int_eq(controller_auto_create(&world.controller, &wanted, &world.arena,
                                             &world.records, &refusal),
                      STATUS_OK);
     world_commit(&world);
