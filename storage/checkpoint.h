@@ -28,6 +28,7 @@ struct checkpoint_partition {
     struct buffer past_producers; /* opaque, and freed likewise; empty if they are unknown */
     struct buffer index_end;      /* this and the next are of storage/flush/unsaved.h; likewise */
     struct buffer producers;
+    struct buffer arrivals; /* of storage/arrivals.h; likewise */
 };
 
 /* A member of the group; ids and flags are the caller's business. */

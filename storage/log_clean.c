@@ -13,6 +13,7 @@
 #include "io/file_whole.h"
 #include "io/random.h"
 #include "io/work_watch.h"
+#include "storage/arrivals.h"
 #include "storage/compaction/cleaner_state.h"
 #include "storage/dirs/partition_dir.h"
 #include "storage/flush/paced_removal.h"
@@ -215,12 +216,15 @@ int64_t log_segment_newest_ms(const struct log_segment *segment)
     return segment->max_timestamp >= 0 ? segment->max_timestamp : segment->touched_ms;
 }
 
-static bool is_expired(const struct partition_log *log, const struct log_segment *segment,
-    int64_t now_ms)
+static bool is_expired(const struct partition_log *log, size_t number, int64_t now_ms)
 {
+    const struct log_content *content = log->content;
+    const struct log_segment *segment = content->segments[number];
     int64_t keep = log->settings->retention_ms;
-    return keep >= 0
-        && (segment->size_bytes == 0 || now_ms - log_segment_newest_ms(segment) > keep);
+    int64_t end = number + 1 < content->segment_count ? content->segments[number + 1]->base_offset
+                                                      : log->next_offset;
+    int64_t newest_ms = arrivals_newest_ms(arrivals_of(log), end, log_segment_newest_ms(segment));
+    return keep >= 0 && (segment->size_bytes == 0 || now_ms - newest_ms > keep);
 }
 
 /* Whether a log of `size_bytes` is still as large as retention.bytes without its first segment. */
@@ -246,7 +250,7 @@ static size_t count_deletable(const struct partition_log *log, int64_t now_ms)
     uint64_t size = content->size_bytes;
     size_t gone = 0;
     while (gone < candidates
-        && (is_expired(log, content->segments[gone], now_ms)
+        && (is_expired(log, gone, now_ms)
             || is_surplus(log, content->segments[gone], size))) {
         size -= content->segments[gone]->size_bytes;
         gone++;
@@ -299,6 +303,7 @@ static int64_t clean_up(struct partition_log *log, int64_t now_ms, bool raises_s
     if (content == NULL || content->segment_count == 0 || log->status != STATUS_OK) {
         return log->start_offset;
     }
+    arrivals_expire(log, now_ms);
     if (raises_start) {
         size_t deletable = count_deletable(log, now_ms);
         if (deletable == content->segment_count) {

@@ -91,6 +91,7 @@ struct log_content {
     size_t segment_capacity;
     size_t summary_entries;    /* in the file of storage/segment_summaries.h */
     struct log_tail tail;
+    struct buffer arrivals;    /* storage/arrivals.h */
     struct log_epochs epochs;
     bool epochs_changed;       /* the file does not have them yet */
     bool has_unordered_epochs; /* a batch's epoch is below an earlier one's, so `epochs` lacks it */

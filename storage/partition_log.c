@@ -229,6 +229,7 @@ void log_content_free(struct partition_log *log)
     list_unlink(&content->tail_use);
     list_unlink(&content->dropping);
     log_epochs_free(&content->epochs);
+    buffer_free(&content->arrivals);
     buffer_free(&content->roll_snapshot);
     buffer_free(&content->unsaved_snapshot);
     free(content->segments);

@@ -51,6 +51,7 @@ struct log_settings {
     int64_t segment_index_bytes;
     int64_t index_interval_bytes;
     int64_t retention_ms;
+    int64_t arrival_retention_ms; /* retention.ms if it counts from the arrival too; else 0 */
     int64_t retention_bytes;
     int64_t file_delete_delay_ms;
     int64_t flush_messages; /* sync after so many records; INT64_MAX: when the writer thinks so */

@@ -314,10 +314,25 @@ static int64_t number_or(const struct resolver *from, enum config_key key, int64
     return number == inherits ? inherited : number;
 }
 
+/* Debezium, for one, writes the highest number where it means -1. */
+static int64_t endless(int64_t retention_ms)
+{
+    return retention_ms >= ENDLESS_RETENTION_MS ? -1 : retention_ms;
+}
+
+static void store_retention(const struct resolver *from, struct topic_settings *settings)
+{
+    const struct config_synonym *synonym = synonym_in_use(from->config, TOPIC_CONFIG_RETENTION_MS);
+    settings->retention_ms = endless(settings->retention_ms);
+    settings->has_default_retention =
+        topic_override_find(from->overrides, from->count, TOPIC_CONFIG_RETENTION_MS) == NULL &&
+        config_origin(from->config, (enum config_key)synonym->key) == CONFIG_ORIGIN_DEFAULT;
+}
+
 static void store_tiers(const struct resolver *from, struct topic_settings *settings)
 {
     settings->local_retention_ms =
-        number_or(from, TOPIC_CONFIG_LOCAL_RETENTION_MS, -2, settings->retention_ms);
+        endless(number_or(from, TOPIC_CONFIG_LOCAL_RETENTION_MS, -2, settings->retention_ms));
     settings->local_retention_bytes =
         number_or(from, TOPIC_CONFIG_LOCAL_RETENTION_BYTES, -2, settings->retention_bytes);
     settings->copy_lag_ms =
@@ -370,6 +385,7 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
     }
     store_internal(&from, settings);
     store_legacy(&from, settings);
+    store_retention(&from, settings);
     store_tiers(&from, settings);
     store_guards(&from, settings);
     store_cleaner(config, settings);

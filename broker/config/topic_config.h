@@ -16,6 +16,9 @@
 /* The longest value, in bytes: the longest string that a metadata record can hold. */
 enum { TOPIC_VALUE_LONGEST = INT16_MAX };
 
+/* A retention of a century or more is none. */
+#define ENDLESS_RETENTION_MS (INT64_C(100) * 365 * 24 * 60 * 60 * 1000)
+
 /* One value that a topic (or group) sets itself, checked and in the form in which it is shown. */
 struct topic_override {
     enum config_key key;
@@ -82,6 +85,7 @@ struct topic_settings {
     bool is_copy_disabled;
     bool deletes_on_disable;
     bool is_restoring;                /* it has ottla.restore.source */
+    bool has_default_retention;       /* nobody has set retention.ms */
     bool caches_writes;               /* write.caching */
     bool delays_delivery;             /* ottla.delayed.delivery.enable */
     uint8_t subject_strategies[2];    /* enum subject_strategy, of keys and of values */

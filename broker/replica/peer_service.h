@@ -68,6 +68,7 @@ struct install_partition {
     struct view producers;      /* of a tiered partition: a snapshot as of end_offset; else empty */
     struct view past_producers; /* encoded */
     struct producer_horizon horizon;
+    struct view arrivals; /* storage/arrivals.h */
 };
 
 /* PeerInstall: the state that a follower must reach by reading the leader's logs. */

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/sorted.h"
 #include "protocol/records.h"
+#include "storage/arrivals.h"
 
 enum { RECORD_VERSION = 1, HEAD_BYTES = 18 };
 
@@ -118,14 +119,16 @@ int64_t segment_list_first_record(const struct segment_list *list)
 }
 
 size_t segment_list_expired(const struct segment_list *list, int64_t retention_ms,
-                            int64_t retention_bytes, uint64_t newer_bytes, int64_t now_ms)
+                            int64_t retention_bytes, uint64_t newer_bytes, struct view arrivals,
+                            int64_t now_ms)
 {
     uint64_t left = list->size_bytes + newer_bytes;
     size_t count = 0;
     for (; count < list->count; count++) {
         const struct remote_segment *segment = segment_list_at(list, count);
-        int64_t newest_ms =
-            segment->max_timestamp >= 0 ? segment->max_timestamp : segment->uploaded_ms;
+        int64_t newest_ms = arrivals_newest_ms(arrivals, segment->end_offset,
+                                               segment->max_timestamp >= 0 ? segment->max_timestamp
+                                                                           : segment->uploaded_ms);
         assert(left >= segment->size_bytes);
         left -= segment->size_bytes;
         if ((retention_ms < 0 || now_ms - newest_ms <= retention_ms) &&

@@ -57,8 +57,10 @@ int64_t segment_list_end(const struct segment_list *list, int64_t record_offset)
 /* The offset from which a replay of the tier log yields this list. */
 int64_t segment_list_first_record(const struct segment_list *list);
 
-/* How many of the oldest segments breach a retention. `newer_bytes` follow the last segment. */
+/* How many of the oldest segments breach a retention. `newer_bytes` follow the last segment, and
+ * `arrivals` are the log's (storage/arrivals.h). */
 size_t segment_list_expired(const struct segment_list *list, int64_t retention_ms,
-                            int64_t retention_bytes, uint64_t newer_bytes, int64_t now_ms);
+                            int64_t retention_bytes, uint64_t newer_bytes, struct view arrivals,
+                            int64_t now_ms);
 
 #endif

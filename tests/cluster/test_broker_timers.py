@@ -79,7 +79,7 @@ def test_a_future_timestamp_does_not_postpone_the_max_lag():
 
 def test_a_retry_of_old_events_is_stored_once_also_after_a_restart():
     with started() as cluster:
-        cluster.create_topic("clock")
+        cluster.create_topic("clock", retention_ms=7 * DAY_MS)
         cluster.create_topic("t")
         (producer,) = new_producers(cluster, 1)
         for sequence in range(2):

@@ -114,8 +114,9 @@ def test_the_key_is_off_by_default_and_needs_a_sensible_value():
         assert len(list(Path(cluster[1].data_dir).glob("t-0/*.log"))) == 1
         for key, value in ((KEY, "20"), ("ottla.retention.disk.percent", "95")):
             words = f"--alter --entity-type brokers --entity-default --add-config {key}={value}"
-            done = tiering.run_ottla("kafka-configs", "--bootstrap-server", cluster.bootstrap,
-                                     *words.split(), status=1)
+            done = tiering.run_ottla(
+                "kafka-configs", "--bootstrap-server", cluster.bootstrap, *words.split(), status=1
+            )
             assert key in done.stdout + done.stderr
 
 
@@ -138,16 +139,18 @@ def test_kept_topics_stay_whole_and_are_named():
     with started(1, DEFAULTS) as (cluster, _):
         cluster.create_topic("forever", retention_ms=-1)
         cluster.create_topic("waiting", ottla_retention_groups="g")
+        cluster.create_topic("history", retention_ms=2**63 - 1)  # as Debezium has it
         cluster.create_topic("plain")
-        for topic in ("forever", "waiting"):
+        for topic in ("forever", "waiting", "history"):
             write(cluster, topic, 40)
         cluster.alter_configs(BROKER, "1", {KEY: str(LIMIT)})
-        wait_for("the finding", lambda: len(findings(cluster)) == 2, 90, 0.5)
+        wait_for("the finding", lambda: len(findings(cluster)) == 3, 90, 0.5)
         write(cluster, "plain", 40)
         until("a quarter", lambda: stored(cluster[1], "plain") <= LIMIT / 4)
         assert stored(cluster[1], "plain") > LIMIT / 5
         assert start_of(cluster, "forever") == start_of(cluster, "waiting") == 0
-        assert sorted(findings(cluster)) == ["forever", "waiting"]
+        assert start_of(cluster, "history") == 0
+        assert sorted(findings(cluster)) == ["forever", "history", "waiting"]
         cluster.alter_configs(BROKER, "1", {KEY: "-1"})
         until("the end of the finding", lambda: not findings(cluster))
 
@@ -232,8 +235,13 @@ def test_a_drain_says_what_the_limit_will_delete():
         cluster.create_on("t", [1], [2], [3])
         write(cluster, "t", 144, 3)
         expect("over its disk limit")
-        until("the warning", lambda: "over its disk limit, which then deletes about 3"
-              in text(cluster, "cluster", "drain", "3", "--dry-run"))
+        until(
+            "the warning",
+            lambda: (
+                "over its disk limit, which then deletes about 3"
+                in text(cluster, "cluster", "drain", "3", "--dry-run")
+            ),
+        )
         text(cluster, "cluster", "drain", "3")
         for node in cluster:
             wait_within(cluster[node])

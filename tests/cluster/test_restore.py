@@ -115,7 +115,7 @@ def test_topics_keep_the_defaults_of_their_brokers():
             old.alter_configs(4, "", {"log.retention.ms": "99999999"})
             assert ottla(old, "restore", "t", "--as", "u")["notes"] == []
             assert old.configs(2, "u", keys) == dict.fromkeys(keys, "-1")
-            assert "--no-expiry" in ottla(old, "restore", "short", "--as", "v")["notes"][0]
+            assert "--no-expiry" in ottla(old, "restore", "short", "--as", "v", status=1)
         for no_expiry, short in (("false", "3600000"), ("true", "-1")):
             settings = {"log.retention.bytes": 1, "ottla.restore.no.expiry": no_expiry}
             with restored(store, settings) as new:

@@ -220,9 +220,10 @@ def test_only_topics_with_groups_wait_for_an_active_controller():
     with tiering.directory() as store:
         settings = SETTINGS | tiering.SETTINGS | store.settings
         with SeparateRoles(1, 1, settings, env=tiering.NO_AWS) as cluster:
-            cluster.create_topic("plain", replication=1)
-            cluster.create_topic("t", replication=1, **{GROUPS: "g"})
-            cluster.create_topic("tiered", replication=1, **tiering.TIERED)
+            week = {"replication": 1, "retention_ms": 7 * 86400000}
+            cluster.create_topic("plain", **week)
+            cluster.create_topic("t", **week, **{GROUPS: "g"})
+            cluster.create_topic("tiered", **week, **tiering.TIERED)
             logs = {name: Log(cluster, name) for name in ("plain", "tiered", "t")}
             with cluster.connect() as client:
                 client.wait_coordinator("g")

@@ -62,7 +62,7 @@ static void read_records(struct view rest)
         struct tier_record record;
         if (tier_record_decode(view_slice(rest, 1, rest.data[0]), &record) == STATUS_OK) {
             segment_list_apply(&list, &record, offset);
-            assert(segment_list_expired(&list, 1000, 1000, 0, 5000) <= list.count);
+            assert(segment_list_expired(&list, 1000, 1000, 0, VIEW_EMPTY, 5000) <= list.count);
         }
         rest = view_slice(rest, 1U + rest.data[0], rest.length - 1 - rest.data[0]);
     }

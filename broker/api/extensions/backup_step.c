@@ -52,7 +52,7 @@ static void add_defaults(struct step_part *part, const struct broker *broker)
     for (int32_t i = 0; i < defaults.count; i++) {
         const struct backup_metadata_setting *setting = &defaults.items[i];
         part->defaults[part->defaults_count++] = (struct backup_step_response_setting){
-            setting->name, setting->value, setting->is_cluster_wide};
+            setting->name, setting->value, setting->is_cluster_wide, setting->is_unset};
     }
 }
 

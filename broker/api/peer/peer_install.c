@@ -104,6 +104,9 @@ static bool fill_order(struct install_state *state)
                 .kept_from = (int64_t)load_be64(field.data + 2 * sizeof(uint64_t))};
         }
     }
+    for (size_t i = 0; i < partition_count; i++) {
+        partitions[i].arrivals = take_field(&trailer);
+    }
     return true;
 }
 

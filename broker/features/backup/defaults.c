@@ -32,11 +32,12 @@ void defaults_add(struct broker_defaults *defaults, struct backup_metadata_setti
     }
     struct backup_metadata_setting *known = &defaults->items[index];
     bool is_new = index == defaults->count;
+    defaults->is_set[index] |= !setting.is_unset && !view_is(setting.value, "-1");
     defaults->is_mixed[index] |= !is_new && !view_equal(known->value, setting.value);
     if (is_new || is_higher(setting.value, known->value)) {
         *known = (struct backup_metadata_setting){arena_copy(defaults->arena, setting.name),
                                                   arena_copy(defaults->arena, setting.value),
-                                                  setting.is_cluster_wide};
+                                                  setting.is_cluster_wide, setting.is_unset};
     }
     if (is_new || is_higher(defaults->lowest[index], setting.value)) {
         defaults->lowest[index] = arena_copy(defaults->arena, setting.value);
@@ -64,7 +65,8 @@ void defaults_add_config(struct broker_defaults *defaults, const struct config *
             value.data != NULL) {
             defaults_add(defaults,
                          (struct backup_metadata_setting){view_text(config_keys[key].name), value,
-                                                          source == CONFIG_SOURCE_DYNAMIC_DEFAULT});
+                                                          source == CONFIG_SOURCE_DYNAMIC_DEFAULT,
+                                                          source == CONFIG_SOURCE_DEFAULT});
         }
     }
     assert(defaults->count < DEFAULTS_MAX);
@@ -80,6 +82,7 @@ void defaults_apply_cluster_wide(struct broker_defaults *defaults, const struct 
             defaults->items[index] = next.items[i];
             defaults->lowest[index] = next.items[i].value;
             defaults->is_mixed[index] = false;
+            defaults->is_set[index] = true;
         }
     }
 }
@@ -88,6 +91,12 @@ struct view defaults_lowest(const struct broker_defaults *defaults, struct view 
 {
     int32_t index = index_of(defaults->items, defaults->count, name);
     return index < defaults->count ? defaults->lowest[index] : VIEW_NULL;
+}
+
+bool defaults_has_set_limit(const struct broker_defaults *defaults, struct view name)
+{
+    int32_t index = index_of(defaults->items, defaults->count, name);
+    return index < defaults->count && defaults->is_set[index];
 }
 
 bool defaults_reach(const struct broker_defaults *defaults,

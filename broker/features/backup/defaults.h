@@ -14,6 +14,7 @@ struct broker_defaults {
     int32_t count;
     struct backup_metadata_setting items[DEFAULTS_MAX];
     bool is_mixed[DEFAULTS_MAX]; /* the brokers differ */
+    bool is_set[DEFAULTS_MAX];   /* on some broker, and not to -1 */
     struct view lowest[DEFAULTS_MAX];
 };
 
@@ -28,6 +29,9 @@ void defaults_apply_cluster_wide(struct broker_defaults *defaults, const struct 
 
 /* The lowest limit of any broker; the null view if it is unknown. */
 struct view defaults_lowest(const struct broker_defaults *defaults, struct view name);
+
+/* Whether somebody has set this limit on some broker. */
+bool defaults_has_set_limit(const struct broker_defaults *defaults, struct view name);
 
 /* Whether every broker has this limit or a higher one. */
 bool defaults_reach(const struct broker_defaults *defaults,

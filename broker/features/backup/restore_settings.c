@@ -65,6 +65,7 @@ static void carry_default(struct operation *operation, const struct config *conf
     }
 }
 
+/* The default retention counts from the restore, so only one that is set expires its records. */
 static void plan_expiry(struct operation *operation, struct backup_metadata_topic *topic)
 {
     struct backup_metadata_config *retention = backup_find_config(topic, RETENTION_MS);
@@ -74,6 +75,8 @@ static void plan_expiry(struct operation *operation, struct backup_metadata_topi
         retention != NULL ? retention->value : defaults_lowest(&operation->defaults, RETENTION_MS));
     bool expires =
         retention_ms >= 0 &&
+        backup_find_config(topic, VIEW_LITERAL("ottla.retention.groups")) == NULL &&
+        (retention != NULL || defaults_has_set_limit(&operation->defaults, RETENTION_MS)) &&
         !view_is(policy != NULL ? policy->value : new_value(operation, TOPIC_CONFIG_CLEANUP_POLICY),
                  "compact");
     bool is_cluster = operation->type == OPERATION_RESTORE_CLUSTER;
@@ -84,9 +87,9 @@ static void plan_expiry(struct operation *operation, struct backup_metadata_topi
     } else if (operation->no_expiry) {
         add_override(&operation->arena, topic, RETENTION_MS, VIEW_LITERAL("-1"));
     } else if (expires && oldest_ms > 0 && clock_wall_ms() - oldest_ms > retention_ms) {
-        losses_add(&operation->notes,
-                   "%.*s has records that are older than its retention.ms, and expire again unless "
-                   "it is restored with %s.",
+        losses_add(operation->lets_expire ? &operation->notes : &operation->losses,
+                   "%.*s has records that are older than its retention.ms, and are deleted at "
+                   "once unless it is restored with %s.",
                    VIEW_PRINT(topic->name), option);
     }
 }

@@ -134,8 +134,9 @@ static void responded(struct node_call *call, const void *message)
     for (int32_t i = 0;
          response != NULL && round->request.wants_defaults && i < response->defaults_count; i++) {
         const struct backup_step_response_setting *setting = &response->defaults[i];
-        defaults_add(round->defaults, (struct backup_metadata_setting){
-                                          setting->name, setting->value, setting->is_cluster_wide});
+        defaults_add(round->defaults,
+                     (struct backup_metadata_setting){setting->name, setting->value,
+                                                      setting->is_cluster_wide, setting->is_unset});
     }
     if (response != NULL && response->problem.length > 0) {
         round->has_problem = true;

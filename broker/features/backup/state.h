@@ -51,6 +51,7 @@ struct operation {
     char new_name[TOPIC_NAME_LONGEST + 1];
     bool is_full;
     bool no_expiry;
+    bool lets_expire; /* the operator has turned no_expiry off */
     bool is_dry_run;
     bool accepts_loss;
     bool to_last_upload;

@@ -32,6 +32,7 @@
 #include "io/clock.h"
 #include "io/problems.h"
 #include "messages/errors.h"
+#include "storage/arrivals.h"
 #include "protocol/records.h"
 
 struct partition *partition_new(struct group *group, int32_t number)
@@ -625,6 +626,7 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
     }
     bool is_there = header.base_offset < partition_log_end(partition->log);
     if (is_there && !planted(PLANT_APPLIED_TWICE)) {
+        arrivals_note(partition->log, &header, now_ms);
         return STATUS_OK; /* it was in the log before */
     }
     /* A copy of a compacted log may end before the offsets that were given out. */
@@ -637,7 +639,9 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
                   header.base_offset, partition_log_end(partition->log));
         return STATUS_CORRUPT;
     }
-    return append_to_log(partition, batch, now_ms);
+    status = append_to_log(partition, batch, now_ms);
+    arrivals_note(partition->log, &header, now_ms);
+    return status;
 }
 
 enum status partition_apply(struct partition *partition, enum payload_kind kind,

@@ -17,6 +17,7 @@
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 #include "protocol/records.h"
+#include "storage/arrivals.h"
 #include "storage/bypass/log_place.h"
 #include "storage/log_content.h"
 #include "storage/flush/unsaved.h"
@@ -78,6 +79,8 @@ static void resolve_settings(struct group *group)
     logs->index_interval_bytes = settings->index_interval_bytes;
     /* With retention groups, only the leader applies retention.ms (retention/hold.h). */
     logs->retention_ms = settings->waits_for_groups ? -1 : settings->retention_ms;
+    logs->arrival_retention_ms =
+        settings->has_default_retention && settings->deletes ? settings->retention_ms : 0;
     logs->retention_bytes = settings->retention_bytes;
     logs->file_delete_delay_ms = settings->file_delete_delay_ms;
     logs->flush_messages = settings->flush_messages;
@@ -235,6 +238,11 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     log_epochs_free(&epochs);
     if (status == STATUS_OK && partition->log != NULL) {
         past_producers_open(partition, known, unlisted == 0);
+        if (known != NULL) {
+            arrivals_adopt(partition->log, buffer_view(&known->arrivals));
+        } else if (unlisted != 0) {
+            arrivals_renew(partition->log, clock_wall_ms());
+        }
         producer_memory_opened(group->shard->replicas);
     }
     return status;
@@ -277,6 +285,8 @@ static struct checkpoint_partition checkpoint_of(const struct partition *partiti
     log_checksums_save(partition->log, made.log_start, synced, &made.checksums);
     unsaved_save(partition->log, synced, &made.index_end, &made.producers);
     id_ranges_encode(&partition->past_producers, &made.past_producers);
+    struct view arrivals = arrivals_of(partition->log);
+    buffer_append(&made.arrivals, arrivals.data, arrivals.length);
     return made;
 }
 

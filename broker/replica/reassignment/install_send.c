@@ -23,6 +23,7 @@
 #include "messages/peer_install.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
+#include "storage/arrivals.h"
 #include "storage/cache/log_cache.h"
 #include "storage/verify/log_repair.h"
 
@@ -144,6 +145,17 @@ static void append_horizons(const struct group *group, struct buffer *body)
     }
 }
 
+static void append_arrivals(const struct group *group, struct buffer *body)
+{
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            const struct view arrivals = arrivals_of(at->log);
+            buffer_append_be32(body, (uint32_t)arrivals.length);
+            buffer_append(body, arrivals.data, arrivals.length);
+        }
+    }
+}
+
 static void encode(const struct group *group, struct buffer *body)
 {
     size_t room = PRODUCER_BYTES_MAX;
@@ -177,6 +189,7 @@ static void encode(const struct group *group, struct buffer *body)
     buffer_append_be32(body, (uint32_t)group->lost_tail.event.length);
     lost_tail_save(group, body);
     append_horizons(group, body);
+    append_arrivals(group, body);
 }
 
 static bool is_under_way(const struct group *group, int32_t node)

@@ -32,6 +32,7 @@
 #include "messages/errors.h"
 #include "messages/peer_install.h"
 #include "protocol/records.h"
+#include "storage/arrivals.h"
 #include "storage/compaction/log_cleaner.h"
 #include "storage/log_dir.h"
 #include "storage/remote/adopted_producers.h"
@@ -468,6 +469,7 @@ static void advance(struct install *install)
             end(install, KAFKA_KAFKA_STORAGE_ERROR);
             return;
         }
+        arrivals_adopt(partition->log, wanted->arrivals);
         if (partition_log_end(partition->log) < wanted->end_offset) {
             read_more(install, partition);
             return;

@@ -48,10 +48,10 @@ START_TEST(retention_keeps_its_size_and_its_age)
         segment_list_apply(&list, &record, i); /* an overlap does not count twice */
     }
     ck_assert_uint_le(list.capacity * sizeof *list.items, 10000000);
-    ck_assert_uint_eq(segment_list_expired(&list, -1, -1, 0, 200000), 0);
-    ck_assert_uint_eq(segment_list_expired(&list, -1, 35, 5, 0), 100000 - 3);
-    ck_assert_uint_eq(segment_list_expired(&list, -1, 36, 5, 0), 100000 - 4);
-    ck_assert_uint_eq(segment_list_expired(&list, 100, -1, 0, 107), 7);
+    ck_assert_uint_eq(segment_list_expired(&list, -1, -1, 0, VIEW_EMPTY, 200000), 0);
+    ck_assert_uint_eq(segment_list_expired(&list, -1, 35, 5, VIEW_EMPTY, 0), 100000 - 3);
+    ck_assert_uint_eq(segment_list_expired(&list, -1, 36, 5, VIEW_EMPTY, 0), 100000 - 4);
+    ck_assert_uint_eq(segment_list_expired(&list, 100, -1, 0, VIEW_EMPTY, 107), 7);
     segment_list_free(&list);
 }
 END_TEST

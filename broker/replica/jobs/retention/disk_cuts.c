@@ -10,6 +10,7 @@
 #include "broker/replica/core/topic_logs.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/jobs/tiering/tier_retention.h"
+#include "storage/arrivals.h"
 #include "storage/space/log_space.h"
 
 void disk_cuts_count(struct replicas *replicas)
@@ -79,9 +80,10 @@ static void survey_log(struct disk_survey *survey, const struct partition *parti
         }
         log.bytes += end > start ? info.size_bytes : 0;
         if (end > start && end <= max_end) {
-            const struct disk_segment segment = {info.size_bytes, end,
-                                                 info.max_timestamp >= 0 ? info.max_timestamp
-                                                                         : info.modified_ms};
+            int64_t newest_ms = info.max_timestamp >= 0 ? info.max_timestamp : info.modified_ms;
+            const struct disk_segment segment = {
+                info.size_bytes, end,
+                arrivals_newest_ms(arrivals_of(partition->log), end, newest_ms)};
             buffer_append(&survey->segments, &segment, sizeof segment);
             log.segment_count++;
         }

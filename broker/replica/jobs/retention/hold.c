@@ -15,6 +15,7 @@
 #include "io/clock.h"
 #include "io/problems.h"
 #include "messages/errors.h"
+#include "storage/arrivals.h"
 
 struct retention_hold {
     int32_t epoch;           /* of the last check */
@@ -31,6 +32,7 @@ struct walk {
     int64_t position;
     int64_t new_start;
     int64_t held_bytes;
+    struct view arrivals;
 };
 
 bool retention_hold_applies(const struct partition *partition)
@@ -61,7 +63,8 @@ static bool visit(struct walk *walk, int64_t end_offset, int64_t newest_ms, uint
     if (end_offset <= walk->position) {
         return true; /* deleted, or seen in the remote tier */
     }
-    if (bytes > 0 && newest_ms >= walk->expired_ms) {
+    if (bytes > 0 &&
+        arrivals_newest_ms(walk->arrivals, end_offset, newest_ms) >= walk->expired_ms) {
         return false;
     }
     walk->position = end_offset;
@@ -135,7 +138,7 @@ void retention_hold_check(struct partition *partition, struct slowest_group slow
     const struct topic_settings *settings = topic_image_settings(partition->group->topic);
     int64_t retention_ms = settings->deletes ? settings->retention_ms : -1;
     struct walk walk = {clock_wall_ms() - retention_ms, slowest.offset,
-                        partition_start_offset(partition)};
+                        partition_start_offset(partition), .arrivals = arrivals_of(partition->log)};
     if (retention_ms >= 0) {
         walk_segments(partition, &walk);
     }

@@ -13,6 +13,7 @@
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
 #include "io/problems.h"
+#include "storage/arrivals.h"
 #include "storage/remote/local_tier.h"
 
 bool partition_is_tiered(const struct partition *partition)
@@ -75,7 +76,7 @@ static int64_t retention_offset(const struct partition *partition, int64_t now_m
     /* A local segment that is partly uploaded is left out, so that no byte counts twice. */
     uint64_t newer_bytes = local_tier_bytes_from(partition->log, partition_remote_end(partition));
     size_t expired = segment_list_expired(list, settings->retention_ms, settings->retention_bytes,
-                                          newer_bytes, now_ms);
+                                          newer_bytes, arrivals_of(partition->log), now_ms);
     int64_t remote = expired > 0 ? segment_list_at(list, expired - 1)->end_offset : 0;
     int64_t local =
         expired == list->count ? partition_log_retention_offset(partition->log, now_ms) : 0;
