@@ -7,7 +7,8 @@ bool guard_is_key(enum config_key key)
 {
     return key == CONFIG_OTTLA_DELETION_PROTECTION_ENABLE ||
            key == TOPIC_CONFIG_OTTLA_DELETION_PROTECTION_ENABLE ||
-           key == TOPIC_CONFIG_OTTLA_READ_ONLY || key == TOPIC_CONFIG_OTTLA_RETENTION_GROUPS;
+           key == TOPIC_CONFIG_OTTLA_READ_ONLY || key == TOPIC_CONFIG_OTTLA_RETENTION_GROUPS ||
+           key == TOPIC_CONFIG_OTTLA_RESTORE_PAUSE;
 }
 
 struct retention_groups guard_retention_groups(const struct topic_override *overrides,

@@ -344,6 +344,7 @@ static void store_tiers(const struct resolver *from, struct topic_settings *sett
         view_is(text_of(from, TOPIC_CONFIG_REMOTE_LOG_COPY_DISABLE), "true");
     settings->deletes_on_disable =
         view_is(text_of(from, TOPIC_CONFIG_REMOTE_LOG_DELETE_ON_DISABLE), "true");
+    settings->is_paused = text_of(from, TOPIC_CONFIG_OTTLA_RESTORE_PAUSE).length > 0;
     settings->is_restoring = text_of(from, TOPIC_CONFIG_OTTLA_RESTORE_SOURCE).data != NULL;
 }
 

@@ -84,6 +84,7 @@ struct topic_settings {
     bool is_tiered;                   /* remote.storage.enable */
     bool is_copy_disabled;
     bool deletes_on_disable;
+    bool is_paused;                   /* it has ottla.restore.pause */
     bool is_restoring;                /* it has ottla.restore.source */
     bool has_default_retention;       /* nobody has set retention.ms */
     bool caches_writes;               /* write.caching */

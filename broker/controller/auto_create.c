@@ -161,6 +161,7 @@ static enum status create(struct command *command, const struct REQUEST *request
         status = topic_plan_make(command, &wish, &plan, refusal);
     }
     if (status == STATUS_OK && refusal->error == KAFKA_NONE) {
+        plan.is_automatic = true;
         topic_plan_record(command, &plan);
         *partitions += plan.partition_count;
         if (image_may_have_deleted(command->controller->image, name)) {

@@ -11,6 +11,7 @@ struct topic_wish {
     const struct create_topics_request_creatable_topic *topic;
     uint32_t group_cap; /* 0: see placement_cap */
     bool is_internal;
+    bool replaces; /* the caller has recorded the deletion of the topic with this name */
 };
 
 struct topic_plan {
@@ -22,6 +23,8 @@ struct topic_plan {
     int32_t replication;
     struct partition_groups_record groups;
     int64_t inherited_producer_ids; /* as in TopicRecord */
+    int16_t wanted_factor;          /* likewise */
+    bool is_automatic;              /* likewise */
 };
 
 /* The default.replication.factor of this node, or else of the brokers; 0 if none has set it. */

@@ -43,6 +43,8 @@ static enum status apply_topic(struct image *image, const void *message,
     }
     image_draft_new(image, record->name, record->topic_id);
     image->draft.needs_offset_ids = record->needs_offset_ids;
+    image->draft.wanted_factor = record->wanted_factor;
+    image->draft.is_automatic = record->is_automatic;
     if (record->inherited_producer_ids > 0) {
         image->draft.inherited_producer_ids = record->inherited_producer_ids;
     }

@@ -65,6 +65,8 @@ static void start_from(struct topic_draft *draft, struct topic_image *topic)
 {
     start(draft, topic->name, topic->id);
     draft->before = topic;
+    draft->wanted_factor = topic->wanted_factor;
+    draft->is_automatic = topic->is_automatic;
     for (uint32_t i = 0; i < topic->group_count; i++) {
         add_group(draft, &topic->groups[i]);
     }
@@ -268,7 +270,9 @@ static struct topic_image *build(struct image *image, const struct topic_draft *
                                 .groups = draft->groups,
                                 .group_count = draft->group_count,
                                 .overrides = draft->overrides,
-                                .override_count = draft->override_count};
+                                .override_count = draft->override_count,
+                                .is_automatic = draft->is_automatic,
+                                .wanted_factor = draft->wanted_factor};
     parts.inherited_producer_ids = draft->before != NULL ? draft->before->inherited_producer_ids
                                                          : draft->inherited_producer_ids;
     parts.needs_offset_ids =

@@ -51,6 +51,8 @@ static void add_topic(const struct topic_image *topic, struct record_list *recor
 {
     struct topic_record record = {.name = topic->name, .topic_id = topic->id,
                                   .needs_offset_ids = topic->needs_offset_ids,
+                                  .wanted_factor = topic->wanted_factor,
+                                  .is_automatic = topic->is_automatic,
                                   .inherited_producer_ids = topic->inherited_producer_ids};
     record_list_add(records, &topic_record_type, 0, &record);
     add_groups(topic, records);

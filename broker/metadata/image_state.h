@@ -31,6 +31,8 @@ struct topic_draft {
     struct uuid id;
     int64_t inherited_producer_ids; /* if the topic is new */
     bool needs_offset_ids;          /* likewise */
+    bool is_automatic;
+    int16_t wanted_factor;
     uint16_t *slots;
     struct partition_group *groups;
     struct topic_override *overrides;

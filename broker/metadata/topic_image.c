@@ -130,6 +130,8 @@ struct topic_image *topic_image_new(const struct topic_parts *parts, struct sett
                                   .override_count = parts->override_count,
                                   .inherited_producer_ids = parts->inherited_producer_ids,
                                   .needs_offset_ids = parts->needs_offset_ids,
+                                  .wanted_factor = parts->wanted_factor,
+                                  .is_automatic = parts->is_automatic,
                                   .is_internal = topic_is_internal(parts->name)};
     atomic_init(&topic->references, 1);
     copy_groups(parts, groups, (int32_t *)(void *)(bytes + at.replicas));
@@ -167,6 +169,8 @@ struct topic_parts topic_image_parts(const struct topic_image *topic)
                                 .id = topic->id,
                                 .inherited_producer_ids = topic->inherited_producer_ids,
                                 .needs_offset_ids = topic->needs_offset_ids,
+                                .wanted_factor = topic->wanted_factor,
+                                .is_automatic = topic->is_automatic,
                                 .slots = topic->slots,
                                 .partition_count = topic->partition_count,
                                 .groups = topic->groups,

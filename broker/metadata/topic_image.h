@@ -62,6 +62,8 @@ struct topic_image {
     int64_t inherited_producer_ids; /* lower ids may have used a deleted topic of this name */
     bool needs_offset_ids;          /* a committed offset without a topic id is of such a topic */
     bool is_internal;
+    bool is_automatic;              /* it was created on its first use */
+    int16_t wanted_factor;          /* see replication_factor.h */
 };
 
 /* What a topic image is made from; nothing in it is kept. */
@@ -76,6 +78,8 @@ struct topic_parts {
     uint32_t override_count;
     int64_t inherited_producer_ids;
     bool needs_offset_ids;
+    bool is_automatic;
+    int16_t wanted_factor;
 };
 
 /* A new share with one reference, resolved with the broker's configuration. */

@@ -124,6 +124,7 @@ struct append {
     struct slice payload;
     bool is_client;        /* producer rules and backpressure apply; not for the broker's records */
     bool is_imported;      /* except the rules on sequences and transactions (import.h) */
+    bool passes_pause;     /* protocol/restore_pause.h */
     bool starts_at_zero;   /* an unknown producer's first sequence must be 0 (KIP-890) */
     int32_t least_in_sync; /* min.insync.replicas; 0: a majority is enough */
     int64_t expected_end;  /* of the log, before an imported batch, which keeps its offsets */
@@ -156,6 +157,9 @@ void partition_refuse(struct append *append, enum append_cause cause);
  * next one. Any shard. */
 void replicas_note_rejected(const struct broker *broker, struct uuid topic_id, int32_t partition,
                             const struct batch_header *header);
+
+/* Whether the replica rejects producers for a restore (protocol/restore_pause.h). */
+bool partition_is_paused(const struct partition *partition);
 
 /* On the leader: the offset that the next batch will get. */
 int64_t partition_next_offset(const struct partition *partition);

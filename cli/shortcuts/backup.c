@@ -9,6 +9,7 @@
 
 #include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/report.h"
+#include "client/admin/backups/interim.h"
 #include "client/admin/backups/restored_offsets.h"
 #include "client/admin/topics.h"
 #include "io/clock.h"
@@ -25,7 +26,8 @@ struct watched {
     uint64_t line_ms;
     struct losses losses;
     struct losses notes;
-    struct strings groups; /* whose offsets are restored */
+    struct strings groups;   /* whose offsets are restored */
+    struct interim *interim; /* the topic that the restore replaces, or null */
 };
 
 /* Without a terminal, a line now and then. */
@@ -317,30 +319,49 @@ int people_backup_main(int count, char **words)
     return command_main(&spec, count, words);
 }
 
+static int complete_restore(struct command *command, struct watched *watched)
+{
+    struct interim *interim = watched->interim;
+    bool is_complete = watch(command, watched, follow_restore);
+    if (is_complete && (interim == NULL || interim_append(interim))) {
+        return 0;
+    }
+    if (interim != NULL) {
+        return people_error(command,
+                            "complete the restore. Run it again; until then the producers wait, "
+                            "and their earlier records are in topic %s",
+                            interim->copy);
+    }
+    return people_error(command, "%s",
+                        watched->is_done    ? "complete the restore"
+                        : watched->is_lossy ? "complete the restore, so the topic stays closed"
+                                            : "follow the restore, which goes on (see ottla "
+                                              "backup status)");
+}
+
 /* Runs a restore or its dry run to the end. Returns 0 if it has at most losses. */
 static int run_restore(struct command *command, struct watched *watched)
 {
     const struct start_backup_operation_request *request = &watched->request;
-    if (!run(command, watched)) {
+    struct interim *interim = watched->interim;
+    bool replaces = interim != NULL && interim->state == INTERIM_PRESENT && !request->is_dry_run;
+    bool has_run = (!replaces || interim_save(interim)) && run(command, watched);
+    bool is_started = has_run && !request->is_dry_run && !watched->is_lossy;
+    if (replaces && !is_started) {
+        interim_abandon(interim);
+    }
+    if (!has_run) {
         return people_error(command, "restore %.*s", VIEW_PRINT(request->topic));
     }
-    bool is_started = !request->is_dry_run && !watched->is_lossy;
+    /* A coordinator that had the former topic would drop the offsets with it. */
     if (request->wants_offsets && (is_started || request->is_dry_run) &&
-        !admin_restore_offsets(command->client, command->arena, request, &watched->groups,
-                               &watched->losses)) {
+        ((replaces && !interim_await_replacement(interim)) ||
+         !admin_restore_offsets(command->client, command->arena, request, &watched->groups,
+                                &watched->losses))) {
         losses_add(&watched->losses, "Group offsets are missing: %s",
                    client_failure(command->client).message);
     }
-    if (is_started && !watch(command, watched, follow_restore)) {
-        if (watched->is_done) {
-            return people_error(command, "complete the restore");
-        }
-        return people_error(command, "%s",
-                            watched->is_lossy
-                                ? "complete the restore, so the topic stays closed"
-                                : "follow the restore, which goes on (see ottla backup status)");
-    }
-    return 0;
+    return is_started ? complete_restore(command, watched) : 0;
 }
 
 static int conclude_restore(struct command *command, const struct watched *watched)
@@ -362,14 +383,34 @@ static int conclude_restore(struct command *command, const struct watched *watch
         details = text_format(arena, "%s, with the offsets of %d group%s", details,
                               watched->groups.count, watched->groups.count == 1 ? "" : "s");
     }
-    return conclude(command, watched,
-                    text_format(arena, "%s of %s has these losses:",
-                                is_restored ? "The restore" : "Nothing was changed. A restore",
-                                subject),
-                    json_pack("{s:o, s:s?, s:o}", "topic", json_of_text(watched->request.new_name),
-                              "backup", has_backup ? watched->backup : NULL, "groups", groups),
-                    text_format(arena, "%s %s%s.", is_restored ? "Restored" : "Would restore",
-                                subject, details));
+    int64_t appended = watched->interim != NULL && is_restored ? watched->interim->record_count : 0;
+    if (watched->interim != NULL && is_restored) {
+        details = text_format(arena, "%s, and appended %lld newer record%s", details,
+                              (long long)appended, appended == 1 ? "" : "s");
+    } else if (watched->interim != NULL) {
+        details = text_format(arena, "%s, and append the records of the present topic", details);
+    }
+    return conclude(
+        command, watched,
+        text_format(arena, "%s of %s has these losses:",
+                    is_restored ? "The restore" : "Nothing was changed. A restore", subject),
+        json_pack("{s:o, s:s?, s:o, s:I}", "topic", json_of_text(watched->request.new_name),
+                  "backup", has_backup ? watched->backup : NULL, "groups", groups, "appended",
+                  (json_int_t)appended),
+        text_format(arena, "%s %s%s.", is_restored ? "Restored" : "Would restore", subject,
+                    details));
+}
+
+static bool find_running(struct command *command, const char *topic, bool *is_running)
+{
+    struct describe_backup_operations_response response;
+    if (!admin_backup_status(command->client, command->arena, &response)) {
+        return false;
+    }
+    EACH_FIELD(restore, response.restores) {
+        *is_running = *is_running || view_is(restore->topic, topic);
+    }
+    return true;
 }
 
 static int restore(struct command *command)
@@ -380,7 +421,15 @@ static int restore(struct command *command)
         return code;
     }
     const char *topic = options->words.items[0];
+    struct interim interim = {command->client, command->arena, topic};
+    bool is_running = false;
+    if (!options_has(options, "as") &&
+        (!interim_find(&interim) || !find_running(command, topic, &is_running))) {
+        return people_error(command, "restore %s", topic);
+    }
+    bool may_replace = interim.state == INTERIM_PRESENT && !is_running;
     const struct start_backup_operation_request request = {
+        .pause = view_text(may_replace ? interim.copy : NULL),
         .operation = VIEW_LITERAL("restore"),
         .backup = view_text(options_value(options, "backup")),
         .topic = view_text(topic),
@@ -392,14 +441,28 @@ static int restore(struct command *command)
         .to_last_upload = options_has(options, "last-upload"),
         .wants_offsets = options_has(options, "group-offsets"),
         .folder = view_text(options_value(options, "folder"))};
-    /* A group with members must show before the topic is created. */
-    bool checks_groups = request.wants_offsets && !request.is_dry_run && !request.accepts_loss;
-    struct watched watched = {request};
-    watched.request.is_dry_run |= checks_groups;
-    code = run_restore(command, &watched);
-    if (code == 0 && checks_groups && watched.losses.count == 0) {
-        watched = (struct watched){request};
+    bool resumes = interim.state == INTERIM_REPLACED && !request.is_dry_run;
+    const struct watched start = {request, .backup = "", .losses.arena = command->arena,
+                                  .interim = may_replace || resumes ? &interim : NULL};
+    /* A group with members, and a topic that cannot be replaced, must show before any change. */
+    bool checks = !request.is_dry_run && !resumes &&
+                  (may_replace || (request.wants_offsets && !request.accepts_loss));
+    struct watched watched = start;
+    watched.request.is_dry_run |= checks;
+    if (resumes && !(is_running && request.accepts_loss)) {
+        watched.request.wants_offsets = false; /* the first command has committed them */
+        code = complete_restore(command, &watched);
+    } else {
         code = run_restore(command, &watched);
+    }
+    if (code == 0 && checks && (watched.losses.count == 0 || request.accepts_loss)) {
+        watched = start;
+        code = run_restore(command, &watched);
+    }
+    if (interim.rejected_count > 0) {
+        losses_add(&watched.losses,
+                   "The topic has rejected %lld newer records, which stay in %s: %s",
+                   (long long)interim.rejected_count, interim.copy, interim.rejection);
     }
     return code != 0 ? show_notes(command, &watched, code) : conclude_restore(command, &watched);
 }
@@ -409,7 +472,7 @@ int people_restore_main(int count, char **words)
     static const struct option_spec options[] = {
         {"as", "topic", "The name of the new topic; the default is the old name."},
         {"backup", "name", "The backup; the default is this cluster's newest that has the topic."},
-        {"no-expiry", NULL, "Set retention.ms=-1, so that old records do not expire again."},
+        {"no-expiry", NULL, "Set retention.ms=-1, so that old records do not expire."},
         {"group-offsets", NULL, "Also commit the offsets that groups had for the topic."},
         {"last-upload", NULL, "Restore a tiered topic beyond its backup, up to its last upload."},
         {"folder", "path", "The topic's folder in the store, if several topics had its name."},

@@ -74,7 +74,7 @@ static bool is_exported(const struct admin_config *setting)
     return (setting->source == ADMIN_SOURCE_TOPIC || setting->source == ADMIN_SOURCE_GROUP) &&
            setting->value != NULL &&
            !text_ends_with(setting->name, ".replication.throttled.replicas") &&
-           !same_text(setting->name, "ottla.restore.source");
+           !text_starts_with(setting->name, "ottla.restore.");
 }
 
 static bool has_settings(const struct resource_config *resource)

@@ -15,6 +15,7 @@
 #include "io/clock.h"
 #include "messages/errors.h"
 #include "messages/list_offsets.h"
+#include "protocol/restore_pause.h"
 #include "storage/partition_log.h"
 
 /* Timestamps that mean something else (ListOffsetsRequest). */
@@ -73,6 +74,11 @@ static void look_up(struct confirmed_part *confirmed, struct partition *partitio
     case TIME_LATEST:
         part->out->offset = end_for(part, partition);
         part->out->leader_epoch = partition_epoch(partition);
+        if (view_is(part_request(&confirmed->part)->client_id, RESTORE_CLIENT_ID)) {
+            part->out->offset = partition_next_offset(partition);
+            confirmed->part.error =
+                partition_is_paused(partition) ? KAFKA_NONE : KAFKA_OFFSET_NOT_AVAILABLE;
+        }
         break;
     case TIME_LATEST_TIERED:
     case TIME_EARLIEST_PENDING_UPLOAD:

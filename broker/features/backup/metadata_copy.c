@@ -68,8 +68,10 @@ struct backup_metadata_topic metadata_copy_topic(const struct topic_image *topic
     assert(topic->group_count > 0 && !topic_image_settings(topic)->is_restoring);
     partition_group_target(&topic->groups[0], &copy.replication_factor);
     for (uint32_t i = 0; i < topic->override_count; i++) {
-        copy.configs[copy.configs_count++] = (struct backup_metadata_config){
-            view_text(config_keys[topic->overrides[i].key].name), topic->overrides[i].value};
+        if (topic->overrides[i].key != TOPIC_CONFIG_OTTLA_RESTORE_PAUSE) {
+            copy.configs[copy.configs_count++] = (struct backup_metadata_config){
+                view_text(config_keys[topic->overrides[i].key].name), topic->overrides[i].value};
+        }
     }
     return copy;
 }
@@ -208,8 +210,10 @@ struct view metadata_restore_topic(struct command *command,
         .may_have_fewer = true};
     struct topic_plan plan;
     struct refusal refusal;
-    enum status status = topic_plan_make(
-        command, &(struct topic_wish){&wanted, (uint32_t)topic->group_count}, &plan, &refusal);
+    const struct topic_wish wish = {&wanted, (uint32_t)topic->group_count,
+                                    .replaces =
+                                        image_topic(command->controller->image, name) != NULL};
+    enum status status = topic_plan_make(command, &wish, &plan, &refusal);
     assert(status == STATUS_OK);
     if (refusal.error != KAFKA_NONE) {
         return refusal.why;

@@ -50,6 +50,7 @@ struct operation {
     char topic[TOPIC_NAME_LONGEST + 1];
     char new_name[TOPIC_NAME_LONGEST + 1];
     bool is_full;
+    struct view pause; /* in its arena: of the topic that it may replace; or null */
     bool no_expiry;
     bool lets_expire; /* the operator has turned no_expiry off */
     bool is_dry_run;

@@ -424,9 +424,22 @@ static bool check_transaction(struct append *append, const struct batch_header *
     return cause == CAUSE_NONE;
 }
 
+bool partition_is_paused(const struct partition *partition)
+{
+    const struct topic_image *topic = partition->group->topic;
+    return topic != NULL && topic_image_settings(topic)->is_paused;
+}
+
 static enum append_cause check_writable(struct partition *partition, const struct append *append)
 {
     enum append_cause cause = check_leader(partition);
+    if (cause == CAUSE_NONE && append->is_client && !append->passes_pause &&
+        partition_is_paused(partition)) {
+        struct view name = partition->group->topic->name;
+        problem_note(PROBLEM_BACKUP_PAUSED, ABOUT(.subject = name, .topic = name),
+                     "The producers of %.*s wait for a restore.", VIEW_PRINT(name));
+        cause = CAUSE_BUSY;
+    }
     if (cause == CAUSE_NONE && append->is_client &&
         full_disk_rejects_produce(partition->group, append->least_in_sync)) {
         cause = CAUSE_STORAGE;
