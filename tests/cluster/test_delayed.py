@@ -35,7 +35,6 @@ SETTINGS = {
 @contextlib.contextmanager
 def started(**configs):
     with Cluster(1, {**SETTINGS, **metrics.listener()}) as cluster:
-        delayed.wait_level(cluster)
         cluster.create_topic("t", **{**ENABLED, **configs})
         yield cluster
 

@@ -29,7 +29,6 @@ SETTINGS = {"transaction.state.log.num.partitions": 1, "auto.leader.rebalance.en
 def started(count=3):
     each = {node: metrics.listener() for node in range(1, count + 1)}
     with Cluster(count, SETTINGS, each) as cluster:
-        delayed.wait_level(cluster)
         cluster.create_topic("t", **ENABLED)
         yield cluster
 

@@ -96,7 +96,6 @@ def delay(api, topic, partition, count, delay_ms=delayed.HOUR_MS):
 
 
 def create_delaying(cluster, *names):
-    delayed.wait_level(cluster)
     for name in names:
         cluster.create_topic(name, 3, 3, **delayed.ENABLED)
 

@@ -255,7 +255,6 @@ def test_an_applications_dead_letters_are_decoded_and_replayed(tab):
 @flow(OPEN, LOGIN)
 def test_waiting_delayed_records_are_counted(tab):
     cluster = tab.cluster
-    delayed.wait_level(cluster)
     cluster.create_topic("reminders", 2, **{delayed.ENABLE: "true"})
     page = tab.open("/groups")
     tab.show_tab("Delayed records")

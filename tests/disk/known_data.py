@@ -160,7 +160,6 @@ class KnownData:
 
     def fill(self):
         cluster = self.cluster
-        delayed.wait_level(cluster)
         cluster.create_topic("plain", segment_bytes=1 << 20, retention_ms=RETENTION_MS)
         cluster.create_topic("txn", segment_bytes=1 << 20)
         cluster.create_topic("later", **delayed.ENABLED)

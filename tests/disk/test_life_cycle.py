@@ -130,7 +130,6 @@ def isr(cluster, node):
 @cases.tag("ci")
 def test_offline_followers_leave_the_isr_of_an_idle_partition_and_return():
     with Cluster(3, STAY, kind=Faulty) as cluster:
-        delayed.wait_level(cluster)
         cluster.create_topic("t", ottla_delayed_delivery_enable="true")
         cluster.produce("t", 0, batch([b"before"]))
         cluster.give_lead("t", 0, 1)

@@ -243,7 +243,6 @@ def test_a_reassignment_leaves_the_records_and_the_delayed_ones():
         cluster.create_on("orders", [3])
         cluster.alter_configs(2, "orders", {"ottla.delayed.delivery.enable": "true"})
         Log(cluster, "orders").fill(50)
-        delayed.wait_level(cluster)
         delayed.produce(cluster, "orders", delayed.batch([(b"later", delayed.after(3600000))]))
         cluster.restart(3)
         cluster.create_on("Orders", [1, 2, 3])

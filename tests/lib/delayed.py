@@ -3,7 +3,6 @@
 import gzip
 import time
 
-import format_level
 import metrics
 import wire
 from client import NONE, produce_one, wait_for
@@ -11,7 +10,6 @@ from client import NONE, produce_one, wait_for
 ENABLE = "ottla.delayed.delivery.enable"
 ENABLED = {ENABLE: "true"}
 AT, DELAY = "ottla-deliver-at", "ottla-delay-ms"
-LEVEL = 5
 HOUR_MS = 3600 * 1000
 TOPIC_RESOURCE = 2
 GZIP, TRANSACTIONAL, CONTROL = 1, 0x10, 0x20
@@ -39,11 +37,6 @@ def batch(records, producer=(-1, -1, -1), attributes=0):
     )
     body = gzip.compress(body) if attributes & GZIP else body
     return wire.seal(body, [now_ms()], len(records), producer, attributes)
-
-
-def wait_level(cluster):
-    for node in cluster.running():
-        wait_for("the format level", lambda n=node: format_level.level_of(cluster, n) >= LEVEL, 60)
 
 
 def ask(cluster, topic, call):

@@ -5,7 +5,6 @@ import shutil
 import tempfile
 import time
 
-import delayed
 from certificates import Authority
 from mounts import Mounted
 
@@ -64,7 +63,6 @@ class Run:
 
     def start(self):
         self.stack.enter_context(self.cluster)
-        delayed.wait_level(self.cluster)
         self.cluster.add_user()
         for workload in self.workloads.values():
             workload.start()
