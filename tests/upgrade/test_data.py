@@ -96,8 +96,11 @@ def with_an_absent_node(release):
         cluster.wait_brokers(3)
         expect_level(cluster, FORMAT_LEVEL)
         wait_in_sync(cluster)
-        for topic in archive.states[1].topics:
+        last = archive.states[1]
+        assert last.read_identity() == last.identity
+        for topic in last.topics:
             cluster.give_lead(topic, 0, 3)
+        last.identity = last.read_identity()  # the replicas have another order now
         archive.check_states()
 
 
