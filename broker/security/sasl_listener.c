@@ -110,10 +110,18 @@ static void warn_of_module(const struct listener_settings *own, const struct jaa
 }
 
 /* Kafka starts as long as there is some login module, and then rejects the mechanism's logins.
- * Returns the missing class in that case. Signed tokens are checked without a module here. */
+ * Returns the missing class in that case. Here, tokens need a module only if they are unsigned. */
 static const char *missing_module(const struct listener_settings *own)
 {
     const struct sasl_settings *settings = &own->settings;
+    if (settings->jaas == NULL && own->mechanism == SASL_OAUTHBEARER) {
+        struct sasl_setting handler = setting_of(settings, HANDLER_KEY);
+        bool is_signed =
+            handler.value != NULL
+                ? !setting_is_kafka_class(handler, "OAuthBearerUnsecuredValidatorCallbackHandler")
+                : setting_of(settings, "sasl.oauthbearer.jwks.endpoint.url").value != NULL;
+        return is_signed ? NULL : "OAuthBearerLoginModule";
+    }
     if (settings->jaas != NULL || settings->modules == NULL) {
         return NULL;
     }
@@ -121,10 +129,6 @@ static const char *missing_module(const struct listener_settings *own)
         bool has_service = setting_of(settings, "sasl.kerberos.service.name").value != NULL ||
                            jaas_any_option(settings->modules, "serviceName") != NULL;
         return has_service ? "Krb5LoginModule" : NULL;
-    }
-    if (own->mechanism == SASL_OAUTHBEARER) {
-        bool is_signed = setting_of(settings, "sasl.oauthbearer.jwks.endpoint.url").value != NULL;
-        return settings->modules->section != NULL && !is_signed ? "OAuthBearerLoginModule" : NULL;
     }
     return own->mechanism == SASL_PLAIN ? "PlainLoginModule" : NULL;
 }
@@ -139,7 +143,7 @@ static const char *option_with(const struct jaas_entry *module, const char *pref
     return NULL;
 }
 
-/* A listener without a JWKS URL takes unsigned tokens, unless a setting shows that the node is
+/* A module without a JWKS URL takes unsigned tokens, unless a setting shows that the node is
  * meant to check signatures. Returns the name of that setting, or null. */
 static const char *misplaced_keys(const struct listener_settings *own)
 {

@@ -1,5 +1,4 @@
-/* Only SCRAM works from Redpanda's properties alone. The others need Kafka's keys, without which
- * OAUTHBEARER would accept unsigned tokens. */
+/* Only SCRAM works from Redpanda's properties alone. The others need Kafka's keys. */
 #include "cli/redpanda/mechanisms.h"
 
 #include <string.h>

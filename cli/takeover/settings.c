@@ -295,7 +295,7 @@ static bool check_tokens(const struct catalog *catalog, const struct listener *l
     return own.settings.modules != NULL ||
            setting_of(&own.settings, "sasl.oauthbearer.jwks.endpoint.url").value != NULL ||
            setting_of(&own.settings, "sasl.server.callback.handler.class").value != NULL ||
-           TAKEOVER_FAIL("Listener %.*s would accept unsigned tokens: OAUTHBEARER has no login "
+           TAKEOVER_FAIL("Listener %.*s would accept no token: OAUTHBEARER has no login "
                          "module and no sasl.oauthbearer.jwks.endpoint.url. Give the command "
                          "Kafka's JAAS file and variables.",
                          VIEW_PRINT(listener->name));

@@ -38,6 +38,7 @@ EXPECTED = {
     "connection.failed.authentication.delay.ms": 0,
 }
 OWN = "listener.name.sasl_plaintext.oauthbearer."
+MODULE = {OWN + "sasl.jaas.config": jaas("OAUTHBEARER")}
 SCRATCH = tempfile.TemporaryDirectory(prefix="ottla-oauth-")
 
 
@@ -180,8 +181,18 @@ def test_wrong_settings_stop_the_start():
     stops("larger than 1 MiB", url)
 
 
+def test_no_unsigned_token_without_a_login_module():
+    both = {"sasl.enabled.mechanisms": "SCRAM-SHA-512,OAUTHBEARER"}
+    scram = jaas("SCRAM-SHA-512")
+    for more in ({}, {"sasl.jaas.config": scram}, {OWN + "sasl.jaas.config": scram}):
+        with sasl_broker(both | more) as broker, Client(broker.sasl_port) as client:
+            offered = client.call("SaslHandshake", 1, mechanism="OAUTHBEARER")
+            assert offered["errorCode"] != NONE and offered["mechanisms"] == ["SCRAM-SHA-512"]
+            wait_log(broker, "No client can log in with OAUTHBEARER")
+
+
 def test_unsigned_tokens_without_a_jwks():
-    with broker_for("") as broker:
+    with broker_for("", **MODULE) as broker:
         assert "accepts unsigned tokens" in broker.log()
         assert accepts(broker, unsigned_token("alice"))
         assert not accepts(broker, unsigned_token("alice", exp=1))
@@ -197,7 +208,7 @@ def test_misplaced_keys_admit_no_unsigned_token():
         {KEYS + "uri": url},
         {OWN + "sasl.jaas.config": jaas("OAUTHBEARER", **strimzi)},
     ):
-        with broker_for("", **more) as broker, Client(broker.sasl_port) as client:
+        with broker_for("", **MODULE | more) as broker, Client(broker.sasl_port) as client:
             wait_log(broker, "No client can log in with OAUTHBEARER")
             if KEYS + "uri" in more:
                 wait_log(broker, "is unknown, and has no effect")

@@ -218,7 +218,8 @@ def oauth_keys(url, keys):
 
 @functools.cache
 def broker_for_tokens():
-    return STACK.enter_context(sasl_broker(SMALL | {"sasl.enabled.mechanisms": "OAUTHBEARER"}))
+    unsigned = {"sasl.enabled.mechanisms": "OAUTHBEARER", "sasl.jaas.config": jaas("OAUTHBEARER")}
+    return STACK.enter_context(sasl_broker(SMALL | unsigned))
 
 
 def tool(words, properties):

@@ -151,7 +151,7 @@ def test_unsigned_tokens_need_kafkas_login_module():
         "listeners": f"SASL_PLAINTEXT://{broker.bootstrap}",
         "sasl.enabled.mechanisms": "OAUTHBEARER",
     }
-    assert "unsigned tokens" in rejection(broker, "takeover", "--dry-run")
+    assert "would accept no token" in rejection(broker, "takeover", "--dry-run")
     broker.overrides["listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config"] = (
         "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
         'unsecuredLoginStringClaim_sub="node";'
