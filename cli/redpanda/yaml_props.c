@@ -1,59 +1,35 @@
-/* Walks the document's nodes. An alias repeats its node, so the walk is bounded by a count. */
+/* Walks the tree of the provisioning files' reader. An alias repeats its node, so the walk is
+ * bounded by a count. */
 #include "cli/redpanda/yaml_props.h"
 
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-#include <yaml.h>
 
 #include "base/buffer.h"
+#include "client/provision/yaml_tree.h"
 
-enum { DEPTH_MAX = 16, NODES_MAX = 10000, KEY_MAX_BYTES = 1024 };
+enum { NODES_MAX = 10000, KEY_MAX_BYTES = 1024 };
 
 struct walk {
-    yaml_document_t document;
     struct arena *arena;
     struct props *props;
     int node_count;
 };
 
-static const char *scalar_of(struct walk *walk, const yaml_node_t *node)
+static bool add_node(struct walk *walk, const char *key, const struct tree *node)
 {
-    return text_of(walk->arena, (struct view){node->data.scalar.value, node->data.scalar.length});
-}
-
-static bool add_node(struct walk *walk, const char *key, int index, int depth)
-{
-    const yaml_node_t *node = yaml_document_get_node(&walk->document, index);
-    bool is_good =
-        depth < DEPTH_MAX && ++walk->node_count < NODES_MAX && strlen(key) < KEY_MAX_BYTES;
-    if (node == NULL || !is_good) {
-        return is_good;
+    bool is_good = ++walk->node_count < NODES_MAX && strlen(key) < KEY_MAX_BYTES;
+    if (is_good && node->count == 0) {
+        props_set(walk->arena, walk->props, key, node->text != NULL ? node->text : "");
     }
-    if (node->type == YAML_SCALAR_NODE) {
-        props_set(walk->arena, walk->props, key, scalar_of(walk, node));
-    } else if (node->type == YAML_SEQUENCE_NODE) {
-        const yaml_node_item_t *items = node->data.sequence.items.start;
-        if (items == node->data.sequence.items.top) {
-            props_set(walk->arena, walk->props, key, "");
-        }
-        for (int i = 0; items + i < node->data.sequence.items.top && is_good; i++) {
-            is_good =
-                add_node(walk, text_format(walk->arena, "%s[%d]", key, i), items[i], depth + 1);
-        }
-    } else if (node->type == YAML_MAPPING_NODE) {
-        const yaml_node_pair_t *pair = node->data.mapping.pairs.start;
-        if (pair == node->data.mapping.pairs.top) {
-            props_set(walk->arena, walk->props, key, "");
-        }
-        for (; pair < node->data.mapping.pairs.top && is_good; pair++) {
-            const yaml_node_t *name = yaml_document_get_node(&walk->document, pair->key);
-            is_good = name != NULL && name->type == YAML_SCALAR_NODE &&
-                      add_node(walk,
-                               text_format(walk->arena, "%s%s%s", key, key[0] != '\0' ? "." : "",
-                                           scalar_of(walk, name)),
-                               pair->value, depth + 1);
-        }
+    for (int i = 0; i < node->count && is_good; i++) {
+        const struct tree *item = &node->items[i];
+        const char *below =
+            node->kind == TREE_LIST
+                ? text_format(walk->arena, "%s[%d]", key, i)
+                : text_format(walk->arena, "%s%s%s", key, key[0] != '\0' ? "." : "", item->key);
+        is_good = add_node(walk, below, item);
     }
     return is_good;
 }
@@ -61,32 +37,26 @@ static bool add_node(struct walk *walk, const char *key, int index, int depth)
 const char *yaml_props_add(struct arena *arena, const char *root, const char *text,
                            struct props *props)
 {
-    struct walk walk = {.arena = arena, .props = props};
-    yaml_parser_t parser;
-    if (yaml_parser_initialize(&parser) == 0) {
-        return "out of memory";
+    struct walk walk = {arena, props};
+    struct tree documents;
+    const char *error = tree_parse(arena, view_text(text), &documents);
+    if (error != NULL) {
+        return text_format(arena, "line %s", error);
     }
-    const char *error = NULL;
-    yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
-    if (yaml_parser_load(&parser, &walk.document) == 0) {
-        error = text_format(arena, "line %zu is not YAML: %s", parser.problem_mark.line + 1,
-                            parser.problem != NULL ? parser.problem : "out of memory");
-    } else {
-        if (!add_node(&walk, root, 1, 0)) {
-            error = text_format(arena, "it has over %d levels or %d values, or an invalid key",
-                                DEPTH_MAX, NODES_MAX);
+    EACH(document, documents) {
+        if (!add_node(&walk, root, document)) {
+            return text_format(arena, "it has over %d values, or a key of over %d bytes", NODES_MAX,
+                               KEY_MAX_BYTES);
         }
-        yaml_document_delete(&walk.document);
     }
-    yaml_parser_delete(&parser);
-    return error;
+    return NULL;
 }
 
 /* Returns the node with the value at the rest of the key, such as ".b[0]". It takes `node`, which
  * may be null, and returns null for an invalid key. A single item counts as a list's first. */
 static json_t *put(struct arena *arena, json_t *node, const char *key, const char *value, int depth)
 {
-    if (key[0] == '\0' || depth == DEPTH_MAX) {
+    if (key[0] == '\0' || depth == TREE_MAX_DEPTH) {
         json_decref(node);
         return key[0] == '\0' ? json_string(value) : NULL;
     }

@@ -7,7 +7,7 @@
 
 enum {
     TREE_MAX_DEPTH = 16,
-    TREE_MAX_MEMBERS = 256, /* of a mapping */
+    TREE_MAX_MEMBERS = 1024, /* of a mapping; Redpanda has several hundred properties */
     TREE_MAX_ANCHORS = 256,
     TREE_MAX_BYTES = 64 * 1024 * 1024, /* with all aliases expanded */
 };

@@ -58,13 +58,40 @@ def test_flags_become_settings():
             ("--seeds a", "needs --advertise-rpc-addr"),
             ("--seeds a:x --rpc-addr b", "the seed a:x must look like"),
             ("--set redpanda.enable_sasl=true -s a --rpc-addr b", "RP_BOOTSTRAP_USER"),
-            ("--set redpanda.superusers=[a", "is not YAML"),
+            ("--set redpanda.superusers=[a", "line 2: invalid YAML"),
             ("--kafka-addr a://b:1|mtls_identity", "mtls_identity"),
         ):
             code, _, log = node.run("redpanda", "start", "--print-settings", flags)
             assert code == 1 and cause in log, log
-        node.write("/etc/redpanda/redpanda.yaml", "a: &a [*a, *a]\n")
-        assert "levels" in node.run("redpanda", "start", "--print-settings")[2]
+        for text, cause in (
+            ("a: &a [*a, *a]\n", "no complete anchor"),
+            ("redpanda: {enable_sasl: true}\nredpanda: {}\n", 'line 2: "redpanda" is given twice'),
+            (f"a: &a [{'1,' * 200}]\nb: [{'*a,' * 200}]\n", "over 10000 values"),
+        ):
+            node.write("/etc/redpanda/redpanda.yaml", text)
+            code, _, log = node.run("redpanda", "start", "--print-settings")
+            assert code == 1 and cause in log, log
+
+
+def test_merge_keys_and_later_documents_count():
+    listener = "{<<: *local, name: a, port: 9092}"
+    for text, key, value in (
+        (
+            f"x: &local {{address: 127.0.0.1, port: 1}}\nredpanda: {{kafka_api: [{listener}]}}\n",
+            "listeners",
+            "A://127.0.0.1:9092",
+        ),
+        (
+            "x: &base {redpanda: {enable_sasl: true}}\n<<: *base\n",
+            "sasl.enabled.mechanisms",
+            "SCRAM",
+        ),
+        ("rpk: {}\n---\nredpanda: {enable_sasl: true}\n---\n", "sasl.enabled.mechanisms", "SCRAM"),
+    ):
+        with Stack() as stack:
+            node = stack.add(RP_BOOTSTRAP_USER="admin:secret")
+            node.write("/etc/redpanda/redpanda.yaml", text)
+            assert f"\n{key}={value}" in node.output("redpanda", "start", "--print-settings")
 
 
 def test_the_schema_registrys_ports_are_opened():
