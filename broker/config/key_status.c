@@ -2,6 +2,7 @@
 #include "broker/config/key_status.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
@@ -256,8 +257,22 @@ enum status config_check_mistyped(const struct config *config)
     return status;
 }
 
+/* A line that has lost its key, such as one of a pasted private key, reads as a name. Base64 has
+ * none of the separators of keys. */
+static bool looks_like_key(struct view name)
+{
+    bool is_word = true;
+    bool has_separator = false;
+    for (size_t i = 0; i < name.length; i++) {
+        is_word &= islower(name.data[i]) != 0;
+        has_separator |= name.data[i] == '.' || name.data[i] == '_' || name.data[i] == '-';
+    }
+    return is_word || has_separator;
+}
+
 void config_log_notes(const struct config *config)
 {
+    int stray_count = 0;
     assert(config != NULL);
     struct key_list ignored = {.title = "Ignored keys, which have no effect in this version"};
     struct key_list unknown = {.title = "Unknown keys, which have no effect"};
@@ -277,6 +292,8 @@ void config_log_notes(const struct config *config)
         }
         if (excuse != NULL && excuse[0] != '\0') {
             log_info("config", "%.*s is ignored: %s.", VIEW_PRINT(name), excuse);
+        } else if (!looks_like_key(name)) {
+            stray_count++;
         } else if (!is_used(config, name)) {
             bool is_known = excuse != NULL || is_listener_key(name, &key);
             key_list_add(is_known ? &ignored : &unknown, name);
@@ -284,6 +301,12 @@ void config_log_notes(const struct config *config)
                 warn_if_mistyped(name);
             }
         }
+    }
+    if (stray_count > 0) {
+        log_warn("config",
+                 "Lines that name no key have no effect, and are not shown: %d. In a value of "
+                 "several lines, end each line but the last with a backslash.",
+                 stray_count);
     }
     key_list_log(&ignored);
     key_list_log(&unknown);

@@ -15,6 +15,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+from certificates import Authority
 from client import NONE, Client, wait_for
 from cluster import Cluster
 from disk_files import with_checksums
@@ -187,6 +188,18 @@ def test_properties_files_in_other_encodings():
             with Broker(properties_file=file.name) as broker:
                 found = described(broker, "log.retention.hours", "broker.rack")
                 assert found == ["-1", "Zürich"], (encoding, found)
+
+
+def test_the_lines_of_a_pasted_private_key_stay_out_of_the_log():
+    with tempfile.TemporaryDirectory() as folder:
+        key = Path(Authority(folder).issue("broker").key).read_text()
+        secrets = [line.rstrip("=") for line in key.splitlines() if not line.startswith("-")]
+        Path(folder, "file").write_text(f"listners=a\nssl.keystore.key={key}Other.Key=b\n")
+        with Broker(properties_file=folder + "/file") as broker:
+            assert not [line for line in secrets if line in broker.log()], broker.log()
+            assert lines(broker, "end each line but the last with a backslash")
+            (line,) = lines(broker, "unknown keys")
+            assert "listners" in line and "Other.Key" in line, line
 
 
 def test_controller_only_settings():
