@@ -23,6 +23,7 @@ TLS = {"tls": {**ON, "secret": "certificate"}}
 SASL = {"sasl": {**ON, "secret": "passwords"}}
 OAUTH = {"issuer": "https://login.example.com/", "audience": "kafka"}
 PROXIED = {**ON, "type": "ClusterIP", "host": "kafka-{id}.example.com"}
+BALANCED = {**PROXIED, "type": "LoadBalancer"}
 CHART = "packaging/helm/ottla"
 RELEASES = (
     "dd67d6515780aa3e8c95dbc045acfc40d37ebe54",
@@ -30,6 +31,12 @@ RELEASES = (
     "7029478c586ef55a9b860950b836a9525a7100aa",
 )
 BLANK = re.compile(r"\bnull\b|<nil>|<no value>|[:,] [\]},]|(: |=)$")
+
+
+def declared_open(listener):
+    return {"listeners": {listener: {"protocol": "PLAINTEXT"}}}
+
+
 MISTAKES = [
     ({"replica": 3}, "'replica'"),
     ({"replicaCount": 5, "replicas": 3}, "only one"),
@@ -46,6 +53,10 @@ MISTAKES = [
     ({"external": {**ON, "type": "ClusterIP", "host": "kafka.example.com"}}, "with {id}"),
     ({"external": {**PROXIED, "sourceRanges": ["10.0.0.0/8"]}}, "needs external.type=LoadBalancer"),
     ({"external": {**PROXIED, "port": 65536}}, "/external/port"),
+    ({"external": BALANCED}, "accept that with listeners.external.protocol"),
+    ({"external": BALANCED, **declared_open("client")}, "listeners.external.protocol"),
+    ({"service": {"type": "LoadBalancer"}}, "accept that with listeners.client.protocol"),
+    ({"mqtt": {**ON, "serviceType": "LoadBalancer"}}, "mqtt.serviceType=LoadBalancer"),
     ({"external": {**ON, "port": 443}}, "external.firstNodePort"),
     ({"rack": {"enabled": False, "fetchFromFollower": True}}, "needs rack.enabled"),
     ({"rack": {"enabled": False, "leaders": ["a"]}}, "needs rack.enabled"),
@@ -217,10 +228,26 @@ def test_no_hook_needs_an_account_before_it_exists():
     assert accounts({"serviceAccount": {"create": False, "name": "own"}}) == ["own"] * 3
 
 
+def test_a_load_balancer_needs_a_login_source_ranges_or_consent():
+    for_clients = {
+        "service": {"type": "LoadBalancer"},
+        "mqtt": {**ON, "serviceType": "LoadBalancer"},
+    }
+    for values in (
+        {"external": {**BALANCED, "sourceRanges": ["10.0.0.0/8"]}},
+        {"external": BALANCED, **declared_open("external")},
+        {**for_clients, **declared_open("client")},
+        {**for_clients, "external": BALANCED, **SASL},
+        {**for_clients, "external": BALANCED, **TLS},
+    ):
+        services = [one for name, one in render(values).items() if name.startswith("Service/")]
+        assert "LoadBalancer" in [one["spec"].get("type") for one in services], values
+
+
 def test_the_external_port_is_served_and_advertised():
     for kind in ("ClusterIP", "LoadBalancer"):
         for given, port in (({}, 9094), ({"port": 443}, 443)):
-            objects = render({"external": {**PROXIED, "type": kind, **given}})
+            objects = render({**TLS, "external": {**PROXIED, "type": kind, **given}})
             service = objects["Service/my-ottla-external-2"]["spec"]
             assert (service["type"], service["ports"][0]["port"]) == (kind, port)
             (broker,) = objects["StatefulSet/my-ottla"]["spec"]["template"]["spec"]["containers"]
@@ -230,7 +257,7 @@ def test_the_external_port_is_served_and_advertised():
 def test_the_values_of_earlier_releases_give_the_same_objects():
     """`helm upgrade --reuse-values` takes the defaults of the installed chart."""
     selector = {"replica.selector.class": "org.apache.kafka.common.replica.LeaderSelector"}
-    values = {"external": {**PROXIED, "type": "LoadBalancer"}, "config": selector}
+    values = {"external": BALANCED, "config": selector, **declared_open("external")}
     for commit in RELEASES:
         words = ["git", "show", f"{commit}:{CHART}/values.yaml"]
         old = subprocess.run(words, cwd=TOP, capture_output=True, text=True)

@@ -115,6 +115,16 @@
     {{- fail "external.sourceRanges needs external.type=LoadBalancer." }}
   {{- end }}
 {{- end }}
+{{- if not (or $v.tls.enabled $v.sasl.enabled) }}
+  {{- $external := and $v.external.enabled (not $v.external.sourceRanges) $v.external.type }}
+  {{- $mqtt := and $v.mqtt.enabled $v.mqtt.serviceType }}
+  {{- range $value, $type := dict "external.type" $external "mqtt.serviceType" $mqtt "service.type" ($v.service).type }}
+    {{- $listener := eq $value "external.type" | ternary "external" "client" }}
+    {{- if and (eq (toString $type) "LoadBalancer") (not (dig $listener "protocol" "" ($v.listeners | default dict))) }}
+      {{- fail (printf "%s=LoadBalancer would let anybody who reaches it read and change the data. Turn on sasl or tls%s, or accept that with listeners.%s.protocol=PLAINTEXT." $value (eq $listener "external" | ternary ", set external.sourceRanges" "") $listener) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- if and $v.rack.fetchFromFollower (not $v.rack.enabled) }}
   {{- fail "rack.fetchFromFollower needs rack.enabled." }}
 {{- end }}
