@@ -7,8 +7,8 @@
 
 #include "base/sorted.h"
 #include "base/view_split.h"
-#include "broker/authorizer/acl_host.h"
 #include "broker/config/describe.h"
+#include "io/acl_host.h"
 #include "messages/metadata_records.h"
 
 enum { ALL_OPERATIONS = (1U << ACL_OPERATION_END) - (1U << ACL_READ) };

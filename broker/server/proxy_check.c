@@ -2,11 +2,11 @@
 #include "broker/server/proxy_check.h"
 
 #include "base/log.h"
-#include "broker/authorizer/acl_host.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/value.h"
 #include "broker/http/response.h"
 #include "broker/mqtt_listener/endpoint.h"
+#include "io/acl_host.h"
 
 static const char *objection_to(const struct broker *broker, struct view name)
 {

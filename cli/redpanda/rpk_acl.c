@@ -4,7 +4,7 @@
 
 #include "cli/command/command.h"
 #include "cli/redpanda/rpk_call.h"
-#include "client/admin/acls.h"
+#include "client/admin/guards.h"
 
 enum { MAX_BINDINGS = 10000, COLUMNS = 7 };
 
@@ -143,6 +143,7 @@ int rpk_acl_create(struct rpk_call *call)
         if (acl->name == NULL || acl->principal == NULL || acl->operation == BINDING_ANY) {
             error = "an ACL needs a resource, a principal and an operation";
         }
+        error = error != NULL ? error : guards_acl_fault(call->arena, acl);
     }
     if (error != NULL || !rpk_connect(call)) {
         return error != NULL ? command_error("%s", error) : 1;

@@ -6,6 +6,7 @@
 
 #include "cli/shortcuts/report.h"
 #include "cli/tools/security/acl_options.h"
+#include "client/admin/guards.h"
 
 #define RESOURCES "topic|group|transactional-id|cluster"
 #define OPERATIONS "operation|producer|consumer"
@@ -70,11 +71,7 @@ static const char *translate(const struct command *command, const struct given_o
             add_option(arena, words, *name, given->value);
         }
     }
-    bool is_glob = options_is(given, "topic") && strchr(given->value, '*') != NULL &&
-                   (given->value[1] != '\0' || options_has(command->options, "prefix"));
-    return is_glob ? "'*' is no pattern. For the topics that start with NAME, write: --topic NAME "
-                     "--prefix"
-                   : NULL;
+    return NULL;
 }
 
 /* The ACLs of the options, with "allow" or "deny". Without either, filters by resource. */
@@ -196,6 +193,9 @@ static int add(struct command *command, const char *permission)
                         : !options_has(command->options, OPERATIONS)
                             ? "Give --operation, --producer or --consumer."
                             : expand(command, permission, "literal", &acls);
+    EACH(acl, acls) {
+        error = error != NULL ? error : guards_acl_fault(command->arena, acl);
+    }
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }

@@ -6,6 +6,7 @@
 
 /* The numbers of the protocol that the tools need by name. 1 is "any" in each field of a filter. */
 enum { BINDING_ANY = 1, BINDING_LITERAL = 3, BINDING_DENY = 2, BINDING_ALLOW = 3 };
+enum { BINDING_TOPIC = 2, BINDING_CLUSTER = 4 };
 
 /* An ACL, or a filter, in which a null string matches all. */
 struct binding {

@@ -5,9 +5,11 @@
 
 #include "client/admin/configs.h"
 #include "client/admin/steering/topic_use.h"
+#include "io/acl_host.h"
 #include "messages/steering.h"
 #include "protocol/consumption.h"
 
+#define TOPIC_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 #define POLICY_KEY "cleanup.policy"
 #define PROTECTION_KEY "ottla.deletion.protection.enable"
 
@@ -146,4 +148,25 @@ bool guarded_delete(struct client *client, struct arena *arena, const char *topi
 {
     return guards_check(client, arena, topic, GUARDED_DELETION, consent) &&
            admin_delete_topics(client, arena, (struct strings){&topic, 1});
+}
+
+const char *guards_acl_fault(struct arena *arena, const struct binding *acl)
+{
+    bool is_any_name = acl->pattern_type == BINDING_LITERAL && strcmp(acl->name, "*") == 0;
+    const char *cause = NULL;
+    if (!is_any_name && strchr(acl->name, '*') != NULL) {
+        cause = "'*' is no pattern. For the names that start with a text, give that text as a "
+                "prefix: --prefix, or the pattern type \"prefixed\"";
+    } else if (!is_any_name && acl->resource_type == BINDING_TOPIC &&
+               acl->name[strspn(acl->name, TOPIC_LETTERS)] != '\0') {
+        cause = "a topic's name has only letters, digits, '.', '_' and '-'";
+    } else if (!text_starts_with(acl->principal, "User:") &&
+               !text_starts_with(acl->principal, "Group:")) {
+        cause = "a principal starts with User: or Group:";
+    } else if (strcmp(acl->host, "*") != 0 && !acl_host_is_range(view_text(acl->host))) {
+        cause = "a host is '*', an IP address, or a CIDR range such as 10.0.0.0/8";
+    }
+    return cause != NULL ? text_format(arena, "The ACL for %.100s on %.100s cannot match: %s.",
+                                       acl->principal, acl->name, cause)
+                         : NULL;
 }

@@ -1,9 +1,10 @@
-/* The guards of topics, below every front end for people: `ottla`, `rpk`, the HTTP API with the
- * console, and the REST Proxy. Kafka's tools do not pass here, and keep Kafka's behaviour. The
- * rules that bind every client are the controller's (docs/reference/topics-and-groups.md). */
+/* The guards of topics and ACLs, below every front end for people: `ottla`, `rpk`, the HTTP API
+ * with the console, and the REST Proxy. Kafka's tools do not pass here, and keep Kafka's behaviour.
+ * The rules that bind every client are the controller's (docs/reference/topics-and-groups.md). */
 #ifndef OTTLA_CLIENT_ADMIN_GUARDS_H
 #define OTTLA_CLIENT_ADMIN_GUARDS_H
 
+#include "client/admin/acls.h"
 #include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 
@@ -60,5 +61,9 @@ MUST_USE bool guarded_truncate(struct client *client, struct arena *arena, const
 /* As admin_delete_topics. */
 MUST_USE bool guarded_delete(struct client *client, struct arena *arena, const char *topic,
                              enum consent consent);
+
+/* Why a new ACL would match nothing, or not what it seems to: a message, or null. A Deny of that
+ * kind leaves open what its author believes to be closed. */
+const char *guards_acl_fault(struct arena *arena, const struct binding *acl);
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/admin/guards.h"
 #include "client/provision/manifest_schemas.h"
 #include "client/provision/yaml_tree.h"
 #include "client/records/record_json.h"
@@ -14,7 +15,7 @@
 #include "client/util/units.h"
 #include "protocol/crc32c.h"
 
-enum { FIRST_NAMED = BINDING_ANY + 1, RESOURCE_CLUSTER = 4, NAME_MAX_BYTES = 4096 };
+enum { FIRST_NAMED = BINDING_ANY + 1, NAME_MAX_BYTES = 4096 };
 
 struct reader {
     struct manifest *manifest;
@@ -330,7 +331,7 @@ static void read_acl(struct reader *reader, const struct tree *node, const char 
     }
     struct binding acl = {
         choice_of(reader, node, "resource", binding_resource_types, FIRST_NAMED, -1)};
-    bool is_cluster = acl.resource_type == RESOURCE_CLUSTER;
+    bool is_cluster = acl.resource_type == BINDING_CLUSTER;
     acl.name = name_of(reader, node, "name", is_cluster ? "kafka-cluster" : NULL);
     acl.pattern_type =
         choice_of(reader, node, "pattern", binding_pattern_types, BINDING_LITERAL, BINDING_LITERAL);
@@ -345,6 +346,10 @@ static void read_acl(struct reader *reader, const struct tree *node, const char 
     }
     if (is_cluster && strcmp(acl.name, "kafka-cluster") != 0) {
         FAIL(reader, node, "the cluster has no \"name\"");
+    }
+    const char *fault = guards_acl_fault(reader->arena, &acl);
+    if (fault != NULL) {
+        FAIL(reader, node, "%s", fault);
     }
     if (!has_room(reader, node, operations.count)) {
         return;

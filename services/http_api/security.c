@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "client/admin/acls.h"
+#include "client/admin/guards.h"
 #include "client/admin/extensions.h"
 #include "client/admin/users.h"
 #include "services/http_api/handlers.h"
@@ -164,6 +164,11 @@ json_t *api_list_acls(struct exchange *exchange)
 json_t *api_create_acl(struct exchange *exchange)
 {
     struct binding acl = read_acl(exchange);
+    const char *fault =
+        exchange->complaint == NULL ? guards_acl_fault(exchange->arena, &acl) : NULL;
+    if (fault != NULL) {
+        api_complain(exchange, "%s", fault);
+    }
     if (!api_ready(exchange) ||
         !admin_create_acls(exchange->client, exchange->arena, (struct bindings){&acl, 1})) {
         return NULL;

@@ -263,6 +263,63 @@ def test_the_registrys_topic_is_told_only_to_those_who_may_know_it():
         assert told(alice, "plain") is None
 
 
+def ways_to_deny(fronts, kind, name, is_prefix=False, principal="User:bob", host="*"):
+    """{front end: a function that tries to deny a read, and returns the error or None}."""
+    pattern = "prefixed" if is_prefix else "literal"
+    user_type, user = principal.split(":")
+    rule = {"resource": kind, "name": name, "pattern": pattern, "host": host}
+    rule |= {"operations": ["Read"], "permission": "deny"}
+    path = fronts.file(
+        "acls.yaml", {"users": [{"name": user, "principalType": user_type, "acls": [rule]}]}
+    )
+    body = {"resource_type": kind.upper(), "resource_name": name, "pattern_type": pattern.upper()}
+    body |= {"principal": principal, "host": host, "operation": "READ", "permission": "DENY"}
+
+    def command(line):
+        return lambda: done.stderr if (done := fronts.run(line)).returncode != 0 else None
+
+    def post():
+        response = fronts.api.send("POST", "/acls", body)
+        return response.text if response.status >= 300 else None
+
+    return {
+        "ottla": command(
+            f"acl deny {principal} --{kind} {name} --host {host} -o read" + " --prefix" * is_prefix
+        ),
+        "ottla apply": command(f"apply -f {path}"),
+        "rpk": command(
+            f"rpk acl create --deny-principal {principal} --deny-host {host} --operation read "
+            f"--{kind} {name} --resource-pattern-type {pattern}"
+        ),
+        "HTTP API": post,
+    }
+
+
+def test_no_front_end_takes_an_acl_that_cannot_match():
+    settings = acls.AUTHORIZER | {"super.users": "User:ANONYMOUS"}
+    with rest_proxy.in_broker(settings) as (broker, proxy), Client(broker.port) as client:
+        fronts = FrontEnds(broker, proxy, None)
+        for rule, cause in (
+            (("topic", "pay*"), "is no pattern"),
+            (("group", "*-prod"), "is no pattern"),
+            (("topic", "*", True), "is no pattern"),
+            (("topic", "pay/.+"), "only letters"),
+            (("topic", "pay", True, "user:bob"), "User"),
+            (("topic", "pay", True, "User:bob", "laptop.example.com"), "an IP address"),
+        ):
+            for front_end, attempt in ways_to_deny(fronts, *rule).items():
+                assert cause in (attempt() or ""), (front_end, rule)
+        assert not acls.described(client)
+        for rule in (
+            ("topic", "*"),
+            ("topic", "Pay_1.-", True, "Group:ops", "10.0.0.0/8"),
+            ("group", "a/b+c", False, "User:*", "::1"),
+        ):
+            for front_end, attempt in ways_to_deny(fronts, *rule).items():
+                assert attempt() is None, (front_end, rule)
+                assert acls.revoke(client) == 1, (front_end, rule)
+
+
 @cases.tag("slow", "jvm")
 def test_the_commands_guard_the_schemas_on_kafka():
     with kafka_peer.KafkaBroker() as kafka:

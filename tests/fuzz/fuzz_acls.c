@@ -3,8 +3,8 @@
 #include <jansson.h>
 
 #include "broker/api/security/message_walk.h"
-#include "broker/authorizer/acl_host.h"
 #include "broker/security/audit.h"
+#include "io/acl_host.h"
 #include "protocol/api_table.h"
 #include "protocol/codec.h"
 

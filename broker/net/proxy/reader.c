@@ -10,9 +10,9 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "broker/authorizer/acl_host.h"
 #include "broker/net/connection.h"
 #include "broker/net/proxy/header.h"
+#include "io/acl_host.h"
 
 enum { TIMEOUT_S = 5 };
 

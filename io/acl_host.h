@@ -1,6 +1,6 @@
 /* The host of an ACL: "*", an IP address, or a CIDR range (KIP-1276). */
-#ifndef OTTLA_BROKER_AUTHORIZER_ACL_HOST_H
-#define OTTLA_BROKER_AUTHORIZER_ACL_HOST_H
+#ifndef OTTLA_IO_ACL_HOST_H
+#define OTTLA_IO_ACL_HOST_H
 
 #include <stdbool.h>
 

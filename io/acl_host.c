@@ -1,5 +1,5 @@
 /* Addresses are compared as numbers, so every spelling of an IPv6 address matches. */
-#include "broker/authorizer/acl_host.h"
+#include "io/acl_host.h"
 
 #include <arpa/inet.h>
 #include <assert.h>
