@@ -239,7 +239,11 @@ def test_only_a_node_may_act_as_another_user():
                 assert act_as(client, b"admin", proof) == b""
             (line,) = wait_for("the audit", lambda: audited(cluster[1], "change", "PeerActAs"))
             assert line["user"] == "broker" and line["address"].startswith("127.0.0.1:"), line
-            assert line["request"] == {"user": "admin", "address": "127.0.0.9:1"}, line
+            assert line["request"] == {
+                "user": "admin",
+                "address": "127.0.0.9:1",
+                "incarnation": "[hidden]",
+            }
 
 
 @cases.tag("slow")

@@ -246,6 +246,7 @@ def test_the_stop_does_not_wait_for_a_token():
             "sasl.oauthbearer.client.credentials.client.id": "node",
             "sasl.oauthbearer.client.credentials.client.secret": CLIENT_SECRET,
             "sasl.login.read.timeout.ms": 600000,
+            "sasl.jaas.config": jaas("OAUTHBEARER"),
         }
         hung.settimeout(60)
         with closing(Cluster(2, settings)) as cluster:

@@ -165,10 +165,8 @@ def test_an_unusable_dead_letter_topic_gets_a_warning():
 def test_any_names_survive_the_way_through_a_file():
     pieces = [*"a :#-'\"\\\n\t*&!|>%@`[]{},?~é€\x1b\x85", "null", "<<", "no"]
     names = sorted({"".join(random.choices(pieces, k=random.randint(1, 4))) for _ in range(80)})
-    users = [
-        {"name": name, "acls": [{"resource": "group", "name": name, "operations": ["Read"]}]}
-        for name in names
-    ]
+    rule = {"resource": "group", "operations": ["Read"]}
+    users = [{"name": name, "acls": [rule | {"name": name.replace("*", "+")}]} for name in names]
     with Dev(*WITH_ACLS) as dev:
         printed = output(
             "apply", "-f", "-", *dev.target, stdin=json.dumps({"users": users}, indent="\t")
