@@ -366,9 +366,11 @@ def test_a_lost_disk_and_a_power_cut_take_both_cached_copies():
 
 @cases.tag("slow")
 def test_a_record_with_acks_1_and_caching_is_lost_with_its_leadership():
-    with volumes.new_cluster({"ottla.node.silent.ms": 5000}) as cluster:
+    """Only the leader caches. Followers that did so too would wait for it after their kill."""
+    cluster = volumes.new_cluster({"ottla.node.silent.ms": 5000})
+    cluster[2].overrides["ottla.write.caching"] = "true"
+    with cluster:
         cluster.create_on("t", [2, 3, 4])
-        cluster.alter_configs(2, "t", {"write.caching": "true"})
         cluster.give_lead("t", 0, 2)
         values = write(cluster, b"committed", 2)
         with cluster.connect(2) as client:
