@@ -228,6 +228,7 @@ def fill(cluster, load, nodes=None):
     written = []
 
     def take_no_writes():
+        assert not load.errors, load.errors
         written.append(metrics.Scrape(*brokers).total("ottla_journal_written_bytes_total"))
         return written[-3:] == written[-1:] * 3 and all(map(is_full, brokers))
 
