@@ -24,7 +24,7 @@ executable('fuzz_config', 'fuzz_config.c', dependencies: config_dep, c_args: '-f
 executable('fuzz_container', 'fuzz_container.c', '../../cli/container/mounts.c',
   '../../cli/container/topic_list.c', '../../cli/redpanda/broker_keys.c',
   '../../cli/redpanda/start_flags.c', '../../cli/redpanda/yaml_props.c',
-  dependencies: [config_dep, client_dep, yaml],
+  dependencies: [config_dep, provision_dep],
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_cli', 'fuzz_cli.c', dependencies: cli_dep, c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
