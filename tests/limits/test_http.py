@@ -90,6 +90,7 @@ def test_paths_and_methods():
         assert read_to_end(connect(broker, SCRAPE * 3 + last)).count(b" 200 OK\r\n") == 4
 
 
+@cases.tag("impatient")
 def test_readiness_follows_the_quorum():
     cluster = Cluster(3, each={1: listener()})
     try:
