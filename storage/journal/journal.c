@@ -96,6 +96,9 @@ static bool turn(struct journal *journal, uint64_t now_ms)
     journal->now_ms = now_ms;
     journal->due_ns = UINT64_MAX;
     journal_take_pending(journal);
+    if (journal_status(journal) == STATUS_OK) {
+        journal_erase_advance(journal);
+    }
     enum status status = journal_status(journal);
     if (status != STATUS_OK) {
         bool any = !list_is_empty(&journal->taken);
@@ -125,7 +128,7 @@ static uint64_t next_deadline_ms(const struct journal *journal)
     if (deadline == 0 && !journal->has_shrunk && disk_space_is_full(journal->settings.space)) {
         deadline = journal->now_ms + STALL_LOOK_MS;
     }
-    return deadline;
+    return deadline != 0 ? deadline : journal_erase_deadline_ms(journal);
 }
 
 /* Waits for work; false when the journal is to stop and nothing is left to do. */
@@ -239,6 +242,7 @@ enum status journal_open(const struct journal_settings *settings,
     journal->sealed = journal->sequence == 0;
     journal->now_ms = clock_monotonic_ms();
     journal->last_write_ms = journal->now_ms;
+    journal_erase_start(journal);
     if (settings->threaded && !thread_start(&journal->thread, 0, writer_main, journal)) {
         log_error("journal", "Cannot start the journal's thread: %s.", strerror(errno));
         free_journal(journal);

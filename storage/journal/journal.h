@@ -112,6 +112,8 @@ struct journal_settings {
     uint64_t size_bytes;       /* the ring grows up to this, at least four files; 0: 512 MiB */
     uint32_t seal_after_ms;    /* after this long without work one empty frame is written, which
                                   vouches for the last one; 0 means 100 */
+    uint64_t erase_interval_ms; /* a record is overwritten about two of these after its write, if
+                                   its group checkpoints when asked; 0: only by later records */
     bool threaded;             /* false: no thread is started, the owner calls journal_run_once
                                   (simulation); everything else is the same */
     bool overlaps;             /* without a thread: writes overlap and end in reverse order */

@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/min_max.h"
+#include "storage/journal/journal_format.h"
 #include "storage/journal/journal_state.h"
 
 enum {
@@ -18,6 +19,9 @@ static enum status run(struct log_job *job)
 {
     struct journal_preallocation *step = container_of(job, struct journal_preallocation, job.job);
     struct journal_ring *ring = &step->job.journal->ring;
+    if (step->erases && step->from == 0) {
+        return journal_ring_mark_unused(&step->file);
+    }
     return step->creates
                ? journal_ring_create(ring, step->file.number, ring->file_bytes, &step->file.file)
                : journal_ring_fill(ring, &step->file, step->from, step->to);
@@ -42,6 +46,9 @@ enum status journal_preallocation_end(struct journal *journal)
     }
     struct journal_file *file = &ring->files[step->file.number];
     file->filled_bytes = file->filled_bytes > step->to ? file->filled_bytes : step->to;
+    if (step->erases && file->generation == step->file.generation) {
+        file->dirty_bytes = step->from;
+    }
     return status;
 }
 
@@ -83,13 +90,28 @@ static bool plan(struct journal *journal, struct journal_preallocation *step)
     return next != NULL && plan_zeros(step, next, 0, 2 * (ring->position - half));
 }
 
+/* Downwards, so that the first page says until the end that the file has records. */
+static bool plan_erasure(struct journal *journal, struct journal_preallocation *step)
+{
+    const struct journal_file *file = journal_erase_next(journal);
+    if (file == NULL) {
+        return false;
+    }
+    step->erases = true;
+    step->file = *file;
+    step->to = min_u64(file->dirty_bytes, file->size_bytes);
+    step->from =
+        step->to > JOURNAL_PAGE ? step->to - min_u64(step->to - JOURNAL_PAGE, STEP_BYTES) : 0;
+    return true;
+}
+
 bool journal_preallocate(struct journal *journal, bool wants_file)
 {
     struct journal_preallocation *step = &journal->preallocation;
     if (!step->is_running) {
         *step = (struct journal_preallocation){.job = {.job.run = run, .journal = journal},
                                                .creates = wants_file};
-        step->is_running = plan(journal, step);
+        step->is_running = plan(journal, step) || plan_erasure(journal, step);
         if (!step->is_running || journal_job_start(&step->job)) {
             return step->is_running;
         }

@@ -10,6 +10,7 @@ struct journal_preallocation {
     struct journal_job job;
     bool is_running;
     bool creates;
+    bool erases;              /* the zeros replace old records (journal_erase.h) */
     struct journal_file file; /* a copy; of a new file, the number and then the handle */
     uint64_t from;
     uint64_t to;

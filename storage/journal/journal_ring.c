@@ -528,6 +528,12 @@ enum status journal_ring_fill(struct journal_ring *ring, const struct journal_fi
     return status;
 }
 
+enum status journal_ring_mark_unused(const struct journal_file *file)
+{
+    enum status status = file_sync(file->file);
+    return status == STATUS_OK ? write_magic(file, 0, JOURNAL_UNUSED_MAGIC) : status;
+}
+
 /* The ring's files are all in one file system. */
 bool journal_ring_takes_sectors(struct journal_ring *ring)
 {
@@ -542,6 +548,7 @@ void journal_ring_advance(struct journal_ring *ring, size_t padded_bytes)
     assert(padded_bytes % JOURNAL_PAGE == 0 && ring->position % JOURNAL_PAGE == 0);
     ring->position += padded_bytes;
     file->filled_bytes = file->filled_bytes < ring->position ? ring->position : file->filled_bytes;
+    file->dirty_bytes = file->dirty_bytes < ring->position ? ring->position : file->dirty_bytes;
 }
 
 enum status journal_ring_resync(struct journal_ring *ring, struct journal_file *file,

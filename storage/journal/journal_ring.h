@@ -24,6 +24,7 @@ struct journal_file {
     uint32_t number;
     uint64_t size_bytes;     /* usable for frames; the last page is not */
     uint64_t filled_bytes;   /* written at least once up to here */
+    uint64_t dirty_bytes;    /* records of any generation may be below it */
     uint64_t generation;     /* 0: holds nothing */
 };
 
@@ -44,6 +45,7 @@ struct journal_ring {
     uint64_t position;       /* of the next frame in it */
     uint64_t oldest;         /* oldest generation needed */
     uint64_t durable_oldest; /* as the last durable frame says */
+    uint64_t proven_oldest;  /* as the write before that one says */
     bool growth_failed;      /* the last try to make a file failed */
 };
 
@@ -124,6 +126,9 @@ void journal_ring_add(struct journal_ring *ring, uint32_t number, uint64_t file_
 /* Writes up to 256 KiB of zeros, and at the file's end its last page. From any thread. */
 MUST_USE enum status journal_ring_fill(struct journal_ring *ring, const struct journal_file *file,
     uint64_t from, uint64_t to);
+
+/* Marks a file whose other pages are zeros as one that has had no frame. From any thread. */
+MUST_USE enum status journal_ring_mark_unused(const struct journal_file *file);
 
 /* Writes the frames in [from, to) of a file again and syncs them (storage/flush/resync.h). */
 MUST_USE enum status journal_ring_resync(struct journal_ring *ring, struct journal_file *file,

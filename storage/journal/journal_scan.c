@@ -60,6 +60,7 @@ static enum status classify(const struct scan *scan, struct journal_file *file)
     const uint32_t unused = JOURNAL_UNUSED_MAGIC;
     bool is_unused = view_equal(journal_reader_view(&reader, 0, sizeof unused),
         (struct view){(const uint8_t *)&unused, sizeof unused});
+    file->dirty_bytes = is_unused ? 0 : file->size_bytes;
     while (!is_unused && journal_reader_find(&reader, position, 0, 0, &found)) {
         if (found.header.generation > file->generation) {
             file->generation = found.header.generation;

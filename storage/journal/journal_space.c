@@ -51,8 +51,7 @@ static size_t whole_pages(uint64_t room)
     return room < JOURNAL_FRAME_MAX ? (size_t)room : JOURNAL_FRAME_MAX;
 }
 
-/* Whether some file older than the current one could be freed: no entry in it is needed. */
-static bool can_free(struct journal *journal)
+bool journal_can_free(struct journal *journal)
 {
     pthread_mutex_lock(&journal->groups_lock);
     uint64_t oldest = journal_groups_oldest_entry(journal->groups);
@@ -134,24 +133,28 @@ static bool wants_copies(struct journal *journal)
         && carried_bytes <= journal_ring_used_bytes(&journal->ring) / 2;
 }
 
-/* Tells the owner which groups hold the oldest files. */
-static void call_for_checkpoints(struct journal *journal)
+/* Tells the owner which groups hold the files up to this generation. */
+static void call_for_checkpoints_to(struct journal *journal, uint64_t generation)
 {
     journal->last_pressure_ms = journal->now_ms;
     uint64_t *ids = memory_new(PRESSURE_GROUPS_MAX * sizeof *ids);
-    uint64_t used = journal->ring.generation - journal->ring.oldest + 1;
     pthread_mutex_lock(&journal->groups_lock);
-    size_t count = journal_groups_holding(journal->groups, journal->ring.oldest + used / 4, ids,
-        PRESSURE_GROUPS_MAX);
+    size_t count = journal_groups_holding(journal->groups, generation, ids, PRESSURE_GROUPS_MAX);
     pthread_mutex_unlock(&journal->groups_lock);
-    log_debug("journal", "The journal is filling up; checkpointing the %zu partition groups that "
-              "have entries in its oldest files.", count);
+    log_debug("journal", "Checkpointing the %zu partition groups that have entries in the "
+              "journal's oldest files.", count);
     if (journal->handler.pressure != NULL) {
         const struct journal_pressure pressure = {.groups = ids, .count = count,
             .is_stalled = journal->stalled, .wants_copies = wants_copies(journal)};
         journal->handler.pressure(journal->handler.context, &pressure);
     }
     free(ids);
+}
+
+static void call_for_checkpoints(struct journal *journal)
+{
+    uint64_t used = journal->ring.generation - journal->ring.oldest + 1;
+    call_for_checkpoints_to(journal, journal->ring.oldest + used / 4);
 }
 
 static uint32_t file_limit(const struct journal *journal)
@@ -223,7 +226,7 @@ static enum status get_free_file(struct journal *journal)
 {
     enum status status = journal_sync(journal);
     status = status == STATUS_OK ? journal_preallocation_end(journal) : status;
-    if (status == STATUS_OK && !has_usable(journal) && can_free(journal)) {
+    if (status == STATUS_OK && !has_usable(journal) && journal_can_free(journal)) {
         status = free_files(journal);
     }
     if (status != STATUS_OK || has_usable(journal)) {
@@ -293,7 +296,7 @@ size_t journal_usable_room(struct journal *journal)
 bool journal_make_room(struct journal *journal, size_t *limit_bytes)
 {
     enum status status = STATUS_OK;
-    if (spare_is_in_use(journal) && can_free(journal)) {
+    if (spare_is_in_use(journal) && journal_can_free(journal)) {
         status = free_files(journal);
     }
     *limit_bytes = usable_room(journal);
@@ -328,6 +331,28 @@ bool journal_make_room(struct journal *journal, size_t *limit_bytes)
     return true;
 }
 
+enum status journal_leave_files(struct journal *journal, uint64_t generation)
+{
+    struct journal_ring *ring = &journal->ring;
+    enum status status = STATUS_OK;
+    if (generation == ring->generation && ring->position > 0
+        && (ring->generation - ring->oldest + 1) * 2 <= file_limit(journal)) {
+        status = journal_preallocation_end(journal);
+        if (status == STATUS_OK && !has_usable(journal) && journal_ring_may_grow(ring)) {
+            enum status grown = journal_ring_grow(ring);
+            (void)grown; /* the current file stays until the next interval */
+        }
+        if (status == STATUS_OK && has_usable(journal)) {
+            status = begin_file(journal);
+            journal->sealed = false;
+        }
+    }
+    if (status == STATUS_OK) {
+        call_for_checkpoints_to(journal, generation);
+    }
+    return status;
+}
+
 /* The last resort of a directory without a reserve: segments can be deleted only after a few more
  * writes and a checkpoint. */
 static enum status give_up_space(struct journal *journal)
@@ -352,7 +377,7 @@ static bool needs_file_soon(struct journal *journal)
 bool journal_extend_ring(struct journal *journal)
 {
     struct journal_ring *ring = &journal->ring;
-    bool wants_file = needs_file_soon(journal) && !can_free(journal) && !ring->growth_failed
+    bool wants_file = needs_file_soon(journal) && !journal_can_free(journal) && !ring->growth_failed
         && journal_ring_may_grow(ring) && !disk_space_is_full(journal->settings.space);
     return journal_preallocate(journal, wants_file);
 }
@@ -382,7 +407,7 @@ static enum status reduce_overflow(struct journal *journal)
     if (status != STATUS_OK) {
         return status;
     }
-    if (can_free(journal)) {
+    if (journal_can_free(journal)) {
         uint64_t before = ring->durable_oldest;
         status = free_files(journal);
         return status == STATUS_OK && ring->durable_oldest == before ? STATUS_BUSY : status;
@@ -404,7 +429,7 @@ bool journal_tend_ring(struct journal *journal)
     bool worked = false;
     enum status status =
         is_exhausted(journal) && !journal->has_shrunk ? give_up_space(journal) : STATUS_OK;
-    if (status == STATUS_OK && needs_file_soon(journal) && can_free(journal)) {
+    if (status == STATUS_OK && needs_file_soon(journal) && journal_can_free(journal)) {
         status = free_files(journal);
         worked = has_usable(journal);
     }

@@ -15,6 +15,7 @@
 
 #include "base/list.h"
 #include "storage/journal/journal.h"
+#include "storage/journal/journal_erase.h"
 #include "storage/journal/journal_frame.h"
 #include "storage/journal/journal_groups.h"
 #include "storage/journal/journal_preallocate.h"
@@ -54,6 +55,7 @@ struct journal {
     struct journal_ring ring;
     struct thread_pool *pool; /* journal_jobs.h */
     struct journal_preallocation preallocation;
+    struct journal_erasure erasure;
     struct journal_timing timing;
     struct journal_write writes[JOURNAL_MAX_WRITES]; /* a ring of those in flight */
     unsigned first_write;
@@ -123,6 +125,13 @@ bool journal_make_room(struct journal *journal, size_t *limit_bytes);
 
 /* The room for the next frame in the current file. */
 size_t journal_usable_room(struct journal *journal);
+
+/* Whether some file older than the current one could be freed: no entry in it is needed. */
+bool journal_can_free(struct journal *journal);
+
+/* Asks for the checkpoints that free the files up to this generation. If that is the current one,
+ * the next file begins, unless the ring or the disk is short of room. */
+MUST_USE enum status journal_leave_files(struct journal *journal, uint64_t generation);
 
 /* The part of journal_tend_ring that delays no write. */
 bool journal_extend_ring(struct journal *journal);

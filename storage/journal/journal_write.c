@@ -227,6 +227,7 @@ static void complete_first_write(struct journal *journal)
     count_write(journal, write);
     journal->synced += write->frame_count;
     journal->synced_oldest = write->next_oldest;
+    journal->ring.proven_oldest = journal->ring.durable_oldest;
     journal->ring.durable_oldest = write->oldest;
     if (write->sample.records > 0) {
         update_pacer(journal);
@@ -382,6 +383,7 @@ void journal_write_operations(struct journal *journal, size_t limit_bytes, bool 
 {
     struct journal_write *write = begin_write(journal);
     size_t waiting_records = journal->waiting_records;
+    journal->erasure.written = journal->ring.generation;
     do {
         add_frame(journal, write, limit_bytes, true);
         bool takes_more = !list_is_empty(&journal->taken) && write->position > 0

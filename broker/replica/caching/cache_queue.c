@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/list_each.h"
+#include "base/memory.h"
 #include "base/min_max.h"
 #include "broker/replica/caching/cache_state.h"
 #include "broker/replica/core/group_journal.h"
@@ -110,6 +111,65 @@ static void timer_expired(struct shard_timer *timer)
     start_syncs(container_of(timer, struct cache_queue, timer), false);
 }
 
+struct removal {
+    struct log_job job;
+    struct file *file;
+};
+
+static enum status remove_file(struct log_job *job)
+{
+    return file_remove(file_path(container_of(job, struct removal, job)->file));
+}
+
+static void file_removed(struct log_job *job, enum status status)
+{
+    struct removal *removal = container_of(job, struct removal, job);
+    (void)status; /* the next start tries again */
+    file_unref(removal->file);
+    memory_free(removal);
+}
+
+/* Later records need not overwrite a batch that its log has dropped. */
+static void remove_old_files(struct cache_queue *queue)
+{
+    struct shard_dir *dir = dir_of(queue);
+    for (int i = 0; i < 2; i++) {
+        bool is_current = i == queue->current;
+        if (queue->ages[i] != CACHE_FILE_OLD || queue->entry_counts[i] > 0 ||
+            (is_current && !list_is_empty(&queue->writing))) {
+            continue;
+        }
+        if (queue->files[i] != NULL) {
+            struct removal *removal = memory_new(sizeof *removal);
+            *removal =
+                (struct removal){{.run = remove_file, .done = file_removed}, queue->files[i]};
+            log_writer_submit(dir->writer, dir->logs, &removal->job);
+        }
+        queue->files[i] = NULL;
+        queue->ages[i] = CACHE_FILE_UNUSED;
+        queue->position = is_current ? 0 : queue->position;
+    }
+}
+
+static void set_erase_timer(struct cache_queue *queue)
+{
+    if (!queue->erase_timer.set && (queue->ages[0] | queue->ages[1]) != CACHE_FILE_UNUSED) {
+        shard_timer_set(queue->shard, &queue->erase_timer, dir_of(queue)->data->erase_interval_ms);
+    }
+}
+
+static void erase_timer_expired(struct shard_timer *timer)
+{
+    struct cache_queue *queue = container_of(timer, struct cache_queue, erase_timer);
+    for (int i = 0; i < 2; i++) {
+        queue->ages[i] = queue->ages[i] == CACHE_FILE_NEW ? CACHE_FILE_OLD : queue->ages[i];
+    }
+    if (dir_of(queue)->journal != NULL) {
+        remove_old_files(queue);
+        set_erase_timer(queue);
+    }
+}
+
 /* On a placer thread. Without a cache file the entries only lose their early acknowledgement. */
 static enum status write_files(struct log_job *job)
 {
@@ -201,6 +261,7 @@ void cache_queue_init(struct cache_queue *queue, struct shard *shard, size_t max
     *queue = (struct cache_queue){
         .shard = shard,
         .timer.run = timer_expired,
+        .erase_timer.run = erase_timer_expired,
         .max_bytes = max_bytes,
         .unplaced_weight = 1 + max_bytes * (size_t)broker->shard_count * 2 / file_bytes,
         .job = {.run = write_files, .done = files_written, .waits_for_space = is_still_needed}};
@@ -213,6 +274,7 @@ void cache_queue_init(struct cache_queue *queue, struct shard *shard, size_t max
 void cache_queue_free(struct cache_queue *queue)
 {
     assert(list_is_empty(&queue->writing) && list_is_empty(&queue->unsynced));
+    shard_timer_stop(&queue->erase_timer);
     file_unref(queue->files[0]);
     file_unref(queue->files[1]);
     buffer_free(&queue->records);
@@ -278,7 +340,9 @@ static void start_write(struct shard_dir *dir)
 {
     struct cache_queue *queue = &dir->cache;
     uint64_t now_ms = clock_monotonic_ms();
-    if (queue->position >= FILE_BYTES && queue->entry_counts[1 - queue->current] == 0) {
+    remove_old_files(queue);
+    if ((queue->position >= FILE_BYTES || queue->ages[queue->current] == CACHE_FILE_OLD) &&
+        queue->entry_counts[1 - queue->current] == 0) {
         queue->current = (int8_t)(1 - queue->current);
         queue->position = 0;
     }
@@ -291,6 +355,10 @@ static void start_write(struct shard_dir *dir)
         }
     }
     if (!list_is_empty(&queue->writing)) {
+        if (queue->ages[queue->current] == CACHE_FILE_UNUSED) {
+            queue->ages[queue->current] = CACHE_FILE_NEW;
+            set_erase_timer(queue);
+        }
         log_writer_submit_placed(dir->writer, dir->logs, &queue->job);
     }
 }

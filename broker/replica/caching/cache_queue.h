@@ -30,6 +30,8 @@ struct cache_queue {
     size_t entry_counts[2];
     int8_t current;
     uint64_t position;
+    enum { CACHE_FILE_UNUSED, CACHE_FILE_NEW, CACHE_FILE_OLD } ages[2]; /* an old one is removed */
+    struct shard_timer erase_timer;
 
     /* The write in flight. */
     struct log_job job;

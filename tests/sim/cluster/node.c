@@ -149,12 +149,14 @@ enum status __real_journal_open(const struct journal_settings *settings,
 enum status __wrap_journal_open(const struct journal_settings *settings,
                                 const struct journal_handler *handler, struct journal **journal);
 
-/* In some seeds the journals' writes overlap, as on a disk with slow syncs. */
+/* In some seeds the journals' writes overlap, as on a disk with slow syncs. In some, old records
+ * are erased often. */
 enum status __wrap_journal_open(const struct journal_settings *settings,
                                 const struct journal_handler *handler, struct journal **journal)
 {
     struct journal_settings own = *settings;
     own.overlaps = world.seed % 7 < 2;
+    own.erase_interval_ms = world.seed % 11 < 4 ? 1500 : own.erase_interval_ms;
     return __real_journal_open(&own, handler, journal);
 }
 

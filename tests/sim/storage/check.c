@@ -555,7 +555,8 @@ void world_start(struct world *world, uint64_t seed)
     world->log_settings.file_delete_delay_ms = (int64_t)world_random(world, 2000);
     world->journal_settings = (struct journal_settings){.file_bytes = 128 * 1024,
         .size_bytes = 128 * 1024 * (3 + world_random(world, 12)),
-        .overlaps = world_random(world, 2) == 0, .seal_after_ms = 100};
+        .overlaps = world_random(world, 2) == 0, .seal_after_ms = 100,
+        .erase_interval_ms = 200 + world_random(world, 5000)};
 }
 
 void world_finish(struct world *world)
