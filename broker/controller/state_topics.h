@@ -8,7 +8,8 @@
 /* Rejects more partitions, also for the consumption archive and the Schema Registry's topic. */
 struct refusal state_topic_check_growth(const struct command *command, struct view name);
 
-/* Rejects a value that would end compaction. A null value stands for the override's removal. */
+/* Rejects a value that would end compaction, also for the Schema Registry's topic while that is
+ * protected. A null value stands for the override's removal. */
 struct refusal state_topic_check_config(const struct command *command, struct view name,
                                         struct topic_override override);
 

@@ -105,6 +105,9 @@ struct props review_topic(struct review *review, const struct topic_review *topi
                    (is_known &&
                     view_equal(view_text(one->value), view_text(config_keys[key].default_text)))) {
             continue;
+        } else if (key == TOPIC_CONFIG_OTTLA_DELETION_PROTECTION_ENABLE &&
+                   strcmp(topic->name, "_schemas") == 0) {
+            losses_add(&review->changes, "_schemas: the registry's deletion protection ends.");
         } else if (key == TOPIC_CONFIG_OTTLA_RETENTION_GROUPS) {
             groups = one->value;
         } else if (fate == FATE_LOSS) {

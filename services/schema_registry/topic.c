@@ -13,6 +13,8 @@
 #include "messages/metadata.h"
 #include "protocol/records.h"
 
+#define PROTECTION_KEY "ottla.deletion.protection.enable"
+
 enum { POLL_TIMEOUT_MS = 1000 };
 
 static bool list_offset(struct client *client, const char *topic, int64_t timestamp,
@@ -119,6 +121,9 @@ bool topic_create(struct client *client, const struct registry_settings *setting
     assert(topic.replication_factor > 0);
     array_arena_init(&arena);
     props_set(&arena, &topic.configs, "cleanup.policy", "compact");
+    if (settings->client == NULL) {
+        props_set(&arena, &topic.configs, PROTECTION_KEY, "true");
+    }
     do {
         is_done = admin_create_topic(client, &arena, &topic) ||
                   client_failure(client).code == KAFKA_TOPIC_ALREADY_EXISTS;
@@ -128,8 +133,21 @@ bool topic_create(struct client *client, const struct registry_settings *setting
     return is_done;
 }
 
-static bool check_policy(struct client *client, struct arena *arena, const char *topic)
+/* A broker's own registry protects a topic that another has created, unless that has the key. */
+static bool protect(struct client *client, struct arena *arena, const struct resource_config *topic)
 {
+    struct prop setting = {PROTECTION_KEY, "true"};
+    const struct admin_config *entry =
+        array_find_name(topic->entries.items, topic->entries.count, sizeof *entry, PROTECTION_KEY);
+    return (entry != NULL && entry->source == ADMIN_SOURCE_TOPIC) ||
+           admin_alter_config(client, arena, ADMIN_TOPIC, topic->name, (struct props){&setting, 1},
+                              (struct strings){0});
+}
+
+static bool check_configs(struct client *client, struct arena *arena,
+                          const struct registry_settings *settings)
+{
+    const char *topic = settings->topic;
     struct resource_configs configs;
     if (!admin_describe_configs(client, arena, ADMIN_TOPIC, (struct strings){&topic, 1}, false,
                                 &configs)) {
@@ -137,11 +155,13 @@ static bool check_policy(struct client *client, struct arena *arena, const char 
     }
     const char *policy =
         configs.count == 1 ? admin_config_value(configs.items, "cleanup.policy") : NULL;
-    return policy == NULL || same_text(policy, "compact") ||
-           failure_set(
-               client_last_failure(client), KAFKA_POLICY_VIOLATION,
-               "The topic %s has cleanup.policy=%s, which would delete schemas. Set it to compact.",
-               topic, policy);
+    if (policy != NULL && !same_text(policy, "compact")) {
+        return failure_set(
+            client_last_failure(client), KAFKA_POLICY_VIOLATION,
+            "The topic %s has cleanup.policy=%s, which would delete schemas. Set it to compact.",
+            topic, policy);
+    }
+    return policy == NULL || settings->client != NULL || protect(client, arena, configs.items);
 }
 
 /* Without the offsets topic there is no group, and asking for one would create that topic. */
@@ -166,8 +186,8 @@ bool topic_check_writable(struct client *client, const struct registry_settings 
 {
     struct arena arena;
     array_arena_init(&arena);
-    bool is_writable = check_group(client, &arena, settings->group) &&
-                       check_policy(client, &arena, settings->topic);
+    bool is_writable =
+        check_group(client, &arena, settings->group) && check_configs(client, &arena, settings);
     arena_free(&arena);
     return is_writable;
 }

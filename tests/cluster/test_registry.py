@@ -521,4 +521,21 @@ def test_the_process_checks_passwords_roles_and_certificates():
                 )
 
 
+def test_kafkas_tools_cannot_lose_the_schemas_of_the_built_in_registry():
+    for is_created in (False, True):
+        with one_node() as (broker, api), Client(broker.port) as client:
+            topic = ("--bootstrap-server", broker.bootstrap, "--topic", "_schemas")
+            alter = ("kafka-configs", *topic, "--alter", "--add-config")
+            if is_created:
+                client.create_topic("_schemas", cleanup_policy="compact")
+                run_ottla("kafka-topics", *topic, "--delete")
+                client.create_topic("_schemas", cleanup_policy="compact")
+            assert api.register("a", '"int"') == 1
+            assert "is protected" in str(run_ottla("kafka-topics", *topic, "--delete", status=1))
+            assert "the schemas" in run_ottla(*alter, "cleanup.policy=delete", status=1).stderr
+            run_ottla(*alter, "ottla.deletion.protection.enable=false")
+            assert api.register("b", '"long"') == 2
+            run_ottla("kafka-topics", *topic, "--delete")
+
+
 cases.main("cluster", globals())
