@@ -32,7 +32,7 @@ static const struct option_spec options[] = {
     {"force", NULL, "Do not wait for the source; records that are not copied yet are left behind.",
      0, "promote|delete"},
     OPTION_DRY_RUN("promote"),
-    OPTION_ACCEPT_LOSS("promote|resume|delete"),
+    OPTION_ACCEPT_LOSS("create|promote|resume|delete"),
     {"source-id", "id", "Follow the source under this new cluster id.", 0, "alter"},
     {"timeout", "seconds", "How long to wait for a change to complete (60).", OPTION_INT32,
      DEFINING "|pause|resume|promote|delete"},

@@ -84,6 +84,7 @@ json_t *api_create_mirror(struct exchange *exchange)
     exchange->call->status = HTTP_CREATED;
     struct alter_mirror_request request = read_definition(exchange, true);
     request.keeps_identity = api_flag(exchange, exchange->body, "keep_identity");
+    request.accepts_loss = api_flag(exchange, exchange->body, "accept_loss");
     return change(exchange, MIRROR_CREATE, request);
 }
 

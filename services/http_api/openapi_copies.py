@@ -89,7 +89,10 @@ def mirror_paths() -> Json:
     }
     summary = members(**common, topic_count=INT, problem_count=INT)
     identity = about(FLAG, "Lets running clients follow their address to this cluster.")
-    new_mirror = body(name=TEXT, source=source, keep_identity_=identity, **options)
+    opens = about(FLAG, "Copies although this cluster would not enforce the source's ACLs.")
+    new_mirror = body(
+        name=TEXT, source=source, keep_identity_=identity, accept_loss_=opens, **options
+    )
     accept = {"accept_loss_": about(FLAG, "Goes ahead without what cannot be copied.")}
     promotion = body(force_=about(FLAG, "Does not wait for the source's end."), **accept)
     details = {"partitions_": FLAG, "check_": about(FLAG, "First compares it with its source.")}

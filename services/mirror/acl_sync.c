@@ -148,19 +148,22 @@ void mirror_sync_acls(struct mirror_round *round)
     buffer_free(&at_source);
 }
 
-bool mirror_opens_access(struct mirror_round *round)
+bool mirror_compare_access(struct mirror_round *round, bool *opens)
 {
     struct mirror_session *session = round->session;
     struct losses unenforced = {round->arena};
     struct bindings acls = {0};
     struct buffer hashes = {0};
     session->host->check_acls(session->host, 1, &unenforced);
+    *opens = false;
     if (unenforced.count == 0) {
-        return false;
+        return true;
     }
     bool is_listed =
         list_acls(session->source, round->arena, &acls, &hashes, &(struct bindings){0});
     buffer_free(&hashes);
-    return is_listed ? acls.count > 0
-                     : client_failure(session->source).code == KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    int code = is_listed ? KAFKA_NONE : client_failure(session->source).code;
+    *opens = is_listed ? acls.count > 0 : code == KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+    return is_listed || *opens || code == KAFKA_SECURITY_DISABLED ||
+           code == KAFKA_UNSUPPORTED_VERSION;
 }

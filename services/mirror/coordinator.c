@@ -114,19 +114,33 @@ static const struct mirror_status *read_status(struct mirror_coordinator *self)
                : NULL;
 }
 
-/* The source is asked once, because its log may note each denied request. Open access stops
- * the promotion of a switch. */
-static void warn_of_open_access(struct mirror_coordinator *self, struct mirror_round *round)
+/* The source is asked once, because its log may note each denied request. Open access needs consent
+ * for the first topic, and again for the promotion of a switch. False if nothing may be copied. */
+static bool check_access(struct mirror_coordinator *self, struct mirror_round *round)
 {
-    struct mirror_host *host = self->session.host;
-    struct mirror_report *report = &self->session.report;
+    struct mirror_session *session = &self->session;
+    struct mirror_host *host = session->host;
+    struct losses opened = {round->arena};
+    bool needs_consent = round->status->topics.count == 0 && !host->mirror->accepts_loss;
     if (!self->has_compared_access) {
-        self->opens_access = mirror_opens_access(round);
-        self->has_compared_access = true;
+        self->has_compared_access = mirror_compare_access(round, &self->opens_access);
+    }
+    if (!self->has_compared_access && needs_consent) {
+        return mirror_problem(session, NULL, "Cannot read the source's ACLs",
+                              client_failure(session->source).message);
     }
     host->check_acls(host, self->opens_access,
-                     host->mirror->keeps_identity && round->lists_rest ? &report->losses
-                                                                       : &report->warnings);
+                     needs_consent ? &opened
+                     : host->mirror->keeps_identity && round->lists_rest
+                         ? &session->report.losses
+                         : &session->report.warnings);
+    return opened.count == 0 ||
+           mirror_problem(session, NULL,
+                          text_format(round->arena,
+                                      "%.*s Nothing is copied. Secure this cluster, or run "
+                                      "`ottla mirror resume %s --accept-loss`.",
+                                      VIEW_PRINT(opened.items[0]), session->name),
+                          NULL);
 }
 
 static void end_acceptances(struct mirror_round *round)
@@ -156,10 +170,9 @@ static bool begin_sync(struct mirror_coordinator *self, struct mirror_round *rou
     if (error != NULL) {
         return mirror_problem(&self->session, NULL, "Cannot use the client settings", error);
     }
-    if (!mirror_identify_source(round)) {
+    if (!mirror_identify_source(round) || !check_access(self, round)) {
         return false;
     }
-    warn_of_open_access(self, round);
     mirror_sync_topics(round, &self->synced_topics);
     round->status = read_status(self);
     return round->status != NULL;

@@ -313,7 +313,14 @@ def test_no_retention_shortens_and_no_access_opens_in_silence():
     with pair(acls.AUTHORIZER) as (source, target), source.connect() as client:
         acls.grant(client, acls.acl("app", acls.READ, acls.TOPIC, "t"))
         words = ("--from", source.bootstrap, "--sync-interval-ms", "100")
-        assert "authorizer.class.name" in output(target, "mirror", "create", "m", *words)
+        mirror = Mirror(target)
+        assert "authorizer.class.name" in mirror.run("create", *words, code=1)
+        mirror.run("pause")
+        assert "resume m --accept-loss" in mirror.run("resume", code=1)
+        assert ottla(target, "topic", "list", "--json").strip() == "[]"
+        assert "authorizer.class.name" in output(target, "mirror", "resume", "m", "--accept-loss")
+        mirror.run("pause")
+        mirror.run("resume")
         target.alter_configs(BROKER_RESOURCE, "", {"log.retention.ms": "3600000"})
         described = ("kafka-configs", "--describe", "--topic", "t")
         wait_for("the override", lambda: "retention.ms=604800000" in ottla(target, *described))
@@ -322,12 +329,12 @@ def test_no_retention_shortens_and_no_access_opens_in_silence():
         assert "retention.ms=-2 is not valid" in text
 
 
-def test_a_target_that_allows_everyone_warns_unless_acls_are_copied():
+def test_a_target_that_allows_everyone_needs_consent_unless_acls_are_copied():
     key = "allow.everyone.if.no.acl.found"
     with pair(acls.AUTHORIZER, acls.AUTHORIZER | {key: "true"}) as (source, target):
         with source.connect() as client:
             acls.grant(client, acls.acl("app", acls.READ, acls.TOPIC, "t"))
-        Mirror(target).create(source)
+        Mirror(target).create(source, "--accept-loss")
         assert key in output(target, "mirror", "promote", "m", "--dry-run")
         assert key not in output(target, "mirror", "alter", "m", "--acls")
 

@@ -197,14 +197,14 @@ LAX = STRICT | {
 
 
 def test_a_laxer_target_stops_a_switch():
-    with switch(STRICT, LAX, "--keep-identity") as target:
+    with switch(STRICT, LAX, "--keep-identity", "--accept-loss") as target:
         for words in (["--dry-run"], []):
             listed = ottla(target, "mirror", "promote", "m", *words, status=1)
             losses = re.findall(r"brokers have ([\w.]+)=", listed)
             assert set(losses) == {key for key in LAX if LAX[key] != STRICT[key]}, listed
             assert "the mirror has no --acls" in listed, listed
         ottla(target, "mirror", "promote", "m", "--accept-loss")
-    with switch(acls.AUTHORIZER, {}, "--keep-identity") as target:
+    with switch(acls.AUTHORIZER, {}, "--keep-identity", "--accept-loss") as target:
         assert "authorizer.class.name" in ottla(target, "mirror", "promote", "m", status=1)
 
 
