@@ -42,6 +42,7 @@ struct config {
     int extra_count;
     struct config_variable *variables;
     const struct java_property *java_properties;
+    bool has_file;
 };
 
 _Static_assert(BROKER_CONFIG_FIRST == 0, "broker keys index the values directly");
@@ -488,6 +489,7 @@ enum status config_load(const struct config_sources *sources, struct config **co
     struct config *fresh = memory_new_zero(1, sizeof *fresh);
     arena_init(&fresh->arena, ARENA_LIMIT_BYTES);
     why[0] = '\0';
+    fresh->has_file = sources->file_path != NULL;
     enum status status = load_all(fresh, sources, why);
     if (status != STATUS_OK) {
         assert(why[0] != '\0');
@@ -496,6 +498,12 @@ enum status config_load(const struct config_sources *sources, struct config **co
     }
     *config = fresh;
     return status;
+}
+
+bool config_is_bare(const struct config *config)
+{
+    return !config->has_file &&
+           memchr(config->origins, CONFIG_ORIGIN_ENVIRONMENT, sizeof config->origins) == NULL;
 }
 
 static void put_setting(struct config *config, const struct config_setting *setting)

@@ -48,6 +48,9 @@ struct config;
 MUST_USE enum status config_load(const struct config_sources *sources, struct config **config,
                                  char why[CONFIG_WHY_BYTES]);
 
+/* Whether no file was given, and no key has its value from the environment. */
+bool config_is_bare(const struct config *config);
+
 /* A copy of the configuration with these values in place of its own, of several for one key that
  * of the strongest origin. One that this version does not take is left out. `base` must outlive it,
  * the settings need not. Release it with config_free. */

@@ -4,7 +4,9 @@
 #include <assert.h>
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
+#include "broker/config/listeners.h"
 #include "broker/config/value.h"
 
 static int folded(uint8_t letter)
@@ -58,4 +60,19 @@ bool listener_key_is_used(enum config_key key)
             key == CONFIG_OTTLA_SSL_ALLOW_WEAK_CERTIFICATES ||
             key == CONFIG_CONNECTIONS_MAX_REAUTH_MS) &&
            config_keys[key].status == CONFIG_STATUS_SUPPORTED;
+}
+
+bool listener_needs_certificate(const struct config *config, const struct listener *listener)
+{
+    struct listener_value auth = listener_value(config, listener->name, CONFIG_SSL_CLIENT_AUTH);
+    return auth.value.length == strlen("required") &&
+           strncasecmp((const char *)auth.value.data, "required", auth.value.length) == 0 &&
+           (listener->protocol == SECURITY_SSL ||
+            (listener->protocol == SECURITY_SASL_SSL && auth.is_own));
+}
+
+bool listener_needs_login(const struct config *config, const struct listener *listener)
+{
+    return listener->protocol >= SECURITY_SASL_PLAINTEXT ||
+           listener_needs_certificate(config, listener);
 }

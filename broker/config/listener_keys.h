@@ -7,6 +7,8 @@
 #include "base/view.h"
 #include "broker/config/config.h"
 
+struct listener;
+
 #define LISTENER_KEY_PREFIX "listener.name."
 
 /* Both live as long as the configuration. */
@@ -26,5 +28,11 @@ bool listener_key_names(struct view name, struct view listener, enum config_key 
 
 /* Whether listener_value is asked for the key. */
 bool listener_key_is_used(enum config_key key);
+
+/* Whether a client needs a certificate. A SASL listener asks for one only by a key of its own. */
+bool listener_needs_certificate(const struct config *config, const struct listener *listener);
+
+/* Whether a client needs a certificate or a SASL login. */
+bool listener_needs_login(const struct config *config, const struct listener *listener);
 
 #endif

@@ -117,10 +117,12 @@ static enum status add_default(struct resolver *to)
 {
     struct view host = VIEW_NULL;
     int64_t port = 9092;
-    if (old_advertised(to->config, &host, &port) && (port < 0 || port > UINT16_MAX)) {
+    bool is_advertised = old_advertised(to->config, &host, &port);
+    if (is_advertised && (port < 0 || port > UINT16_MAX)) {
         return REFUSE(to, STATUS_INVALID, "advertised.port must be a port number");
     }
-    struct endpoint endpoint = {VIEW_LITERAL("PLAINTEXT"), VIEW_EMPTY, (uint16_t)port};
+    host = config_is_bare(to->config) && !is_advertised ? VIEW_LITERAL("localhost") : VIEW_EMPTY;
+    struct endpoint endpoint = {VIEW_LITERAL("PLAINTEXT"), host, (uint16_t)port};
     return add(to, endpoint, CONFIG_LISTENERS);
 }
 

@@ -55,10 +55,11 @@ struct listeners {
  * where a listener has no host of its own; if null, the canonical name is looked up when needed.
  * It is copied: all texts live in the arena or the configuration.
  *
- * Without any setting the one listener is PLAINTEXT on port 9092 of all addresses, advertised as
- * localhost. Without `listeners`, those of advertised.listeners are bound on all addresses, as
- * container images do. STATUS_INVALID and STATUS_UNSUPPORTED (SASL): *why is a line for the
- * operator. STATUS_LIMIT: more than LISTENER_LIMIT of them, or the arena is full. */
+ * By default the one listener is PLAINTEXT on port 9092, advertised as localhost. It is bound on
+ * loopback for a bare configuration, and else on all addresses. Without `listeners`, those of
+ * advertised.listeners are bound on all addresses, as container images do. STATUS_INVALID and
+ * STATUS_UNSUPPORTED (SASL): *why is a line for the operator. STATUS_LIMIT: more than
+ * LISTENER_LIMIT of them, or the arena is full. */
 MUST_USE enum status listeners_resolve(const struct config *config, const char *host_name,
                                        struct arena *arena, struct listeners *listeners,
                                        struct view *why);

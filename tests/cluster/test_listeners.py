@@ -170,15 +170,16 @@ def test_the_connection_rate_delays_clients_but_not_nodes():
         wait_linked(early)
 
 
-def test_open_metrics_beside_an_authorizer_get_a_warning():
-    warning = "/metrics names all topics and groups without a login, and also some users"
-    for host, settings, warns in (
-        ("0.0.0.0", acls.AUTHORIZER, True),
-        ("127.0.0.1", acls.AUTHORIZER, False),
-        ("0.0.0.0", {}, False),
-    ):
-        with Broker(settings | {metrics.KEY: f"{host}:{free_port()}"}) as broker:
-            assert (warning in broker.log_tail(1000)) == warns, (host, settings)
+def test_metrics_name_topics_only_if_anonymous_clients_may_describe_the_cluster():
+    for settings, has_names in (({}, True), ({"super.users": "User:admin"}, False)):
+        with Broker(acls.AUTHORIZER | metrics.listener()) as broker:
+            with Client(broker.port) as client:
+                client.create_topic("layoffs")
+            broker.stop()
+            broker.overrides |= settings
+            scrape = metrics.Scrape(broker.start())
+            assert ("layoffs" in scrape.text) == has_names
+            assert scrape.values("ottla_metrics_totals_only") == [not has_names]
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 import base64
 import contextlib
 import os
+import shutil
 import sys
 import time
 
@@ -15,6 +16,7 @@ import mqtt
 import sasl
 from certificates import Authority
 from client import Client, wait_for
+from commands import run_ottla
 from http_api import Api
 from identity_providers import unsigned_token
 from kcat import kcat
@@ -27,7 +29,8 @@ ALICE, BOB, PLUS = ((user, sasl.password_of(user)) for user in ("alice", "bob", 
 
 
 def secured(settings=None, **values):
-    return mqtt.enable(sasl.sasl_broker({**(settings or {}), **mqtt.keys(**values)}))
+    needed = acls.AUTHORIZER if "access_rules" in values else {}
+    return mqtt.enable(sasl.sasl_broker(needed | (settings or {}) | mqtt.keys(**values)))
 
 
 def add_user(broker, user, password):
@@ -111,7 +114,7 @@ def test_a_connection_ends_with_its_login():
 
 
 def test_certificates_name_the_user_and_cannot_be_avoided():
-    broker = Broker(mqtt.keys(access_rules="allow * write %u"))
+    broker = Broker(acls.AUTHORIZER | mqtt.keys(access_rules="allow * write %u"))
     authority = Authority(broker.own_dir)
     broker.overrides |= {
         "listeners": f"PLAINTEXT://{broker.bootstrap},SSL://127.0.0.1:{free_port()}",
@@ -242,7 +245,8 @@ def test_a_rule_is_enough_and_opens_nothing_of_kafka():
 
 def test_rules_change_for_connected_clients():
     delete, append = 1, 2
-    with secured(access_rules="allow * readwrite a/#") as broker, Client(broker.port) as kafka:
+    lax = {"allow.everyone.if.no.acl.found": "true"}
+    with secured(lax, access_rules="allow * readwrite a/#") as broker, Client(broker.port) as kafka:
         assert "does not bind Kafka clients" in broker.log_tail(100)
         alice = subscriber(broker, "a/#", login=ALICE)
         assert "is not of the form" in alter(kafka, "rules", "allow * all #")
@@ -280,6 +284,20 @@ def test_quotas_delay_a_client_and_lose_nothing():
             client.publish_all([(key, "x" * 25000), (key, "end")])
             assert len(client.until()) == 1 and time.monotonic() - start > 0.4
         assert Scrape(broker).total("ottla_mqtt_messages_rejected_total") == 0
+
+
+def test_rules_that_a_login_would_bypass_are_rejected():
+    rules = mqtt.keys(access_rules="allow * readwrite devices/%u/#")
+    with secured() as broker, Client(broker.port) as kafka:
+        words = ["--alter", "--entity-type", "brokers", "--entity-default", "--add-config"]
+        words += ["=".join(*rules.items()), "--bootstrap-server", broker.bootstrap]
+        assert "needs authorizer" in run_ottla("kafka-configs", *words, status=1).stderr
+        broker.overrides |= rules
+        kafka.create_topic("kept")
+        broker.stop()
+        broker.start().stop()
+        shutil.rmtree(broker.data_dir)
+        assert "needs authorizer" in run_ottla(*broker.command()[1:], status=1).stderr
 
 
 if __name__ == "__main__":
