@@ -11,6 +11,7 @@
 #define REDPANDA_NODE_USER "__redpanda_node"
 
 #define REDPANDA_HEALTH_PATH "/v1/cluster/health_overview"
+#define REDPANDA_USERS_PATH "/v1/security/users"
 
 /* With a port's number, the listener name that has the TLS and the login of that port. */
 #define REDPANDA_LISTENER_PREFIX "REDPANDA_HTTP_"

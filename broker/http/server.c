@@ -131,7 +131,8 @@ static void get_status(const struct http_call *call)
                           port);
     }
     if (is_admin_open(call->server) && http_gate_security(call->server->gate)->tls == NULL) {
-        evhttp_add_header(evhttp_request_get_output_headers(call->request), "Ottla-Admin", "open");
+        evhttp_add_header(evhttp_request_get_output_headers(call->request), "Ottla-Admin",
+                          exposure_needs_login(call->server->broker) ? "open to create" : "open");
     }
     http_respond_text(call->request, is_ready ? HTTP_OK : HTTP_SERVUNAVAIL,
                       is_ready ? "{\"status\":\"ready\"}" : "{\"status\":\"booting\"}");
@@ -139,9 +140,10 @@ static void get_status(const struct http_call *call)
 
 static void get_metrics(const struct http_call *call)
 {
-    if (http_gate_authorize(call->server->gate, call->request, call->principal, ACL_DESCRIBE,
-                            "/metrics")) {
-        scraper_request(call->server->scraper, call->request);
+    bool shows_names;
+    if (http_gate_authorize_metrics(call->server->gate, call->request, call->principal,
+                                    &shows_names)) {
+        scraper_request(call->server->scraper, call->request, shows_names);
     }
 }
 
@@ -236,6 +238,17 @@ static bool asks_for_agents_root(const struct http_server *server, struct evhttp
            (accept == NULL || strstr(accept, "text/html") == NULL);
 }
 
+/* An init container may send the login of the user that it is about to create. So an open admin
+ * port checks a login only for the calls that need one. */
+static bool uses_admin_login(struct evhttp_request *request)
+{
+    enum evhttp_cmd_type method = evhttp_request_get_command(request);
+    return evhttp_find_header(evhttp_request_get_input_headers(request), "Authorization") != NULL &&
+           method != EVHTTP_REQ_POST &&
+           (method != EVHTTP_REQ_GET ||
+            strcmp(http_service_path(request), REDPANDA_USERS_PATH) == 0);
+}
+
 /* Maps the paths of Redpanda's admin port. Returns whether the request needs no login. */
 static bool map_admin_path(const struct http_server *server, struct evhttp_request *request)
 {
@@ -247,7 +260,8 @@ static bool map_admin_path(const struct http_server *server, struct evhttp_reque
     }
     http_direct_to(request, HTTP_SERVICE_API);
     bool is_health = strcmp(http_service_path(request), REDPANDA_HEALTH_PATH) == 0;
-    return is_admin_open(server) ||
+    return (is_admin_open(server) &&
+            !(exposure_needs_login(server->broker) && uses_admin_login(request))) ||
            (is_health && server->services->redpanda == REDPANDA_ADMIN_OPEN_HEALTH);
 }
 
@@ -411,10 +425,11 @@ static enum status check_agent(struct http_server *plan)
 {
     struct jmx_agent *agent = &plan->agent;
     const struct listener_security *security = http_gate_metrics_security(plan->gate);
-    if (!jmx_agent_accepts(agent, security->sasl != NULL || security->requires_certificate,
-                           security->tls != NULL)) {
+    bool has_login = security->sasl != NULL || security->requires_certificate;
+    if (!jmx_agent_accepts(agent, has_login, security->tls != NULL)) {
         return agent->is_required ? STATUS_INVALID : STATUS_OK;
     }
+    http_gate_open_names(plan->gate);
     if (plan->kind == HTTP_SERVICE_API && is_loopback(plan->address) &&
         !is_loopback(view_text(agent->address))) {
         log_at(agent->is_required ? LOG_ERROR : LOG_WARN, "jmx",
@@ -429,7 +444,7 @@ static enum status check_agent(struct http_server *plan)
                  "has its series too. Names may differ from Kafka's; see "
                  "docs/reference/monitoring.md#jmx-exporter.",
                  VIEW_PRINT(plan->address));
-    } else if (exposure_of_metrics(plan->broker, plan->address, security)) {
+    } else if (!has_login && exposure_needs_login(plan->broker) && !is_loopback(plan->address)) {
         log_warn(
             "jmx",
             "The JMX exporter's port %u names all topics without a login. Set "
@@ -592,7 +607,10 @@ static int plan_ports(struct http_server plan, struct http_server plans[MAX_PORT
     const struct config *config = plan.broker->config;
     int planned = 0;
     plan.address = config_text(config, CONFIG_OTTLA_HTTP_LISTENER);
-    if (plan.address.length > 0) {
+    if (jmx_agent_takes_default_port(config)) {
+        log_info("jmx", "Port 9404 is the JMX exporter's, and serves only metrics. For the console "
+                        "and the HTTP API, set ottla.http.listener to another port.");
+    } else if (plan.address.length > 0) {
         plans[planned++] = plan;
     }
     for (plan.kind = HTTP_SERVICE_REGISTRY; plan.kind <= HTTP_SERVICE_PROXY; plan.kind++) {

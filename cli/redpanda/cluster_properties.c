@@ -4,7 +4,6 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/log.h"
 #include "client/redpanda/properties.h"
@@ -81,9 +80,7 @@ const char *cluster_properties_save(struct arena *arena, const char *directory, 
     if (props_read_text(arena, path, &stored) == NULL && strcmp(stored, text) == 0) {
         return NULL;
     }
-    mode_t mask = umask(S_IRWXO); /* it has the nodes' password */
     enum status status = file_replace(path, view_text(text), true);
-    umask(mask);
     return status != STATUS_OK
                ? text_format(arena, "cannot write %s: %s", path, status_text(status))
                : NULL;

@@ -79,12 +79,18 @@ bool rpk_connect_admin(struct rpk_call *call)
     const char *address = first_address(arena, hosts);
     const char *port = strstr(head, header);
     call->open_admin = strstr(head, "\r\nOttla-Admin: open") != NULL ? address : NULL;
+    call->admin_only_creates = strstr(head, "\r\nOttla-Admin: open to create") != NULL;
     if (!has_broker) {
         props_set(arena, &call->flags, "brokers",
                   text_format(arena, "%s:%ld", redpanda_address_split(arena, address).host,
                               port != NULL ? strtol(port + strlen(header), NULL, 10) : 9092));
     }
     return rpk_connect(call);
+}
+
+bool rpk_uses_admin(const struct rpk_call *call)
+{
+    return call->open_admin != NULL && (!call->admin_only_creates || call->login == NULL);
 }
 
 static void add_values(struct rpk_call *call, json_t *value, struct strings *values)

@@ -19,6 +19,9 @@ MUST_USE bool rpk_admin_status(const char *hosts, struct arena *arena, char head
  * it waits for that node as long as for a request. */
 MUST_USE bool rpk_connect_admin(struct rpk_call *call);
 
+/* Whether a change other than a new user goes to call->open_admin, and not to a Kafka listener. */
+bool rpk_uses_admin(const struct rpk_call *call);
+
 /* Sends a request to call->open_admin, and releases `body`. Appends the items or members of the
  * response to `values`, as printable texts. Both may be null. A failure becomes the client's. */
 MUST_USE bool rpk_admin_request(struct rpk_call *call, const char *method, const char *path,

@@ -13,8 +13,9 @@ struct rpk_call {
     struct props settings; /* the client's properties, from rpk_prepare */
     bool has_brokers;      /* the address was given, or is that of an open listener here */
     struct client *client;
-    const char *login;      /* USER:PASSWORD, from rpk_prepare; may be null */
-    const char *open_admin; /* HOST:PORT of an admin port that needs no login; may be null */
+    const char *login;       /* USER:PASSWORD, from rpk_prepare; may be null */
+    const char *open_admin;  /* HOST:PORT of an admin port that needs no login; may be null */
+    bool admin_only_creates; /* other changes need a login there */
 };
 
 /* Whether the name is one of "a|b". `names` may be null. */

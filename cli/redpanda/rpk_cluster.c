@@ -195,10 +195,10 @@ int rpk_cluster_config_set(struct rpk_call *call)
         return 1;
     }
     bool has_key = redpanda_key_of(setting.key) != NULL;
-    if (call->open_admin != NULL
+    if (rpk_uses_admin(call)
             ? !rpk_admin_request(call, "PUT", "/v1/cluster_config",
                                  json_pack("{s{ss}}", "upsert", setting.key, setting.value), NULL)
-            : !redpanda_set_properties(call->client, arena, (struct props){&setting, 1},
+            : !redpanda_set_properties(call->client, arena, (struct props){&setting, 1}, true,
                                        &(struct strings){0})) {
         return rpk_fail(call, text_format(arena, "set %s%s", setting.key,
                                           has_key ? "; pass it to redpanda start with --set" : ""));

@@ -17,7 +17,7 @@ enum { ITERATIONS = 4096 };
 static bool change_user(struct rpk_call *call, const char *name, struct scram_credential credential,
                         bool is_new)
 {
-    if (call->open_admin == NULL) {
+    if (is_new ? call->open_admin == NULL : !rpk_uses_admin(call)) {
         bool keeps_password =
             is_new && view_is(view_text(call->login),
                               text_format(call->arena, "%s:%s", name, credential.password));
@@ -94,8 +94,8 @@ int rpk_user_list(struct rpk_call *call)
     if (!rpk_connect_admin(call)) {
         return 1;
     }
-    if (call->open_admin != NULL ? !rpk_admin_request(call, "GET", USERS, NULL, &cells)
-                                 : !admin_describe_scram(call->client, call->arena, NULL, &users)) {
+    if (rpk_uses_admin(call) ? !rpk_admin_request(call, "GET", USERS, NULL, &cells)
+                             : !admin_describe_scram(call->client, call->arena, NULL, &users)) {
         return rpk_fail(call, "list users");
     }
     EACH(user, users) {

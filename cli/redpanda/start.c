@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -112,6 +113,7 @@ static void publish_server(const struct broker_keys *derived, const char *admin)
         log_warn(LOG, "Cannot write %s, so rpk in this container needs --brokers.", path);
     }
     if (file >= 0) {
+        fchmod(file, 0644); /* it has only addresses, and any user may run rpk */
         close(file);
     }
 }

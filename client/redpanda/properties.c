@@ -187,7 +187,7 @@ bool redpanda_read_config(struct client *client, struct arena *arena,
 }
 
 bool redpanda_set_properties(struct client *client, struct arena *arena, struct props settings,
-                             struct strings *skipped)
+                             bool may_change, struct strings *skipped)
 {
     struct resource_config config;
     struct props changed = {0};
@@ -212,6 +212,11 @@ bool redpanda_set_properties(struct client *client, struct arena *arena, struct 
         } else if (current == NULL || strcmp(current, value) != 0) {
             props_set(arena, &changed, key, value);
         }
+    }
+    if (changed.count + deleted.count > 0 && !may_change) {
+        return failure_set(client_last_failure(client), KAFKA_CLUSTER_AUTHORIZATION_FAILED,
+                           "A change of a property needs a login, as with rpk -X user=NAME -X "
+                           "pass=PASSWORD.");
     }
     return changed.count + deleted.count == 0 ||
            admin_alter_config(client, arena, ADMIN_BROKER, "", changed, deleted);

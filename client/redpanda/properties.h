@@ -38,8 +38,10 @@ MUST_USE bool redpanda_read_config(struct client *client, struct arena *arena,
                                    struct resource_config *config);
 
 /* Sets all cluster properties or none; a null value restores the default. A key that needs a
- * restart can only be confirmed. Appends the needless properties to `skipped`. */
+ * restart can only be confirmed. So can every key without `may_change`. Appends the needless
+ * properties to `skipped`. */
 MUST_USE bool redpanda_set_properties(struct client *client, struct arena *arena,
-                                      struct props settings, struct strings *skipped);
+                                      struct props settings, bool may_change,
+                                      struct strings *skipped);
 
 #endif

@@ -25,6 +25,16 @@ groups:
             that a majority of the voters runs; a recovery of the logs ends by itself. For `fenced`
             and the reasons about storage, read the node's log and check its disks.
           runbook: docs/reference/monitoring.md#health-checks
+      - alert: OttlaScrapeLacksLogin
+        expr: ottla_metrics_totals_only == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scrape of {{ $labels.instance }} gets only totals, so alerts on topics, groups and findings cannot fire."
+          remedy: >-
+            Give the job the login of a user that may describe the cluster. If the port cannot take a
+            login, set `ottla.http.listener.name`.
+          runbook: docs/reference/monitoring.md#tls-and-login
       - alert: OttlaCrashed
         expr: time() - ottla_last_crash_timestamp_seconds < 3600
         labels: {severity: warning}

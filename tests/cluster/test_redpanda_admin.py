@@ -60,11 +60,25 @@ def test_a_new_cluster_takes_its_first_user_without_a_login():
         assert logs_in(node, "admin", "secret")
         init, rpk = stack.add(RPK_ADMIN_HOSTS=node.admin), ("rpk", "security", "user")
         init.output(*rpk, "create", "a/b c", "-p", "one")
-        node.output(*rpk, "update", "a/b c", "--new-password", "two")
+        init.output(*rpk, "create", "a/b c", "-p", "one")
+        for words in (["create", "-p", "two"], ["update", "--new-password", "two"], ["delete"]):
+            assert "Without a login" in init.run(*rpk, words[0], "a/b c", *words[1:])[2], words
+        assert send(node.admin + USERS, user("admin", algorithm="SCRAM-SHA-512"))[0] == 403
+        call(node.admin + USERS + "/admin", user("admin"), "PUT")
+        assert send(node.admin + USERS)[0] == 403
+        change = {"upsert": {"log_retention_ms": 1}}
+        assert send(node.admin + CONFIG, change, "PUT")[0] == 403
+        assert logs_in(node, "a/b c", "one") and logs_in(node, "admin", "secret")
+        call(node.admin + USERS, user("late"), login="late:secret")
+        call(node.admin + USERS + "/late", None, "DELETE", "admin:secret")
+        call(node.admin + CONFIG, change, "PUT", "admin:secret")
+        call(node.admin + CONFIG, change, "PUT")
+        login = ("--user", "admin", "--password", "secret")
+        node.output(*rpk, "update", "a/b c", "--new-password", "two", *login)
         assert logs_in(node, "a/b c", "two") and not logs_in(node, "a/b c", "one")
-        assert "no user" in node.run(*rpk, "update", "missing", "--new-password", "x")[2]
-        init.output(*rpk, "delete", "a/b c")
-        assert init.output(*rpk, "list") == "USERNAME\nadmin\n"
+        assert "no user" in node.run(*rpk, "update", "missing", "--new-password", "x", *login)[2]
+        init.output(*rpk, "delete", "a/b c", *login)
+        assert call(node.admin + USERS, login="admin:secret") == ["admin"]
         for path in ("/api/v1/users", "/api/v1" + USERS, "/registry/subjects"):
             assert send(node.admin + path)[0] == 401, path
         for path in ("/v1/topics", "/v1/../topics", "/v1/../api/v1/topics"):
@@ -73,8 +87,8 @@ def test_a_new_cluster_takes_its_first_user_without_a_login():
             assert send(node.admin + USERS, user("web"), **header)[0] == 403
         assert send(node.admin + USERS, user("__redpanda_admin"))[0] == 400
         node.stop()
-        assert call(node.start().ready().admin + USERS) == ["admin"]
-        node.output(*rpk, "delete", "__redpanda_admin")
+        call(node.start().ready().admin + USERS, user("admin"))
+        node.output(*rpk, "delete", "__redpanda_admin", *login)
         assert send(node.admin + USERS)[0] == 401
         node.stop()
         assert send(node.start().ready().admin + USERS)[0] == 401

@@ -46,6 +46,7 @@ struct http_api_call {
     bool is_from_node;    /* a lookup for schema validation, with no client behind it */
     bool is_for_redpanda; /* the path is one of Redpanda's admin API */
     bool is_read_only;
+    bool needs_login;         /* the node's Kafka clients do */
     atomic_bool is_abandoned; /* its client has gone, its login has ended, or the node stops */
     /* Whether other requests wait for a thread or for memory. */
     bool (*is_crowded)(const struct http_api_call *call);
@@ -83,6 +84,10 @@ struct http_api_call {
 
     /* Whether a login still holds. For any thread, also after the call. */
     bool (*holds_login)(const struct broker *broker, struct view user, struct login_term *term);
+
+    /* Whether it is that SCRAM user's password. A wrong one is audited and delayed as a login. */
+    bool (*has_password)(const struct http_api_call *call, int mechanism, const char *user,
+                         const char *password);
 
     /* Audits a change that is not a Kafka request of the principal. `response` may be null. */
     void (*audit)(const struct http_api_call *call, const char *route, const char *response,

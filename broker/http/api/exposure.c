@@ -48,16 +48,6 @@ static bool is_forced(const struct broker *broker)
     return view_is(config_text(broker->config, CONFIG_OTTLA_HTTP_API_ENABLE), "true");
 }
 
-/* A SASL listener needs a certificate only by a key of its own. */
-static bool needs_certificate(const struct broker *broker, const struct listener *listener)
-{
-    struct listener_value auth =
-        listener_value(broker->config, listener->name, CONFIG_SSL_CLIENT_AUTH);
-    return is_named(auth.value, VIEW_LITERAL("required")) &&
-           (listener->protocol == SECURITY_SSL ||
-            (listener->protocol == SECURITY_SASL_SSL && auth.is_own));
-}
-
 static bool has_sasl(const struct listener *listener)
 {
     return listener->protocol == SECURITY_SASL_SSL || listener->protocol == SECURITY_SASL_PLAINTEXT;
@@ -70,7 +60,7 @@ static const char *weakness(const struct broker *broker, struct view address,
     struct view host = bound_host(address);
     bool has_tls = listener->protocol == SECURITY_SASL_SSL || listener->protocol == SECURITY_SSL;
     assert(!listener->is_controller);
-    if (needs_certificate(broker, listener) && !http->requires_certificate) {
+    if (listener_needs_certificate(broker->config, listener) && !http->requires_certificate) {
         return "a Kafka listener needs a client certificate, and the HTTP listener does not; set "
                "ottla.http.listener.name to it";
     }
@@ -135,8 +125,7 @@ const char *exposure_obstacle(const struct broker *broker, struct view address,
         }
         obstacle = weakness(broker, address, listener, api);
         /* An open listener beside one with a login is often meant for a private network. */
-        if (!has_login && !is_forced(broker) &&
-            (has_sasl(listener) || needs_certificate(broker, listener))) {
+        if (!has_login && !is_forced(broker) && listener_needs_login(broker->config, listener)) {
             assert(obstacle != NULL);
             return obstacle;
         }
@@ -145,15 +134,16 @@ const char *exposure_obstacle(const struct broker *broker, struct view address,
     return has_equal ? NULL : obstacle;
 }
 
-bool exposure_of_metrics(const struct broker *broker, struct view address,
-                         const struct listener_security *http)
+bool exposure_needs_login(const struct broker *broker)
 {
-    bool is_secured = broker->authorizer != NULL;
+    bool needs = false;
     for (int i = 0; i < broker->listeners.count; i++) {
-        is_secured |= broker->listeners.items[i].protocol != SECURITY_PLAINTEXT;
+        const struct listener *listener = &broker->listeners.items[i];
+        if (!listener->is_controller || config_is_controller_only(broker->config)) {
+            needs |= listener_needs_login(broker->config, listener);
+        }
     }
-    return is_secured && http->sasl == NULL && !http->requires_certificate &&
-           !host_is_loopback(bound_host(address));
+    return needs;
 }
 
 static bool is_machine_name(struct view host)

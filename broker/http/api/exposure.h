@@ -17,10 +17,9 @@ struct listener_security exposure_api_security(const struct broker *broker, stru
 const char *exposure_obstacle(const struct broker *broker, struct view address,
                               const struct listener_security *api);
 
-/* Whether /metrics needs no login and is reachable from other hosts, on a node that restricts its
- * Kafka clients. */
-bool exposure_of_metrics(const struct broker *broker, struct view address,
-                         const struct listener_security *http);
+/* Whether some listener for clients needs a login. On a node that is only a controller, all
+ * listeners count. */
+bool exposure_needs_login(const struct broker *broker);
 
 /* Null, or the objection to a Host header that DNS rebinding could give. */
 const char *exposure_check_host(const struct broker *broker, struct view address,

@@ -2,11 +2,14 @@
 #include "broker/http/api/node_calls.h"
 
 #include <assert.h>
+#include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/describe.h"
 #include "broker/config/value.h"
+#include "broker/http/api/exposure.h"
 #include "broker/node.h"
 #include "broker/security/audit.h"
 #include "broker/security/credentials.h"
@@ -63,6 +66,23 @@ static bool holds_login(const struct broker *broker, struct view user, struct lo
            credentials_hold(node_security_credentials(broker->security), user, term);
 }
 
+static bool has_password(const struct http_api_call *call, int mechanism, const char *user,
+                         const char *password)
+{
+    if (credentials_has_password(node_security_credentials(call->broker->security),
+                                 (enum sasl_mechanism)mechanism, view_text(user),
+                                 view_text(password))) {
+        return true;
+    }
+    char *address = view_copy_text(call->principal.address);
+    audit_login(&(struct audit_login){VIEW_LITERAL("HTTP"), address, "admin API", view_text(user),
+                                      "a repeated creation has another password"});
+    free(address);
+    poll(&(struct pollfd){call->interrupt_fd, POLLIN}, 1,
+         config_int(call->broker->config, CONFIG_CONNECTION_FAILED_AUTHENTICATION_DELAY_MS));
+    return false;
+}
+
 static struct setting_info describe_setting(int resource_type, const char *name)
 {
     static const char *const statuses[] = {[CONFIG_STATUS_SUPPORTED] = "supported",
@@ -85,11 +105,13 @@ void node_calls_attach(struct http_api_call *call, const struct broker *broker)
     call->broker = broker;
     call->authorize = authorize;
     call->audit = audit;
+    call->has_password = has_password;
     call->holds_login = holds_login;
     call->describe_setting = describe_setting;
     if (broker != NULL) {
         call->is_read_only = config_bool(broker->config, CONFIG_OTTLA_HTTP_API_READ_ONLY);
         call->cluster_name = config_string(broker->config, CONFIG_OTTLA_HTTP_CLUSTER_NAME);
+        call->needs_login = exposure_needs_login(broker);
         call->node_id = broker->node_id;
         call->incarnation = broker->self.incarnation;
     }

@@ -17,6 +17,7 @@
 #include "broker/http/metrics/lag_ages.h"
 #include "broker/http/metrics/registry_metrics.h"
 #include "broker/http/metrics/render.h"
+#include "broker/http/metrics/totals.h"
 #include "broker/http/response.h"
 #include "io/clock.h"
 
@@ -34,6 +35,7 @@ struct scraper {
     int result_count;
     int64_t started_wall_ms;
     struct recent_load load;
+    char for_totals; /* its address parks the requests that get no names */
 };
 
 /* A rendered scrape, shared by the responses that are still being sent. */
@@ -136,13 +138,23 @@ static struct exposition render(struct scraper *scraper)
 static void respond_to_all(struct scraper *scraper)
 {
     struct exposition out = render(scraper);
+    struct evhttp_request *request;
     drop_snapshot(scraper);
+    while ((request = http_request_unpark(scraper->connections, &scraper->for_totals)) != NULL) {
+        struct exposition totals = exposition_totals(buffer_view(&out.text));
+        evbuffer_add(evhttp_request_get_output_buffer(request), totals.text.data,
+                     totals.text.length);
+        buffer_free(&totals.text);
+        http_respond(request, HTTP_OK, EXPOSITION_TYPE);
+    }
+    if (scraper->sources.exporter == NULL) {
+        render_totals_only(&out, false);
+    }
     struct result *result = memory_new_zero(1, sizeof *result);
     *result = (struct result){.scraper = scraper, .references = 1, .text = out.text};
     list_push_back(&scraper->results, &result->link);
     assert(scraper->result_count < SCRAPER_MAX_RESULTS);
     scraper->result_count++;
-    struct evhttp_request *request;
     while ((request = http_request_unpark(scraper->connections, scraper)) != NULL) {
         result->references++;
         evbuffer_add_reference(evhttp_request_get_output_buffer(request), result->text.data,
@@ -181,7 +193,7 @@ static void phase_done(evutil_socket_t fd, short what, void *argument)
     }
 }
 
-void scraper_request(struct scraper *scraper, struct evhttp_request *request)
+void scraper_request(struct scraper *scraper, struct evhttp_request *request, bool shows_names)
 {
     struct broker *broker = scraper->broker;
     if (scraper->snapshot == NULL && scraper->result_count >= SCRAPER_MAX_RESULTS) {
@@ -189,7 +201,8 @@ void scraper_request(struct scraper *scraper, struct evhttp_request *request)
                           "Too many earlier scrapes are still being read; try again.");
         return;
     }
-    http_request_park(scraper->connections, request, scraper);
+    http_request_park(scraper->connections, request,
+                      shows_names ? (void *)scraper : &scraper->for_totals);
     if (scraper->snapshot != NULL) {
         return;
     }

@@ -27,8 +27,8 @@ struct scrape_sources {
 struct scraper *scraper_new(struct broker *broker, struct event_base *base,
                             struct http_connections *connections, struct scrape_sources sources);
 
-/* Responds now or when the scrape is complete. */
-void scraper_request(struct scraper *scraper, struct evhttp_request *request);
+/* Responds now or when the scrape is complete. Without `shows_names` it gets only totals. */
+void scraper_request(struct scraper *scraper, struct evhttp_request *request, bool shows_names);
 
 /* After the connections and the broker's shards are gone, before the event base. Null is
  * allowed. */

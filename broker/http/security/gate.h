@@ -24,8 +24,11 @@ MUST_USE enum status http_gate_open(struct broker *broker, struct view address,
 /* The security of the API, whose TLS is that of all paths. All zero without TLS and login. */
 const struct listener_security *http_gate_security(const struct http_gate *gate);
 
-/* That of /metrics, which borrows no login from a Kafka listener. */
+/* That which /metrics requires. It borrows no login from a Kafka listener. */
 const struct listener_security *http_gate_metrics_security(const struct http_gate *gate);
+
+/* For an exporter's port: whoever passes that security gets the series with names. */
+void http_gate_open_names(struct http_gate *gate);
 
 /* False if the system has no thread or descriptor left. */
 MUST_USE bool http_gate_start(struct http_gate *gate, struct event_base *base,
@@ -36,11 +39,11 @@ MUST_USE bool http_gate_start(struct http_gate *gate, struct event_base *base,
  * With a `user`, it needs no login and runs as that one. */
 void http_gate_check(struct http_gate *gate, struct evhttp_request *request, const char *user);
 
-/* Whether the principal may do this on the cluster; if not, it responds with 403. ACLs apply only
- * to a listener that requires a login. `path` is for the audit log. */
-MUST_USE bool http_gate_authorize(const struct http_gate *gate, struct evhttp_request *request,
-                                  const struct principal *principal, enum acl_operation operation,
-                                  const char *path);
+/* Whether an admitted request gets metrics; if not, it responds with 403. Series with names need
+ * Describe on the cluster, and a login if Kafka clients need one. */
+MUST_USE bool http_gate_authorize_metrics(const struct http_gate *gate,
+                                          struct evhttp_request *request,
+                                          const struct principal *principal, bool *shows_names);
 
 /* After the HTTP thread has ended, and before the broker is freed. Null is allowed. */
 void http_gate_free(struct http_gate *gate);

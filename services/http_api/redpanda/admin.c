@@ -17,6 +17,20 @@ static bool is_valid(struct exchange *exchange)
     return exchange->complaint == NULL || api_ready(exchange);
 }
 
+/* The call has no login, in a cluster whose clients need one. */
+static bool is_stranger(const struct exchange *exchange)
+{
+    return exchange->call->needs_login &&
+           view_is(exchange->call->principal.user, REDPANDA_ADMIN_USER);
+}
+
+static json_t *ask_for_login(struct exchange *exchange)
+{
+    return api_fail(exchange, KAFKA_CLUSTER_AUTHORIZATION_FAILED,
+                    "Without a login, this port only creates users that do not exist. Log in, as "
+                    "with rpk -X user=NAME -X pass=PASSWORD.");
+}
+
 static json_t *list_of(struct strings texts)
 {
     json_t *list = json_array();
@@ -32,12 +46,14 @@ static json_t *get_health(struct exchange *exchange)
     if (!redpanda_overview_read(exchange->client, exchange->arena, &found)) {
         return NULL;
     }
-    return json_pack("{sbsosisososososisi}", "is_healthy", found.reasons.count == 0,
-                     "unhealthy_reasons", list_of(found.reasons), "controller_id",
-                     found.controller_id, "all_nodes", json_of_ints(found.all), "nodes_down",
-                     json_of_ints(found.down), "leaderless_partitions", list_of(found.leaderless),
-                     "under_replicated_partitions", list_of(found.lagging), "leaderless_count",
-                     found.leaderless.count, "under_replicated_count", found.lagging.count);
+    bool hides_names = is_stranger(exchange);
+    return json_pack(
+        "{sbsosisososososisi}", "is_healthy", found.reasons.count == 0, "unhealthy_reasons",
+        list_of(found.reasons), "controller_id", found.controller_id, "all_nodes",
+        json_of_ints(found.all), "nodes_down", json_of_ints(found.down), "leaderless_partitions",
+        hides_names ? json_null() : list_of(found.leaderless), "under_replicated_partitions",
+        hides_names ? json_null() : list_of(found.lagging), "leaderless_count",
+        found.leaderless.count, "under_replicated_count", found.lagging.count);
 }
 
 static json_t *broker_of(const struct node_info *node)
@@ -100,6 +116,9 @@ static json_t *get_license(struct exchange *exchange)
 static json_t *list_users(struct exchange *exchange)
 {
     struct scram_users users;
+    if (is_stranger(exchange)) {
+        return ask_for_login(exchange);
+    }
     if (!admin_describe_scram(exchange->client, exchange->arena, NULL, &users)) {
         return NULL;
     }
@@ -110,6 +129,26 @@ static json_t *list_users(struct exchange *exchange)
         }
     }
     return names;
+}
+
+/* A stranger may create a user, or repeat that with the same password. */
+static json_t *create_user(struct exchange *exchange, const char *name,
+                           struct scram_credential credential)
+{
+    struct scram_users users;
+    if (!admin_describe_scram(exchange->client, exchange->arena, name, &users) ||
+        (users.count > 0 && !api_check(exchange, users.items->failure))) {
+        return NULL;
+    }
+    if (users.count == 0 && strcmp(exchange->call->method, "PUT") != 0) {
+        return admin_replace_scram(exchange->client, exchange->arena, name, credential, false)
+                   ? json_object()
+                   : NULL;
+    }
+    return exchange->call->has_password(exchange->call, credential.mechanism, name,
+                                        credential.password)
+               ? json_object()
+               : ask_for_login(exchange);
 }
 
 /* Init containers run again, so a POST may meet its user, and a DELETE may miss it. */
@@ -130,8 +169,14 @@ static json_t *change_user(struct exchange *exchange)
                                    "SCRAM-SHA-256 or SCRAM-SHA-512.");
         }
     }
-    return is_valid(exchange) &&
-                   redpanda_check_user(exchange->client, exchange->arena, name, credential) &&
+    if (!is_valid(exchange)) {
+        return NULL;
+    }
+    if (is_stranger(exchange)) {
+        return credential.password != NULL ? create_user(exchange, name, credential)
+                                           : ask_for_login(exchange);
+    }
+    return redpanda_check_user(exchange->client, exchange->arena, name, credential) &&
                    admin_replace_scram(exchange->client, exchange->arena, name, credential,
                                        strcmp(method, "PUT") == 0)
                ? json_object()
@@ -182,7 +227,8 @@ static json_t *put_config(struct exchange *exchange)
         *ARRAY_PUSH(exchange->arena, settings) = (struct prop){*name};
     }
     return api_ready(exchange) &&
-                   redpanda_set_properties(exchange->client, exchange->arena, settings, &skipped)
+                   redpanda_set_properties(exchange->client, exchange->arena, settings,
+                                           !is_stranger(exchange), &skipped)
                ? json_pack("{so}", "without_effect", list_of(skipped))
                : NULL;
 }

@@ -9,7 +9,9 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/config/config.h"
 #include "broker/config/endpoint.h"
+#include "broker/config/process_settings.h"
 #include "broker/http/listen.h"
 #include "io/config_file.h"
 #include "io/java_options.h"
@@ -129,6 +131,25 @@ enum status jmx_agent_open(const char *setting, const struct java_property *prop
         free(jar);
     }
     return STATUS_OK;
+}
+
+bool jmx_agent_takes_default_port(const struct config *config)
+{
+    struct jmx_agent agent = {0};
+    struct view host;
+    uint16_t port = 0;
+    const char *setting = config_string(config, CONFIG_OTTLA_JMX_EXPORTER);
+    bool is_set = setting != NULL && *setting != 0;
+    bool is_found = is_set && parse_argument(setting, &agent) != NULL;
+    for (const struct java_property *at = config_java_properties(config);
+         at != NULL && !is_set && !is_found; at = at->next) {
+        const char *argument =
+            strcmp(at->name, JAVA_AGENT) == 0 && at->value != NULL ? strchr(at->value, '=') : NULL;
+        is_found = argument != NULL && parse_argument(argument + 1, &agent) != NULL;
+    }
+    return is_found && config_origin(config, CONFIG_OTTLA_HTTP_LISTENER) == CONFIG_ORIGIN_DEFAULT &&
+           host_port_parse(config_text(config, CONFIG_OTTLA_HTTP_LISTENER), &host, &port) &&
+           port == agent.port;
 }
 
 bool jmx_agent_accepts(struct jmx_agent *agent, bool has_login, bool has_tls)

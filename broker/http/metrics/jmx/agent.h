@@ -5,6 +5,7 @@
 #include "base/status.h"
 #include "broker/http/metrics/jmx/exporter.h"
 
+struct config;
 struct java_property;
 
 enum { JMX_ADDRESS_BYTES = 300 };
@@ -22,6 +23,10 @@ struct jmx_agent {
  * option gets a warning. Logs the agents that it does not stand in for. */
 MUST_USE enum status jmx_agent_open(const char *setting, const struct java_property *properties,
                                     struct jmx_agent *agent);
+
+/* Whether the exporter has the port of an ottla.http.listener that is not set. The monitoring
+ * network can reach that port, so the node then has no HTTP listener. */
+bool jmx_agent_takes_default_port(const struct config *config);
 
 /* Whether a port with this security may serve it. If not, it logs why and frees the exporter. */
 bool jmx_agent_accepts(struct jmx_agent *agent, bool has_login, bool has_tls);
