@@ -20,12 +20,15 @@
 #include "broker/quorum/history_guard.h"
 #include "broker/quorum/metadata_members.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/quorum/stored_logins.h"
 #include "broker/quorum/voters/voter_address.h"
 #include "broker/quorum/voters/voter_join.h"
 #include "broker/quorum/voters/voter_wait.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/startup.h"
 #include "broker/replica/status.h"
+#include "broker/security/credentials.h"
+#include "broker/security/node_security.h"
 #include "io/work_watch.h"
 #include "messages/errors.h"
 #include "storage/log_dir.h"
@@ -310,7 +313,12 @@ static void open_group_with(struct metadata_log *log, struct shard *shard, bool 
 
 static void open_group(struct shard *shard, struct mail *mail)
 {
-    open_group_with(container_of(mail, struct metadata_log, start), shard, false);
+    struct metadata_log *log = container_of(mail, struct metadata_log, start);
+    struct credentials *credentials = node_security_credentials(log->broker->security);
+    open_group_with(log, shard, false);
+    if (!log->ready && !group_status(log->group).is_offline && credentials_have_own(credentials)) {
+        stored_logins_load(partition_log_of(group_partition(log->group, 0)), credentials);
+    }
 }
 
 static void metadata_reopen(void *machine_state)

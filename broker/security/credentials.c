@@ -187,6 +187,23 @@ bool credentials_user_exists(struct credentials *credentials, struct view user)
     return exists;
 }
 
+bool credentials_has_password(struct credentials *credentials, enum sasl_mechanism mechanism,
+                              struct view user, struct view password)
+{
+    struct scram_secret secret = {0};
+    struct scram_keys keys;
+    struct security_failure failure;
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX / 2);
+    find(&credentials->directory, mechanism, user, false, &arena, &secret);
+    bool has =
+        secret.is_known && openssl_load(&failure) &&
+        scram_keys_of_password(mechanism, password, secret.salt, secret.iterations, &keys) &&
+        view_equal(secret.stored_key, (struct view){keys.stored, scram_key_bytes(mechanism)});
+    arena_free(&arena);
+    return has;
+}
+
 bool credentials_hold(struct credentials *credentials, struct view user, struct login_term *term)
 {
     bool is_stored = term->is_scram || !uuid_is_zero(term->token);
@@ -247,6 +264,14 @@ static void add_bootstrap(struct credentials *credentials,
     pthread_mutex_lock(&credentials->lock);
     security_image_apply(&credentials->bootstrap, &user_scram_credential_record_type, record);
     pthread_mutex_unlock(&credentials->lock);
+}
+
+bool credentials_have_own(struct credentials *credentials)
+{
+    pthread_mutex_lock(&credentials->lock);
+    bool has = credentials->own_count > 0;
+    pthread_mutex_unlock(&credentials->lock);
+    return has;
 }
 
 struct view *credentials_own_names(struct credentials *credentials, struct arena *arena,

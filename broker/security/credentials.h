@@ -1,8 +1,9 @@
 /* The SCRAM credentials and delegation tokens that logins are checked against, for every thread.
  *
  * A node that serves clients uses those of the metadata log alone. Before that it may need a login
- * of another node to get the log at all, so it also accepts its bootstrap credentials: those of
- * `ottla format --add-scram`, and the ones with which it logs in to other nodes itself. */
+ * of another node to get the log at all. So it accepts the users of the log on its disk, and its
+ * bootstrap credentials: those of `ottla format --add-scram`, and the ones with which it logs in to
+ * other nodes itself. */
 #ifndef OTTLA_BROKER_SECURITY_CREDENTIALS_H
 #define OTTLA_BROKER_SECURITY_CREDENTIALS_H
 
@@ -35,6 +36,10 @@ bool credentials_have_user(const struct security_image *image, struct view user)
 /* The same by the latest tables. */
 bool credentials_user_exists(struct credentials *credentials, struct view user);
 
+/* Whether this is the SCRAM user's password. It takes milliseconds. */
+bool credentials_has_password(struct credentials *credentials, enum sasl_mechanism mechanism,
+                              struct view user, struct view password);
+
 /* Whether a login still holds: it has not expired, and its user or token still exists. Once it is
  * false, it stays so. It takes a lock only after the tables have changed. */
 bool credentials_hold(struct credentials *credentials, struct view user, struct login_term *term);
@@ -58,6 +63,9 @@ MUST_USE bool token_hmac(const struct config *config, struct view token_id,
 /* Adds the login that this node uses for others to the bootstrap credentials. */
 void credentials_add_own(struct credentials *credentials, enum sasl_mechanism mechanism,
                          const char *name, const char *password);
+
+/* Whether there is such a login. */
+bool credentials_have_own(struct credentials *credentials);
 
 /* The names of those logins, in the arena, which must have room. A name can occur repeatedly. */
 struct view *credentials_own_names(struct credentials *credentials, struct arena *arena,

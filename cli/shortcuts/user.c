@@ -2,9 +2,11 @@
 #include "cli/shortcuts/people.h"
 
 #include <assert.h>
+#include <inttypes.h>
 
 #include "cli/shortcuts/report.h"
 #include "client/admin/extensions.h"
+#include "client/admin/steering/clients.h"
 #include "client/admin/users.h"
 
 static const struct option_spec options[] = {
@@ -70,7 +72,8 @@ static bool find_user(struct command *command, enum action action, const char *n
     return options_has(command->options, "force") ||
            !strings_contain(admin_node_users(command->client, command->arena), name) ||
            command_error("The brokers log in to each other as %s, so this would stop replication. "
-                         "Give them another login first, or use --force.",
+                         "Give them another login first (docs/guide/secure.md#rotate-credentials), "
+                         "or use --force.",
                          name) == 0;
 }
 
@@ -98,6 +101,26 @@ static bool alter(struct command *command, enum scram_mechanism only,
         }
     }
     return true;
+}
+
+/* Kafka has no request for the count, and a failure to get it does not stop the change. */
+static const char *describe_sessions(struct command *command, const char *name)
+{
+    struct describe_clients_request filter = describe_clients_request_default;
+    struct client_list open = {0};
+    filter.states = CLIENTS_OPEN;
+    filter.user = view_text(name);
+    if (!admin_list_clients(command->client, command->arena, filter, CLIENTS_BY_NAME, &open) ||
+        open.silent_nodes.count > 0) {
+        return " Open connections stay logged in, and need it when they connect again.";
+    }
+    int64_t count = open.count + open.omitted;
+    return count == 0
+               ? ""
+               : text_format(command->arena,
+                             " %" PRId64 " open connection%s logged in before, and need%s it "
+                             "to connect again. See: ottla client list --user %s",
+                             count, count == 1 ? "" : "s", count == 1 ? "s" : "", name);
 }
 
 static int change(struct command *command, enum action action)
@@ -131,11 +154,14 @@ static int change(struct command *command, enum action action)
     bool goes_on = action == DELETE
                        ? people_confirm(command, text_format(arena, "Delete user %s?", subject))
                        : password != NULL;
+    /* Afterwards a user who changes their own password could open no connection to ask. */
+    const char *sessions =
+        goes_on && action == SET_PASSWORD ? describe_sessions(command, name) : "";
     if (!goes_on || !alter(command, only, existing, password)) {
         return 1;
     }
     return report_done(command, json_pack("{so}", results[action][0], json_of_string(name)),
-                       text_format(arena, "%s user %s.", results[action][1], subject));
+                       text_format(arena, "%s user %s.%s", results[action][1], subject, sessions));
 }
 
 static int create(struct command *command)

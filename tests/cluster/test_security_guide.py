@@ -128,5 +128,25 @@ def test_a_running_cluster_is_secured_under_load():
                 assert probe.connect_ex(("127.0.0.1", int(PORTS[prefix] + "1"))) != 0
 
 
+@cases.tag("slow")
+def test_credentials_are_rotated_under_load():
+    with new_shell() as (shell, app):
+        (use,) = blocks_of("Add a user and grant permissions")
+        new_user, old_user, nodes = blocks_of("Rotate credentials")
+        shell.run(blocks_of(SET_UP)[2] + use)
+        sent = ["hello"]
+        with producing(servers("1930"), app, sent):
+            shell.run(nodes)
+            shell.run(new_user)
+            changed = shell.run("echo $APP | admin user password app")
+            assert re.search(r"\d+ open connections? logged in before", changed), changed
+        password = shell.run("echo $APP2").split()[0]
+        app += ["-X", "sasl.username=app2", "-X", f"sasl.password={password}"]
+        with producing(servers("1930"), app, sent):
+            users = shell.run(old_user + "admin user list")
+        assert re.findall(r"^(\w+) +SCRAM", users, re.M) == ["admin", "app2", "node2"], users
+        assert kcat.kcat(servers("1930"), "-C", "-e", "-t", "orders", *app) == sent
+
+
 if __name__ == "__main__":
     cases.main("cluster", globals())
