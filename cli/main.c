@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/help.h"
@@ -143,6 +144,7 @@ static int run_help(char *program, char *topic)
 int main(int count, char **words)
 {
     static char version[] = "--version";
+    umask(umask(S_IRWXO) | S_IRWXO); /* for all that any command writes */
     restore_process_name(words[0]);
     tune_allocator();
     export_kerberos_file(false);

@@ -56,6 +56,7 @@ cli_sources = files(
   'container/families.c',
   'container/health.c',
   'container/mounts.c',
+  'container/node_password.c',
   'container/owner.c',
   'container/plan.c',
   'container/rendered.c',

@@ -1,5 +1,6 @@
 /* The default users and passwords are Bitnami's, because its stacks rely on them. They apply only
- * where no JAAS configuration is given, and with a warning. */
+ * where no JAAS configuration is given, and with a warning. The nodes' default is in
+ * node_password.h. */
 #include "cli/container/bitnami.h"
 
 #include <assert.h>
@@ -13,14 +14,15 @@
 #include "base/log.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/listeners.h"
+#include "cli/container/node_password.h"
 #include "cli/container/variables.h"
 #include "client/util/text.h"
 #include "io/config_file.h"
 #include "io/java_options.h"
+#include "io/problems.h"
 
 #define TAKEN "OTTLA_BITNAMI_" /* the prefix of a variable that was taken */
 #define CONFIG_DIRECTORY "/opt/bitnami/kafka/config"
-#define DEFAULT_PASSWORD "bitnami"
 #define MODULES "org.apache.kafka.common.security."
 
 struct user {
@@ -36,6 +38,7 @@ struct derivation {
     size_t client_count;
     const char *client_properties;
     bool uses_default_password;
+    bool has_default_node;      /* the nodes log in with that password, which no variable gives */
     const char *older_password; /* a variable that has kept the default client out */
 };
 
@@ -204,7 +207,7 @@ static enum status read_clients(struct derivation *own)
 {
     struct plan *plan = own->plan;
     const char *names = taken(plan, "KAFKA_CLIENT_USERS", "user");
-    const char *passwords = taken(plan, "KAFKA_CLIENT_PASSWORDS", DEFAULT_PASSWORD);
+    const char *passwords = taken(plan, "KAFKA_CLIENT_PASSWORDS", BITNAMI_PASSWORD);
     bool is_given = taken(plan, "KAFKA_CLIENT_USERS", taken(plan, "KAFKA_CLIENT_PASSWORDS", NULL));
     own->clients = arena_take(&plan->arena, strlen(names) + 1, sizeof *own->clients);
     assert(own->clients != NULL && own->client_count == 0);
@@ -222,6 +225,18 @@ static enum status read_clients(struct derivation *own)
     }
 }
 
+/* The first password of the stack that is not the default; null if it has none. */
+static const char *own_password(struct plan *plan)
+{
+    const char *rest = plan_text(plan, "%s %s %s", taken(plan, "KAFKA_CLIENT_PASSWORDS", ""),
+                                 taken(plan, "KAFKA_INTER_BROKER_PASSWORD", ""),
+                                 taken(plan, "KAFKA_CONTROLLER_PASSWORD", ""));
+    const char *word;
+    while ((word = take_word(plan, &rest)) != NULL && strcmp(word, BITNAMI_PASSWORD) == 0) {
+    }
+    return word;
+}
+
 /* The user with which nodes log in to the listener; without a name if they do not. */
 static struct user node_user(struct plan *plan, const struct listener *listener)
 {
@@ -231,7 +246,7 @@ static struct user node_user(struct plan *plan, const struct listener *listener)
     const char *usual = listener->is_controller ? "controller_user" : "user";
     return listener->is_controller || listener->is_inter_broker
                ? (struct user){name != NULL ? name : usual,
-                               password != NULL ? password : DEFAULT_PASSWORD,
+                               password != NULL ? password : plan->node_password,
                                name != NULL || password != NULL}
                : (struct user){0};
 }
@@ -252,7 +267,7 @@ static void add_user(struct derivation *own, const char *mechanism, const struct
 {
     struct plan *plan = own->plan;
     assert(user->name != NULL && user->password != NULL);
-    own->uses_default_password |= strcmp(user->password, DEFAULT_PASSWORD) == 0;
+    own->uses_default_password |= strcmp(user->password, BITNAMI_PASSWORD) == 0;
     if (strcmp(mechanism, "PLAIN") == 0) {
         *login = plan_text(plan, "%s \"user_%s\"=\"%s\"", *login,
                            text_escape(&plan->arena, user->name, "\""),
@@ -268,7 +283,7 @@ static const char *older_password(void)
 {
     static const char *const names[] = {"KAFKA_BROKER_PASSWORD", "KAFKA_CLIENT_PASSWORD"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (variable(names[i]) != NULL && strcmp(variable(names[i]), DEFAULT_PASSWORD) != 0) {
+        if (variable(names[i]) != NULL && strcmp(variable(names[i]), BITNAMI_PASSWORD) != 0) {
             return names[i];
         }
     }
@@ -308,6 +323,8 @@ static void derive_mechanism(struct derivation *own, const struct listener *list
     }
     if (node.name != NULL && (node.is_given || !has_jaas)) {
         add_user(own, mechanism, &node, &login);
+        own->has_default_node |=
+            node.password == plan->node_password && strcmp(node.password, BITNAMI_PASSWORD) == 0;
     }
     if (!has_jaas) {
         fill_own(own, scope, CONFIG_SASL_JAAS_CONFIG, plan_text(plan, "%s;", login));
@@ -386,7 +403,12 @@ static enum status derive_listeners(struct derivation *own, const struct listene
                      variable(plan_text(own->plan, TAKEN "KAFKA_TLS_%s_CLIENT_AUTH", name)));
         }
         if (one.protocol >= SECURITY_SASL_PLAINTEXT && status == STATUS_OK) {
-            status = own->client_count > 0 ? STATUS_OK : read_clients(own);
+            if (own->client_count == 0) {
+                status = read_clients(own);
+                status = status == STATUS_OK
+                             ? node_password_choose(own->plan, own_password(own->plan))
+                             : status;
+            }
             if (status == STATUS_OK) {
                 derive_logins(own, &one);
             }
@@ -414,7 +436,11 @@ enum status bitnami_derive(struct plan *plan, const struct config *config, bool 
                is_new ? "" : " If the SCRAM user \"user\" has the default password, delete it.");
         status = is_new ? STATUS_UNSUPPORTED : STATUS_OK;
     }
-    if (status == STATUS_OK && own.uses_default_password) {
+    if (status == STATUS_OK && own.has_default_node && own_password(plan) != NULL) {
+        problem_hold(PROBLEM_LOGIN_DEFAULT, ABOUT(plan, VIEW_LITERAL("nodes")),
+                     "The nodes log in with Bitnami's well-known password, as they did when this "
+                     "volume was created.");
+    } else if (status == STATUS_OK && own.uses_default_password) {
         log_warn(PLAN_LOG, "A user has Bitnami's well-known default password. Set "
                            "KAFKA_CLIENT_PASSWORDS, KAFKA_INTER_BROKER_PASSWORD and "
                            "KAFKA_CONTROLLER_PASSWORD.");

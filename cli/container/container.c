@@ -15,6 +15,7 @@
 #include "cli/container/early_users.h"
 #include "cli/container/families.h"
 #include "cli/container/health.h"
+#include "cli/container/node_password.h"
 #include "cli/container/owner.h"
 #include "cli/container/rendered.h"
 #include "cli/container/rules.h"
@@ -189,6 +190,7 @@ enum status container_configure(struct container *container, struct container_ru
         status = owner_become(plan, *config, container->health_file);
         status = status == STATUS_OK ? previous_cluster_finish(plan->data_path) : status;
         status = status == STATUS_OK ? volume_mark(plan) : status;
+        status = status == STATUS_OK ? node_password_save(plan) : status;
     }
     if (status == STATUS_OK && container->purpose == CONTAINER_SERVE && rule != NULL) {
         status = rule->save(rule, plan) ? STATUS_OK : STATUS_IO;

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -40,6 +41,7 @@ int health_begin(const char *root)
         log_warn(PLAN_LOG, "The built-in health check cannot see this broker: %s: %s.", path,
                  strerror(errno));
     } else {
+        fchmod(file, 0644); /* it has only the address, and any user may run the check */
         flock(file, LOCK_EX);
     }
     return file;

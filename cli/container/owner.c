@@ -22,7 +22,8 @@
 /* The user and group `ottla` of the Dockerfile. */
 enum { IMAGE_USER = 999 };
 
-/* A directory that this process creates belongs to the owner of its parent. */
+/* A directory that root creates belongs to the owner of its parent. The broker may run as another
+ * user, who must be able to pass those above the last one. */
 static void create_directory(const char *path)
 {
     char *prefix = memory_copy_text(path);
@@ -36,6 +37,9 @@ static void create_directory(const char *path)
         if (stat(prefix, &parent) != 0 && file_make_path(prefix) == STATUS_OK && geteuid() == 0) {
             int ignored = chown(prefix, parent.st_uid, parent.st_gid); /* reported later */
             (void)ignored;
+            if (end < length && stat(prefix, &parent) == 0) {
+                chmod(prefix, parent.st_mode | S_IXOTH);
+            }
         }
         prefix[end] = path[end];
     }

@@ -22,7 +22,8 @@ struct plan {
     int setting_count;
     const char **users; /* values of --add-scram for a new data directory */
     int user_count;
-    bool is_bitnami; /* the stack was written for that image */
+    bool is_bitnami;           /* the stack was written for that image */
+    const char *node_password; /* see node_password.h; null: no listener has SASL */
     enum redpanda_admin redpanda;
     const char *data_path;
     bool is_chosen;                 /* by the image, and not by log.dirs */

@@ -10,6 +10,7 @@
 #include "broker/config/endpoint.h"
 #include "broker/config/listeners.h"
 #include "broker/config/value.h"
+#include "broker/http/metrics/jmx/agent.h"
 #include "cli/container/families.h"
 #include "cli/container/variables.h"
 #include "io/host_name.h"
@@ -189,7 +190,8 @@ void rules_derive(struct plan *plan, const struct config *config)
     assert(plan->data_path != NULL && config != NULL);
     derive_ids(plan, config);
     derive_listeners(plan, config);
-    if (config_origin(config, CONFIG_OTTLA_HTTP_LISTENER) == CONFIG_ORIGIN_DEFAULT) {
+    if (config_origin(config, CONFIG_OTTLA_HTTP_LISTENER) == CONFIG_ORIGIN_DEFAULT &&
+        !jmx_agent_takes_default_port(config)) {
         plan_set(plan, CONFIG_OTTLA_HTTP_LISTENER, ":9404");
     }
 }

@@ -84,9 +84,8 @@ static void on_ready(void *context, const struct broker *broker)
     if (startup->plan->redpanda == REDPANDA_ADMIN_OPEN &&
         credentials_user_exists(node_security_credentials(broker->security),
                                 VIEW_LITERAL(REDPANDA_ADMIN_USER))) {
-        log_warn("redpanda",
-                 "As in Redpanda, anyone who reaches the admin port can change users and "
-                 "settings without a login. Set admin_api_require_auth to close it.");
+        log_info("redpanda", "As in Redpanda, anyone who reaches the admin port can create users "
+                             "without a login. Set admin_api_require_auth to close it.");
     }
     announce(startup);
 }

@@ -7,6 +7,7 @@ import shutil
 import socket
 import subprocess
 import tempfile
+from pathlib import Path
 
 from test_image_rules import BINARY, Root  # puts tests/lib on the path
 
@@ -51,6 +52,10 @@ class ImageRoot(Root):
                 process.wait(30)
                 self.broker_log = read(log.name)
         assert process.returncode == 0 and not SANITIZER.search(self.broker_log), self.broker_log
+
+    def doctor(self, port):
+        words = ("--command-config", f"{self.path}{CONFIG}producer.properties", "--json")
+        return self.run("doctor", "--bootstrap-server", f"localhost:{port}", *words)[1]
 
     def topics(self, port):
         """As a health check lists them, with the properties that the image wrote."""
@@ -124,6 +129,37 @@ def test_bitnami_defaults_only_without_jaas():
             assert login_error(ports["CLIENT"], "a", "b") == NONE
             assert all(login_error(ports["CLIENT"], "user", "bitnami", m) for m in MECHANISMS)
         assert "Ignored keys" not in root.broker_log
+
+
+def test_bitnamis_default_does_not_work_beside_a_password_of_the_stack():
+    sasl = "SASL_PLAINTEXT"
+    env, ports = bitnami(CLIENT=sasl, CONTROLLER=sasl)
+    env |= {"KAFKA_CLIENT_USERS": "shop", "KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL": "PLAIN"}
+    finding = "log in with Bitnami's well-known password"
+
+    def takes_default(mechanism):
+        errors = {
+            login_error(ports["CLIENT"], "user", "bitnami", mechanism),
+            login_error(ports["CONTROLLER"], "controller_user", "bitnami"),
+        }
+        return errors != {FAILED}
+
+    chosen = set()
+    for mechanism in MECHANISMS[:2]:
+        env["KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL"] = mechanism
+        with ImageRoot() as root:
+            for password in ("first", "second"):
+                with root.serving(**env, KAFKA_CLIENT_PASSWORDS=password):
+                    assert not takes_default(mechanism)
+                    (path,) = Path(root.path).rglob(".node-password")
+                    chosen.add(path.read_text())
+                    assert login_error(ports["CLIENT"], "user", path.read_text(), mechanism) == NONE
+                assert finding not in root.broker_log
+            path.unlink()  # as a volume of 0.7.0
+            with root.serving(**env, KAFKA_CLIENT_PASSWORDS="first"):
+                assert takes_default(mechanism)
+                wait_for("the finding", lambda: finding in root.doctor(ports["CLIENT"]))
+    assert len(chosen) == 1
 
 
 def test_bitnami_certificates():
