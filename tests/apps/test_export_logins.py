@@ -10,7 +10,6 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
 import harness  # isort: skip
-from secured_nodes import NODE_LOGIN, REJECTED, World, formatted_nodes, who_gets_in
 
 import acls
 import cases
@@ -22,6 +21,7 @@ from exporting import targets
 from identity_providers import AUDIENCE, CLIENT_SECRET, ISSUER
 from ottla import TOP, free_port
 from secured import jaas
+from secured_nodes import NODE_LOGIN, REJECTED, World, formatted_nodes, who_gets_in
 
 sys.path.insert(0, str(Path(TOP, "broker/config")))
 from key_moves import read_moves
