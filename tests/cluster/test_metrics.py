@@ -338,6 +338,14 @@ def test_the_alert_on_growing_lag_spares_a_nightly_consumer():
     check_firing("OttlaConsumerLagGrowing", series, "25m", "consumergroup", ["slow"])
 
 
+def test_a_scrape_of_totals_raises_an_alert():
+    series = [
+        {"series": f'ottla_metrics_totals_only{{instance="{node}"}}', "values": f"{value}+0x20"}
+        for node, value in (("anonymous", 1), ("known", 0))
+    ]
+    check_firing("OttlaScrapeLacksLogin", series, "15m", "instance", ["anonymous"])
+
+
 def test_the_alerts_tell_a_recent_crash_and_repeated_starts():
     """The clock of promtool starts at 0."""
     nodes = {"sound": (0, "0+0x90"), "crashed": (4000, "0+0x70 4200+0x20")}

@@ -12,6 +12,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+from acls import AUTHORIZER
 from client import Client, batch, wait_for
 from cluster import new_cluster_id
 from kafka_peer import KafkaBroker
@@ -95,7 +96,8 @@ def test_switching_running_clients():
 
 def test_a_managed_service():
     cloud = secured()
-    with Broker() as ottla, Client(cloud.broker.port) as client:
+    enforcing = AUTHORIZER | {"super.users": "User:ANONYMOUS"}
+    with Broker(enforcing) as ottla, Client(cloud.broker.port) as client:
         home = Path(ottla.own_dir, "operator")
         home.mkdir()
         shutil.copy(cloud.authority.certificate, home / "ca.pem")

@@ -213,7 +213,7 @@ def test_a_stricter_target_and_another_mirror_need_no_consent():
     in_ms = {"log.retention.hours": 1, "log.retention.ms": 500 * 3600000}
     with switch(LAX | claims, STRICT | in_ms, "--keep-identity") as target:
         assert "log.retention.hours=499" in ottla(target, "mirror", "promote", "m")
-    with switch(STRICT, LAX) as target:
+    with switch(STRICT, LAX, "--accept-loss") as target:
         assert "ssl.client.auth=required" in ottla(target, "mirror", "promote", "m")
 
 

@@ -108,7 +108,7 @@ def test_a_changed_property_closes_all_nodes():
     with Stack() as stack:
         first, added = seeded(stack, 2, *SASL, RP_BOOTSTRAP_USER="admin:secret")
         first.start().ready()
-        assert call(added.start().ready().admin + USERS) == ["admin"]
+        assert call(added.start().ready().admin + USERS, user("ann")) == {}
         first.stop()
         first.write(BOOTSTRAP_FILE, "admin_api_require_auth: true\nretention_bytes: 9000000")
         first.start().ready()

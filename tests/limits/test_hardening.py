@@ -20,7 +20,7 @@ from ottla import BINARY, TOP, Broker, free_port
 
 # Used only by tools or before the filter is installed, or libc makes another call or none.
 NOT_UNDER_THE_FILTER = set(
-    """chown eventfd fchown fork kill setgid setgroups setrlimit setsid setuid
+    """chmod chown eventfd fchown fork kill setgid setgroups setrlimit setsid setuid
     sigaction signal signalfd sigpending sigprocmask recv send syscall readdir lchown link symlink
     chdir waitpid getpagesize""".split()
 )

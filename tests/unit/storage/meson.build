@@ -9,7 +9,7 @@ foreach name : ['checkpoint', 'file', 'kept_records', 'log_dir', 'log_recovery',
     timeout: 120)
 endforeach
 # These run on the simulated disk.
-foreach name : ['delay_schedule', 'journal', 'journal_move', 'journal_scripts', 'journal_sizes',
+foreach name : ['delay_schedule', 'journal_move', 'journal_scripts', 'journal_sizes',
     'log_cleaner', 'log_crash', 'log_flips', 'log_gaps', 'log_gathering',
     'log_transactions', 'log_unread', 'many_producers', 'problems', 'replay_flips', 'sim_disk',
     'sim_image']
@@ -17,6 +17,11 @@ foreach name : ['delay_schedule', 'journal', 'journal_move', 'journal_scripts', 
     dependencies: [sim_io_dep, storage_dep, check]),
     suite: ['unit', 'storage'], protocol: 'tap', timeout: 120,
     env: name in ['log_crash', 'log_transactions'] ? one_leak_check : [])
+endforeach
+foreach name : ['journal', 'journal_erase']
+  test(name, executable('test_' + name, 'test_' + name + '.c', 'journal_fixture.c',
+    dependencies: [sim_io_dep, storage_dep, check]),
+    suite: ['unit', 'storage'], protocol: 'tap', timeout: 120)
 endforeach
 test('log_direct', executable('test_log_direct', 'test_log_direct.c',
   dependencies: [sim_io_dep, storage_dep, check], link_args: ['-Wl,--wrap=file_write']),

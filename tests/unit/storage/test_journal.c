@@ -1,170 +1,15 @@
 /* The journal at work on a simulated disk: recycling, pressure, failures. */
 #include "storage/journal/journal.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "io/clock.h"
 #include "io/file.h"
-#include "io/file_whole.h"
 #include "storage/journal/journal_format.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/sim/sim_file.h"
 #include "tests/unit/runner.h"
-
-enum { FILE_BYTES = 64 * 1024, FILES = 4, GROUPS = 3, PAYLOAD_BYTES = 3000 };
-
-struct fixture {
-    struct journal *journal;
-    uint64_t file_bytes;
-    uint64_t now_ms;
-    uint64_t erase_interval_ms;
-    unsigned done;
-    unsigned failed;
-    enum status last_status;
-    unsigned failures;       /* calls of the handler */
-    unsigned pressures;
-    unsigned stalls;
-    bool wants_copies;       /* at the last pressure */
-    bool mark_under_pressure;
-    uint64_t next_index[GROUPS + 1];
-    uint64_t first_replayed[GROUPS + 1];
-    uint64_t last_replayed[GROUPS + 1];
-    uint64_t vote[GROUPS + 1];
-    uint32_t tag[GROUPS + 1];   /* of the vote */
-    uint64_t index[GROUPS + 1];
-    uint8_t vote_kind[GROUPS + 1];
-    unsigned damages;
-    struct slice large;      /* the last large payload that was replayed, with a reference */
-};
-
-static void replay(void *context, const struct journal_record *record)
-{
-    struct fixture *f = context;
-    if (record->kind == JOURNAL_VOTE || record->kind == JOURNAL_ANEW) {
-        f->vote[record->group] = record->term;
-        f->tag[record->group] = record->tag;
-        f->index[record->group] = record->index;
-        f->vote_kind[record->group] = record->entry_kind;
-    }
-    if (record->kind == JOURNAL_ENTRY) {
-        if (f->first_replayed[record->group] == 0) {
-            f->first_replayed[record->group] = record->index;
-        } else {
-            ck_assert(record->index == f->last_replayed[record->group] + 1 || f->damages > 0);
-        }
-        f->last_replayed[record->group] = record->index;
-        if (record->payload.length > PAYLOAD_BYTES) {
-            block_unref(f->large.block);
-            f->large = record->payload;
-            block_ref(f->large.block);
-        }
-    }
-}
-
-static void damage(void *context, const struct journal_damage *damage)
-{
-    (void)damage;
-    ((struct fixture *)context)->damages++;
-}
-
-static void pressure(void *context, const struct journal_pressure *request)
-{
-    struct fixture *f = context;
-    const uint64_t *groups = request->groups;
-    f->pressures++;
-    f->wants_copies = request->wants_copies;
-    f->stalls += request->is_stalled ? 1 : 0;
-    for (size_t i = 0; i < request->count && f->mark_under_pressure; i++) {
-        ck_assert_uint_le(groups[i], GROUPS);
-        journal_mark(f->journal, groups[i], f->next_index[groups[i]] - 1);
-    }
-}
-
-static void failed(void *context, enum status status)
-{
-    struct fixture *f = context;
-    f->failures++;
-    ck_assert_int_ne(status, STATUS_OK);
-}
-
-static enum status try_open(struct fixture *f)
-{
-    struct journal_settings settings = {.directory = "/journal", .file_bytes = f->file_bytes,
-        .size_bytes = f->file_bytes * FILES, .erase_interval_ms = f->erase_interval_ms};
-    struct journal_handler handler = {f, replay, damage, pressure, failed};
-    memset(f->first_replayed, 0, sizeof f->first_replayed);
-    memset(f->last_replayed, 0, sizeof f->last_replayed);
-    memset(f->vote, 0, sizeof f->vote);
-    return journal_open(&settings, &handler, &f->journal);
-}
-
-static void start_with(struct fixture *f, uint64_t file_bytes)
-{
-    sim_disk_reset(7);
-    sim_clock_reset(7);
-    *f = (struct fixture){.now_ms = 1000, .file_bytes = file_bytes};
-    for (unsigned g = 0; g <= GROUPS; g++) {
-        f->next_index[g] = 1;
-    }
-    ck_assert_int_eq(try_open(f), STATUS_OK);
-}
-
-static void start(struct fixture *f)
-{
-    start_with(f, FILE_BYTES);
-}
-
-static void stop(struct fixture *f)
-{
-    journal_abandon(f->journal);
-    sim_disk_reset(0);
-}
-
-struct operation {
-    struct journal_op op;
-    struct journal_record record;
-    struct fixture *fixture;
-};
-
-static void done(struct journal_op *op, enum status status)
-{
-    struct operation *operation = container_of(op, struct operation, op);
-    operation->fixture->done += status == STATUS_OK ? 1 : 0;
-    operation->fixture->failed += status != STATUS_OK ? 1 : 0;
-    operation->fixture->last_status = status;
-    free(operation);
-}
-
-static void submit(struct fixture *f, struct journal_record record, struct block *block)
-{
-    struct operation *operation = calloc(1, sizeof *operation);
-    if (block != NULL) {
-        record.payload = slice_of(block, 0, block->capacity);
-    }
-    operation->record = record;
-    operation->op.records = &operation->record;
-    operation->op.record_count = 1;
-    operation->op.done = done;
-    operation->fixture = f;
-    journal_submit(f->journal, &operation->op);
-}
-
-static void submit_entry(struct fixture *f, uint64_t group)
-{
-    struct block *block = block_new(PAYLOAD_BYTES);
-    memset(block->bytes, 'x', PAYLOAD_BYTES);
-    submit(f, (struct journal_record){.kind = JOURNAL_ENTRY, .group = group,
-        .index = f->next_index[group]++, .term = 1}, block);
-    block_unref(block);
-}
-
-static void work(struct fixture *f)
-{
-    while (journal_run_once(f->journal, f->now_ms)) {
-    }
-}
+#include "tests/unit/storage/journal_fixture.h"
 
 START_TEST(files_are_used_again_and_votes_move_on)
 {
@@ -738,67 +583,6 @@ START_TEST(newer_version_is_refused)
 }
 END_TEST
 
-static bool has_payloads(void)
-{
-    bool has = false;
-    for (unsigned number = 0; number < FILES; number++) {
-        struct buffer content = {0};
-        char path[64];
-        snprintf(path, sizeof path, "/journal/%08u.journal", number);
-        has = has || (file_read_whole(path, FILE_BYTES, &content) == STATUS_OK &&
-                      memmem(content.data, content.length, "xxxxxxxx", 8) != NULL);
-        buffer_free(&content);
-    }
-    return has;
-}
-
-static void open_for_erasure(struct fixture *f)
-{
-    f->erase_interval_ms = 1000;
-    f->mark_under_pressure = true;
-    f->now_ms = clock_monotonic_ms();
-    ck_assert_int_eq(try_open(f), STATUS_OK);
-    journal_running(f->journal);
-}
-
-static void pass_erasure(struct fixture *f)
-{
-    for (uint64_t end_ms = f->now_ms + 3000; f->now_ms < end_ms; f->now_ms += 100) {
-        work(f);
-    }
-}
-
-/* The power fails at each write of the erasure in turn, and the next start completes it. */
-START_TEST(old_records_are_erased_across_power_cuts)
-{
-    struct fixture f;
-    start(&f);
-    journal_close(f.journal);
-    open_for_erasure(&f);
-    submit(&f, (struct journal_record){.kind = JOURNAL_VOTE, .group = 3, .term = 77}, NULL);
-    for (unsigned i = 0; i < 30; i++) {
-        submit_entry(&f, 1 + i % 2);
-    }
-    work(&f);
-    ck_assert(f.done == 31 && has_payloads());
-    sim_disk_crash_after(_i);
-    pass_erasure(&f);
-    journal_abandon(f.journal);
-    ck_assert(sim_disk_crashed() || !has_payloads());
-    sim_disk_crash_after(-1);
-    sim_disk_restart();
-    open_for_erasure(&f);
-    ck_assert(f.damages == 0 && f.vote[3] == 77);
-    pass_erasure(&f);
-    pass_erasure(&f);
-    ck_assert(!has_payloads());
-    uint64_t operations = sim_disk_operations();
-    pass_erasure(&f);
-    ck_assert_uint_eq(sim_disk_operations(), operations);
-    stop(&f);
-}
-END_TEST
-
 int main(void)
 {
     Suite *suite = suite_create("journal");
@@ -824,7 +608,6 @@ int main(void)
     tcase_add_test(tests, large_payload_is_written_from_where_it_lies);
     tcase_add_test(tests, large_payloads_go_on_in_the_next_frame);
     tcase_add_test(tests, newer_version_is_refused);
-    tcase_add_loop_test(tests, old_records_are_erased_across_power_cuts, 0, 30);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }

@@ -72,7 +72,7 @@ START_TEST(nothing_configured_is_reachable_as_localhost)
 {
     resolved((const char *const[]){NULL});
     ck_assert_int_eq(listeners.count, 1);
-    listener_is(0, "PLAINTEXT", "", 9092, "localhost", 9092);
+    listener_is(0, "PLAINTEXT", "localhost", 9092, "localhost", 9092);
     ck_assert_ptr_eq(listeners_inter_broker(&listeners), &listeners.items[0]);
     ck_assert(!listeners.items[0].is_controller);
 }
