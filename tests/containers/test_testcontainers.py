@@ -68,7 +68,8 @@ def check_services(mode, context, registry, admin=None, proxy=None):
     options = {"context": context}
     if admin is not None:
         assert call(admin + HEALTH, **options)["is_healthy"]
-        assert send(admin + USERS, **options)[0] == (401 if "closed" in mode else 200)
+        listing = 401 if "closed" in mode else 403 if "sasl" in mode else 200
+        assert send(admin + USERS, **options)[0] == listing
     if "user" in mode:  # Java's module leaves that to the test
         call(admin + USERS, user("admin"))
     if "sasl" in mode or "basic" in mode:
