@@ -50,7 +50,6 @@ struct operation {
     char topic[TOPIC_NAME_LONGEST + 1];
     char new_name[TOPIC_NAME_LONGEST + 1];
     bool is_full;
-    struct view pause; /* in its arena: of the topic that it may replace; or null */
     bool no_expiry;
     bool lets_expire; /* the operator has turned no_expiry off */
     bool is_dry_run;
@@ -58,6 +57,7 @@ struct operation {
     bool to_last_upload;
     bool wants_offsets;
     struct object_name folder; /* of the topic to restore; empty: any */
+    struct view pause;         /* in its arena: of the topic that it may replace; or null */
     _Atomic int64_t done_bytes;
     struct store_error error; /* empty: none */
 

@@ -60,8 +60,10 @@ static void failed(void *context, enum status status)
 
 enum status try_open(struct fixture *f)
 {
-    struct journal_settings settings = {.directory = "/journal", .file_bytes = f->file_bytes,
-        .size_bytes = f->file_bytes * FILES, .erase_interval_ms = f->erase_interval_ms};
+    struct journal_settings settings = {.directory = "/journal",
+                                        .file_bytes = f->file_bytes,
+                                        .size_bytes = f->file_bytes * FILES,
+                                        .erase_interval_ms = f->erase_interval_ms};
     struct journal_handler handler = {f, replay, damage, pressure, failed};
     memset(f->first_replayed, 0, sizeof f->first_replayed);
     memset(f->last_replayed, 0, sizeof f->last_replayed);
@@ -118,8 +120,10 @@ void submit_entry(struct fixture *f, uint64_t group)
 {
     struct block *block = block_new(PAYLOAD_BYTES);
     memset(block->bytes, 'x', PAYLOAD_BYTES);
-    submit(f, (struct journal_record){.kind = JOURNAL_ENTRY, .group = group,
-        .index = f->next_index[group]++, .term = 1}, block);
+    submit(f,
+           (struct journal_record){
+               .kind = JOURNAL_ENTRY, .group = group, .index = f->next_index[group]++, .term = 1},
+           block);
     block_unref(block);
 }
 

@@ -14,20 +14,20 @@ struct fixture {
     unsigned done;
     unsigned failed;
     enum status last_status;
-    unsigned failures;       /* calls of the handler */
+    unsigned failures; /* calls of the handler */
     unsigned pressures;
     unsigned stalls;
-    bool wants_copies;       /* at the last pressure */
+    bool wants_copies; /* at the last pressure */
     bool mark_under_pressure;
     uint64_t next_index[GROUPS + 1];
     uint64_t first_replayed[GROUPS + 1];
     uint64_t last_replayed[GROUPS + 1];
     uint64_t vote[GROUPS + 1];
-    uint32_t tag[GROUPS + 1];   /* of the vote */
+    uint32_t tag[GROUPS + 1]; /* of the vote */
     uint64_t index[GROUPS + 1];
     uint8_t vote_kind[GROUPS + 1];
     unsigned damages;
-    struct slice large;      /* the last large payload that was replayed, with a reference */
+    struct slice large; /* the last large payload that was replayed, with a reference */
 };
 
 struct operation {
