@@ -29,6 +29,7 @@ SETTINGS = {
     ),
     "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512",
     "connection.failed.authentication.delay.ms": 0,
+    "ottla.http.listener.name": "PLAINTEXT",  # the checks scrape without a login
     "auto.leader.rebalance.enable": "false",
     "log.cleaner.backoff.ms": 100,
     "ottla.journal.bypass.bytes": 131072,  # not set, it would follow the disk
