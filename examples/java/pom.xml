@@ -4,7 +4,7 @@
   <artifactId>examples</artifactId>
   <version>1</version>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
@@ -12,7 +12,10 @@
       <groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>4.4.0</version>
     </dependency>
     <dependency>
-      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version>
+      <groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>2.0.20</version>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version>
     </dependency>
     <!-- Only Schema.java needs Avro, and Jackson, which comes with it. -->
     <dependency>
@@ -22,24 +25,39 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-compiler-plugin</artifactId><version>3.13.0</version>
+        <artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version>
         <configuration>
-          <compilerArgs><arg>-Xlint:all,-classfile,-options</arg><arg>-Werror</arg></compilerArgs>
+          <compilerArgs><arg>-Xlint:all,-classfile</arg><arg>-Werror</arg></compilerArgs>
         </configuration>
       </plugin>
       <!-- This copies the libraries beside the jar, so that target/* is the whole class path. -->
       <plugin>
-        <artifactId>maven-dependency-plugin</artifactId><version>2.8</version>
+        <artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
         <configuration><outputDirectory>target</outputDirectory></configuration>
         <executions>
           <execution><goals><goal>copy-dependencies</goal></goals></execution>
         </executions>
       </plugin>
-      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version></plugin>
-      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
+      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
       <plugin>
-        <groupId>com.spotify.fmt</groupId><artifactId>fmt-maven-plugin</artifactId><version>2.25</version>
+        <artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version>
+        <configuration>
+          <rules><requireMavenVersion><version>3.10</version></requireMavenVersion></rules>
+        </configuration>
+        <executions><execution><goals><goal>enforce</goal></goals></execution></executions>
+      </plugin>
+      <plugin>
+        <groupId>com.spotify.fmt</groupId><artifactId>fmt-maven-plugin</artifactId>
+        <version>2.29</version>
+        <dependencies>
+          <!-- The plugin's own formatter cannot parse Java 25's compact source files. -->
+          <dependency>
+            <groupId>com.google.googlejavaformat</groupId>
+            <artifactId>google-java-format</artifactId><version>2.0.0</version>
+          </dependency>
+        </dependencies>
       </plugin>
     </plugins>
   </build>
