@@ -1,9 +1,9 @@
 project('ottla', 'c',
   version: '0.8.0-dev',
   license: 'Apache-2.0',
-  meson_version: '>=0.61',
+  meson_version: '>=1.0',
   default_options: [
-    'c_std=gnu17',
+    'c_std=gnu2x', # C23, by the name that Debian's Meson and GCC know
     'warning_level=3',
     'buildtype=debugoptimized',
     'b_pie=true',

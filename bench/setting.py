@@ -21,7 +21,7 @@ from brokers import Broker, BrokerError, Kafka, Ottla, end_on_sigterm, running
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TOP = os.path.dirname(HERE)
-CFLAGS = ["-std=gnu17", "-O2", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE"]
+CFLAGS = ["-std=gnu2x", "-O2", "-Wall", "-Wextra", "-Werror", "-D_GNU_SOURCE"]
 LIBRARIES = {"load": ["-lrdkafka", "-lpthread"], "sustained_load": ["-lpthread"],
              "cost_load": ["-lrdkafka"]}
 TOUCH_BYTES = 4 << 30

@@ -31,7 +31,7 @@ def can_delay():
 def delay_line():
     source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "delay_line.c")
     program = os.path.join(scratch("ottla-delay-"), "delay_line")
-    compiler = [os.environ.get("CC", "cc"), "-std=gnu17", "-O2", "-Wall", "-D_GNU_SOURCE"]
+    compiler = [os.environ.get("CC", "cc"), "-std=gnu2x", "-O2", "-Wall", "-D_GNU_SOURCE"]
     subprocess.run([*compiler, source, "-o", program], check=True)
     return program
 

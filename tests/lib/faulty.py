@@ -39,7 +39,7 @@ def shim(source=DISK_SHIM):
     """The library's path."""
     if source not in _built:
         path = os.path.join(scratch("ottla-shim-"), "shim.so")
-        subprocess.run([os.environ.get("CC", "cc"), "-std=gnu17", "-O1", "-Wall", "-Wextra",
+        subprocess.run([os.environ.get("CC", "cc"), "-std=gnu2x", "-O1", "-Wall", "-Wextra",
                         "-shared", "-fPIC", source, "-o", path, "-ldl"], check=True)
         _built[source] = path
     return _built[source]

@@ -65,15 +65,14 @@ def versions(system, root):
 
 
 def headers(system):
-    """The oldest system builds no tests, and its esbuild is too old for the console."""
-    tests = "-Dtests=false" if system == "oldest" else "-Dtests=true"
-    options = ("--buildtype=release", "-Dwerror=true", "-Dconsole=false", tests)
+    """Each source compiles with the system's own compiler, and its Python runs the generators."""
+    options = ("--buildtype=release", "-Dwerror=true", "-Dconsole=false", "-Dtests=true")
     stamps = os.path.realpath(f"{cache_dir()}/syntax-passed")
     with checkout_in(system) as root:
         root.run("meson", "setup", *options, "/build")
         root.run("python3", "-c", "import embed", PYTHONPATH="console")
         usage = root.run("sh", "-c", "scripts/test --no-such-option 2>&1; true")
-        assert ("need Python 3.11" if system == "oldest" else "see --help") in usage, usage
+        assert "see --help" in usage, usage  # the tests have found or installed their Python
         output = root.run("python3", "tests/systems/syntax.py", "/build", stamps)
         return f"{versions(system, root)}; {output.splitlines()[-1]}"
 
@@ -146,10 +145,7 @@ def main_job(system):
                 unread += produce(root, port, turn)
                 expect_next(root, port, unread)
                 unread = produce(root, port, "after-" + turn)
-                if system == "oldest":
-                    assert "without the web console" in output, output
-                else:
-                    check_console(output)
+                check_console(output)
         log = Path(root.mounts["/build"][0], "setup.log").read_text(errors="replace")
         assert not (found := re.findall(r".*(?:\[-W[\w=-]+\]|Traceback).*", log)), found
         return versions(system, root)
@@ -220,8 +216,8 @@ def readme(system):
 
 
 SYSTEMS_OF = {
-    headers: ("oldest", "debian-testing"),
-    main_job: tuple(roots.SUITES),
+    headers: ("debian-12", "debian-testing"),
+    main_job: ("debian-12", "debian-13", "debian-testing"),
     released_program: ("oldest",),
     readme: ("debian-12", "debian-13", "debian-testing"),
 }

@@ -1,6 +1,6 @@
 """Compiles each source of a build for syntax, unless it has passed with the same content.
 
-It runs inside a system's root directory, so it must work with Python 3.9.
+It runs inside a system's root directory, so it must work with Python 3.11.
 
 usage: syntax.py BUILD_DIR STAMP_DIR
 

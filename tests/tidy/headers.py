@@ -9,7 +9,7 @@ from tree import read_tree
 
 
 def compile_alone(compiler, root, build, path):
-    command = compiler + ["-std=gnu17", "-D_GNU_SOURCE", "-fsyntax-only", "-Wall", "-Wextra",
+    command = compiler + ["-std=gnu2x", "-D_GNU_SOURCE", "-fsyntax-only", "-Wall", "-Wextra",
                           "-Werror", "-Wno-unused-function", "-Wno-missing-field-initializers",
                           "-I", root, "-I", build,
                           "-I", os.path.join(build, "protocol"), "-x", "c", "-include", path,

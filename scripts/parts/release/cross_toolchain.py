@@ -1,8 +1,8 @@
 """The compiler and the static libraries of the portable program, as a cross file for Meson.
 
-The compiler is Debian 12's GCC, on which the tests run, and the old glibc is conda-forge's. The
-libraries are Debian 12's own archives, except ISA-L, which has none and is compiled from Debian's
-source. Of this machine's headers and libraries, only those of GCC are used.
+The compiler is Debian 12's GCC, which lacks a wrong-code bug of GCC 14 to 16, and the old glibc is
+conda-forge's. The libraries are Debian 12's own archives, except ISA-L, which has none and is
+compiled from Debian's source. Of this machine's headers and libraries, only those of GCC are used.
 """
 
 import shutil
