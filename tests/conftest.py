@@ -62,7 +62,7 @@ class Script(pytest.File):
         """Starts the script with this case and those that directly follow it."""
         rest = self.session.items[self.session.items.index(first) :]
         tests = [one.test for one in itertools.takewhile(lambda one: one.parent is self, rest)]
-        argv = [catalog.PYTHON, self.path, *(test.name.partition(":")[2] for test in tests)]
+        argv = [sys.executable, self.path, *(test.name.partition(":")[2] for test in tests)]
         env = {"PYTEST_ADDOPTS": "", "PYTEST_PLUGINS": "", "OTTLA_LAYER": first.test.layer}
         env["OTTLA_BIN"] = os.path.abspath(os.environ.get("OTTLA_BIN") or BUILD / "ottla")
         if not os.path.exists(env["OTTLA_BIN"]):

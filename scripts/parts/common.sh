@@ -10,8 +10,7 @@ fi
 TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 BUILD=${OTTLA_BUILD:-$TOP/build}
 CACHE=$(realpath -m "${OTTLA_CACHE:-$HOME/.cache/ottla-test}")
-PYTHON=/usr/bin/python3
-[ -x $PYTHON ] || PYTHON=python3
+PYTHON=python3
 CONSOLE=${OTTLA_CONSOLE:-true}
 SETUP_LOG=$BUILD/setup.log
 
@@ -103,17 +102,6 @@ configure_build() {
 build_broker() {
   configure_build "$1" "${@:3}"
   logged ninja -C "$1" "$2" || die "the build in $1 failed"
-}
-
-has_node() {
-  command -v npm >/dev/null && [[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] &&
-    [ "${BASH_REMATCH[1]}" -ge 18 ]
-}
-
-# Another vendor's Node.js package may conflict with Debian's npm, so a usable one is left alone.
-install_node() {
-  has_node || install_packages nodejs npm ca-certificates
-  has_node || die "the console's linters need Node.js 18 or later and npm first on PATH"
 }
 
 # Both scripts pass this option, so that they share their objects. Warnings are errors only with the

@@ -8,8 +8,6 @@ import subprocess
 import sys
 import tempfile
 
-import yaml
-
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(HERE, "..", "lib")]
 
@@ -17,6 +15,7 @@ import cases  # noqa: E402
 import network  # noqa: E402
 from client import NONE, Client, batch, wait_for  # noqa: E402
 from ottla import TOP, Broker  # noqa: E402
+from pyyaml import yaml
 
 if __name__ == "__main__" and "--list" not in sys.argv:
     network.enter(lambda: None)

@@ -19,7 +19,6 @@ and standard output has these lines:
     error PLACE TEXT        any other error that reached the application, which then continues
 """
 
-import subprocess
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -60,9 +59,7 @@ def go(client):
 
 
 def kafkajs():
-    """The wheel's `node` is a script, whose child would outlive a kill."""
-    program = subprocess.check_output([toolchains.node(), "-p", "process.execPath"], text=True)
-    return [program.strip(), toolchains.node_program("steady.js")]
+    return [toolchains.node(), toolchains.node_program("steady.js")]
 
 
 def java(release, name="Steady"):

@@ -11,6 +11,7 @@ import os
 import re
 import subprocess
 import sys
+from pathlib import Path
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
@@ -53,6 +54,12 @@ def python(name):
     return [toolchains.python(), os.path.join(HERE, "python", "secure.py"), name]
 
 
+def aiokafka_with_kerberos():
+    home = toolchains.venv(os.path.join(HERE, "python", "gssapi-requirements.txt"))
+    (packages,) = Path(home).glob("lib/*/site-packages")
+    return ["env", f"PYTHONPATH={packages}", *python("aiokafka")]
+
+
 def java():
     command = kafka_peer.java_command("Secure", classpath=[toolchains.java_classes()])
     return [command[0], *secured().java_options, *command[1:]]
@@ -66,6 +73,7 @@ COMMANDS = {
     "kafkajs": lambda: [toolchains.node(), toolchains.node_program("secure.js")],
     "aiokafka": lambda: python("aiokafka"),
 }
+WITH_KERBEROS = {"librdkafka": lambda: python("kcat"), "aiokafka": aiokafka_with_kerberos}
 
 
 def mechanisms_of(client):
@@ -97,9 +105,9 @@ class Probe:
             "REALM": REALM,
         }
         env = {"PROBE_" + k: str(v) for k, v in settings.items() if v or k == "SECONDS"}
-        is_kcat = (client, mechanism) == ("librdkafka", "GSSAPI")
+        commands = COMMANDS | (WITH_KERBEROS if mechanism == "GSSAPI" else {})
         try:
-            command = python("kcat") if is_kcat else COMMANDS[client]()
+            command = commands[client]()
         except toolchains.Unavailable as why:
             raise cases.Skip(str(why)) from why
         if client == "java":

@@ -16,13 +16,13 @@ import cases
 import monitoring_pages
 import tiering
 import toolchains
-import yaml
 from acls import AUTHORIZER
 from client import Client, batch, wait_for
 from cluster import Cluster
 from metrics import Scrape, get, listener, promtool
 from mirroring import Mirror
 from ottla import TOP, Broker
+from pyyaml import yaml
 from transactional import TransactionalProducer
 
 MONITORING = Path(TOP, "packaging", "monitoring")

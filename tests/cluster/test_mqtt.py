@@ -9,8 +9,6 @@ from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
-import yaml
-
 import cases
 import mqtt_scenarios
 from client import Client, wait_for
@@ -19,6 +17,7 @@ from kcat import kcat
 from metrics import Scrape, listener
 from mqtt import DISCONNECT, PUBLISH, STORED, connect, mqtt_broker, subscriber, will
 from ottla import TOP, Broker, free_port
+from pyyaml import yaml
 from transactional import TransactionalProducer
 
 

@@ -12,8 +12,6 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import yaml
-
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
@@ -24,6 +22,7 @@ from cluster import Cluster
 from dev_cluster import OPENER, Dev, ottla, values
 from kcat import kcat
 from ottla import TOP, Broker, free_port
+from pyyaml import yaml
 
 AUTHORIZER = {
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

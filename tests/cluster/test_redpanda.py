@@ -7,8 +7,6 @@ import sys
 import tempfile
 import urllib.request
 
-import yaml
-
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
@@ -16,6 +14,7 @@ from certificates import Authority
 from client import wait_for
 from image_nodes import WAIT_S, Stack, has_record, keep_record, one_cluster
 from ottla import free_port
+from pyyaml import yaml
 
 HEALTHY = re.compile(r"^Healthy: +true$", re.MULTILINE)
 

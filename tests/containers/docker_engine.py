@@ -15,13 +15,13 @@ from pathlib import Path
 
 import cgroups
 import engine
-import yaml
 
 import cases
 import debian_packages
 import toolchains
 from client import wait_for
 from ottla import TOP
+from pyyaml import yaml
 
 HOME = Path("/run/dockerd")
 HOST = f"unix://{HOME}/docker.sock"

@@ -14,7 +14,6 @@ import chart_clients
 import engine
 import kubernetes
 import nodes
-import yaml
 from chart_clients import Load
 from chart_release import NODE_PORTS, ODD, ON, WAIT, Release, image, is_broker
 from kubernetes import CHART, api, helm, until
@@ -26,6 +25,7 @@ import releases
 from format_level import FORMAT_LEVEL
 from identity_providers import AUDIENCE, ISSUER, SigningKey
 from kcat import kcat
+from pyyaml import yaml
 
 RELEASE_0_7_0 = releases.BY_VERSION["0.7.0"]
 OLD_IMAGE, NEXT_IMAGE = "localhost/ottla:0.7.0", "localhost/ottla:next"

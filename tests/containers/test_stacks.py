@@ -12,13 +12,13 @@ import os
 import sys
 
 import engine  # puts tests/lib on the path
-import yaml
 from engine import inspect, podman, run
 import cases
 from certificates import JAVA_KEY_PASSWORD, JAVA_PASSWORD, LOOPBACK, Authority
 from client import wait_for
 from kcat import kcat
 from ottla import TOP
+from pyyaml import yaml
 from secured import jaas
 
 # The host's address in stacks/wurstmeister.yml, from a range reserved for documentation.

@@ -13,7 +13,7 @@ seconds=${2:-60}
 mkdir -p "$build"
 exec 9>"$build/run.lock"
 flock 9
-[ -e "$build/build.ninja" ] || CC="$(command -v ccache) clang" meson setup "$build" "$tree" \
+[ -e "$build/build.ninja" ] || CC="$(command -v ccache) clang-22" meson setup "$build" "$tree" \
     -Dfuzz=true -Dtests=true -Dwerror=true \
     -Db_sanitize=address,undefined -Db_lundef=false -Doptimization=1 -Dconsole=false \
     -Dc_args='-fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined' >/dev/null

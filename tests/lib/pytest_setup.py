@@ -1,4 +1,4 @@
-"""Installs the pinned pytest, and imports it into any interpreter that runs a script."""
+"""Installs the pinned pytest and PyYAML, and imports them into any interpreter that runs a script."""
 
 import importlib
 import sys
@@ -12,10 +12,11 @@ def install():
     return Path(toolchains.venv(Path(__file__).with_name("pytest-requirements.txt")))
 
 
-def load():
-    """Prefers the pinned pytest to the interpreter's own, but hides no other package."""
+def load(name="pytest"):
+    """Prefers the pinned module to the interpreter's own, but hides no other package."""
     (packages,) = map(str, install().glob("lib/*/site-packages"))
     sys.path.insert(0, packages)
-    importlib.import_module("pytest")
+    module = importlib.import_module(name)
     sys.path.remove(packages)
     sys.path.append(packages)
+    return module

@@ -12,10 +12,9 @@ import re
 import subprocess
 from pathlib import Path
 
-import yaml
-
 import conda
 from ottla import TOP
+from pyyaml import yaml
 
 BLOCK = re.compile(r"^ *```(\w*)\n(.*?)^ *```", re.M | re.S)
 SECURED = re.compile(

@@ -1,7 +1,7 @@
 """What the stock clients are made with, brought by package name from the registries into the cache.
 
-python() is the interpreter of a virtual environment with the Python clients, and runtimes() one with
-the wheels of Go and Node.js; go_program(), node_program(), java_classes() and
+python() is the interpreter of a virtual environment with the Python clients, and program() that of
+Go, Node.js or Java; go_program(), node_program(), java_classes() and
 c_program() build the client programs in tests/clients, linear() the judge of tests/chaos. Everything is pinned, built once and kept in
 OTTLA_CACHE under a name made of its inputs' hash; a lock keeps two runs from building the same.
 
@@ -9,6 +9,7 @@ Failure modes: Unavailable, with the end of what the tool said, when something c
 CI=true its base class Missing is raised instead, which tests do not catch: they fail, not skip.
 """
 import fcntl
+import functools
 import hashlib
 import os
 import shutil
@@ -47,6 +48,18 @@ def run(argv, **options):
     if done.returncode != 0:
         raise missing("%s, status %d: %s" % (argv[0], done.returncode,
                                              done.stdout.decode(errors="replace")[-600:]))
+
+
+@functools.cache
+def ask(*words):
+    """What a function of scripts/parts/toolchains.sh prints."""
+    script = 'set -euo pipefail; . "$1/common.sh"; . "$1/toolchains.sh"; shift; "$@"'
+    command = ["bash", "-c", script, "test", os.path.join(TOP, "scripts", "parts"), *words]
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                          env=os.environ | {"OTTLA_CACHE": kafka_peer.cache_dir()})
+    if done.returncode != 0:
+        raise missing(done.stderr[-600:])
+    return done.stdout.strip()
 
 
 def inputs_hash(paths):
@@ -102,10 +115,15 @@ def enter_venv(layer, folder=CLIENTS):
         os.execv(program, [program, "-B", *sys.argv])
 
 
-def runtimes():
-    """The folder with go, node and npm."""
-    assert not os.environ.get("OTTLA_NO_RUNTIMES"), "the case needs the tag go or node"
-    return os.path.join(venv(os.path.join(TOP, "tests", "lib", "runtime-requirements.txt")), "bin")
+def program(name):
+    """The path of go, node or java, in the version that the project requires."""
+    assert not os.environ.get("OTTLA_NO_RUNTIMES"), "the case needs the tag go, node or jvm"
+    return os.path.realpath(ask("toolchain", name))
+
+
+def java_17():
+    """The JAVA_HOME for programs that cannot run on a later Java."""
+    return os.path.join(ask("conda_programs", "openjdk==17.0.18"), "..", "lib", "jvm")
 
 
 def prepare():
@@ -120,11 +138,12 @@ def prepare():
 
 
 def environment():
-    """Variables with which the venv's tools are found and keep their downloads in the cache."""
+    """Variables with which Go and Node.js are found and keep their downloads in the cache."""
     cache = kafka_peer.cache_dir()
+    folders = [os.path.dirname(path) for path in (program("go"), node())]
     return {
-        "PATH": runtimes() + os.pathsep + os.environ["PATH"],
-        "GOTOOLCHAIN": "local", "GOFLAGS": "-mod=readonly", "GOROOT": "", "GO111MODULE": "on",
+        "PATH": os.pathsep.join([*folders, os.environ["PATH"]]),
+        "GOTOOLCHAIN": "auto", "GOFLAGS": "-mod=readonly", "GOROOT": "", "GO111MODULE": "on",
         "GOPATH": os.path.join(cache, "go"), "GOCACHE": os.path.join(cache, "go-build"),
         "npm_config_cache": os.path.join(cache, "npm"), "npm_config_update_notifier": "false",
     }
@@ -141,7 +160,7 @@ def python():
 
 
 def node():
-    return os.path.join(runtimes(), "node")
+    return program("node")
 
 
 def go_build(kind, source, *packages):
@@ -205,6 +224,6 @@ def c_program():
     source = os.path.join(CLIENTS, "c", "client.c")
     with cached("c-client", [source]) as (folder, new):
         if new:
-            run(["gcc", "-std=c17", "-O1", "-Wall", "-Wextra", "-Werror", source, "-lrdkafka", "-o",
+            run(["gcc", "-std=c2x", "-O1", "-Wall", "-Wextra", "-Werror", source, "-lrdkafka", "-o",
                  os.path.join(folder, "client")])
     return os.path.join(folder, "client")

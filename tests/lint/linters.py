@@ -31,8 +31,8 @@ TIMEOUT_S = 600
 # The static analyzer takes most of the layer's time. Its own limit for a function is 225,000.
 SHORT_ANALYSIS = [f"--extra-arg={word}" for word in
                   ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")]
-CLANG = "clang-tools==14.0.6", "clang==14.0.6"  # the second has the compiler's own headers
-FROM_CONDA = {"clang-format": CLANG, "clang-tidy": CLANG, "shellcheck": ["shellcheck==0.9.0"]}
+CLANG = "clang-tools==22.1.0", "clang==22.1.0"  # the second has the compiler's own headers
+FROM_CONDA = {"clang-format": CLANG, "clang-tidy": CLANG, "shellcheck": ["shellcheck==0.11.0"]}
 NPM_SCRIPTS = {"eslint": "lint", "tsc": "typecheck"}
 
 
@@ -89,7 +89,7 @@ def compiler_arguments(path, build):
     if os.path.realpath(path) in compile_commands(build):
         # Compiler warnings are the build's job, and its flags are gcc's.
         return ["-p", build, "--extra-arg=-w"]
-    return ["--", "-xc", "-std=gnu17", "-D_GNU_SOURCE", "-w", "-I", TOP, "-I", build,
+    return ["--", "-xc", "-std=gnu2x", "-D_GNU_SOURCE", "-w", "-I", TOP, "-I", build,
             "-I", os.path.join(build, "protocol")]
 
 

@@ -10,13 +10,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-import yaml
-
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
 import conda
 from ottla import TOP
+from pyyaml import yaml
 
 ON = {"enabled": True}
 TLS = {"tls": {**ON, "secret": "certificate"}}

@@ -5,7 +5,6 @@ import functools
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 from dataclasses import dataclass, field
@@ -15,8 +14,6 @@ import tags
 from cases import stem_of
 from layer_table import BUILD, LAYERS, TESTS, UsageError, is_within
 
-# The interpreter of scripts/test, which has Debian's modules. An editor's pytest may have another.
-PYTHON = shutil.which("/usr/bin/python3") or sys.executable
 # Programs that take their tests from tiers.includes(), and print them all with --list.
 RUNNERS = {
     **{name: TESTS / name / "run.py" for name in ("lint", "field", "clients", "suites", "oracle")},
@@ -75,7 +72,7 @@ class Test:
 
 def listed_by(program):
     env = {key: value for key, value in os.environ.items() if key != "OTTLA_SELECTION"}
-    command = [PYTHON, program, "--list"]
+    command = [sys.executable, program, "--list"]
     done = subprocess.run(command, env=env, capture_output=True, text=True, timeout=300)
     if done.returncode != 0:
         raise UsageError(f"{program} --list failed:\n{done.stderr}")

@@ -12,9 +12,9 @@ BUILD = Path(os.environ.get("OTTLA_BUILD") or TOP / "build").resolve()
 # are in ecosystem and not in full.
 TIERS = ("quick", "default", "ci", "full", "ecosystem", "nightly")
 
-KERBEROS = "krb5-kdc krb5-admin-server krb5-user python3-gssapi libsasl2-modules-gssapi-mit"
+KERBEROS = "krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit"
 CLIENTS = "librdkafka-dev"
-CLANG = "clang libclang-rt-dev"
+CLANG = "clang-22 libclang-rt-22-dev"
 PODMAN = "podman buildah runc netavark aardvark-dns iptables debootstrap systemd dpkg-dev"
 
 

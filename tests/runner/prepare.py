@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 
 import catalog
 import pytest_setup
@@ -12,7 +13,7 @@ from layer_table import BUILD, LAYERS, TESTS, TOP, build_dir, is_within
 from plan import variant_of
 
 PACKAGES = (
-    "python3-venv python3-yaml procps git util-linux iproute2 e2fsprogs xfsprogs kcat openssl curl "
+    "procps git util-linux iproute2 e2fsprogs xfsprogs kcat openssl curl "
     "mosquitto-clients ca-certificates check ccache exfatprogs exfat-fuse"
 )
 JAVA = "default-jdk-headless maven libzookeeper-java"
@@ -87,13 +88,27 @@ def install_pytest():
         sys.exit(f"test: cannot install pytest: {why}")
 
 
+def use(name):
+    """Makes the tests find the required version of a toolchain on PATH."""
+    try:
+        folder = Path(toolchains.program(name)).parent
+    except toolchains.Missing as why:
+        sys.exit(f"test: cannot install {name}: {why}")
+    if not (found := shutil.which(name)) or Path(found).resolve().parent != folder:
+        os.environ["PATH"] = f"{folder}:{os.environ['PATH']}"
+    if name == "java":
+        os.environ["JAVA_HOME"] = str(folder.parent)
+
+
 def prepare(tests):
     layers = {test.layer for test in tests}
     shell("install_packages", *packages_of(tests))
     if any(test.kind != "meson" for test in tests):
         install_pytest()
     if "lint" in layers:
-        shell("install_node")
+        use("node")
+    if JAVA.split()[0] in packages_of(tests):
+        use("java")
     for variant, targets in sorted(targets_of(tests).items()):
         build(variant, targets)
     fuzzed = [test.name for test in tests if test.layer == "fuzz"]

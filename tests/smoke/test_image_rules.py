@@ -15,13 +15,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-import yaml
-
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
 from client import Client, wait_for
 from ottla import BINARY, TOP, Broker, free_port
+from pyyaml import yaml
 
 ANONYMOUS = "/var/lib/docker/volumes/" + "0f" * 32 + "/_data"
 DATA = "/var/lib/kafka/data"

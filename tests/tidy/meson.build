@@ -8,5 +8,7 @@ tidy_tests = {
   'headers': [files('headers.py'), source, meson.project_build_root()] + cc.cmd_array(),
 }
 foreach name, words : tidy_tests
-  test(name, python, args: ['-B'] + words, suite: ['unit', 'tidy'], protocol: 'tap', timeout: 600)
+  # The build's Python may be older than the one that scripts/test puts first on PATH.
+  test(name, find_program('env'), args: ['python3', '-B'] + words, suite: ['unit', 'tidy'],
+    protocol: 'tap', timeout: 600)
 endforeach

@@ -12,12 +12,11 @@ import sys
 import textwrap
 from pathlib import Path
 
-import yaml
-
 TOP = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TOP / "io"))
+sys.path[:0] = [str(TOP / "io"), str(TOP / "tests/lib")]
 
 import catalogue
+from pyyaml import yaml
 
 COMMAND = "tests/tidy/problem_pages.py --write"
 PAGE = TOP / "docs/reference/findings.md"

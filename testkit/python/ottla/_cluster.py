@@ -1,7 +1,5 @@
 """Starts `ottla dev`, and calls its HTTP API."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

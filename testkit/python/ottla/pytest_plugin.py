@@ -1,7 +1,5 @@
 """The pytest fixtures, and the marker `ottla`."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from contextlib import suppress
 from typing import Any

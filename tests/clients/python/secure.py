@@ -75,7 +75,6 @@ def with_kcat():
 
 
 async def with_aiokafka():
-    sys.path.append("/usr/lib/python3/dist-packages")  # Debian's python3-gssapi
     from aiokafka import AIOKafkaConsumer, AIOKafkaProducer
     from aiokafka.abc import AbstractTokenProvider
 
