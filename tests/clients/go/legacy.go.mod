@@ -1,7 +1,7 @@
 // The modules of ./sarama with an old sarama, whose default protocol version is Kafka 1.0.
 module clients
 
-go 1.26.0
+go 1.27.0
 
 require github.com/IBM/sarama v1.40.0
 

@@ -21,7 +21,7 @@ func must[T any](value T, err error) T {
 }
 
 func options(mode string) (all []testcontainers.ContainerCustomizer) {
-	for _, word := range strings.Split(mode, "-") {
+	for word := range strings.SplitSeq(mode, "-") {
 		switch word {
 		case "redpanda":
 			all = append(all, redpanda.WithAutoCreateTopics(), redpanda.WithSuperusers("admin"),
