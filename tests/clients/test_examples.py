@@ -77,9 +77,6 @@ def follow(language):
     )
     with Terminal(cwd=folder, env=environment(language)) as terminal:
         terminal.run("alias java='java -XX:TieredStopAtLevel=1 -XX:-UsePerfData'")
-        if language == "node":  # the wheel's launcher does not survive Ctrl-C
-            (node,) = Path(toolchains.runtimes()).parent.glob("lib/*/*/nodejs_wheel/bin/node")
-            terminal.run(f"hash -p '{node}' node")
         for step in before + (queue if language == "python" else []):
             check_step(terminal, *step)
         for name in "kitchen", "billing":
