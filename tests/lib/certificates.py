@@ -1,5 +1,6 @@
 """A certificate authority for tests, made with the openssl and keytool commands."""
 
+import functools
 import os
 import shutil
 import ssl
@@ -12,15 +13,21 @@ JAVA_PASSWORD = "store-secret"
 JAVA_KEY_PASSWORD = "key-secret"
 LOOPBACK = "DNS:localhost,IP:127.0.0.1"
 EC_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
-EXPIRED = "-days -1"
-if ssl.OPENSSL_VERSION_INFO >= (3, 4):  # it rejects an end before the start
-    EXPIRED = "-not_before 20200101000000Z -not_after 20200102000000Z"
 
 
 def run(program, *words):
     if shutil.which(program) is None:
         raise toolchains.missing(f"{program} is not installed")
     subprocess.run([program, *words], check=True, capture_output=True, stdin=subprocess.DEVNULL)
+
+
+@functools.cache
+def expired_validity():
+    """Asks the command, because Python's ssl module may use another release of OpenSSL."""
+    version = subprocess.check_output(["openssl", "version"], text=True).split()[1]
+    if tuple(map(int, version.split(".")[:2])) >= (3, 4):  # it rejects an end before the start
+        return ["-not_before", "20200101000000Z", "-not_after", "20200102000000Z"]
+    return ["-days", "-1"]
 
 
 class Identity:
@@ -85,7 +92,7 @@ class Authority(Identity):
             ("-CA", issuer.certificate, "-CAkey", issuer.key) if issuer else ("-key", identity.key)
         )
         files = ("-in", request, "-out", identity.certificate, "-copy_extensions", "copy")
-        validity = EXPIRED.split() if days < 0 else ["-days", str(days)]
+        validity = expired_validity() if days < 0 else ["-days", str(days)]
         run("openssl", "x509", "-req", *files, *signer, *validity)
         chain = read(identity.certificate) + (read(issuer.chain) if issuer else "")
         for path, text in ((identity.chain, chain), (identity.pem, read(identity.key) + chain)):

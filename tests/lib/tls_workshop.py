@@ -16,7 +16,7 @@ from pathlib import Path
 
 import cases
 import kafka_peer
-from certificates import EXPIRED
+from certificates import expired_validity
 from leash import on_leash
 from ottla import BINARY, TOP, Broker, BrokerError, free_port
 
@@ -113,7 +113,7 @@ class Workshop:
         self.openssl(f"req -new {source} {naming} -out {name}.csr")
         signer = f"-CA {by}.crt -CAkey {by}.key -CAcreateserial" if by else f"-key {name}.key"
         signer += f" -extfile {self.write('extensions', extensions)}" if extensions else ""
-        options = options.replace("-days -1", EXPIRED)
+        options = options.replace("-days -1", " ".join(expired_validity()))
         self.openssl(f"x509 -req -in {name}.csr {signer} {options} -out {name}.crt")
         return name
 
