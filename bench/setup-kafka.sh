@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a stock Apache Kafka (KRaft) on loopback from Maven artifacts: the peer of
-# bench/compare and bench/joyqueue, which start it themselves. Needs Java 17 and Maven.
+# bench/compare and bench/joyqueue, which start it themselves. Needs Java 25 and Maven.
 #
 #   setup-kafka.sh install            resolve the jars (once; later calls are no-ops)
 #   setup-kafka.sh start [1|3]        start one node, or a three-node cluster   (default 1)
@@ -40,7 +40,7 @@ install_jars() {
 <dependencies>
 $(dep org.apache.kafka kafka_2.13 "$VERSION")
 $(dep org.apache.kafka kafka-tools "$VERSION")
-$(dep org.apache.logging.log4j log4j-slf4j-impl "${LOG4J_VERSION:-2.25.5}")
+$(dep org.apache.logging.log4j log4j-slf4j-impl "${LOG4J_VERSION:-2.26.1}")
 </dependencies></project>
 POM
   rm -rf "$LIB"

@@ -73,6 +73,7 @@ def java_command(main_class, *args, heap="256m", log="tool", classpath=()):
     folder = jars()
     paths = [*classpath, os.path.join(folder, "lib", "*")]
     return ["java", "-Xmx" + heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+            "--enable-native-access=ALL-UNNAMED",  # the codecs' JNI would warn on stderr
             "-Dlog4j2.configurationFile=%s/log4j2-%s.properties" % (folder, log),
             "-cp", ":".join(paths), main_class, *args]
 

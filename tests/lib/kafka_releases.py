@@ -11,7 +11,7 @@ from client import Client, wait_for
 from ottla import BINARY, SANITIZER, Broker, free_port
 
 CLUSTER_ID = "kafka-before-ottla-00A"
-JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
+JVM_OPTIONS = ["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
 SMALL = {
     "offsets.topic.replication.factor": 1,
     "offsets.topic.num.partitions": 4,  # with 2, the sign of a hash would not matter
@@ -32,6 +32,7 @@ SMALL = {
 
 
 def java(release):
+    """Releases before 4.0 call Subject.getSubject, which throws from Java 24 on."""
     if release == kafka_peer.VERSION:
         return kafka_peer.java_command("", heap="512m", log="broker")[:-1]
     pom = Path(__file__).with_name("older-kafka-pom.xml")
@@ -41,9 +42,10 @@ def java(release):
                 options = ["-Dkafka.version=" + release, "-DoutputDirectory=" + folder]
                 maven = ["mvn", "-q", "-B", "-f", pom]
                 toolchains.run([*maven, "dependency:copy-dependencies", *options])
+        program = toolchains.java_17() + "/bin/java"
     except toolchains.Unavailable as why:
         raise cases.Skip(why) from why
-    return [*JAVA, "-cp", folder + "/*"]
+    return [program, *JVM_OPTIONS, "-cp", folder + "/*"]
 
 
 class Kafka(Broker):
