@@ -58,8 +58,7 @@ export function TextField(props: TextFieldProps) {
             spellcheck={false}
             {...ids}
             {...input}
-            type={type}
-            list={suggestions && `${ids.id}-list`}
+            {...(type === "password" ? { type } : { type, list: suggestions && `${ids.id}-list` })}
             onInput={(event) => onChange(event.currentTarget.value)}
           />
           {suggestions && (

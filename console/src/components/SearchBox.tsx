@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Icon } from "./Icon";
 
 const DEBOUNCE_MS = 150;
@@ -30,8 +30,9 @@ export function SearchInput({ label, value, onChange }: SearchBoxProps) {
 /** A search input that calls `onChange` when the user pauses. */
 export function SearchBox({ label, value, onChange }: SearchBoxProps) {
   const [typed, setTyped] = useState<string>();
-  const timer = useRef<number>();
-  useEffect(() => () => clearTimeout(timer.current), []);
+  const timer = useRef<number | undefined>(undefined);
+  // The cleanup of useEffect waits for the next paint, so the timer could fire on another page.
+  useLayoutEffect(() => () => clearTimeout(timer.current), []);
   const type = (text: string) => {
     setTyped(text);
     clearTimeout(timer.current);

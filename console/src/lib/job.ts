@@ -23,7 +23,7 @@ export function useJob<T>(run: Work<T>, inputs: unknown[], revision = 0): Job<T>
   // eslint-disable-next-line react-hooks/exhaustive-deps -- the rule checks the callers' inputs
   const work = useCallback<Work<T>>((signal) => run(signal), [...inputs, revision, restarts]);
   const [outcome, setOutcome] = useState<Outcome<T>>({ status: "running" });
-  const cancel = useRef<() => void>();
+  const cancel = useRef<() => void>(null);
 
   useEffect(() => {
     const controller = new AbortController();

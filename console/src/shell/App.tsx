@@ -13,7 +13,7 @@ import { Shell } from "./Shell";
 function Console() {
   // A renewed token may have other groups.
   const { authorization } = useStore(login);
-  const known = useRef<Session>();
+  const known = useRef<Session | undefined>(undefined);
   const load = useLoad(
     async (signal) => (known.current = await api.get<Session>("/session", {}, signal)),
     // eslint-disable-next-line react-hooks/exhaustive-deps -- the request reads the login

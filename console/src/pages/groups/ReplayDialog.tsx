@@ -1,5 +1,5 @@
 // Replays dead letters. A request does bounded work, so the dialog repeats it until it is complete.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { FormDialog } from "../../components/Dialog";
 import { Checkbox, TextField } from "../../components/Fields";
@@ -121,7 +121,7 @@ export function ReplayDialog({ groupId, record, topic, onClose }: ReplayDialogPr
   const [again, setAgain] = useState(false);
   const [replayed, setReplayed] = useState<number>();
   const isOpen = useRef(true);
-  useEffect(() => () => void (isOpen.current = false), []);
+  useLayoutEffect(() => () => void (isOpen.current = false), []);
   const endpoint = path`/topics/${topic}/replay`;
   const request = {
     group: groupId,

@@ -42,7 +42,7 @@ function valueOf(format: Format, text: string): KeyValue {
     try {
       JSON.parse(text);
     } catch (error) {
-      throw new Error(`The value is not valid JSON: ${toError(error).message}`);
+      throw new Error(`The value is not valid JSON: ${toError(error).message}`, { cause: error });
     }
   }
   return format === "base64"

@@ -103,7 +103,7 @@ export function PagedResults({ selection, hasOffsets, revision, panel }: Results
   const trail = useTrail("cursor", JSON.stringify(selection));
   const isRunning = job.status === "running";
   // A search shows its matches as they are found. Otherwise the last page stays until the next.
-  const shown = useRef<RecordPage>();
+  const shown = useRef<RecordPage | undefined>(undefined);
   const isStale = isRunning && !selection.isSearch;
   const page = isStale ? shown.current : job.progress;
   shown.current = page;
