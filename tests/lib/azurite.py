@@ -33,9 +33,7 @@ def command():
                     shutil.copy(file, folder)
                 words = ["npm", "ci", "--ignore-scripts"]
                 toolchains.run(words, cwd=folder, env=toolchains.tool_environment())
-        # The toolchain's `node` is a wrapper, whose child would outlive it.
-        node = subprocess.check_output([toolchains.node(), "-p", "process.execPath"], text=True)
-        return [node.strip(), f"{folder}/node_modules/azurite/dist/src/blob/main.js"]
+        return [toolchains.node(), f"{folder}/node_modules/azurite/dist/src/blob/main.js"]
     except toolchains.Unavailable as why:
         raise cases.Skip(str(why)) from why
 
