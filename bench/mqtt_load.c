@@ -113,18 +113,26 @@ static long receive(struct client *client)
     return count;
 }
 
+static int number(const char *text)
+{
+    char *end = NULL;
+    long value = strtol(text, &end, 10);
+    require(end != text && *end == '\0', "reading a number");
+    return (int)value;
+}
+
 int main(int argc, char **argv)
 {
     require(argc == 7, "reading the arguments");
-    int publishers = atoi(argv[2]);
-    int in_flight = atoi(argv[3]);
-    int subscribers = atoi(argv[4]);
-    int seconds = atoi(argv[6]);
+    int publishers = number(argv[2]);
+    int in_flight = number(argv[3]);
+    int subscribers = number(argv[4]);
+    int seconds = number(argv[6]);
     int poller = epoll_create1(0);
     require(publishers > 0 && publishers + subscribers <= MAX_CLIENTS && in_flight <= MAX_IN_FLIGHT,
             "checking the limits");
     for (int i = 0; i < publishers + subscribers; i++) {
-        clients[i].fd = open_client(atoi(argv[1]), i < publishers ? -1 : atoi(argv[5]));
+        clients[i].fd = open_client(number(argv[1]), i < publishers ? -1 : number(argv[5]));
         epoll_ctl(poller, EPOLL_CTL_ADD, clients[i].fd, &(struct epoll_event){EPOLLIN, {.fd = i}});
     }
     long total = 0;

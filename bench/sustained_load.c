@@ -183,6 +183,7 @@ static void *produce(void *context)
     uint64_t first = (uint64_t)leader->producers++ * (uint64_t)load->in_flight;
     int fd = connect_to(leader->port);
     FILE *in = fdopen(fd, "r");
+    require(in != NULL, "fdopen", errno);
     for (uint64_t sent = 0, acked = 0;; acked++) {
         for (; sent - acked < (uint64_t)load->in_flight; sent++) {
             sent_us[sent % MAX_IN_FLIGHT] = clock_us(CLOCK_MONOTONIC);
@@ -235,6 +236,7 @@ static void *consume(void *context)
     int64_t offsets[MAX_PARTITIONS] = {0};
     int fd = connect_to(leader->port);
     FILE *in = fdopen(fd, "r");
+    require(in != NULL, "fdopen", errno);
     for (;;) {
         begin_frame(&request, FETCH, FETCH_VERSION);
         put(&request, -1, 4);       /* replica id */

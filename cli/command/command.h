@@ -17,14 +17,9 @@
     {                                                   \
         "zk-tls-config-file", "file", "", OPTION_HIDDEN \
     }
-#define OPTION_BOOTSTRAP_CONTROLLER                                               \
-    {                                                                             \
-        "bootstrap-controller", "host:port,...", "The controllers to connect to." \
-    }
-#define OPTION_COMMAND_CONFIG                                               \
-    {                                                                       \
-        "command-config", "file", "A properties file with client settings." \
-    }
+#define OPTION_BOOTSTRAP_CONTROLLER \
+    {"bootstrap-controller", "host:port,...", "The controllers to connect to."}
+#define OPTION_COMMAND_CONFIG {"command-config", "file", "A properties file with client settings."}
 
 struct command;
 

@@ -202,6 +202,7 @@ static enum status run_command(struct plan *plan, const char *name, const char *
         return STATUS_OK;
     }
     char bytes[OUTPUT_MAX_BYTES + 1];
+    /* NOLINTNEXTLINE(*-command-processor, *.GenericTaint): the variable is a command by design */
     FILE *shell = popen(variable(name), "re");
     size_t length = shell != NULL ? fread(bytes, 1, sizeof bytes, shell) : 0;
     int ending = shell != NULL ? pclose(shell) : -1;

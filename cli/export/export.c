@@ -21,8 +21,7 @@
 
 enum { PROGRESS_MS = 1000 };
 
-struct export
-{
+struct export {
     const struct export_settings *settings;
     struct arena arena;
     struct source source;

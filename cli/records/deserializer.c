@@ -70,9 +70,9 @@ static void print_real(double value, bool is_float, char text[NUMBER_BYTES])
 
 bool deserializer_print(enum deserializer deserializer, struct view bytes, struct buffer *out)
 {
-    static const size_t sizes[] = {
-        [DESERIALIZER_SHORT] = 2, [DESERIALIZER_INTEGER] = 4, [DESERIALIZER_LONG] = 8,
-        [DESERIALIZER_FLOAT] = 4, [DESERIALIZER_DOUBLE] = 8,  [DESERIALIZER_BOOLEAN] = 1};
+    static const size_t sizes[] = {[DESERIALIZER_SHORT] = 2,  [DESERIALIZER_INTEGER] = 4,
+                                   [DESERIALIZER_LONG] = 8,   [DESERIALIZER_FLOAT] = 4,
+                                   [DESERIALIZER_DOUBLE] = 8, [DESERIALIZER_BOOLEAN] = 1};
     assert(bytes.data != NULL);
     if (deserializer == DESERIALIZER_STRING) {
         buffer_append(out, bytes.data, bytes.length);

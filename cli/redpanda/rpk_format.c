@@ -18,7 +18,7 @@ static const char *parse_text(const char *at, uint8_t *bytes, size_t *length)
             at += *at == '%';
             bytes[(*length)++] = (uint8_t)*at++;
         } else if (escape != NULL) {
-            bytes[(*length)++] = (uint8_t) "\n\r\t\\"[escape - escapes];
+            bytes[(*length)++] = (uint8_t)"\n\r\t\\"[escape - escapes];
             at += 2;
         } else if (at[1] == 'x' && isxdigit((uint8_t)at[2]) && isxdigit((uint8_t)at[3])) {
             bytes[(*length)++] = (uint8_t)strtol((char[]){at[2], at[3], 0}, NULL, 16);

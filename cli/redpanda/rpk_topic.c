@@ -269,10 +269,10 @@ int rpk_topic_describe(struct rpk_call *call)
     rpk_values(call, "print-all|a|print-configs|c|print-partitions|p|print-summary|s");
     int file =
         rpk_expect_words(call, false) && rpk_prepare(call) ? memfd_create("rpk", MFD_CLOEXEC) : -1;
-    if (file < 0) {
+    FILE *out = file >= 0 ? fdopen(file, "w") : NULL;
+    if (out == NULL) {
         return 1;
     }
-    FILE *out = fdopen(file, "w");
     EACH(setting, call->settings) {
         fprintf(out, "%s=", setting->key);
         for (const char *at = setting->value; *at != '\0'; at++) {

@@ -5,14 +5,10 @@
 #include "cli/command/command.h"
 
 /* `only_with` names the sub-commands, or is null. */
-#define OPTION_ACCEPT_LOSS(only_with)                                                              \
-    {                                                                                              \
-        "accept-loss", NULL, "Go ahead without the items that are listed as losses.", 0, only_with \
-    }
-#define OPTION_DRY_RUN(only_with)                                             \
-    {                                                                         \
-        "dry-run", NULL, "List the losses, and change nothing.", 0, only_with \
-    }
+#define OPTION_ACCEPT_LOSS(only_with) \
+    {"accept-loss", NULL, "Go ahead without the items that are listed as losses.", 0, only_with}
+#define OPTION_DRY_RUN(only_with) \
+    {"dry-run", NULL, "List the losses, and change nothing.", 0, only_with}
 
 /* Prints the heading and the losses on stderr, unless there are none. Returns 0 if there are none
  * or they are accepted. Else it names --accept-loss, if the command has it, and returns 1. */

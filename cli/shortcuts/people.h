@@ -4,10 +4,8 @@
 
 #include "cli/command/command.h"
 
-#define OPTION_PROFILE                                                                       \
-    {                                                                                        \
-        "profile", "name", "A connection of `ottla profile`; the default is $OTTLA_PROFILE." \
-    }
+#define OPTION_PROFILE \
+    {"profile", "name", "A connection of `ottla profile`; the default is $OTTLA_PROFILE."}
 
 /* The rows that people_connect reads. */
 #define OPTIONS_PEOPLE                                                             \
@@ -17,14 +15,8 @@
     {                                                                              \
         "command-property|X", "key=value", "A client setting.", OPTION_REPEATS     \
     }
-#define OPTION_JSON                 \
-    {                               \
-        "json", NULL, "Print JSON." \
-    }
-#define OPTION_YES                                                  \
-    {                                                               \
-        "yes|y", NULL, "Do not ask for confirmation on a terminal." \
-    }
+#define OPTION_JSON {"json", NULL, "Print JSON."}
+#define OPTION_YES {"yes|y", NULL, "Do not ask for confirmation on a terminal."}
 
 /* The entry functions; words[0] is the command's name. They return the exit code. */
 int people_topic_main(int count, char **words);

@@ -7,12 +7,10 @@
 #include "client/schemas/remote_registry.h"
 
 #define PEOPLE_DEFAULT_REGISTRY "http://localhost:9404/registry"
-#define OPTION_REGISTRY                                                              \
-    {                                                                                \
-        "registry", "url",                                                           \
-            "The Schema Registry; the default is $OTTLA_SCHEMA_REGISTRY_URL, "       \
-            "else " PEOPLE_DEFAULT_REGISTRY " if that belongs to the named cluster." \
-    }
+#define OPTION_REGISTRY                                                 \
+    {"registry", "url",                                                 \
+     "The Schema Registry; the default is $OTTLA_SCHEMA_REGISTRY_URL, " \
+     "else " PEOPLE_DEFAULT_REGISTRY " if that belongs to the named cluster."}
 
 /* The registry of that option and of command->props. */
 struct remote_registry people_registry(struct command *command);

@@ -151,7 +151,7 @@ static void print_offsets(struct arena *arena, struct partition_offsets offsets)
         struct {
             const char *name;
             const struct partition_offset *row;
-        } * items;
+        } *items;
         int32_t count;
     } lines = {0};
     EACH(row, offsets) {

@@ -69,12 +69,11 @@ int binding_compare(const void *a, const void *b)
 }
 
 /* The three requests have the same fields in the same order. */
-#define FIELDS_OF(acl)                                                             \
-    {                                                                              \
-        (acl)->resource_type, view_text((acl)->name), (acl)->pattern_type,         \
-            view_text((acl)->principal), view_text((acl)->host), (acl)->operation, \
-            (acl)->permission                                                      \
-    }
+#define FIELDS_OF(acl)                                    \
+    {(acl)->resource_type,   view_text((acl)->name),      \
+     (acl)->pattern_type,    view_text((acl)->principal), \
+     view_text((acl)->host), (acl)->operation,            \
+     (acl)->permission}
 
 bool admin_describe_acls(struct client *client, struct arena *arena, const struct binding *filter,
                          struct bindings *found)

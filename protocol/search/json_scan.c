@@ -251,7 +251,7 @@ static size_t take_escape(struct view *text, uint8_t *out)
     if (unit < 0) {
         const char *letter =
             text->length > 1 ? memchr(letters, text->data[1], sizeof letters - 1) : NULL;
-        *out = letter != NULL ? (uint8_t) "\"\\/\b\f\n\r\t"[letter - letters] : '\\';
+        *out = letter != NULL ? (uint8_t)"\"\\/\b\f\n\r\t"[letter - letters] : '\\';
         *text = after(*text, letter != NULL ? 2 : 1);
         return 1;
     }

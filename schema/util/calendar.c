@@ -66,7 +66,7 @@ static bool take(const char **text, const char *pattern, int numbers[static 3])
 {
     memset(numbers, 0, 3 * sizeof *numbers);
     for (; *pattern != 0; pattern++, ++*text) {
-        if (isdigit((uint8_t)*pattern) && isdigit((uint8_t) * *text)) {
+        if (isdigit((uint8_t)*pattern) && isdigit((uint8_t)**text)) {
             assert(*pattern <= '2');
             numbers[*pattern - '0'] = numbers[*pattern - '0'] * 10 + (**text - '0');
         } else if (**text != *pattern) {
@@ -88,8 +88,7 @@ int64_t calendar_take_fraction(const char **text)
 {
     int64_t nanos = 0;
     if (**text == '.' && isdigit((uint8_t)(*text)[1])) {
-        for (int64_t unit = SECOND_NANOS / 10; isdigit((uint8_t) * ++*text) && unit > 0;
-             unit /= 10) {
+        for (int64_t unit = SECOND_NANOS / 10; isdigit((uint8_t)*++*text) && unit > 0; unit /= 10) {
             nanos += unit * (**text - '0');
         }
     }

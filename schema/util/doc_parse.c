@@ -18,7 +18,7 @@ static void read_escape(struct scanner *in, struct sink *out)
     }
     in->at++;
     uint32_t code =
-        *letter == 'u' ? scanner_utf16(in) : (uint8_t) "\"\\/\b\f\n\r\t"[letter - letters];
+        *letter == 'u' ? scanner_utf16(in) : (uint8_t)"\"\\/\b\f\n\r\t"[letter - letters];
     if (code == 0) {
         sink_text(out, DOC_NUL);
     } else {

@@ -294,7 +294,7 @@ static enum status copy_content(struct replica_copy *copy, const char *name, str
 
 static enum status copy_file(struct replica_copy *copy, size_t *budget)
 {
-    assert(copy->name_position<copy->names.length && * budget> 0);
+    assert(copy->name_position < copy->names.length && *budget > 0);
     const char *name = (const char *)copy->names.data + copy->name_position;
     char path[FILE_PATH_MAX];
     struct file *from = NULL;

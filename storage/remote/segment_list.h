@@ -22,7 +22,7 @@ struct segment_list {
     struct listed_segment {
         struct remote_segment segment;
         int64_t record_offset;
-    } * items;
+    } *items;
     size_t first; /* the items before it are expired */
     size_t count;
     size_t capacity;

@@ -160,7 +160,7 @@ class Pipeline(Chaos):
         ends = [max(o for p, o in output if p == partition) + 1 for partition in range(PARTITIONS)]
         wait_for(
             f"the consumer of the output at {ends}",
-            lambda: all(map(int.__ge__, self.offsets(READERS, OUTPUT) or [-1], ends)),
+            lambda: all(map(int.__ge__, self.offsets(READERS, OUTPUT) or [-1], ends, strict=False)),
             HEAL_S,
         )
         self.kill_worker(self.output_reader)

@@ -1,4 +1,4 @@
-"""Installs the pinned pytest and PyYAML, and imports them into any interpreter that runs a script."""
+"""Installs the pinned pytest and PyYAML, and imports them into any interpreter of a script."""
 
 import importlib
 import sys

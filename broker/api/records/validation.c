@@ -55,7 +55,7 @@ static bool run_checks(struct validation *validation, struct batch_checker *chec
     int64_t before = *credit;
     struct quota_span span;
     quota_span_begin(&span, validation->request, validation->request->home);
-    while (validation->next<validation->count && * credit> 0) {
+    while (validation->next < validation->count && *credit > 0) {
         struct batch_check *check = &validation->checks[validation->next];
         if (check->settings == NULL || batch_checker_run(checker, check, credit)) {
             validation->next++;

@@ -203,8 +203,8 @@ static const char *acl_term(struct walked at, const struct message_field *field)
 {
     static const char *const patterns[ACL_PATTERN_END] = {
         [ACL_MATCH] = "Match", [ACL_LITERAL] = "Literal", [ACL_PREFIXED] = "Prefixed"};
-    static const char *const permissions[ACL_PERMISSION_END] = {
-        [ACL_DENY] = "Deny", [ACL_ALLOW] = "Allow"};
+    static const char *const permissions[ACL_PERMISSION_END] = {[ACL_DENY] = "Deny",
+                                                                [ACL_ALLOW] = "Allow"};
     if (field->kind != FIELD_INT8 || walk_find(at, "permissionType", FIELD_INT8) == NULL) {
         return NULL;
     }

@@ -35,10 +35,8 @@ struct binding {
     bool is_always_set; /* also in a result with an error */
 };
 
-#define BIND(name, member, size, is_always_set)                             \
-    {                                                                       \
-        name, offsetof(struct share_operation, member), size, is_always_set \
-    }
+#define BIND(name, member, size, is_always_set) \
+    {name, offsetof(struct share_operation, member), size, is_always_set}
 
 static const struct binding bindings[] = {
     BIND("partition", partition, sizeof(int32_t), true),

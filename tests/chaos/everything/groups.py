@@ -49,7 +49,8 @@ class OffsetGroup(Group):
 
     def check_offsets(self, cluster, done):
         found = cluster.committed(self.group, self.topic, self.PARTITIONS)
-        require(all(map(int.__ge__, found, done)), f"offsets {found} after a commit of {done}")
+        has_kept = all(map(int.__ge__, found, done, strict=False))
+        require(has_kept, f"offsets {found} after a commit of {done}")
 
     def check(self):
         super().check()

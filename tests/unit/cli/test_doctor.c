@@ -73,7 +73,7 @@ END_TEST
 
 START_TEST(live_findings_are_merged_with_causes_first)
 {
-    struct describe_load_response_finding live[] = {
+    static struct describe_load_response_finding live[] = {
         {VIEW_LITERAL("group"), false, VIEW_LITERAL("g"), VIEW_LITERAL("Stuck."), .since_ms = 1},
         {VIEW_LITERAL("sync"), false, VIEW_LITERAL("/d"), VIEW_LITERAL("Slow."), .since_ms = 9},
         {VIEW_LITERAL("sync"), false, VIEW_LITERAL("/d"), VIEW_LITERAL("Slow."), .since_ms = 5}};

@@ -251,7 +251,7 @@ START_TEST(no_edit_of_the_location_leads_to_an_empty_journal)
         struct buffer text = {0};
         struct journal_link *link;
         buffer_append(&text, good.data, good.length);
-        text.data[sim_disk_random(text.length)] = (uint8_t) "\0\n 9/-x\xff"[sim_disk_random(8)];
+        text.data[sim_disk_random(text.length)] = (uint8_t)"\0\n 9/-x\xff"[sim_disk_random(8)];
         text.length = i % 4 == 0 ? sim_disk_random(text.length) : text.length;
         OK(file_replace(path, (struct view){text.data, text.length}, false));
         if (journal_link_open("/data", NULL, 0, &link) == STATUS_OK) {

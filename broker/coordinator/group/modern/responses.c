@@ -56,10 +56,8 @@ struct topic_run *modern_runs(struct modern_call *call, const struct assignment 
     return runs;
 }
 
-#define TOP_LEVEL(api, type)                                                         \
-    {                                                                                \
-        api, offsetof(struct type, error_code), offsetof(struct type, error_message) \
-    }
+#define TOP_LEVEL(api, type) \
+    {api, offsetof(struct type, error_code), offsetof(struct type, error_message)}
 
 static const struct top_level_error {
     enum api_key api;

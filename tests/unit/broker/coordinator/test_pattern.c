@@ -75,7 +75,7 @@ START_TEST(results_are_right_after_the_cache_is_cleared)
     for (int round = 0; round < 1000; round++) {
         uint8_t id[40];
         for (size_t i = 0; i < sizeof id; i++) {
-            id[i] = (uint8_t) "ab"[rand_r(&seed) % 2];
+            id[i] = (uint8_t)"ab"[rand_r(&seed) % 2];
         }
         ck_assert_int_eq(id_pattern_match(pattern, (struct view){id, sizeof id}),
                          id[sizeof id - 16] == 'a' ? STATUS_OK : STATUS_NOT_FOUND);
