@@ -5,6 +5,7 @@ import gzip
 import struct
 import time
 import zlib
+from compression.zstd import compress as zstd
 
 import wire
 
@@ -24,13 +25,6 @@ def lz4(data):
     lib.LZ4F_compressFrame.restype = ctypes.c_size_t
     size = lib.LZ4F_compressFrame(out, ctypes.c_size_t(len(out)), data,
                                   ctypes.c_size_t(len(data)), None)
-    return out.raw[:size]
-
-
-def zstd(data):
-    lib, out = ctypes.CDLL("libzstd.so.1"), ctypes.create_string_buffer(len(data) * 2 + 1024)
-    lib.ZSTD_compress.restype = ctypes.c_size_t
-    size = lib.ZSTD_compress(out, ctypes.c_size_t(len(out)), data, ctypes.c_size_t(len(data)), 3)
     return out.raw[:size]
 
 

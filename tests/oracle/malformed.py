@@ -11,7 +11,7 @@ import zlib
 
 import batches
 import wire
-from compression import GZIP, LZ4, NAMES, SNAPPY, ZSTD, lz4_frame, xerial
+from framing import GZIP, LZ4, NAMES, SNAPPY, ZSTD, lz4_frame, xerial
 from world import I32, I64
 
 COMPRESSORS = {0: bytes, **batches.CODECS, LZ4: lz4_frame}

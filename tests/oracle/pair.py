@@ -12,7 +12,7 @@ import select
 import struct
 import time
 
-import compression
+import framing
 import wire
 
 PARKED, CLOSED, TIMEOUT = "PARKED", "CLOSED", "TIMEOUT"
@@ -186,7 +186,7 @@ class Side:
         return value
 
     def batches(self, data):
-        found = compression.read_batches(data)
+        found = framing.read_batches(data)
         for one in found:
             one["producer_id"] = self.words.get(one["producer_id"], one["producer_id"])
             if one["attributes"] & 8:  # the broker's time, which counts for every record
@@ -208,7 +208,7 @@ def with_needed_aborts(partition):
     """A partition of Fetch without the aborted transactions that start after its records."""
     partition = dict(partition)
     aborted = partition.pop("abortedTransactions")
-    batches = compression.read_batches(partition["records"] or b"")
+    batches = framing.read_batches(partition["records"] or b"")
     if not batches:
         return {**partition, "abortedTransactions without records": aborted and []}
     end = batches[-1]["base_offset"] + batches[-1]["last_delta"]

@@ -8,7 +8,7 @@ import random
 import time
 
 import batches
-import compression
+import framing
 import wire
 from client import wait_for
 from topics import APPEND, DELETE, SET, SUBTRACT, TOPIC
@@ -142,7 +142,7 @@ def setting_effects(world):
                   [1000, 2000], 2),
         # First in its segment, so that it does not matter when retention runs.
         wire.batch([b"ahead"], times=[now + 900_000], key=b"c"),
-        wire.batch([b"recent"], times=[now - 60_000], key=b"b", codec=compression.GZIP),
+        wire.batch([b"recent"], times=[now - 60_000], key=b"b", codec=framing.GZIP),
         wire.batch([b"no key"], times=[now - 50_000]),
     ]
     for topic, pair.note in notes.items():
@@ -160,7 +160,7 @@ def size_limits(world):
     """Batches at each size limit and one byte above it, also after recompression."""
 
     def zeros(size):
-        return wire.batch([bytes(size)], codec=compression.GZIP)
+        return wire.batch([bytes(size)], codec=framing.GZIP)
 
     of_size, uncompressed = batches.of_size, {"compression.type": "uncompressed"}
     noise = wire.batch([random.Random(1).randbytes(920)])
@@ -175,7 +175,7 @@ def size_limits(world):
         ({"max.decompressed.message.bytes": 1000}, [of_size(5000)]),
         (
             {"max.decompressed.message.bytes": 1000},
-            [wire.batch([bytes(600)] * 3, codec=compression.GZIP)],
+            [wire.batch([bytes(600)] * 3, codec=framing.GZIP)],
         ),
     ]
     for configs, produced in cases:
