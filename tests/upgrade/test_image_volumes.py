@@ -86,7 +86,9 @@ class RedpandaStaysOpen(Volumes):
         self.check()
 
     def check(self):
-        assert call(self.node.start().ready().admin + USERS) == ["admin"]
+        users = self.node.start().ready().admin + USERS
+        assert call(users, user("admin")) == {}  # an init container repeats its call
+        assert call(users, login=LOGIN) == ["admin"]
         self.node.stop()
         assert ":808" in self.node.output(*self.node.words, "--print-settings")
 
