@@ -13,28 +13,43 @@
     <module>spring</module>
   </modules>
   <properties>
-    <maven.compiler.release>11</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
     <dependency>
       <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId>
-      <version>5.14.4</version><scope>provided</scope>
+      <version>6.1.3</version><scope>provided</scope>
     </dependency>
   </dependencies>
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-compiler-plugin</artifactId><version>3.13.0</version>
+        <artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version>
         <configuration>
           <compilerArgs><arg>-Xlint:all,-classfile</arg><arg>-Xdoclint:all,-missing</arg></compilerArgs>
         </configuration>
       </plugin>
-      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version></plugin>
-      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
+      <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
       <plugin>
-        <groupId>com.spotify.fmt</groupId><artifactId>fmt-maven-plugin</artifactId><version>2.25</version>
+        <artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version>
+        <configuration>
+          <rules><requireMavenVersion><version>3.10</version></requireMavenVersion></rules>
+        </configuration>
+        <executions><execution><goals><goal>enforce</goal></goals></execution></executions>
+      </plugin>
+      <plugin>
+        <groupId>com.spotify.fmt</groupId><artifactId>fmt-maven-plugin</artifactId>
+        <version>2.29</version>
+        <dependencies>
+          <!-- The plugin's own formatter cannot parse Java 25's compact source files. -->
+          <dependency>
+            <groupId>com.google.googlejavaformat</groupId>
+            <artifactId>google-java-format</artifactId><version>2.0.0</version>
+          </dependency>
+        </dependencies>
       </plugin>
     </plugins>
   </build>

@@ -6,7 +6,7 @@
   <artifactId>ottla-junit</artifactId>
   <dependencies>
     <dependency>
-      <groupId>com.grack</groupId><artifactId>nanojson</artifactId><version>1.9</version>
+      <groupId>com.grack</groupId><artifactId>nanojson</artifactId><version>1.10</version>
     </dependency>
   </dependencies>
 </project>

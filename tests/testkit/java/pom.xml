@@ -3,8 +3,9 @@
   <groupId>tests</groupId><artifactId>application</artifactId><version>1</version>
   <parent>
     <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version><relativePath/>
+    <version>4.2.1</version><relativePath/>
   </parent>
+  <properties><java.version>25</java.version></properties>
   <dependencies>
     <dependency>
       <groupId>ottla</groupId><artifactId>ottla-spring</artifactId>

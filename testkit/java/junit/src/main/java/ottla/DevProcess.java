@@ -6,11 +6,9 @@ import com.grack.nanojson.JsonObject;
 import com.grack.nanojson.JsonParser;
 import com.grack.nanojson.JsonParserException;
 import com.grack.nanojson.JsonWriter;
-import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
@@ -47,8 +45,7 @@ final class DevProcess {
           "Cannot run Ottla, which needs glibc 2.34 and an executable java.io.tmpdir: " + e, e);
     }
     try {
-      String line =
-          new BufferedReader(new InputStreamReader(dev.process.getInputStream(), UTF_8)).readLine();
+      String line = dev.process.inputReader(UTF_8).readLine();
       dev.ready = JsonParser.object().from(line == null ? "" : line);
       return dev;
     } catch (IOException | JsonParserException e) {

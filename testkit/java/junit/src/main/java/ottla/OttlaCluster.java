@@ -2,7 +2,6 @@ package ottla;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
-import static java.util.stream.Collectors.toUnmodifiableList;
 
 import com.grack.nanojson.JsonObject;
 import java.net.URLEncoder;
@@ -113,7 +112,7 @@ public final class OttlaCluster
   public List<OttlaNode> getNodes() {
     return running().ready().getArray("nodes").stream()
         .map(node -> new OttlaNode(running(), (JsonObject) node))
-        .collect(toUnmodifiableList());
+        .toList();
   }
 
   /** Waits until a running node leads the partition. */
