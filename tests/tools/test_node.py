@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Dispatch by name, kafka-storage, kafka-server-start, kafka-server-stop and kafka-run-class."""
 
-import contextlib
+import ctypes
 import os
 import re
 import shutil
@@ -14,6 +14,10 @@ from harness import BINARY, fails, file_with, main, ours, same, scratch, server,
 import ottla
 from client import wait_for
 from leash import on_leash
+
+# A Python that was built with old kernel headers has no functions for these system calls.
+PIDFD_SEND_SIGNAL, PIDFD_OPEN = 424, 434
+syscall = ctypes.CDLL(None).syscall
 
 
 def install():
@@ -91,8 +95,9 @@ def test_start_and_stop():
         for node, command in commands.items()
     }
     started = run(folder, "kafka-server-start", "-daemon", "3.properties", "--override=node.id=3")
-    daemon = os.pidfd_open(int(re.search(r"process (\d+)", started.stderr)[1]))
+    daemon = syscall(PIDFD_OPEN, int(re.search(r"process (\d+)", started.stderr)[1]), 0)
     try:
+        assert daemon >= 0
         assert started.returncode == 0
         for port in ports.values():
             wait_for("a broker", lambda port=port: ottla.answers(port))
@@ -111,8 +116,7 @@ def test_start_and_stop():
     finally:
         for broker in brokers.values():
             broker.kill()
-        with contextlib.suppress(ProcessLookupError):
-            signal.pidfd_send_signal(daemon, signal.SIGKILL)
+        syscall(PIDFD_SEND_SIGNAL, daemon, signal.SIGKILL, None, 0)  # fails if it has ended
     fails("No such file", "kafka-server-start", "-daemon", os.path.join(folder, "missing"))
     fails("USAGE", "kafka-server-start", "--override", "a=b")
 
