@@ -16,6 +16,7 @@ from pathlib import Path
 
 import cases
 import kafka_peer
+import toolchains
 from certificates import expired_validity
 from leash import on_leash
 from ottla import BINARY, TOP, Broker, BrokerError, free_port
@@ -58,6 +59,8 @@ class Workshop:
         self.folder = Path(folder)
         self.count, self.differences = 0, []
         command = kafka_peer.java_command(os.path.join(TOP, "tests", "cluster", "TlsPeer.java"))
+        # Ottla's rules are Java 17's. Java 25 rejects more suites and wildcard names.
+        command[0] = toolchains.java_17() + "/bin/java"
         command.insert(1, "--add-exports=java.base/sun.security.tools.keytool=ALL-UNNAMED")
         self.java = subprocess.Popen(
             command,
