@@ -1,16 +1,20 @@
+<!-- The runtime has the version of the connector. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>tests</groupId><artifactId>connect</artifactId><version>1</version>
   <packaging>pom</packaging>
   <dependencies>
     <dependency>
-      <groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>4.3.1</version>
+      <groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>4.3.2</version>
     </dependency>
     <dependency>
-      <groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId><version>4.3.1</version>
+      <groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId><version>4.3.2</version>
     </dependency>
     <dependency>
-      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version>
+      <groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>2.0.20</version>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version>
     </dependency>
   </dependencies>
 </project>

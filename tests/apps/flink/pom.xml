@@ -1,3 +1,4 @@
+<!-- Flink has the minor version for which the connector is built. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>tests</groupId><artifactId>flink</artifactId><version>1</version>
@@ -16,7 +17,10 @@
       <groupId>org.apache.flink</groupId><artifactId>flink-connector-base</artifactId><version>2.2.1</version>
     </dependency>
     <dependency>
-      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version>
+      <groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>2.0.20</version>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version>
     </dependency>
   </dependencies>
 </project>

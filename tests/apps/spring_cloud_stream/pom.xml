@@ -4,13 +4,13 @@
   <packaging>pom</packaging>
   <parent>
     <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version><relativePath/>
+    <version>4.2.1</version><relativePath/>
   </parent>
   <dependencyManagement>
     <dependencies>
       <dependency>
         <groupId>org.springframework.cloud</groupId><artifactId>spring-cloud-dependencies</artifactId>
-        <version>2026.0.0</version><type>pom</type><scope>import</scope>
+        <version>2026.0.1</version><type>pom</type><scope>import</scope>
       </dependency>
     </dependencies>
   </dependencyManagement>

@@ -4,7 +4,7 @@
   <packaging>pom</packaging>
   <parent>
     <groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version><relativePath/>
+    <version>4.2.1</version><relativePath/>
   </parent>
   <dependencies>
     <dependency>

@@ -3,7 +3,7 @@
   <groupId>tests</groupId><artifactId>modules</artifactId><version>1</version>
   <packaging>pom</packaging>
   <dependencies>
-    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId><version>2.0.2</version></dependency>
-    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-redpanda</artifactId><version>2.0.2</version></dependency>
+    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId><version>2.0.5</version></dependency>
+    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-redpanda</artifactId><version>2.0.5</version></dependency>
   </dependencies>
 </project>
