@@ -1,10 +1,14 @@
 """Changes a broker's files on disk, or drops them from the page cache."""
 
+import ctypes
+import errno
 import os
 import struct
 
 import cases
 from wire import crc32c
+
+RWF_NOWAIT = 8
 
 
 def flip(path, position, bit=6):
@@ -24,13 +28,15 @@ def evict(path):
 
 def skip_without_eviction(path):
     """A file on tmpfs never leaves the page cache. Call this before evict(): it reads the file."""
+    byte = ctypes.create_string_buffer(1)
+    iovec = struct.pack("PN", ctypes.addressof(byte), 1)
+    preadv2 = ctypes.CDLL(None, use_errno=True).preadv2  # portable builds of Python lack it
     with open(path, "rb") as file:
-        try:
-            os.preadv(file.fileno(), [bytearray(1)], 0, os.RWF_NOWAIT)
-        except BlockingIOError:
-            file.read()  # waits for the readahead
-        except OSError as error:
-            raise cases.Skip(f"TMPDIR has no page cache to miss: {error}") from error
+        if preadv2(file.fileno(), iovec, 1, ctypes.c_long(0), RWF_NOWAIT) >= 0:
+            return
+        if (error := ctypes.get_errno()) != errno.EAGAIN:
+            raise cases.Skip(f"TMPDIR has no page cache to miss: {os.strerror(error)}")
+        file.read()  # waits for the readahead
 
 
 def with_checksums(batches):
