@@ -18,7 +18,7 @@ from jobs import log_path
 from leash import on_leash
 from ottla import free_port
 
-VERSION = "26.8.4"
+VERSION = "26.7.3"
 CLIENT, SECRET = "console", "a secret/with:signs"
 PUBLIC_CLIENT = "plain"  # without a secret, and without the mapper of the audience
 COMMAND_CLIENT = "cli"  # public, with the device grant
