@@ -1,14 +1,15 @@
 # shellcheck shell=bash
 # The language toolchains of the tests and the release. Sourced after common.sh.
-# The one on PATH is used if it is new enough. Otherwise conda-forge's is installed into the cache.
+# The one on PATH is used if it is new enough. Otherwise the pinned one is installed into the cache.
 
 # Any such Go downloads the release that a go.mod requires.
-# PROGRAM  AT LEAST  PACKAGE           ARGUMENT THAT PRINTS THE VERSION
+# PROGRAM  AT LEAST  VERSION BY  INSTALLED BY
 TOOLCHAINS='
-python3    3.15      python==3.15.1    --version
-node       26        nodejs==26.10.0   --version
-java       25        openjdk==25.0.2   --version
-go         1.21      go-nocgo==1.26.3  version'
+python3    3.15      --version   conda_programs python==3.15.1
+node       26        --version   conda_programs nodejs==26.10.0
+java       25        --version   conda_programs openjdk==25.0.2
+mvn        3.10      --version   maven_programs 3.10.3
+go         1.21      version     conda_programs go-nocgo==1.26.3'
 
 # made_once FOLDER COMMAND..: runs the command, unless it has filled the folder before.
 made_once() (
@@ -39,15 +40,24 @@ conda_programs() {
   echo "$prefix/bin"
 }
 
+# maven_programs VERSION: prints the folder with that mvn, which an older Maven downloads.
+maven_programs() {
+  local prefix=$CACHE/maven-$1
+  made_once "$prefix" logged mvn -q -B dependency:unpack "-DoutputDirectory=$prefix" \
+    "-Dartifact=org.apache.maven:apache-maven:$1:tar.gz:bin" "-DmarkersDirectory=$prefix" ||
+    die "could not install Maven $1"
+  echo "$prefix/apache-maven-$1/bin"
+}
+
 # toolchain PROGRAM: prints the path of that program of the table.
 toolchain() {
-  local least package argument folder
-  read -r _ least package argument < <(grep "^$1 " <<<"$TOOLCHAINS")
+  local least argument installer package folder
+  read -r _ least argument installer package < <(grep "^$1 " <<<"$TOOLCHAINS")
   if [[ $(cd "$TOP" && "$1" "$argument" 2>/dev/null) =~ [0-9]+(\.[0-9]+)* ]] &&
     printf '%s\n' "$least" "${BASH_REMATCH[0]}" | sort --version-sort --check=quiet; then
     command -v "$1"
   else
-    folder=$(conda_programs "$package") && echo "$folder/$1"
+    folder=$("$installer" "$package") && echo "$folder/$1"
   fi
 }
 

@@ -14,7 +14,7 @@ JAVA_VERSIONS = ("0.10.0.1", "0.10.2.2", "1.1.1")
 
 
 def python(script):
-    folder = toolchains.venv(str(FOLDER / "requirements.txt"))
+    folder = toolchains.venv(str(FOLDER / "requirements.txt"), toolchains.python_3_11())
     return [os.path.join(folder, "bin", "python"), str(FOLDER / script)]
 
 

@@ -24,13 +24,11 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-import conda
 import kafka_peer
 import toolchains
 
 FOLDER = Path(toolchains.CLIENTS)
 SCRIPT = FOLDER / "python" / "steady.py"
-OLD_PYTHON = "3.11.14"  # confluent-kafka 2.1 has no wheel for a later Python
 
 
 class Steady(NamedTuple):
@@ -45,11 +43,11 @@ def python(client):
 
 def old_confluent(release):
     """The wheel contains librdkafka of the same release."""
-    interpreter = Path(conda.programs("python==" + OLD_PYTHON), "python3")
+    interpreter = toolchains.python_3_11()  # confluent-kafka 2.1 has no wheel for a later one
     with toolchains.cached("confluent-kafka-" + release, []) as (folder, new):
         if new:
             pip = [toolchains.python(), "-m", "pip", "install", "--quiet", "--target", folder]
-            wheel = ["--only-binary=:all:", "--python-version", OLD_PYTHON, "--no-deps"]
+            wheel = ["--only-binary=:all:", "--python-version", "3.11", "--no-deps"]
             toolchains.run([*pip, *wheel, "confluent-kafka==" + release])
     return ["env", "PYTHONPATH=" + folder, interpreter, SCRIPT, "confluent"]
 

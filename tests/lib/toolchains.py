@@ -94,11 +94,11 @@ def cached(kind, paths):
         open(done, "w").close()
 
 
-def venv(wanted=os.path.join(CLIENTS, "requirements.txt")):
+def venv(wanted=os.path.join(CLIENTS, "requirements.txt"), interpreter=sys.executable):
     """The folder of the virtual environment with these requirements."""
     with cached("venv", [wanted]) as (folder, new):
         if new:
-            run([sys.executable, "-m", "venv", folder])
+            run([interpreter, "-m", "venv", folder])
             run([os.path.join(folder, "bin", "pip"), "install", "--quiet",
                  "--disable-pip-version-check", "--no-deps", "-r", wanted])
     return folder
@@ -116,9 +116,24 @@ def enter_venv(layer, folder=CLIENTS):
 
 
 def program(name):
-    """The path of go, node or java, in the version that the project requires."""
+    """The path of go, node, java or mvn, in the version that the project requires."""
     assert not os.environ.get("OTTLA_NO_RUNTIMES"), "the case needs the tag go, node or jvm"
     return os.path.realpath(ask("toolchain", name))
+
+
+def use(*names):
+    """Makes this process and its children find these programs on PATH."""
+    for name in names:
+        path = program(name)
+        if os.path.realpath(shutil.which(name) or "/") != path:
+            os.environ["PATH"] = os.path.dirname(path) + os.pathsep + os.environ["PATH"]
+        if name == "java":
+            os.environ["JAVA_HOME"] = os.path.dirname(os.path.dirname(path))
+
+
+def python_3_11():
+    """The interpreter for old clients that do not work on a later Python."""
+    return os.path.join(ask("conda_programs", "python==3.11.14"), "python3")
 
 
 def java_17():

@@ -73,7 +73,7 @@ def main(arguments):
     tests = [test for test in tests if (test.run_name, test.name) not in report.covered]
     if options.reference:
         prepare.shell("install_packages", *prepare.JAVA.split())
-        prepare.use("java")
+        prepare.use("java", "mvn")
     prepare.prepare(tests)
     return run(tests, options, report)
 

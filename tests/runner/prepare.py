@@ -4,7 +4,6 @@ import os
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import catalog
 import pytest_setup
@@ -88,16 +87,11 @@ def install_pytest():
         sys.exit(f"test: cannot install pytest: {why}")
 
 
-def use(name):
-    """Makes the tests find the required version of a toolchain on PATH."""
+def use(*names):
     try:
-        folder = Path(toolchains.program(name)).parent
+        toolchains.use(*names)
     except toolchains.Missing as why:
-        sys.exit(f"test: cannot install {name}: {why}")
-    if not (found := shutil.which(name)) or Path(found).resolve().parent != folder:
-        os.environ["PATH"] = f"{folder}:{os.environ['PATH']}"
-    if name == "java":
-        os.environ["JAVA_HOME"] = str(folder.parent)
+        sys.exit(f"test: {why}")
 
 
 def prepare(tests):
@@ -108,7 +102,7 @@ def prepare(tests):
     if "lint" in layers:
         use("node")
     if JAVA.split()[0] in packages_of(tests):
-        use("java")
+        use("java", "mvn")
     for variant, targets in sorted(targets_of(tests).items()):
         build(variant, targets)
     fuzzed = [test.name for test in tests if test.layer == "fuzz"]
