@@ -21,6 +21,8 @@ add_project_arguments(cc.get_supported_arguments(
 if cc.get_id() == 'clang'
   # Unlike gcc, clang does not accept the comments that mark the fall-throughs of uthash's macros.
   add_project_arguments('-Wno-implicit-fallthrough', language: 'c')
+  # Its -Wconversion also applies C++'s rules to the enumerations that name constants.
+  add_project_arguments('-Wno-enum-float-conversion', '-Wno-enum-enum-conversion', language: 'c')
 endif
 add_project_arguments('-D_GNU_SOURCE', language: 'c')
 if get_option('planted')
