@@ -42,7 +42,8 @@ def wait_none(client):
 
 def test_a_corrupt_sole_replica_is_named_until_its_topic_is_deleted():
     note_fault()
-    with acls.users() as users, started(1, acls.AUTHORIZER, users) as (cluster, client):
+    settings = acls.AUTHORIZER | {"ottla.http.listener.name": "PLAINTEXT"}  # for the scrape
+    with acls.users() as users, started(1, settings, users) as (cluster, client):
         cluster.create_topic("secret")
         for i in range(20):
             assert client.produce("secret", 0, batch([b"record-%02d" % i + bytes(5000)]))[0] == NONE

@@ -25,6 +25,7 @@ SETTINGS = {
     "broker.session.timeout.ms": 3000,
     "auto.leader.rebalance.enable": "false",
     "log.initial.task.delay.ms": 0,
+    "log.retention.hours": 168,  # only an explicit retention follows the records' timestamps
     "log.retention.check.interval.ms": 50,
     "log.cleaner.backoff.ms": 50,
 }

@@ -3,6 +3,7 @@
 
 import functools
 import sys
+from pathlib import Path
 
 from user_project import HERE, ONLY_LINUX, Project, examples
 
@@ -16,7 +17,11 @@ TAGS = {"*": "ci"}
 def project():
     new = Project("python", "*.whl")
     new.add(toolchains.venv(HERE / "python/requirements.txt") + "/lib", "lib")
-    new.run(f"{sys.executable} -m venv --without-pip .")
+    python = Path(sys.executable).resolve()
+    if python.is_relative_to(Path.home()):  # which the user cannot read
+        new.add(python.parents[1], ".python")
+        python = f".python/bin/{python.name}"
+    new.run(f"{python} -m venv --without-pip .")
     (new.path / "bin/pip").touch(0o755)
     new.write("bin/pip", '#!/bin/sh\nexec python -m pip "$@"\n')
     new.install("pip install")

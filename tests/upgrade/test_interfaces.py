@@ -45,7 +45,9 @@ def key_changes(old, new):
 def keys(release):
     old = key_table(release.git("show", f"{release.commit}:{KEYS}"))
     new = key_table(Path(TOP, KEYS).read_text())
-    del old["broker", "flush.policy"]  # removed, with a step in the changelog
+    # These changes have a step in the changelog.
+    del old["broker", "flush.policy"]
+    old["broker", "default.replication.factor"]["default"] = "3"
     assert len(old) > 400 and not old.keys() - new.keys(), old.keys() - new.keys()
     changes = [one for key in old for one in key_changes(old[key], new[key])]
     assert not changes, changes

@@ -72,8 +72,9 @@ def send_old_hello(cluster, node):
     versions = {"leastVersion": 2, "lastVersion": OLD_PROTOCOL}
     fields = identity(cluster, node) | versions | {"wantedId": 1, "shardCount": 1}
     with wire.Conn(controller_address(cluster[1])) as link:
-        body = wire.encode_fields(fields, wire.MESSAGES["PeerHelloRequest"].fields, 3, False)
-        link.send_body(wire.MESSAGES["PeerHelloRequest"].api, 0, body, False)
+        hello = wire.MESSAGES["PeerHelloRequest"]
+        body = wire.encode_fields(fields, hello.fields, BODY_VERSION, False)
+        link.send_body(hello.api, 0, body, False)
         return link.receive("PeerHello", BODY_VERSION)
 
 
