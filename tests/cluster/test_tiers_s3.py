@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tiered storage and backups on a real S3 server, with injected faults."""
 
+import base64
 import functools
 import json
 import os
@@ -182,8 +183,13 @@ def test_a_listing_of_the_history_skips_the_names_that_stay_in_the_index():
     s3 = server()
     s3.fault = lambda method, path: (403, b"") if method == "DELETE" else None
 
+    def decoded(marker):
+        """Azurite's marker has the last name of the page."""
+        return base64.urlsafe_b64decode(marker[1] + "==").decode()
+
     def numbers(method):
         paths = [unquote(request[1]) for request in s3.requests if request[0] == method]
+        paths = [re.sub(r"marker=([\w-]+)", decoded, path) for path in paths]
         found = (re.search(r"history/(\d{18})", path) for path in paths if "history/" in path)
         return [int(match[1]) if match else 0 for match in found]
 

@@ -240,7 +240,7 @@ def test_an_external_registry_is_shown_within_the_acls(tab):
         other = Tab(tab.context.browser, cluster)
         with other.context:
             page = other.open("/schemas", GUEST)
-            expect(other.row()).to_have_text(["open-value"])
+            expect(other.row()).to_have_text(["open-valueAvro1backward"])
             expect(other.button("Register schema")).to_be_disabled()
             other.goto("/schemas/open-value")
             expect(page.locator(".schema-text")).to_contain_text('"far"')
