@@ -13,10 +13,9 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import archives
 import cases
-import metrics
 import releases
 import wire
-from client import until
+from client import until, wait_log
 from clusters import expect_level
 from format_level import FORMAT_LEVEL
 from test_data import ThreeNodes
@@ -90,15 +89,13 @@ def test_a_node_whose_peers_offer_only_protocol_6():
     with archives.unpack(ThreeNodes, OLD, "killed") as archive:
         cluster, node = archive.cluster, archive.cluster[1]
         before = stored_files(node)
-
-        def has_finding():
-            assert send_old_hello(cluster, 2)["errorCode"] == UNSUPPORTED_VERSION
-            return REMEDY in metrics.get(node, "/api/v1/findings")[1]
-
         with old_peer(cluster, 2) as second, old_peer(cluster, 3) as third:
             cluster.start(1, wait=False)
             until("its hellos", lambda: second.least_versions and third.least_versions)
-            until("the finding", has_finding)
+            response = send_old_hello(cluster, 2)
+            assert response["errorCode"] == UNSUPPORTED_VERSION
+            assert REMEDY in response["errorMessage"]
+            wait_log(node, f"node 3 runs a release before 0.7.0: {REMEDY}")
             cluster.stop(1)
         assert min(second.least_versions + third.least_versions) > OLD_PROTOCOL
         assert stored_files(node) == before
