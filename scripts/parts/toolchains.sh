@@ -40,12 +40,16 @@ conda_programs() {
   echo "$prefix/bin"
 }
 
+# Maven leaves files in its working directory.
+unpack_maven() {
+  mkdir "$1" && logged env -C "$1" mvn -q -B dependency:unpack "-DoutputDirectory=$1" \
+    "-Dartifact=org.apache.maven:apache-maven:$2:tar.gz:bin"
+}
+
 # maven_programs VERSION: prints the folder with that mvn, which an older Maven downloads.
 maven_programs() {
   local prefix=$CACHE/maven-$1
-  made_once "$prefix" logged mvn -q -B dependency:unpack "-DoutputDirectory=$prefix" \
-    "-Dartifact=org.apache.maven:apache-maven:$1:tar.gz:bin" "-DmarkersDirectory=$prefix" ||
-    die "could not install Maven $1"
+  made_once "$prefix" unpack_maven "$prefix" "$1" || die "could not install Maven $1"
   echo "$prefix/apache-maven-$1/bin"
 }
 
