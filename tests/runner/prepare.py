@@ -12,7 +12,7 @@ from layer_table import BUILD, LAYERS, TESTS, TOP, build_dir, is_within
 from plan import variant_of
 
 PACKAGES = (
-    "procps git util-linux iproute2 e2fsprogs xfsprogs kcat openssl curl "
+    "python3-venv procps git util-linux iproute2 e2fsprogs xfsprogs kcat openssl curl "
     "mosquitto-clients ca-certificates check ccache exfatprogs exfat-fuse"
 )
 JAVA = "default-jdk-headless maven libzookeeper-java"

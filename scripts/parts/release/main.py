@@ -45,7 +45,7 @@ STEPS = {
     "chart": Step(packages.chart, "the Helm chart", needs_program=False),
     "manual": Step(manual.archive, "the manual as a site", needs_program=False),
 }
-FOR_ALL = "ca-certificates git"
+FOR_ALL = "ca-certificates git python3-venv"
 FOR_PROGRAM = "ccache dpkg-dev esbuild libseccomp2 make meson ninja-build pkg-config"
 CHECKSUMS = "SHA256SUMS"
 # Meson and the compiler would take these into the program.
