@@ -532,6 +532,7 @@ def test_suites_and_versions():
             "TLS_AES_128_GCM_SHA256",
             "TLS_CHACHA20_POLY1305_SHA256," + good,
             "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA,TLS_EMPTY_RENEGOTIATION_INFO_SCSV",
+            "TLS_RSA_WITH_AES_128_CBC_SHA",
         ):
             shop.check(name + ", server", own | {suites: name}, own, ANONYMOUS)
             shop.check(name + ", client", own, own | {suites: name}, ANONYMOUS)

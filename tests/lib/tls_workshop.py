@@ -61,6 +61,10 @@ class Workshop:
         command = kafka_peer.java_command(os.path.join(TOP, "tests", "cluster", "TlsPeer.java"))
         # Ottla's rules are Java 17's. Java 25 rejects more suites and wildcard names.
         command[0] = toolchains.java_17() + "/bin/java"
+        # Its later updates disable TLS_RSA_*, which a user's peer may still have.
+        policy = Path(toolchains.java_17(), "conf/security/java.security").read_text()
+        (self.folder / "java.security").write_text(policy.replace(" TLS_RSA_*,", ""))
+        command.insert(1, f"-Djava.security.properties=={self.folder}/java.security")
         command.insert(1, "--add-exports=java.base/sun.security.tools.keytool=ALL-UNNAMED")
         self.java = subprocess.Popen(
             command,

@@ -146,7 +146,8 @@ def test_the_samples_are_served():
         assert all(statuses[port, True] > statuses[port, False] for port, _ in statuses), statuses
     with target("peer") as made:
         served = Counter((port, made.send(port, one, CLOSE_S)) for port, one in samples.of_peer())
-        assert served["data", True] > 3 * served["data", False] and served["controller", True] > 40
+        assert served["data", True] > 3 * served["data", False]
+        assert served["controller", True] >= 44  # it rejects the samples with partition data
 
 
 def test_kafka_requests_are_cut():
