@@ -39,7 +39,9 @@ with Setting(options) as setting:
     if "kafka" in sys.argv:
         setting.own(Kafka(setting.home + "/kafka", "%(home)s")).start()
     print("ready", flush=True)
-    time.sleep(600)
+    # Python handles a signal that arrives just before a blocking call only after that call.
+    for _ in range(6000):
+        time.sleep(0.1)
 """
 
 
