@@ -201,6 +201,10 @@ def survivors(cluster):
     return {row["topic"]: row["survivor"] for row in volumes.run(cluster, "cluster", "recover")}
 
 
+def wait_isr(cluster, topic, brokers):
+    wait_equal("the ISR", lambda: set(cluster.partition(1, topic, 0)["isrNodes"]), brokers)
+
+
 def wait_copy(cluster, topic):
     def is_equal():
         return b"" != log_bytes(cluster[1].data_dir, topic, 0) == copy()
@@ -224,7 +228,7 @@ def test_other_brokers_serve_the_second_topic():
             Log(cluster, topic).fill(end)
         wait_rejected(cluster[3], "Orders", "orders")
         wait_rejected(cluster[3], "__CLUSTER_METADATA", "")
-        wait_equal("the ISR", lambda: set(cluster.partition(1, "Orders", 0)["isrNodes"]), {1, 2})
+        wait_isr(cluster, "Orders", {1, 2})
         wait_copy(cluster, "orders")
         cluster.kill(3)
         shutil.rmtree(cluster[3].data_dir)
@@ -234,6 +238,8 @@ def test_other_brokers_serve_the_second_topic():
         delete(cluster, "__CLUSTER_METADATA")
         wait_log(cluster[3], "/__CLUSTER_METADATA-0: it belongs to another topic")
         delete(cluster, "orders")
+        # The exFAT driver aborts if a file is deleted while it is open under another spelling.
+        wait_isr(cluster, "Orders", {1, 2, 3})
         wait_copy(cluster, "Orders")
 
 
