@@ -21,6 +21,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import cases
 import kafka_peer
+import toolchains
 from ottla import BUILD
 
 SUBJECTS = (
@@ -228,7 +229,9 @@ def decisions():
     text = "".join(" ".join(field.encode().hex() for field in one) + "\n" for _, one in questions)
     ours = results_of([Path(BUILD, "tests/unit/broker/java_decide")], text)
     source = str(Path(__file__).with_name("JavaDecisions.java"))
-    kafkas = results_of(kafka_peer.java_command(source), text)
+    _, *arguments = kafka_peer.java_command(source)
+    # Ottla's patterns are those of Java 17. From Java 19 on, \b knows only ASCII letters.
+    kafkas = results_of([toolchains.java_17() + "/bin/java", *arguments], text)
     rows = {family: [] for family in FAMILIES}
     for (family, question), our, kafka in zip(questions, ours, kafkas, strict=True):
         rows[family].append((question, our, kafka))
