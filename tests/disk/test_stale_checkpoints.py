@@ -27,6 +27,7 @@ from test_lost_checkpoints import (
 
 PARTITIONS = 32
 MAX_TIMESTAMP = -3
+PLACING = {"ottla.journal.bypass.bytes": 131072}
 
 
 def crash_after_a_removal_on_a_full_disk(cluster):
@@ -186,6 +187,55 @@ def test_an_unreadable_file_is_moved_away():
         shared_files(broker)[0].rename(Path(broker.own_dir, "unreadable"))
         assert end_offset(cluster) == len(values)
         assert "is unusable" not in broker.log()
+
+
+def return_older_checkpoint(cluster, node):
+    """Kills the node. Its log has placed batches, so it keeps only what something confirms."""
+    broker, values = cluster[node], []
+
+    def is_placing():
+        values.append(b"large-%d" % len(values) + bytes(200_000))
+        cluster.produce("t", 0, batch(values[-1:]))
+        return Path(broker.data_dir, "t-0", "placed").exists()
+
+    until("placed batches", is_placing)
+    group = group_with(broker, len(values))
+    older = shared_files(broker)[0].read_bytes()
+    values += volumes.write(cluster, b"late", 5)
+    group_with(broker, len(values))
+    index = checkpoint_files.read(broker.data_dir)[group]["index"]
+
+    def has_mark():
+        volumes.write(cluster, b"other", 1, "other")  # a mark waits for the next write
+        frames = journal_dump.frames(broker.data_dir + "/journal")
+        pieces = [piece for frame in frames for piece in frame.pieces if piece.group == group]
+        return any(one.kind == journal_dump.MARK and one.index >= index for one in pieces)
+
+    cluster.create_on("other", [node])
+    until("the mark", has_mark)
+    cluster.kill(node)
+    shared_files(broker)[0].write_bytes(older)
+    return values
+
+
+def test_a_sole_replica_keeps_its_records_after_an_older_checkpoint():
+    with tiering.single(volumes.SETTINGS | PLACING) as cluster:
+        cluster.create_topic("t")
+        values = return_older_checkpoint(cluster, 1)
+        cluster.start(1)
+        assert tiering.Log(cluster, "t").read() == list(enumerate(values))
+        wait_log(cluster[1], "The checkpoint of t-0 is older than the journal")
+
+
+@cases.tag("ci")
+def test_a_replica_recovers_from_the_leader_after_an_older_checkpoint():
+    with new_cluster(PLACING) as cluster:
+        cluster.create_on("t", [3, 2, 4])
+        values = return_older_checkpoint(cluster, 3)
+        cluster.start(3)
+        volumes.wait_equal(cluster, values)
+        cluster.give_lead("t", 0, 3)
+        volumes.wait_equal(cluster, values + volumes.write(cluster, b"new", 1))
 
 
 if __name__ == "__main__":

@@ -276,17 +276,26 @@ static void start_raft(struct group *group, const struct group_start *start,
     placed_boot_settle(group, boot);
 }
 
-/* The stamps of a journal device miss a copy of the data directory from just before a crash. */
-static void check_mark(const struct group *group, struct journal_boot *boot, uint64_t index)
+/* The journal has dropped the entries below its mark, so an older checkpoint is corrupt: recovery
+ * from it would cut their records off the logs. With a journal device the logs are as old, because
+ * its stamps miss a copy of the data directory from just before a crash. */
+static enum status check_mark(const struct group *group, struct journal_boot *boot,
+                              struct checkpoint *checkpoint)
 {
-    if (group->dir->data->link != NULL && boot != NULL && boot->mark > index &&
-        boot->mark != BOOT_ALL_KEPT) {
-        log_error("replica",
-                  "The checkpoint of %s is older than the journal, so %s must be an "
-                  "older copy.",
-                  GROUP_LABEL(group), group->dir->data->path);
-        boot->damaged = true;
+    if (boot == NULL || boot->mark <= checkpoint->index || boot->mark == BOOT_ALL_KEPT) {
+        return STATUS_OK;
     }
+    bool has_device = group->dir->data->link != NULL;
+    log_error("replica", "The checkpoint of %s is older than the journal, so %s %s.",
+              GROUP_LABEL(group), group->dir->data->path,
+              has_device ? "must be an older copy" : "has lost a synced write. Check the disk");
+    if (has_device) {
+        boot->damaged = true;
+        return STATUS_OK;
+    }
+    checkpoint_free(checkpoint);
+    *checkpoint = (struct checkpoint){.group = group->id};
+    return STATUS_CORRUPT;
 }
 
 static void open_stored(struct group *group, const struct group_start *start)
@@ -300,7 +309,7 @@ static void open_stored(struct group *group, const struct group_start *start)
         found = status = kept;
     }
     if (found == STATUS_OK) {
-        check_mark(group, boot, checkpoint.index);
+        found = check_mark(group, boot, &checkpoint);
     }
     group_members_begin(group, start, &checkpoint);
     bool checkpoint_is_lost = group_loss_of_checkpoint(group, start, found, &status);

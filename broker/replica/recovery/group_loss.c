@@ -157,7 +157,8 @@ bool group_loss_of_checkpoint(struct group *group, const struct group_start *sta
         return false;
     }
     if (boot_is_whole(boot) || !has_others(group, start)) {
-        log_warn("replica", "The checkpoint of %s is unusable (%s); scanning the logs instead.",
+        log_warn("replica", "The checkpoint of %s is unusable (%s); scanning the logs instead. "
+                 "Records that DeleteRecords has removed may be readable again.",
                  GROUP_LABEL(group), status_text(status));
         if (boot != NULL && boot->mark == 0 && boot->count > 0 && boot->records[0].index > 1) {
             boot->mark = boot->records[0].index - 1; /* it was dropped with its journal file */
