@@ -166,11 +166,14 @@ static enum status load_snapshot_at(struct partition_log *log, const struct list
     struct buffer bytes = {0};
     log_file_path(listing->directory, offset, LOG_FILE_SNAPSHOT, path);
     enum status status = file_read_whole(path, SMALL_FILE_MAX, &bytes);
+    bool is_unwritten = status == STATUS_OK && small_file_is_unwritten(buffer_view(&bytes));
     if (status == STATUS_OK) {
         status = producer_state_load(partition_log_producers(log), buffer_view(&bytes));
     }
     buffer_free(&bytes);
-    if (status == STATUS_UNSUPPORTED) {
+    if (is_unwritten) {
+        log_debug("log", "%s was never synced; rebuilding the producer state from the log.", path);
+    } else if (status == STATUS_UNSUPPORTED) {
         log_error("log", "%s has a version that is not supported; this build reads version 1. "
             "Rebuilding the producer state from the log.", path);
     } else if (status != STATUS_OK && !is_transient(status)) {
@@ -679,6 +682,10 @@ static enum status try_load(struct partition_log *log, const struct log_recovery
     sort_offsets(&listing.txn_indexes);
     if (status == STATUS_OK && listing.has_metadata) {
         status = partition_metadata_check(log, listing.directory, &listing.has_metadata);
+    }
+    if (status == STATUS_OK && given->needs_topic_id && !listing.has_metadata &&
+        listing.segments.count > 0) {
+        status = STATUS_INVALID;
     }
     if (status == STATUS_OK) {
         status = remove_stray_txn_indexes(&listing);

@@ -90,6 +90,7 @@ struct log_recovery {
     struct view checksums; /* from log_checksums_save; may be empty */
     bool is_only_copy;     /* every valid batch is taken, also a placed one of unknown fate */
     bool is_sole_replica;  /* no other replica can repair a corrupt range */
+    bool needs_topic_id;   /* nothing else says that the directory's segments are this topic's */
     const struct log_epochs *journal_epochs; /* of its batches from next_offset on; may be null */
     struct view index_end;                   /* both from unsaved_save; they may be empty */
     struct view producers;
@@ -106,8 +107,8 @@ struct log_damage {
 /* Opens the log. Cuts a torn tail, rebuilds indexes that do not fit, restores epochs and producer
  * state. `damage->file` is empty unless there is damage; the status is STATUS_OK in both cases.
  * Blocks on reading; called at start and when a partition is created (then there is nothing to
- * read). Errors: as io/file.h, STATUS_INVALID when partition.metadata names another topic id,
- * STATUS_UNSUPPORTED when it has a newer version. */
+ * read). Errors: as io/file.h, STATUS_INVALID when partition.metadata names another topic id or
+ * lacks one that is needed, STATUS_UNSUPPORTED when it has a newer version. */
 MUST_USE enum status partition_log_open(struct log_shard *shard,
     const struct log_identity *identity, const struct log_settings *settings,
     const struct log_recovery *recovery, struct partition_log **log, struct log_damage *damage);

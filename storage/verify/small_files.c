@@ -14,6 +14,12 @@
 /* One base64 character has bits of up to two bytes. */
 enum { MAX_FILE_BYTES = 64 * 1024 * 1024, BYTES_OF_A_CHARACTER = 2 };
 
+bool small_file_is_unwritten(struct view content)
+{
+    return content.length == 0 || (content.data[0] == 0 &&
+                                   memcmp(content.data, content.data + 1, content.length - 1) == 0);
+}
+
 bool topic_id_matches(struct uuid found, struct uuid expected)
 {
     int differences = 0;
@@ -69,7 +75,9 @@ enum status partition_metadata_check(const struct partition_log *log, const char
     if (status == STATUS_OK && is_newer(path, text)) {
         status = STATUS_UNSUPPORTED;
     } else if (status == STATUS_OK && !parse_topic_id(text, &found)) {
-        log_warn("log", "%s has no topic id; rewriting it.", path);
+        if (!small_file_is_unwritten(buffer_view(&bytes))) {
+            log_warn("log", "%s has no valid topic id.", path);
+        }
         *is_present = false;
     } else if (status != STATUS_OK || uuid_equal(found, expected) || uuid_is_zero(expected)) {
         status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -99,7 +107,9 @@ enum status leader_epochs_load(struct partition_log *log, const char *directory,
     epochs_path(directory, path);
     enum status status = file_read_whole(path, MAX_FILE_BYTES, &text);
     if (status == STATUS_OK) {
-        status = log_epochs_load(&log->content->epochs, buffer_view(&text));
+        status = small_file_is_unwritten(buffer_view(&text))
+                     ? STATUS_NOT_FOUND
+                     : log_epochs_load(&log->content->epochs, buffer_view(&text));
     }
     buffer_free(&text);
     bool matches = log_checksums_match_epochs(log, given); /* also loads has_unordered_epochs */

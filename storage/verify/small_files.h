@@ -6,9 +6,14 @@
 
 #include "base/status.h"
 #include "base/uuid.h"
+#include "base/view.h"
 
 struct log_recovery;
 struct partition_log;
+
+/* Whether a file is empty or all zeros, as a power failure leaves one that was never synced. Such a
+ * file is rebuilt without a warning. */
+bool small_file_is_unwritten(struct view content);
 
 /* Whether the id in a partition.metadata is this topic's, perhaps with one corrupt character. The
  * random ids of two topics are never that close. */

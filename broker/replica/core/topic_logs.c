@@ -185,6 +185,16 @@ static enum status keep_unconfirmed(const struct group *group, const struct log_
     return status;
 }
 
+/* Whether the checkpoint has a log in the partition's directory. */
+static bool has_any_log(const struct checkpoint *checkpoint, const struct log_identity *identity)
+{
+    bool has = false;
+    for (int role = 0; role <= LOG_TIERS && !has; role++) {
+        has = checkpoint_find(checkpoint, identity->topic_id, identity->partition | role << 24);
+    }
+    return has;
+}
+
 enum status topic_log_open(struct partition *partition, const struct checkpoint *checkpoint,
                            const struct journal_boot *boot, bool comes_again,
                            struct log_damage *damage)
@@ -216,6 +226,8 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         !is_nested                 ? &group->log_settings
         : partition->tiers != NULL ? &partition->tiers->settings
                                    : &partition->delay->settings;
+    recovery.needs_topic_id = group->topic != NULL && !is_nested && recovery.placed_bytes == 0 &&
+                              !has_any_log(checkpoint, &identity);
     enum status status = keep_unconfirmed(group, &identity, &recovery);
     /* Elsewhere no other topic has this path, and the first write creates the directory. */
     if (status == STATUS_OK && group->topic != NULL && !is_nested &&
@@ -229,7 +241,10 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         status = STATUS_CORRUPT; /* the checkpoint says that this topic has written to it */
     }
     if (status == STATUS_INVALID) {
-        status = dir_names_take(group, &identity);
+        bool is_replayed = unlisted == 0 && !group->dir->data->has_lost_journal &&
+                           (boot == NULL || !boot->damaged);
+        status = dir_names_clear_unknown(group, &identity, is_replayed);
+        status = status == STATUS_OK ? dir_names_take(group, &identity) : status;
         if (status == STATUS_OK) {
             status =
                 partition_log_open(logs, &identity, settings, &recovery, &partition->log, damage);

@@ -8,6 +8,7 @@
 #include "broker/node.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/dirs/dir_assign.h"
+#include "broker/replica/recovery/orphans.h"
 #include "broker/replica/status.h"
 #include "storage/dirs/partition_dir.h"
 #include "storage/log_content.h"
@@ -122,4 +123,24 @@ enum status dir_names_take(const struct group *group, const struct log_identity 
     enum status status = take(group, identity);
     log_dir_unlock_names(group->dir->data->log_dir);
     return status;
+}
+
+/* The rename needs no sync: the next sync of a log at this path covers it. */
+enum status dir_names_clear_unknown(const struct group *group, const struct log_identity *identity,
+                                    bool is_replayed)
+{
+    struct data_dir *dir = group->dir->data;
+    char path[FILE_PATH_MAX];
+    struct uuid id;
+    log_directory_path(identity, path);
+    enum status status = log_dir_topic_id(path, &id);
+    if (status != STATUS_OK || !uuid_is_zero(id)) {
+        return status;
+    }
+    if (is_replayed) {
+        log_debug("replica", "Removing %s, which was never synced.", path);
+        return log_dir_rename_discarded(dir->log_dir, identity->topic, identity->partition);
+    }
+    return orphans_keep_log(dir, identity->topic, identity->partition,
+                            "has no topic id, so it may be of a deleted topic");
 }

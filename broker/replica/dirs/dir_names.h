@@ -11,4 +11,10 @@ struct log_identity;
  * none. STATUS_BUSY: another topic has the directory, which is logged. Blocks. */
 MUST_USE enum status dir_names_take(const struct group *group, const struct log_identity *identity);
 
+/* Clears the path if its directory has no topic id. A power failure leaves such a one of a new log,
+ * which may be of a deleted topic of this name. It is removed if the journal or the leader has all
+ * that this topic has written to it (`is_replayed`), and else moved aside. Blocks. */
+MUST_USE enum status dir_names_clear_unknown(const struct group *group,
+                                             const struct log_identity *identity, bool is_replayed);
+
 #endif

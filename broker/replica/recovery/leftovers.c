@@ -64,7 +64,8 @@ static void discard_partition(struct discard *discard, const char *topic, int32_
                               bool is_kept)
 {
     if (is_kept) {
-        check_kept(discard, orphans_keep_log(discard->dir->data, topic, partition));
+        check_kept(discard, orphans_keep_log(discard->dir->data, topic, partition,
+                                             "is not assigned to this directory"));
         return;
     }
     enum status status = log_dir_rename_discarded(discard->dir->data->log_dir, topic, partition);
@@ -138,7 +139,7 @@ static void check_partition(void *context, const struct log_dir_partition *found
     if (topic == NULL) {
         topic = image_topic(discard->image, name);
     }
-    /* Without an id nothing was written yet; another id is that of an earlier topic of the name. */
+    /* Without an id the replica decides when it opens; another id is of an earlier topic. */
     bool is_of_topic = topic != NULL && (uuid_is_zero(found->topic_id) ||
                                          topic_id_matches(found->topic_id, topic->id));
     if (!is_of_topic || !topic_image_has(topic, found->partition)) {

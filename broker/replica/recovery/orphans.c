@@ -26,7 +26,8 @@ static enum status make_place(struct data_dir *dir, const char *name, char path[
     return status;
 }
 
-enum status orphans_keep_log(struct data_dir *dir, const char *topic, int32_t partition)
+enum status orphans_keep_log(struct data_dir *dir, const char *topic, int32_t partition,
+                             const char *reason)
 {
     char name[NAME_BYTES];
     char from[FILE_PATH_MAX];
@@ -34,11 +35,10 @@ enum status orphans_keep_log(struct data_dir *dir, const char *topic, int32_t pa
     snprintf(name, sizeof name, "%.249s-%d", topic, (int)partition);
     snprintf(from, sizeof from, "%.3500s/%s", dir->path, name);
     enum status status = make_place(dir, name, to);
-    log_error(
-        "storage",
-        "The metadata does not assign %s to this directory, but its records may exist nowhere "
-        "else. Moving the log to %s. Remove it when they are not needed.",
-        name, to);
+    log_error("storage",
+              "The log of %s %s, but its records may exist nowhere else. Moving it to %s. Remove "
+              "it when they are not needed.",
+              name, reason, to);
     status = status == STATUS_OK ? file_rename(from, to) : status;
     status = status == STATUS_OK ? file_sync_parent(to) : status;
     return status == STATUS_OK ? file_sync_parent(from) : status;
