@@ -182,7 +182,8 @@ def test_explicit_keys_hold_until_they_are_removed():
 
 def test_a_raise_waits_for_room():
     limit, megabyte = "ottla.retention.disk.bytes", batch([b"x"], tail=Tail(bytes(1_000_000)))
-    with first_of_three(each={3: {limit: 64 << 20}}) as cluster:
+    # With a limit, broker 2 has room however full this machine's disk is.
+    with first_of_three(each={2: {limit: 1 << 30}, 3: {limit: 64 << 20}}) as cluster:
         use(cluster, "large", "small")
         bulk.write_all(cluster, "large", 0, [megabyte] * 60)
         grow(cluster, 2, 3)
