@@ -243,7 +243,8 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     if (status == STATUS_INVALID) {
         bool is_replayed = unlisted == 0 && !group->dir->data->has_lost_journal &&
                            (boot == NULL || !boot->damaged);
-        status = dir_names_clear_unknown(group, &identity, is_replayed);
+        status = recovery.needs_topic_id ? dir_names_clear_unknown(group, &identity, is_replayed)
+                                         : STATUS_OK;
         status = status == STATUS_OK ? dir_names_take(group, &identity) : status;
         if (status == STATUS_OK) {
             status =
