@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/buffer.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "tests/sim/sim_file.h"
@@ -555,6 +556,14 @@ uint64_t sim_disk_file_size(const char *path)
 {
     struct sim_inode *inode = sim_tree_find(&sim_disk->seen, path);
     return inode == NULL ? 0 : inode->seen.size;
+}
+
+void sim_disk_peek(const char *path, struct buffer *out)
+{
+    const struct sim_inode *inode = sim_tree_find(&sim_disk->seen, path);
+    if (inode != NULL && inode->seen.size > 0) {
+        sim_image_get(&inode->seen, 0, buffer_extend(out, inode->seen.size), inode->seen.size);
+    }
 }
 
 /* Counts an operation. STATUS_IO when the power is gone; `*torn` when it goes right now. */

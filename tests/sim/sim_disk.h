@@ -24,6 +24,7 @@ struct sim_tree {
 
 struct sim_inode {
     unsigned references; /* handles, names, seen and stored, and changes of names */
+    uint64_t number;     /* no other inode ever has it */
     bool is_directory;
     bool is_locked;
     bool is_gone;            /* a directory whose removal is on the disk */

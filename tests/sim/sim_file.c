@@ -58,7 +58,9 @@ static bool lookup_fails(void)
 
 static struct sim_inode *new_inode(const char *path, bool is_directory)
 {
+    static uint64_t last_number;
     struct sim_inode *inode = memory_new_zero(1, sizeof *inode);
+    inode->number = ++last_number;
     inode->is_directory = is_directory;
     sim_change_note(NULL, path, inode);
     sim_tree_add(&sim_disk->seen, path, inode);

@@ -99,6 +99,10 @@ bool sim_disk_cut_file(const char *path, uint64_t size_bytes);
 const char *sim_disk_file_name(size_t number);
 uint64_t sim_disk_file_size(const char *path);
 
+/* Appends the file's content, if it exists. This is no operation, and no fault touches it. */
+struct buffer;
+void sim_disk_peek(const char *path, struct buffer *out);
+
 /* Bytes written so far to files open with FILE_DIRECT. */
 uint64_t sim_disk_direct_bytes(void);
 

@@ -1,5 +1,5 @@
-/* Makes the work topic, then makes and deletes others. What was acknowledged is so on every node,
- * sooner or later; what was not may be either way. */
+/* Makes the work topic, then makes and deletes others, which topics/topic_writer.h writes to. What
+ * was acknowledged is so on every node, sooner or later; what was not may be either way. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,14 +7,15 @@
 #include "messages/create_topics.h"
 #include "messages/delete_topics.h"
 #include "messages/errors.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/world.h"
 
-enum { CREATE_VERSION = 5, DELETE_VERSION = 5, TIMEOUT_MS = 2000, TOPICS = 6, PACE_MS = 900,
-       NAME = 32 };
+enum { CREATE_VERSION = 5, DELETE_VERSION = 5, TIMEOUT_MS = 2000 };
+enum { NAME = ADMIN_NAME_BYTES };
 
-enum { HURRIED_PACE_MS = 10 };
+enum { HURRIED_PACE_MS = 10, POLL_MS = 100 };
 
 static uint64_t hurry_until_ns;
 static bool wants_growth;
@@ -32,7 +33,14 @@ void admin_grow(void)
 
 static void later(struct client *client, uint64_t most_ms)
 {
-    client_later(client, world.now_ns < hurry_until_ns ? HURRIED_PACE_MS : most_ms);
+    client->resume_ns = world.now_ns + world_random(most_ms * MS_NS + 1);
+    client_later(client, HURRIED_PACE_MS);
+}
+
+struct view admin_topic_name(int admin, int number, char text[ADMIN_NAME_BYTES])
+{
+    snprintf(text, ADMIN_NAME_BYTES, ADMIN_TOPIC_PREFIX "%d-%d", admin, number);
+    return view_text(text);
 }
 
 static struct view topic_name(const struct client *client, char text[NAME])
@@ -40,8 +48,7 @@ static struct view topic_name(const struct client *client, char text[NAME])
     if (client->topic < 0) {
         return VIEW_LITERAL(WORK_TOPIC);
     }
-    snprintf(text, NAME, "topic-%d-%d", client->number, client->topic);
-    return view_text(text);
+    return admin_topic_name(client->number, client->topic, text);
 }
 
 static void ask(struct client *client, enum api_key api, int16_t version, const void *request,
@@ -57,10 +64,10 @@ static void ask(struct client *client, enum api_key api, int16_t version, const 
 
 static void begin_next(struct client *client)
 {
-    client->topic = (int)world_random(TOPICS);
+    client->topic = (int)world_random((uint64_t)chosen(CHOICE_TOPIC_NAMES));
     client->deletes = (client->existing & (uint64_t)1 << client->topic) != 0;
     client->done = clients_are_stopping();
-    later(client, PACE_MS);
+    later(client, (uint64_t)chosen(CHOICE_ADMIN_PACE_MS));
 }
 
 static void ended(struct client *client, bool exists)
@@ -112,6 +119,15 @@ static void create(struct client *client)
     topic.name = topic_name(client, name);
     topic.num_partitions = client->topic < 0 ? MODEL_PARTITIONS : 2;
     topic.replication_factor = (int16_t)client->replicas;
+    struct create_topics_request_creatable_topic_config compact = {VIEW_LITERAL("cleanup.policy"),
+                                                                   VIEW_LITERAL("compact")};
+    if (client->topic >= 0 && chosen(CHOICE_MIXED_REPLICAS)) {
+        topic.replication_factor = (int16_t)(1 + world_random(REPLICAS_MOST));
+    }
+    if (client->topic >= 0 && world_chance(3)) {
+        topic.configs = &compact;
+        topic.configs_count = 1;
+    }
     sim_store_tier(&topic);
     struct create_topics_request request = create_topics_request_default;
     request.topics = &topic;
@@ -150,6 +166,10 @@ void admin_next(struct client *client)
 {
     assert(client->kind == CLIENT_ADMIN);
     if (client->done) {
+        return;
+    }
+    if (world.now_ns < client->resume_ns && world.now_ns >= hurry_until_ns) {
+        client_later(client, POLL_MS);
         return;
     }
     bool grows = wants_growth && client->topic >= 0;

@@ -6,6 +6,7 @@
 
 #include "messages/errors.h"
 #include "messages/metadata.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
@@ -23,7 +24,19 @@ int16_t replication_factor = REPLICAS_MOST;
 
 int client_any_node(void)
 {
-    return 1 + (int)world_random((uint64_t)cluster.count);
+    return cluster.controller_count + 1 + (int)world_random((uint64_t)cluster_broker_count());
+}
+
+int client_next_node(int node)
+{
+    return node < cluster.count ? node + 1 : cluster.controller_count + 1;
+}
+
+void client_choose_replicas(int32_t replicas[REPLICAS_MOST])
+{
+    for (int i = 0; i < REPLICAS_MOST; i++) {
+        replicas[i] = i == 0 ? client_any_node() : client_next_node(replicas[i - 1]);
+    }
 }
 
 uint64_t client_new_serial(void)
@@ -146,7 +159,8 @@ static void add(enum client_kind kind, int number)
 {
     assert(count < CLIENTS_MOST);
     struct client *client = &clients[count];
-    *client = (struct client){.kind = kind, .number = number, .node = 1, .producer_id = -1,
+    *client = (struct client){.kind = kind, .number = number, .producer_id = -1,
+                              .node = cluster.controller_count + 1,
                               .committed = -1, .sent = -1, .topic = -1, .last_offset = -1,
                               .careful = world_chance(2)};
     client->partition = number % MODEL_PARTITIONS;
@@ -165,7 +179,7 @@ void clients_start(const struct crowd *crowd)
     count = 0;
     stopping = false;
     topic_is_made = false;
-    busy = world_chance(8);
+    busy = chosen(CHOICE_BUSY_CLIENTS);
     last_serial = 0;
     model_start();
     members_start();

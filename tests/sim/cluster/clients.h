@@ -26,7 +26,7 @@ enum { MEMBER_ID_BYTES = 80 };
 /* Replicas of the work topic's partitions. */
 enum { REPLICAS_MOST = 3 };
 
-/* Of new topics, internal ones included: 2 or REPLICAS_MOST. */
+/* Of new topics, internal ones included: 1 to REPLICAS_MOST. */
 extern int16_t replication_factor;
 
 /* How many batches a producer has under way: as many as a broker remembers of it. */
@@ -110,6 +110,7 @@ struct client {
     int replicas;                /* of the topics that it makes */
     int topic;                   /* number of the topic under way */
     bool deletes;
+    uint64_t resume_ns;          /* its pause ends then, or with a hurry */
     uint64_t unsure;             /* bit by bit: topics with a try whose outcome is not known; it may
                                     still take effect, at any later time */
     uint64_t existing;           /* bit by bit: topics that were acknowledged and not deleted */
@@ -148,8 +149,12 @@ void client_later(struct client *client, uint64_t most_ms);
 /* Whether the answer's error only means that it is to be tried again, elsewhere or later. */
 bool client_may_retry(int16_t error);
 
-/* A node at random. */
+/* A broker at random, and the broker after one. */
 int client_any_node(void);
+int client_next_node(int node);
+
+/* Consecutive brokers from a random one; they repeat if there are too few. */
+void client_choose_replicas(int32_t replicas[REPLICAS_MOST]);
 
 /* Asks the node where the work topic's partitions are; `done` gets its metadata_response. */
 void client_ask_places(struct client *client, int node, answered *done);
@@ -161,6 +166,11 @@ void producer_next(struct client *client);
 void consumer_next(struct client *client);
 void committer_next(struct client *client);
 void admin_next(struct client *client);
+
+/* The name of a topic that this admin client creates and deletes; the view is of `text`. */
+#define ADMIN_TOPIC_PREFIX "topic-"
+enum { ADMIN_NAME_BYTES = 32 };
+struct view admin_topic_name(int admin, int number, char text[ADMIN_NAME_BYTES]);
 
 /* For so long, admin clients barely pause between their requests. */
 void admin_hurry(uint64_t for_ms);

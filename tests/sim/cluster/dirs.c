@@ -9,6 +9,7 @@
 #include "broker/server/broker.h"
 #include "broker/server/storage_watch.h"
 #include "io/file_watch.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -19,7 +20,7 @@ static bool is_disturbing;
 
 bool dirs_are_several(void)
 {
-    return world.seed % 7 >= 5;
+    return chosen(CHOICE_DIRS) > 1;
 }
 
 bool dirs_has_offline(const struct sim_node *node)

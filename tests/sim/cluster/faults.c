@@ -11,7 +11,9 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/caching/caching.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/corruption/older_files.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/journals.h"
@@ -21,22 +23,10 @@
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_file.h"
 
-enum fault_kind {
-    FAULT_KILL, FAULT_POWER, FAULT_PAUSE, FAULT_CUT, FAULT_ONE_WAY, FAULT_ISOLATE, FAULT_SLOW_WAY,
-    FAULT_SLOW_DISK, FAULT_STALL, FAULT_CLOCK, FAULT_ALL_POWER, FAULT_LOSE_DISK, FAULT_TORN,
-    FAULT_HALVES, FAULT_FULL_DISK, FAULT_BAD_DISK, FAULT_WITNESS, FAULT_ROT, FAULT_RETURN,
-    FAULT_UNREAD, FAULT_ALL_STOP, FAULT_CONTROLLERS, FAULT_LOOKUPS, FAULT_LATE, FAULT_NARROW,
-    FAULT_KINDS
-};
-
-enum { PRESSES_ALONE = 6, PRESSES = 10 };
+enum { PRESSES_ALONE = 6, PRESSES = 10, ADMIN_HURRY_MS = 400 };
 enum { ALL_STOP_AFTER_MS = 900, ALL_STOP_TAKES_MS = 300 }; /* first, admin clients wake up */
 
 static bool active;
-static unsigned weights[FAULT_KINDS];
-static unsigned weight_sum;
-static uint64_t pace_ms;
-static uint64_t hurry;           /* how many times shorter than usual everything is */
 
 static struct sim_node *any_node(void)
 {
@@ -50,7 +40,7 @@ static int any_other(const struct sim_node *node)
 
 static uint64_t a_while_ns(uint64_t most_ms)
 {
-    return (50 + world_random(most_ms / hurry)) * MS_NS;
+    return (50 + world_random(most_ms / (uint64_t)chosen(CHOICE_HURRY))) * MS_NS;
 }
 
 static void kill_node(struct sim_node *node, bool power);
@@ -185,7 +175,7 @@ static void widen_card(void *context, uint64_t node)
 }
 
 /* The clients of this run write little, so only a very slow card is full. */
-static void narrow_card(const struct sim_node *node)
+static void narrow_card(struct sim_node *node)
 {
     uint32_t rate = (uint32_t)(20000 + world_random(200000));
     world_say("node %d: its card carries %u bytes a second", node->id, rate);
@@ -213,6 +203,14 @@ static void stall_disk(struct sim_node *node)
     node->disk_stall_ns = world.now_ns + a_while_ns(4000);
     world_say("node %d: nothing is written for %.1f s", node->id,
               (double)(node->disk_stall_ns - world.now_ns) / 1e9);
+}
+
+/* The journal goes on, and so it fills. */
+static void stall_logs(struct sim_node *node)
+{
+    node->logs_stall_ns = world.now_ns + a_while_ns(8000);
+    world_say("node %d: no log is written for %.1f s", node->id,
+              (double)(node->logs_stall_ns - world.now_ns) / 1e9);
 }
 
 static void mend_disk(void *context, uint64_t tag)
@@ -295,7 +293,7 @@ static void set_clock(struct sim_node *node)
               (double)node->wall_ahead_ms / 1000);
 }
 
-static void all_lose_power(void)
+static void all_lose_power(struct sim_node *)
 {
     for (int i = 0; i < cluster.count; i++) {
         kill_node(&cluster.nodes[i], true);
@@ -313,10 +311,10 @@ static void stop_all(void *context, uint64_t tag)
 }
 
 /* What was on one disk may be lost, as long as the others have theirs: no other node may still be
- * on its way back from such a loss. One of two replicas may be the only one at any time. */
+ * on its way back from such a loss. */
 static bool may_lose_disk(void)
 {
-    if (!voters_may_lose_disk() || replication_factor == 2) {
+    if (!voters_may_lose_disk()) {
         return false;
     }
     for (int i = 0; i < cluster.count; i++) {
@@ -361,7 +359,7 @@ static void rot(struct sim_node *node)
 }
 
 /* Some nodes hear only each other, and so do the others. */
-static void cut_in_halves(void)
+static void cut_in_halves(struct sim_node *)
 {
     uint64_t side = world_random((uint64_t)1 << cluster.count);
     uint64_t for_ns = a_while_ns(6000);
@@ -399,7 +397,7 @@ static void lose_witness(void *context, uint64_t life)
 
 static void begin_witness(struct sim_node *node)
 {
-    if (cluster.count != 3 || node->broker == NULL || node->is_paused) {
+    if (node->broker == NULL || node->is_paused) {
         return;
     }
     node_pause(node, true);
@@ -437,7 +435,7 @@ static void unseat(void *context, uint64_t group)
 
 /* A leader is cut off while clients still write to it, sees what they wrote replaced, and may lead
  * again soon after. */
-static void cut_off_leader(void)
+static void cut_off_leader(struct sim_node *)
 {
     const struct topic_image *topic = NULL;
     for (int i = 0; i < cluster.count && topic == NULL; i++) {
@@ -479,7 +477,7 @@ static void stop_or_kill(struct sim_node *node)
     }
 }
 
-static void stop_all_soon(void)
+static void stop_all_soon(struct sim_node *)
 {
     admin_hurry(ALL_STOP_AFTER_MS + ALL_STOP_TAKES_MS);
     world_after((uint64_t)ALL_STOP_AFTER_MS * MS_NS, stop_all, NULL, 0);
@@ -498,128 +496,103 @@ static void make_late(struct sim_node *node)
     lateness_begin(node, kind, trickles, a_while_ns(15000) / MS_NS);
 }
 
-static void one_fault(enum fault_kind kind)
+/* The node may return to other topics of the same names. */
+static void cut_power(struct sim_node *node)
 {
-    struct sim_node *node = any_node();
-    switch (kind) {
-    case FAULT_KILL:
-        stop_or_kill(node);
-        break;
-    case FAULT_POWER:
-        kill_node(node, true);
-        break;
-    case FAULT_PAUSE:
-        pause_node(node);
-        break;
-    case FAULT_CUT:
-    case FAULT_ONE_WAY:
-        cut(node->id, any_other(node), kind == FAULT_CUT);
-        break;
-    case FAULT_ISOLATE:
-        isolate(node, a_while_ns(5000));
-        break;
-    case FAULT_SLOW_WAY:
-        slow_way(node->id, any_other(node));
-        break;
-    case FAULT_SLOW_DISK:
-        slow_disk(node);
-        break;
-    case FAULT_STALL:
-        stall_disk(node);
-        break;
-    case FAULT_CLOCK:
-        set_clock(node);
-        break;
-    case FAULT_ALL_POWER:
-        all_lose_power();
-        break;
-    case FAULT_LOSE_DISK:
-        lose_disk(node);
-        break;
-    case FAULT_TORN:
-        tear(node, world_chance(2) ? 3 : 60);
-        break;
-    case FAULT_HALVES:
-        cut_in_halves();
-        break;
-    case FAULT_FULL_DISK:
-        fill_disk(node);
-        break;
-    case FAULT_BAD_DISK:
-        break_disk(node);
-        break;
-    case FAULT_WITNESS:
-        begin_witness(node);
-        break;
-    case FAULT_ROT:
-        rot(node);
-        break;
-    case FAULT_RETURN:
-        cut_off_leader();
-        break;
-    case FAULT_UNREAD:
-        break_reads(node);
-        break;
-    case FAULT_ALL_STOP:
-        stop_all_soon();
-        break;
-    case FAULT_CONTROLLERS:
-        isolate_and_stop_controller(node);
-        break;
-    case FAULT_LOOKUPS:
-        break_lookups(node);
-        break;
-    case FAULT_LATE:
-        make_late(node);
-        break;
-    case FAULT_NARROW:
-        narrow_card(node);
-        break;
-    case FAULT_KINDS:
-        break;
+    if (world_chance(2)) {
+        admin_hurry(ADMIN_HURRY_MS);
     }
+    kill_node(node, true);
+}
+
+static void cut_both_ways(struct sim_node *node)
+{
+    cut(node->id, any_other(node), true);
+}
+
+static void cut_one_way(struct sim_node *node)
+{
+    cut(node->id, any_other(node), false);
+}
+
+static void isolate_for_a_while(struct sim_node *node)
+{
+    isolate(node, a_while_ns(5000));
+}
+
+static void slow_link(struct sim_node *node)
+{
+    slow_way(node->id, any_other(node));
+}
+
+static void tear_soon(struct sim_node *node)
+{
+    tear(node, world_chance(2) ? 3 : 60);
+}
+
+static const struct fault_kind {
+    enum choice choice;
+    unsigned weight;
+    void (*inject)(struct sim_node *node);
+} kinds[] = {
+    {CHOICE_KILL, 8, stop_or_kill},
+    {CHOICE_POWER_CUT, 6, cut_power},
+    {CHOICE_PAUSE, 6, pause_node},
+    {CHOICE_CUT, 5, cut_both_ways},
+    {CHOICE_ONE_WAY_CUT, 5, cut_one_way},
+    {CHOICE_ISOLATION, 5, isolate_for_a_while},
+    {CHOICE_SLOW_LINK, 4, slow_link},
+    {CHOICE_SLOW_DISK, 4, slow_disk},
+    {CHOICE_STALLED_DISK, 3, stall_disk},
+    {CHOICE_CLOCK_JUMP, 2, set_clock},
+    {CHOICE_TOTAL_POWER_CUT, 1, all_lose_power},
+    {CHOICE_LOST_DISK, 2, lose_disk},
+    {CHOICE_TORN_WRITE, 5, tear_soon},
+    {CHOICE_HALVES, 4, cut_in_halves},
+    {CHOICE_FULL_DISK, 3, fill_disk},
+    {CHOICE_FAILING_DISK, 3, break_disk},
+    {CHOICE_LOST_WITNESS, 2, begin_witness},
+    {CHOICE_CORRUPT_CHECKPOINT, 3, rot},
+    {CHOICE_RETURNING_LEADER, 4, cut_off_leader},
+    {CHOICE_UNREADABLE_DISK, 3, break_reads},
+    {CHOICE_TOTAL_SHUTDOWN, 2, stop_all_soon},
+    {CHOICE_LOST_CONTROLLER, 2, isolate_and_stop_controller},
+    {CHOICE_FAILING_LOOKUPS, 8, break_lookups},
+    {CHOICE_LATE_METADATA, 4, make_late},
+    {CHOICE_NARROW_CARD, 4, narrow_card},
+    {CHOICE_STALLED_LOGS, 4, stall_logs},
+    {CHOICE_OLDER_FILE, 8, older_files_inject},
+};
+
+/* One of the kinds that this run has, by their weights; null if it has none. */
+static const struct fault_kind *draw_kind(void)
+{
+    const struct fault_kind *drawn = NULL;
+    unsigned sum = 0;
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        if (chosen(kinds[i].choice)) {
+            sum += kinds[i].weight;
+            drawn = world_random(sum) < kinds[i].weight ? &kinds[i] : drawn;
+        }
+    }
+    return drawn;
 }
 
 static void next_fault(void *context, uint64_t tag)
 {
-    (void)context;
-    (void)tag;
-    if (!active) {
+    const struct fault_kind *kind = active ? draw_kind() : NULL;
+    if (kind == NULL) {
         return;
     }
-    uint64_t choice = world_random(weight_sum);
-    int kind = 0;
-    while (choice >= weights[kind]) {
-        choice -= weights[kind++];
-    }
-    one_fault((enum fault_kind)kind);
-    world_after(world_random(2 * pace_ms) * MS_NS, next_fault, NULL, 0);
+    kind->inject(any_node());
+    uint64_t pace_ms = (uint64_t)(chosen(CHOICE_FAULT_PACE_MS) / chosen(CHOICE_HURRY));
+    world_after(world_random(2 * pace_ms) * MS_NS, next_fault, context, tag);
 }
 
 void faults_start(void)
 {
     dirs_disturb(true);
-    static const unsigned usual[FAULT_KINDS] = {
-        [FAULT_KILL] = 8, [FAULT_POWER] = 6, [FAULT_PAUSE] = 6, [FAULT_CUT] = 5,
-        [FAULT_ONE_WAY] = 5, [FAULT_ISOLATE] = 5, [FAULT_SLOW_WAY] = 4, [FAULT_SLOW_DISK] = 4,
-        [FAULT_STALL] = 3, [FAULT_CLOCK] = 2, [FAULT_ALL_POWER] = 1, [FAULT_LOSE_DISK] = 2,
-        [FAULT_TORN] = 5, [FAULT_HALVES] = 4, [FAULT_FULL_DISK] = 3,
-        [FAULT_BAD_DISK] = 3, [FAULT_WITNESS] = 2, [FAULT_ROT] = 3,
-        [FAULT_RETURN] = 4, [FAULT_UNREAD] = 3, [FAULT_ALL_STOP] = 2, [FAULT_CONTROLLERS] = 2,
-        [FAULT_LOOKUPS] = 8, [FAULT_LATE] = 4, [FAULT_NARROW] = 4,
-    };
     active = true;
-    weight_sum = 0;
-    for (int i = 0; i < FAULT_KINDS; i++) {
-        weights[i] = world_chance(3) ? 0 : usual[i];
-        weight_sum += weights[i];
-    }
-    if (weight_sum == 0) {
-        weights[FAULT_KILL] = 1;
-        weight_sum = 1;
-    }
-    hurry = world_chance(4) ? 10 : 1;
-    pace_ms = (300 + world_random(3000)) / hurry;
     next_fault(NULL, 0);
 }
 
@@ -667,6 +640,7 @@ void faults_stop(void)
         struct sim_node *node = &cluster.nodes[i];
         node->disk_us = 300;
         node->disk_stall_ns = 0;
+        node->logs_stall_ns = 0;
         node->torn_starts = 0;
         lateness_end(node);
         node_mend_disk(node);

@@ -8,6 +8,7 @@
 #include "io/file_whole.h"
 #include "storage/dirs/journal_link.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -17,7 +18,7 @@ enum { MOVE_ONCE_IN = 4, MAX_DIRS = 3, LINE = 200, START_OPERATIONS = 160, RESTA
 
 static bool are_used(void)
 {
-    return world.seed % 11 >= 7;
+    return chosen(CHOICE_JOURNAL_DEVICES);
 }
 
 int journals_settings(struct sim_node *node, const char **settings)

@@ -7,6 +7,7 @@
 
 #include "base/memory.h"
 #include "broker/net/shard.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -75,10 +76,10 @@ void shard_background(struct shard *shard, struct shard_task *task)
     node_wake(loop_of(shard)->node, 0);
 }
 
-/* Work takes no virtual time, so in one seed of three a time slice ends by chance. */
+/* Work takes no virtual time, so with time-slices a time slice ends by chance. */
 bool shard_slice_is_over(struct shard *shard)
 {
-    bool is_over = world.seed % 3 == 0 && !shard->stopping && world_chance(8);
+    bool is_over = chosen(CHOICE_TIME_SLICES) && !shard->stopping && world_chance(8);
     if (is_over) {
         node_wake(loop_of(shard)->node, 0);
     }

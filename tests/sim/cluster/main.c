@@ -1,8 +1,9 @@
 /* Whole clusters in one process: brokers as they are, on simulated disks, clocks and networks, with
  * clients that write, read, commit offsets and change topics while everything goes wrong.
  *
- *   sim_cluster [--jobs N] [--tiers] [--balance] [--pairs] [--caching] [--plant BUG]
- *               [SEED [COUNT [tell]]]
+ *   sim_cluster [--jobs N] [--plant BUG] [--CHOICE[=VALUE]]... [SEED [COUNT [tell]]]
+ *   sim_cluster --unmet [SEED [COUNT]]            runs nothing; fails if two choices never meet
+ *   sim_cluster --main [SEED [COUNT [tell]]]      without the scenarios
  *   sim_cluster --links [SEED [COUNT [tell]]]     only the scenario of links/broken_link.h
  *   sim_cluster --full-links [SEED [COUNT [tell]]]  only that of links/full_links.h
  *   sim_cluster --lost-tails [SEED [COUNT [tell]]]  only that of rollback/lost_tails.h
@@ -11,16 +12,13 @@
  *   sim_cluster --nodes N [SEED [COUNT [tell]]]   only that of size/large_cluster.h
  *   sim_cluster --list
  *
- * Each seed is a cluster of three to seven nodes. For some virtual time faults happen; then they
+ * Each seed is a cluster of one to seven brokers. For some virtual time faults happen; then they
  * stop, and within a bounded time the cluster must be whole, every acknowledged record readable and
  * every committed offset there. The invariants of check.h hold at every moment. A seed that breaks
  * a promise is printed and aborts; the same seed runs the same way, with the same trace hash (the
  * first seed is run twice to see that). Seeds are divided among N processes: as many as there are
- * processors, unless there are few seeds. About every second cluster changes who votes on metadata:
- * the first node begins alone, others come and go, and nodes move. Every fourth of the other ones
- * has a single voter. Even seeds also run exactly-once pipelines (transactions/ledger.h).
- * The seed also chooses the features of `struct features`. An option with the name of one
- * turns it on for every seed.
+ * processors, unless there are few seeds. The seed also makes the choices of choices.h. An option
+ * with the name of one fixes it for every seed.
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -35,11 +33,13 @@
 #include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/compaction/keyed_writer.h"
 #include "tests/sim/cluster/copies/importer.h"
 #include "tests/sim/cluster/copies/restorer.h"
 #include "tests/sim/cluster/corruption/bit_flips.h"
+#include "tests/sim/cluster/corruption/older_files.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/delay/delay_writer.h"
 #include "tests/sim/cluster/dirs.h"
@@ -57,6 +57,7 @@
 #include "tests/sim/cluster/rollback/lost_tails.h"
 #include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/size/large_cluster.h"
+#include "tests/sim/cluster/topics/topic_writer.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/workers.h"
 #include "tests/sim/cluster/world.h"
@@ -65,10 +66,9 @@
 
 enum {
     DEFAULT_COUNT = 20,
+    MAX_UNMET_PRINTED = 10,
     CALM_MS = 3000,          /* before the first fault */
-    FAULTS_LEAST_MS = 5000,
-    FAULTS_MOST_MS = 30000,
-    AFTER_MS = 500,          /* they go on for so long after the last one */
+    AFTER_MS = 500,          /* clients go on for so long after the last one */
     LIVENESS_MS = 60000      /* after the last one everything must be well again */
 };
 
@@ -94,7 +94,7 @@ static bool run_until(bool (*holds)(void), uint64_t most_ms)
 static bool is_whole(void)
 {
     bool all_known = true;
-    for (int i = 0; i < cluster.count; i++) {
+    for (int i = cluster.controller_count; i < cluster.count; i++) {
         all_known = all_known && check_is_known(cluster.nodes[i].id, false);
     }
     return all_known && restorer_is_done() && operator_is_settled() && check_is_whole(false);
@@ -161,12 +161,17 @@ static void deafen_away(void)
     run_for(CALM_MS);
 }
 
-/* One node is away for long, and nothing else is wrong. Without the only voter nobody could take
- * note. */
+/* A broker, but not the only voter: nobody could take note. */
+static void choose_away(void)
+{
+    int first = cluster.has_one_voter ? 1 : cluster.controller_count;
+    away = &cluster.nodes[first + (int)world_random((uint64_t)(cluster.count - first))];
+}
+
+/* One node is away for long, and nothing else is wrong. */
 static void fence_one(void)
 {
-    int first = cluster.has_one_voter ? 1 : 0;
-    away = &cluster.nodes[first + (int)world_random((uint64_t)(cluster.count - first))];
+    choose_away();
     away->is_away = true;
     if (replication_factor == 2 && world_chance(2)) {
         deafen_away();
@@ -198,8 +203,7 @@ static bool is_fenced_by_others(void)
 /* One node's metadata directory hangs, and nothing else is wrong. */
 static void fence_hung_one(void)
 {
-    int first = cluster.has_one_voter ? 1 : 0;
-    away = &cluster.nodes[first + (int)world_random((uint64_t)(cluster.count - first))];
+    choose_away();
     dirs_hang(away, METADATA_DIR);
     require_soon(is_fenced_by_others, tell_whole, "a broker with a hung disk is not fenced");
     dirs_disturb(false);
@@ -224,12 +228,45 @@ static void tell_problems(void)
     }
 }
 
+static uint64_t last_stop_ns;
+
+static bool is_whole_again(void)
+{
+    for (int i = 0; i < cluster.count; i++) {
+        const struct sim_node *node = &cluster.nodes[i];
+        if (node->broker == NULL || node->start_ns < last_stop_ns || !node->broker->serving) {
+            return false;
+        }
+    }
+    return is_whole();
+}
+
+/* A start must succeed from whatever the run has left on the disks. */
+static void restart_all(void)
+{
+    last_stop_ns = world.now_ns;
+    for (struct sim_node *node = cluster.nodes; node < cluster.nodes + cluster.count; node++) {
+        if (chosen(CHOICE_LAST_STOP) == LAST_STOP_SIGTERM) {
+            node_terminate(node);
+        } else if (node->broker != NULL) {
+            node_kill(node, chosen(CHOICE_LAST_STOP) == LAST_STOP_POWER);
+        }
+    }
+    for (struct sim_node *node = cluster.nodes; node < cluster.nodes + cluster.count; node++) {
+        if (node->broker == NULL) {
+            node_start(node);
+        }
+    }
+    require_soon(is_whole_again, tell_whole, "the cluster does not start again");
+    check_replicas();
+}
+
 static void finish(void)
 {
     faults_stop();
     sim_store_heal();
     world_say("the faults stop");
-    if (!cluster.has_one_voter && !cluster.changes_voters && world_chance(3)) {
+    if (chosen(CHOICE_BROKEN_LINK)) {
         broken_link_cut(); /* all of the following must succeed without that link */
     }
     run_for(AFTER_MS);
@@ -246,10 +283,10 @@ static void finish(void)
     require_soon(check_compaction_is_purged, tell_whole, "expired tombstones are not purged");
     require_soon(check_remote_is_settled, tell_remote, "no backup succeeds, or a stray stays");
     require_soon(is_whole, tell_whole, "the cluster does not become whole");
-    if (world_chance(4) || replication_factor == 2) {
+    if (chosen(CHOICE_LAST_FAULT) == LAST_FAULT_DEAD_NODE) {
         network_heal();
         fence_one();
-    } else if (world_chance(6)) {
+    } else if (chosen(CHOICE_LAST_FAULT) == LAST_FAULT_HUNG_DISK) {
         fence_hung_one();
     }
     require_soon(is_whole, tell_whole, "a restore that has waited for its turn does not end");
@@ -258,6 +295,8 @@ static void finish(void)
     restorer_check();
     network_heal();
     require_soon(has_no_problem, tell_problems, "a problem outlasts its cause");
+    restart_all();
+    topic_writer_finish();
 }
 
 struct outcome {
@@ -267,103 +306,81 @@ struct outcome {
     uint64_t events;
 };
 
-/* Three nodes mostly; six and seven are rare, since they take long. */
-static int draw_nodes(void)
-{
-    static const int least_draw[] = {[4] = 18, [5] = 24, [6] = 30, [7] = 31};
-    int draw = (int)world_random(32);
-    int nodes = operator_is_enabled ? 4 : 3;
-    while (nodes < 7 && draw >= least_draw[nodes + 1]) {
-        nodes++;
-    }
-    return nodes;
-}
-
-struct features {
-    bool has_tiers;   /* with backups and restores: remote/sim_store.h, copies/restorer.h */
-    bool has_balance; /* balance/operator.h */
-    bool has_imports; /* copies/importer.h */
-    bool has_flips;   /* with scrubs: corruption/bit_flips.h */
-    bool has_pairs;   /* two replicas of everything */
-    bool has_caching; /* caching/caching.h */
-};
-
-static struct features forced;
 static bool has_only_lost_tails;
 static bool has_only_links;
 static bool has_only_full_links;
 static bool has_only_moves;
 static bool has_only_late;
+static bool has_only_main;
+static bool only_checks_choices;
 static int large_node_count; /* 0 without --nodes */
 
-/* The draws are independent, so all combinations occur. They use a random sequence of their own, so
- * a new feature changes only the seeds that get it. */
-static struct features draw_features(void)
+static void start_cluster(void)
 {
-    struct features features = forced;
-    world.random = ~world.seed;
-    features.has_tiers |= world_chance(8);
-    features.has_balance |= world_chance(10);
-    features.has_imports |= world_chance(3);
-    features.has_flips |= world_chance(2);
-    features.has_pairs |= world_chance(5);
-    features.has_caching |= world_chance(4);
-    world.random = world.seed;
-    world_say("tiers %d, balancing %d, imports %d, flipped bits %d, pairs %d, caching %d",
-              features.has_tiers, features.has_balance, features.has_imports, features.has_flips,
-              features.has_pairs, features.has_caching);
-    return features;
+    sim_store.is_enabled = chosen(CHOICE_TIERS);
+    operator_is_enabled = chosen(CHOICE_BALANCE);
+    replication_factor = (int16_t)chosen(CHOICE_REPLICAS);
+    caching_is_enabled = chosen(CHOICE_CACHING);
+    check_start();
+    sim_store_start();
+    network_start(node_accept);
+    bool has_one_voter = chosen(CHOICE_QUORUM) == QUORUM_ONE_VOTER;
+    int controllers = !chosen(CHOICE_DEDICATED_CONTROLLERS) ? 0 : has_one_voter ? 1 : 3;
+    cluster_start(controllers + chosen(CHOICE_BROKERS), chosen(CHOICE_QUORUM) == QUORUM_DYNAMIC,
+                  has_one_voter, world.seed);
+    cluster.controller_count = controllers;
+    cluster.checkpoint_ms = chosen(CHOICE_CHECKPOINT_MS);
+    cluster.journal_bytes = (uint64_t)chosen(CHOICE_JOURNAL_KIB) * 1024;
+    cluster.shares_groups = chosen(CHOICE_SHARED_GROUPS);
+    cluster.joins_itself = cluster.changes_voters && chosen(CHOICE_AUTO_JOIN);
+    for (int i = 0; i < cluster.count; i++) {
+        node_start(&cluster.nodes[i]);
+    }
+}
+
+static void start_clients(void)
+{
+    const struct crowd crowd = {.replicas = replication_factor,
+                                .producers = chosen(CHOICE_PRODUCERS),
+                                .committers = chosen(CHOICE_COMMITTERS),
+                                .admins = chosen(CHOICE_ADMINS),
+                                .members = chosen(CHOICE_MEMBERS),
+                                .movers = chosen(CHOICE_MOVER),
+                                .voters = cluster.changes_voters ? 1 : 0};
+    admin_hurry(0);
+    ledger_start(chosen(CHOICE_TRANSACTIONS));
+    clients_start(&crowd);
+    if (chosen(CHOICE_KEYS)) {
+        keyed_writer_start();
+    }
+    delay_writers_start();
+    if (chosen(CHOICE_IMPORTS)) {
+        importer_start();
+    }
+    restorer_start();
+    topic_writer_start();
 }
 
 static struct outcome run(uint64_t seed, bool tell)
 {
     world_start(seed, tell);
-    const struct features features = draw_features();
-    sim_store.is_enabled = features.has_tiers;
-    operator_is_enabled = features.has_balance;
-    replication_factor = features.has_pairs ? 2 : REPLICAS_MOST;
-    caching_is_enabled = features.has_caching;
-    check_start();
-    sim_store_start();
-    network_start(node_accept);
-    int nodes = draw_nodes();
-    bool changes_voters = world_chance(2);
-    bool has_one_voter = !changes_voters && world_chance(4);
-    cluster_start(nodes, changes_voters, has_one_voter, seed);
-    cluster.shares_groups = !world_chance(4);
-    cluster.joins_itself = changes_voters && world_chance(4);
-    for (int i = 0; i < nodes; i++) {
-        node_start(&cluster.nodes[i]);
+    if (tell) {
+        choices_tell();
     }
-    struct crowd crowd = {.replicas = replication_factor};
-    crowd.producers = 2 + (int)world_random(4);
-    crowd.committers = 1 + (int)world_random(3);
-    crowd.admins = 1 + (int)world_random(2);
-    crowd.members = world_chance(3) ? 0 : 2 + (int)world_random(2);
-    crowd.movers = world_chance(2) && !operator_is_enabled ? 0 : 1;
-    crowd.voters = changes_voters ? 1 : 0;
-    admin_hurry(0);
-    ledger_start(seed % 2 == 0);
-    clients_start(&crowd);
-    if (seed % 2 == 1) {
-        keyed_writer_start();
-    }
-    delay_writers_start();
-    if (features.has_imports) {
-        importer_start();
-    }
-    restorer_start();
+    start_cluster();
+    start_clients();
     run_for(CALM_MS);
-    if (features.has_flips) {
+    if (chosen(CHOICE_FLIPS)) {
         bit_flips_start();
     }
-    if (!world_chance(10)) {
+    if (chosen(CHOICE_FAULTS)) {
         faults_start();
     }
-    run_for(FAULTS_LEAST_MS + world_random(FAULTS_MOST_MS - FAULTS_LEAST_MS));
+    run_for((uint64_t)chosen(CHOICE_FAULT_SECONDS) * 1000);
     finish();
     struct outcome outcome = {world.trace, model_acked_count(), world.now_ns, world.events_run};
     clients_end();
+    older_files_end();
     cluster_end();
     importer_end();
     sim_store_end();
@@ -422,11 +439,10 @@ static bool *flag_of(const char *option)
         const char *name;
         bool *flag;
     } flags[] = {
-        {"--tiers", &forced.has_tiers},     {"--balance", &forced.has_balance},
-        {"--caching", &forced.has_caching}, {"--pairs", &forced.has_pairs},
         {"--links", &has_only_links},       {"--full-links", &has_only_full_links},
         {"--moves", &has_only_moves},       {"--lost-tails", &has_only_lost_tails},
-        {"--late", &has_only_late},
+        {"--late", &has_only_late},         {"--unmet", &only_checks_choices},
+        {"--main", &has_only_main},
     };
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
         if (strcmp(option, flags[i].name) == 0) {
@@ -450,6 +466,8 @@ static int take_options(int count, char **arguments)
         bool *flag = flag_of(option);
         if (flag != NULL) {
             *flag = true;
+        }
+        if (flag != NULL || (strncmp(option, "--", 2) == 0 && choices_force(option + 2))) {
             taken++;
             continue;
         }
@@ -463,6 +481,9 @@ static int take_options(int count, char **arguments)
                           "--nodes takes %d to %d", LARGE_CLUSTER_MIN_NODES, NODES_MAX);
         } else if (value != NULL && strcmp(option, "--jobs") == 0) {
             workers = atoi(value);
+        } else if (option[0] == '-') {
+            fprintf(stderr, "sim_cluster: %s is unknown, or another option excludes it\n", option);
+            exit(2);
         } else {
             break;
         }
@@ -489,11 +510,33 @@ static void tune_allocator(void)
 static uint64_t first_seed;
 static bool are_few; /* each is printed */
 static bool tells;
-static bool compares; /* two runs of the first three, of which one has random time slices */
+static bool compares; /* two runs of the first three */
+
+/* Each of them for some seeds. */
+static void run_scenarios(uint64_t seed)
+{
+    if (choices_chance(seed, "lost tails", 3)) {
+        lost_tails_run(seed, tells);
+    }
+    broken_link_run(seed, tells);
+    waiting_topic_run(seed, tells);
+    limited_disk_run(seed, tells);
+    rollback_run(seed, tells);
+    lost_majority_run(seed, tells);
+    lost_controllers_run(seed, tells);
+    stale_leader_run(seed, false, tells);
+    if (choices_chance(seed, "late node", 6)) {
+        late_node_run(seed, tells);
+    }
+    if (chosen(CHOICE_CACHING)) {
+        power_cut_run(seed, tells);
+    }
+}
 
 static void run_one(uint64_t number, struct tally *tally)
 {
     uint64_t seed = first_seed + number;
+    choices_draw(seed);
     if (large_node_count > 0) {
         tally->acked += large_cluster_run(seed, large_node_count, tells);
         tally->virtual_ns += world.now_ns;
@@ -514,27 +557,16 @@ static void run_one(uint64_t number, struct tally *tally)
         tally->virtual_ns += world.now_ns;
         return;
     }
-    if (has_only_lost_tails || (seed % 3 == 1 && !has_only_links)) {
-        lost_tails_run(seed, tells);
-    }
     if (has_only_lost_tails) {
+        lost_tails_run(seed, tells);
         return;
     }
-    broken_link_run(seed, tells);
     if (has_only_links) {
+        broken_link_run(seed, tells);
         return;
     }
-    waiting_topic_run(seed, tells);
-    limited_disk_run(seed, tells);
-    rollback_run(seed, tells);
-    lost_majority_run(seed, tells);
-    lost_controllers_run(seed, tells);
-    stale_leader_run(seed, false, tells);
-    if (seed % 11 < 2) {
-        late_node_run(seed, tells);
-    }
-    if (forced.has_caching || seed % 7 == 1) {
-        power_cut_run(seed, tells);
+    if (!has_only_main) {
+        run_scenarios(seed);
     }
     struct outcome outcome = run(seed, tells);
     if (number < 3 && compares) {
@@ -550,6 +582,13 @@ static void run_one(uint64_t number, struct tally *tally)
     }
 }
 
+static size_t report_unmet(uint64_t count, size_t max_printed)
+{
+    size_t unmet = choices_report_unmet(first_seed, count, max_printed);
+    printf("%zu pairs of choices never meet in these seeds, without a stated reason\n", unmet);
+    return unmet;
+}
+
 int main(int argument_count, char **arguments)
 {
     tune_allocator();
@@ -559,6 +598,9 @@ int main(int argument_count, char **arguments)
     first_seed = argument_count > 1 ? strtoull(arguments[1], NULL, 10) : 1;
     uint64_t count = argument_count > 2 ? strtoull(arguments[2], NULL, 10) : DEFAULT_COUNT;
     tells = argument_count > 3 && strcmp(arguments[3], "tell") == 0;
+    if (only_checks_choices) {
+        return report_unmet(count, SIZE_MAX) == 0 ? 0 : 1;
+    }
     are_few = count <= 5;
     compares = count > 1;
     workers = workers > 0 ? workers : are_few ? 1 : workers_usable();
@@ -572,5 +614,8 @@ int main(int argument_count, char **arguments)
            "processes, traces %016" PRIx64 "\n",
            count, first_seed, (uint64_t)tally.acked, virtual_s, took, virtual_s / took, workers,
            (uint64_t)tally.trace);
+    if (tally.trace != 0 && !are_few) { /* a scenario that runs alone has no trace */
+        report_unmet(count, MAX_UNMET_PRINTED);
+    }
     return 0;
 }

@@ -5,7 +5,8 @@ sim_cluster = executable('sim_cluster',
   'checks/check_losses.c', 'checks/check_members.c', 'checks/check_steps.c',
   'checks/check_strays.c', 'clients.c', 'committer.c', 'consumer.c', 'faults.c', 'loop.c', 'main.c',
   'dirs.c', 'member.c', 'model.c', 'mover.c', 'network.c', 'node.c', 'producer.c', 'settings.c',
-  'transport.c', 'voters.c', 'witness.c', 'workers.c', 'world.c',
+  'topics/topic_writer.c', 'corruption/older_files.c',
+  'choices.c', 'choice_table.c', 'transport.c', 'voters.c', 'witness.c', 'workers.c', 'world.c',
   'checks/check_compaction.c', 'compaction/keyed_writer.c', '../log_oracle.c',
   'delay/delay_model.c', 'delay/delay_writer.c',
   'caching/caching.c', 'caching/power_cut.c',
@@ -43,18 +44,20 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=move_epoch_allows_target', '-Wl,--wrap=metadata_rounds_init',
     '-Wl,--wrap=replicas_raft_message',
     '-Wl,--wrap=group_step', '-Wl,--wrap=placed_boot_restore',
-    '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append', '-Wl,--wrap=node_call'],
+    '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append', '-Wl,--wrap=node_call',
+    '-Wl,--wrap=topic_log_open', '-Wl,--wrap=group_open'],
   dependencies: [sim_io_dep, broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
 test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)
+test('sim_choices', sim_cluster, args: ['--unmet', '1', '1000'], suite: ['sim', 'cluster'])
 test('sim_cluster_tiers', sim_cluster, args: ['--tiers', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
 test('sim_cluster_balance', sim_cluster, args: ['--balance', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
 test('sim_cluster_caching', sim_cluster, args: ['--caching', '1', '150'], suite: ['sim', 'cluster'],
   timeout: 900)
-test('sim_cluster_cached_pairs', sim_cluster, args: ['--pairs', '--caching', '1', '60'], suite: ['sim', 'cluster'],
-  timeout: 900)
+test('sim_cluster_cached_pairs', sim_cluster, args: ['--replicas=2', '--caching', '1', '60'],
+  suite: ['sim', 'cluster'], timeout: 900)
 test('sim_cluster_moves', sim_cluster, args: ['--moves', '1', '500'], suite: ['sim', 'cluster'],
   timeout: 900)
 test('sim_cluster_late', sim_cluster, args: ['--late', '1', '2000'], suite: ['sim', 'cluster'],

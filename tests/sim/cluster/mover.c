@@ -71,11 +71,11 @@ static void altered(void *owner, const void *message)
 static void choose(int32_t replicas[REPLICAS_MOST])
 {
     int32_t all[NODES_MAX];
-    for (int i = 0; i < cluster.count; i++) {
-        all[i] = i + 1;
+    for (int i = 0; i < cluster_broker_count(); i++) {
+        all[i] = cluster.controller_count + i + 1;
     }
     for (int i = 0; i < REPLICAS_MOST; i++) {
-        int other = i + (int)world_random((uint64_t)(cluster.count - i));
+        int other = i + (int)world_random((uint64_t)(cluster_broker_count() - i));
         replicas[i] = all[other];
         all[other] = all[i];
     }
@@ -119,12 +119,10 @@ static void ignore(void *owner, const void *message)
 void mover_reassign(struct caller *caller, const char *name, answered *done)
 {
     int32_t replicas[REPLICAS_MOST];
-    int first = client_any_node();
-    for (int i = 0; i < REPLICAS_MOST; i++) {
-        replicas[i] = 1 + (first + i) % cluster.count;
-    }
+    client_choose_replicas(replicas);
     struct alter_partition_reassignments_request_reassignable_partition part = {
-        .replicas = replicas, .replicas_count = first % 2 ? REPLICAS_MOST : replication_factor};
+        .replicas = replicas,
+        .replicas_count = world_chance(2) ? REPLICAS_MOST : replication_factor};
     struct alter_partition_reassignments_request_reassignable_topic topic = {
         .name = view_text(name), .partitions = &part, .partitions_count = 1};
     struct alter_partition_reassignments_request request =

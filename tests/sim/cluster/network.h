@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 enum {
-    NODES_MAX = 200, CLIENT_PLACE = 210, PLACES_MAX = 242,
+    NODES_MAX = 200, CLIENT_PLACE = 210, PLACES_MAX = 250,
     NETWORK_LOOK_AGAIN_MS = 10   /* what was held back comes within that */
 };
 

@@ -23,6 +23,7 @@
 #include "io/problems.h"
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/loop.h"
@@ -155,8 +156,12 @@ enum status __wrap_journal_open(const struct journal_settings *settings,
                                 const struct journal_handler *handler, struct journal **journal)
 {
     struct journal_settings own = *settings;
-    own.overlaps = world.seed % 7 < 2;
-    own.erase_interval_ms = world.seed % 11 < 4 ? 1500 : own.erase_interval_ms;
+    if (cluster.journal_bytes > 0) {
+        own.size_bytes = cluster.journal_bytes; /* less than the configuration allows */
+        own.file_bytes = cluster.journal_bytes / 8;
+    }
+    own.overlaps = chosen(CHOICE_OVERLAPPING_SYNCS);
+    own.erase_interval_ms = chosen(CHOICE_EAGER_ERASURE) ? 1500 : own.erase_interval_ms;
     return __real_journal_open(&own, handler, journal);
 }
 
@@ -297,7 +302,9 @@ static void run_node(struct sim_node *node)
     }
     if (!node->writer_due && node->writer_has_work) {
         node->writer_due = true;
-        world_after(disk_wait_ns(node), writer_turn, node, node->life);
+        uint64_t stall_ns =
+            node->logs_stall_ns > world.now_ns ? node->logs_stall_ns - world.now_ns : 0;
+        world_after(disk_wait_ns(node) + stall_ns, writer_turn, node, node->life);
     }
 }
 
@@ -357,8 +364,13 @@ void cluster_start(int count, bool changes_voters, bool has_one_voter, uint64_t 
         settings_draw(node);
     }
     if (changes_voters) {
-        settings_format_first(seed % 3 == 0 ? 3 : 1);
+        settings_format_first(chosen(CHOICE_FIRST_VOTERS));
     }
+}
+
+int cluster_broker_count(void)
+{
+    return cluster.count - cluster.controller_count;
 }
 
 void cluster_end(void)
@@ -485,8 +497,8 @@ void node_start(struct sim_node *node)
         start_failed(node, status, is_torn);
         return;
     }
-    /* The clients are too few for a real backlog, so in half of the runs a small one is a load. */
-    for (int i = 0; i < node->broker->shard_count && world.seed / 5 % 2 == 0; i++) {
+    /* The clients are too few for a real backlog, so with eager-runs a small one is a load. */
+    for (int i = 0; i < node->broker->shard_count && chosen(CHOICE_EAGER_RUNS); i++) {
         struct replicas *replicas = node->broker->shards[i].replicas;
         for (int d = 0; d < replicas->dir_count; d++) {
             replicas->dirs[d].runs.loaded_bytes = 1;
@@ -651,10 +663,10 @@ bool node_is_whole(struct sim_node *node)
 void __real_unsaved_allow(struct log_shard *shard, size_t min_jobs);
 void __wrap_unsaved_allow(struct log_shard *shard, size_t min_jobs);
 
-/* The logs are too few for a large round, so in two of three runs every sync counts as one. */
+/* The logs are too few for a large round, so with large-rounds every sync counts as one. */
 void __wrap_unsaved_allow(struct log_shard *shard, size_t min_jobs)
 {
-    __real_unsaved_allow(shard, min_jobs != SIZE_MAX && world.seed % 3 != 0 ? 0 : min_jobs);
+    __real_unsaved_allow(shard, min_jobs != SIZE_MAX && chosen(CHOICE_LARGE_ROUNDS) ? 0 : min_jobs);
 }
 
 static bool is_checkpoint(const char *path)

@@ -67,6 +67,7 @@ struct sim_node {
     bool writer_due;
     uint32_t disk_us;            /* the longest usual write */
     uint64_t disk_stall_ns;      /* nothing is written before that */
+    uint64_t logs_stall_ns;      /* the same for the log writer alone */
     unsigned hung_dirs;          /* a bit for each directory whose journal and writer do not run */
     struct {
         int64_t delivered;
@@ -87,6 +88,8 @@ struct cluster {
     int controller_count;        /* the first nodes are only controllers; 0: all are brokers */
     int session_timeout_ms;      /* of brokers; 0: the shortest that fences for lag */
     int replica_lag_ms;          /* replica.lag.time.max.ms; 0: one second */
+    int checkpoint_ms;           /* checkpoint.interval.ms; 0: five seconds */
+    uint64_t journal_bytes;      /* 0: as configured */
     int rack_count;              /* 0: none; else node N is in rack N % rack_count */
     bool changes_voters;         /* on metadata: at the beginning the first node votes alone */
     bool has_one_voter;          /* and never another one: the others are brokers around it */
@@ -100,6 +103,9 @@ extern struct cluster cluster;
 
 /* So many nodes with empty disks, none of them started. */
 void cluster_start(int count, bool changes_voters, bool has_one_voter, uint64_t seed);
+
+/* The nodes that are not only controllers. They come last. */
+int cluster_broker_count(void);
 
 /* Kills and forgets all. */
 void cluster_end(void);

@@ -15,6 +15,7 @@
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/caching/caching.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/journals.h"
@@ -24,16 +25,15 @@
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
 
-enum { LINE = 200, OWN = 18, ADMITTED_MOST = 2000 };
+enum { LINE = 200, OWN = 20, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=4",
     "transaction.state.log.num.partitions=2", "transaction.state.log.segment.bytes=3000",
-    "default.replication.factor=3",
     "journal.file.bytes=1048576", "journal.size.bytes=33554432",
     "log.segment.bytes=1048576", "group.initial.rebalance.delay.ms=0",
     "share.coordinator.state.topic.num.partitions=2",
-    "ottla.fetch.tail.bytes=1048576", "checkpoint.interval.ms=5000",
+    "ottla.fetch.tail.bytes=1048576",
     "log.cleaner.backoff.ms=300", "ottla.log.dir.rebuild.delay.ms=500",
     "ottla.log.dir.io.timeout.ms=5000",
     "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
@@ -112,18 +112,15 @@ void settings_make(struct sim_node *node)
     snprintf(own[5], LINE, "log.dirs=/data%s", dirs_are_several() ? ",/second,/third" : "");
     snprintf(own[6], LINE, "ottla.elections.max=%d", node->elections_most);
     snprintf(own[7], LINE, "metadata.log.max.record.bytes.between.snapshots=%d",
-             cluster.changes_voters || world.seed % 8 == 5 ? 3000 : 20971520);
+             cluster.changes_voters || chosen(CHOICE_EAGER_SNAPSHOTS) ? 3000 : 20971520);
     /* Now and then more replicas are to have a record than the majority, unless racks fail. */
     snprintf(own[8], LINE, "min.insync.replicas=%d",
-             world.seed % 4 == 0 && cluster.rack_count == 0 ? 3 : 1);
+             cluster.rack_count == 0 ? chosen(CHOICE_MIN_ISR) : 1);
     snprintf(own[9], LINE, "controller.quorum.auto.join.enable=%s",
              cluster.joins_itself ? "true" : "false");
     /* A few commits, and the log of consumer offsets is cut. */
-    snprintf(own[10], LINE, "offsets.topic.segment.bytes=%d",
-             world.seed % 3 == 0 ? 104857600 : 1500);
-    /* Most runs place some of their batches, so that both ways mix in a log. */
-    static const int placed_from[] = {0, 25, 80, 105, 130};
-    snprintf(own[11], LINE, "ottla.journal.bypass.bytes=%d", placed_from[world.seed % 5]);
+    snprintf(own[10], LINE, "offsets.topic.segment.bytes=%d", chosen(CHOICE_OFFSETS_SEGMENT_BYTES));
+    snprintf(own[11], LINE, "ottla.journal.bypass.bytes=%d", chosen(CHOICE_BYPASS_BYTES));
     snprintf(own[12], LINE, "offsets.topic.replication.factor=%d", replication_factor);
     snprintf(own[13], LINE, "transaction.state.log.replication.factor=%d", replication_factor);
     snprintf(own[14], LINE, "ottla.write.caching=%s", caching_is_enabled ? "true" : "false");
@@ -133,6 +130,9 @@ void settings_make(struct sim_node *node)
              cluster.session_timeout_ms > 0 ? cluster.session_timeout_ms : METADATA_LAG_MS);
     snprintf(own[17], LINE, "replica.lag.time.max.ms=%d",
              cluster.replica_lag_ms > 0 ? cluster.replica_lag_ms : 1000);
+    snprintf(own[18], LINE, "checkpoint.interval.ms=%d",
+             cluster.checkpoint_ms > 0 ? cluster.checkpoint_ms : 5000);
+    snprintf(own[19], LINE, "default.replication.factor=%d", replication_factor);
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }

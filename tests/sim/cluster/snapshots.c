@@ -1,9 +1,10 @@
-/* In one seed of eight, the active controller takes a metadata snapshot as soon as a starting node
- * has registered. That node may then find its registration only in the snapshot. In every third
- * seed, snapshots have many small batches. */
+/* With eager-snapshots, the active controller takes a metadata snapshot as soon as a starting node
+ * has registered. That node may then find its registration only in the snapshot. With
+ * split-snapshots, snapshots have many small batches. */
 #include "broker/node.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/core/group.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -27,11 +28,11 @@ static bool has_new_registration(const struct metadata_log *log)
 
 void __wrap_metadata_snapshot_consider(struct metadata_log *log)
 {
-    if (world.seed % 8 == 5 && log->group != NULL && log->group->leads &&
+    if (chosen(CHOICE_EAGER_SNAPSHOTS) && log->group != NULL && log->group->leads &&
         has_new_registration(log)) {
         log->snapshot_bytes = 0;
     }
-    if (world.seed % 3 == 2) {
+    if (chosen(CHOICE_SPLIT_SNAPSHOTS)) {
         log->snapshot_part_bytes = 100;
     }
     __real_metadata_snapshot_consider(log);

@@ -9,8 +9,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "tests/sim/cluster/balance/operator.h"
-#include "tests/sim/cluster/remote/sim_store.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/sim_clock.h"
 
 /* The turns are a heap. All turns below one lie in one cache line, and are always four. */
@@ -45,14 +44,18 @@ void world_end(void)
     world.event_capacity = 0;
 }
 
+uint64_t world_mix(uint64_t number)
+{
+    uint64_t z = (number ^ (number >> 30)) * 0xbf58476d1ce4e5b9u;
+    z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
+    return z ^ (z >> 31);
+}
+
 uint64_t world_random(uint64_t bound)
 {
     assert(bound > 0);
     world.random += 0x9e3779b97f4a7c15u;
-    uint64_t z = world.random;
-    z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9u;
-    z = (z ^ (z >> 27)) * 0x94d049bb133111ebu;
-    return (z ^ (z >> 31)) % bound;
+    return world_mix(world.random) % bound;
 }
 
 bool world_chance(uint64_t once_in)
@@ -250,9 +253,8 @@ void world_fail(const char *format, ...)
     fprintf(stderr, "sim_cluster: seed %" PRIu64 " fails at %.3f s: ", world.seed,
             (double)world.now_ns / 1e9);
     vfprintf(stderr, format, arguments);
-    fprintf(stderr, "\n  again, with a story: sim_cluster %s%s%" PRIu64 " 1 tell\n",
-            sim_store.is_enabled ? "--tiers " : "", operator_is_enabled ? "--balance " : "",
-            world.seed);
+    fprintf(stderr, "\n  again, with a story: sim_cluster %s%" PRIu64 " 1 tell\n",
+            choices_forced_options(), world.seed);
     va_end(arguments);
     abort();
 }

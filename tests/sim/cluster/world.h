@@ -66,6 +66,9 @@ void world_alarm_off(size_t alarm);
 /* Runs the next event; false when there is none up to the time, which it is then. */
 bool world_next(uint64_t until_ns);
 
+/* Scrambles the bits of a number. */
+uint64_t world_mix(uint64_t number);
+
 /* A number below the bound. */
 uint64_t world_random(uint64_t bound);
 

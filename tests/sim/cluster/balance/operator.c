@@ -9,6 +9,7 @@
 #include "broker/replica/core/group.h"
 #include "messages/balance.h"
 #include "messages/errors.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -19,7 +20,7 @@ bool operator_is_enabled;
 
 static int rack_of(int32_t node)
 {
-    return world.seed % 3 == 0 ? 0 : node % RACKS;
+    return chosen(CHOICE_RACKS) ? node % RACKS : 0;
 }
 
 int operator_settings(int32_t node, const char **overrides)
@@ -29,7 +30,7 @@ int operator_settings(int32_t node, const char **overrides)
     const char *const settings[OPERATOR_SETTINGS] = {
         "ottla.balance.enable=true", "ottla.balance.interval.ms=300",
         "ottla.balance.min.bytes=0", "ottla.balance.dead.broker.ms=200",
-        racks[rack_of(node)],        world.seed % 3 == 2 ? leaders : "ottla.leader.racks="};
+        racks[rack_of(node)],        chosen(CHOICE_LEADER_RACKS) ? leaders : "ottla.leader.racks="};
     memcpy(overrides, settings, sizeof settings);
     return operator_is_enabled ? OPERATOR_SETTINGS : 0;
 }
@@ -107,13 +108,13 @@ static bool is_placed_well(const struct partition_group *group)
     unsigned existing = 0;
     unsigned used = 0;
     /* A restored topic keeps a raised replication factor, which may leave no spare broker. */
-    if (group->replica_count == cluster.count - cluster.controller_count) {
+    if (group->replica_count == cluster_broker_count()) {
         return !partition_group_moves(group);
     }
-    for (int n = 0; n < cluster.count; n++) {
+    for (int n = cluster.controller_count; n < cluster.count; n++) {
         const struct sim_node *node = &cluster.nodes[n];
         if (node->is_away && partition_group_has(group, node->id)) {
-            return false;
+            return group->replica_count == 1; /* nothing could be copied */
         }
         existing |= node->is_away ? 0 : 1U << rack_of(node->id);
         used |= partition_group_has(group, node->id) ? 1U << rack_of(node->id) : 0;

@@ -455,7 +455,7 @@ static void note_batch(const struct partition *partition, struct view batch)
     bool may_be_cleaned = partition->group->log_settings.compact &&
                           claims_is_held(&partition->group->claims, CLAIM_CATCH_UP);
     if (is_new && partition->group->topic != NULL) {
-        log_oracle_add(committed_log(history->key.topic, partition->number), batch);
+        check_records_committed(partition, batch);
     }
     world_require(may_be_cleaned || (known->crc == crc && known->length == batch.length),
                   "%s-%d offset %" PRId64 " on node %d differs from what node %d committed",

@@ -8,29 +8,55 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/topic_logs.h"
 #include "storage/log_content.h"
+#include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
+
+/* Whoever has applied this Raft index has at least this log end. */
+struct committed_end {
+    uint64_t index;
+    int64_t offset;
+};
 
 struct history {
     struct history *next;
     struct uuid topic_id;
     int32_t number;
     struct log_oracle oracle;
+    struct growing ends; /* struct committed_end, in the order of the log */
 };
 
 static struct history *histories;
 
-struct log_oracle *committed_log(struct uuid topic_id, int32_t number)
+static struct history *history_of(struct uuid topic_id, int32_t number)
 {
     for (struct history *at = histories; at != NULL; at = at->next) {
         if (at->number == number && uuid_equal(at->topic_id, topic_id)) {
-            return &at->oracle;
+            return at;
         }
     }
     struct history *history = memory_new(sizeof *history);
-    *history = (struct history){histories, topic_id, number};
+    *history = (struct history){histories, topic_id, number,
+                                .ends.item_bytes = sizeof(struct committed_end)};
     histories = history;
-    return &history->oracle;
+    return history;
+}
+
+struct log_oracle *committed_log(struct uuid topic_id, int32_t number)
+{
+    return &history_of(topic_id, number)->oracle;
+}
+
+void check_records_committed(const struct partition *partition, struct view batch)
+{
+    const struct group *group = partition->group;
+    struct history *history = history_of(topic_log_id(group), partition->number);
+    log_oracle_add(&history->oracle, batch);
+    if (!group->is_restoring) {
+        *(struct committed_end *)growing_add(&history->ends) =
+            (struct committed_end){raft_commit_index(group->raft), history->oracle.end_offset};
+    }
 }
 
 void check_records_forget(void)
@@ -38,6 +64,7 @@ void check_records_forget(void)
     while (histories != NULL) {
         struct history *next = histories->next;
         log_oracle_free(&histories->oracle);
+        growing_forget(&histories->ends);
         free(histories);
         histories = next;
     }
@@ -90,15 +117,16 @@ void check_log_against(struct log_oracle *oracle, const struct partition *partit
 
 /* Corruption below the log start offset is not repaired, so the check starts at the first valid
  * batch that reaches it. */
-static struct view skip_deleted(struct view bytes, int64_t start_offset, bool has_gaps)
+static struct view skip_deleted(struct view bytes, const struct partition_log *log)
 {
+    int64_t start_offset = log->start_offset;
     for (; bytes.length > 0; bytes = view_slice(bytes, 1, bytes.length - 1)) {
         struct view rest = bytes;
         struct view batch;
         struct batch_header header;
         if (batch_next(&rest, &batch, &header) == STATUS_OK &&
             batch_last_offset(&header) >= start_offset &&
-            (has_gaps || header.base_offset <= start_offset) &&
+            header.base_offset < (log_may_have_gaps(log) ? log->next_offset : start_offset + 1) &&
             batch_validate(batch, &header) == STATUS_OK) {
             break;
         }
@@ -121,8 +149,12 @@ static void check_files_of(const struct partition *partition)
     struct partition_log *log = partition->log;
     const struct group *group = partition->group;
     bool is_exact = group->topic != NULL && !group->log_settings.compact;
-    struct view history =
-        buffer_view(&committed_log(topic_log_id(group), partition->number)->batches);
+    const struct log_oracle *committed = committed_log(topic_log_id(group), partition->number);
+    struct view history = buffer_view(&committed->batches);
+    world_require(partition_log_end(log) >= committed->end_offset,
+                  "%s-%d ends at %" PRId64 " on node %d, but %" PRId64 " is committed",
+                  topic_log_name(group), partition->number, partition_log_end(log),
+                  node_current()->id, committed->end_offset);
     for (size_t i = 0; i < partition_log_segment_count(log); i++) {
         struct log_segment *segment = log->content->segments[i];
         char path[FILE_PATH_MAX];
@@ -135,18 +167,21 @@ static void check_files_of(const struct partition *partition)
                       node_current()->id, path);
         struct view rest = buffer_view(&file);
         if (segment->base_offset < log->start_offset) {
-            rest = skip_deleted(rest, log->start_offset, log_may_have_gaps(log));
+            rest = skip_deleted(rest, log);
         }
         while (rest.length > 0) {
             struct view batch;
-            struct batch_header header;
+            struct batch_header header = {0};
             size_t position = file.length - rest.length;
             bool is_good =
                 batch_next(&rest, &batch, &header) == STATUS_OK &&
                 batch_validate(batch, &header) == STATUS_OK &&
                 (!is_exact || view_equal(batch, take_batch_from(&history, log->start_offset)));
-            world_require(is_good, "node %d: %s has a wrong batch at byte %zu", node_current()->id,
-                          path, position);
+            world_require(is_good,
+                          "node %d: %s has a wrong batch at byte %zu of %zu, with offset %" PRId64
+                          "; the log has %" PRId64 " to %" PRId64,
+                          node_current()->id, path, position, file.length, header.base_offset,
+                          log->start_offset, partition_log_end(log));
         }
         buffer_free(&file);
     }
@@ -156,3 +191,32 @@ void check_segment_files(void)
 {
     each_replica_log(check_files_of);
 }
+
+static void check_log_end(const struct partition *partition)
+{
+    const struct group *group = partition->group;
+    const struct growing *ends = &history_of(topic_log_id(group), partition->number)->ends;
+    for (size_t i = 0; i < ends->count; i++) {
+        const struct committed_end *end = growing_at(ends, i);
+        world_require(
+            end->index > group->applied_index || end->offset <= partition_log_end(partition->log),
+            "node %d opens %s-%d at index %" PRIu64 " with log end %" PRId64 ", but index "
+            "%" PRIu64 " has %" PRId64,
+            node_current()->id, topic_log_name(group), partition->number, group->applied_index,
+            partition_log_end(partition->log), end->index, end->offset);
+    }
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
+void __real_group_open(struct shard *shard, const struct group_start *start, struct group **out);
+void __wrap_group_open(struct shard *shard, const struct group_start *start, struct group **out);
+
+/* A later batch would reveal a short log by its gap, but until then the replica may lead. */
+void __wrap_group_open(struct shard *shard, const struct group_start *start, struct group **out)
+{
+    __real_group_open(shard, start, out);
+    if (group_is_online(*out) && (*out)->recovery.loss == NULL && !scenario.logs_may_differ) {
+        each_log_of(*out, check_log_end);
+    }
+}
+/* NOLINTEND(bugprone-reserved-identifier) */

@@ -8,6 +8,9 @@
 /* The history of a log, by the number in its struct partition. Valid until the run ends. */
 struct log_oracle *committed_log(struct uuid topic_id, int32_t number);
 
+/* Adds a batch that no replica has appended before. */
+void check_records_committed(const struct partition *partition, struct view batch);
+
 /* Removes the batches that end below the offset, and then takes one. Empty if none is left. */
 struct view take_batch_from(struct view *batches, int64_t offset);
 

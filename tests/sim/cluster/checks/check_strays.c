@@ -3,9 +3,12 @@
  * after its next turn at the earliest. */
 #include <assert.h>
 #include <inttypes.h>
+#include <string.h>
 
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/metadata_state.h"
+#include "io/file.h"
+#include "io/file_whole.h"
 #include "storage/journal/journal.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/checks/check.h"
@@ -13,6 +16,7 @@
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
+#include "tests/sim/sim_file.h"
 
 /* A group that a process told its journal to forget. */
 struct forgotten {
@@ -64,13 +68,28 @@ enum status __real_log_dir_rename_discarded(struct log_dir *dir, const char *top
 enum status __wrap_log_dir_rename_discarded(struct log_dir *dir, const char *topic,
                                             int32_t partition);
 
-static void check_discard(const char *topic, int32_t partition)
+/* An earlier topic of that name may have left the directory. */
+static bool has_id(const struct log_dir *dir, const struct topic_image *topic, int32_t partition)
+{
+    char path[FILE_PATH_MAX];
+    char id[UUID_TEXT_LENGTH + 1];
+    struct buffer file = {0};
+    file_path_format(path, "%s/%.*s-%d/partition.metadata", log_dir_path(dir),
+                     VIEW_PRINT(topic->name), (int)partition);
+    sim_disk_peek(path, &file);
+    uuid_text(topic->id, id);
+    bool has = file.length > 0 && memmem(file.data, file.length, id, UUID_TEXT_LENGTH) != NULL;
+    buffer_free(&file);
+    return has;
+}
+
+static void check_discard(const struct log_dir *dir, const char *topic, int32_t partition)
 {
     const struct sim_node *node = node_current();
     const struct metadata_log *log = node->broker->metadata;
     assert(log != NULL);
     struct topic_image *known = image_topic(log->image, view_text(topic));
-    if (known != NULL && topic_image_has(known, partition)) {
+    if (known != NULL && topic_image_has(known, partition) && has_id(dir, known, partition)) {
         const struct partition_group *group = topic_image_group(known, partition);
         world_require(partition_group_has(group, node->id) || is_forgotten(node, group->id),
                       "node %d removes %s-%d, which moved away, before its journal has forgotten "
@@ -84,13 +103,13 @@ static void check_discard(const char *topic, int32_t partition)
 enum status __wrap_log_dir_discard_partition(struct log_dir *dir, const char *topic,
                                              int32_t partition)
 {
-    check_discard(topic, partition);
+    check_discard(dir, topic, partition);
     return __real_log_dir_discard_partition(dir, topic, partition);
 }
 
 enum status __wrap_log_dir_rename_discarded(struct log_dir *dir, const char *topic,
                                             int32_t partition)
 {
-    check_discard(topic, partition);
+    check_discard(dir, topic, partition);
     return __real_log_dir_rename_discarded(dir, topic, partition);
 }

@@ -6,8 +6,10 @@
 #include "messages/errors.h"
 #include "messages/produce.h"
 #include "protocol/records.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/world.h"
 
 enum { CREATE_VERSION = 5, PRODUCE_VERSION = 9 };
@@ -45,7 +47,8 @@ static void create(void)
         {VIEW_LITERAL("internal.segment.bytes"), VIEW_LITERAL("500")},
         {VIEW_LITERAL("min.cleanable.dirty.ratio"), VIEW_LITERAL("0.3")},
         {VIEW_LITERAL("segment.ms"), VIEW_LITERAL("2000")},
-        {VIEW_LITERAL("delete.retention.ms"), view_text(world.seed % 8 == 1 ? "1000" : "0")},
+        {VIEW_LITERAL("delete.retention.ms"),
+         view_text(chosen(CHOICE_LASTING_TOMBSTONES) ? "1000" : "0")},
     };
     struct create_topics_request_creatable_topic topic =
         create_topics_request_creatable_topic_default;
@@ -124,7 +127,7 @@ static void next(void *context, uint64_t tag)
     }
     if (!writer.has_topic) {
         create();
-    } else if (cluster.count > REPLICAS_MOST && world_chance(40)) {
+    } else if (cluster_broker_count() > REPLICAS_MOST && world_chance(40)) {
         mover_reassign(&writer.caller, KEYED_TOPIC, reassigned);
     } else {
         produce();
@@ -133,10 +136,10 @@ static void next(void *context, uint64_t tag)
 
 void keyed_writer_start(void)
 {
-    writer.node = 1;
+    writer.node = client_any_node();
     writer.has_topic = false;
     writer.first_key = 0;
     writer.serial = 0;
-    caller_start(&writer.caller, PLACES_MAX - 1, NULL);
+    caller_start(&writer.caller, LEDGER_FIRST_PLACE - 3, NULL);
     later();
 }

@@ -14,6 +14,7 @@
 #include "protocol/control.h"
 #include "protocol/records.h"
 #include "tests/sim/cluster/checks/check_records.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
@@ -174,7 +175,7 @@ static void created(void *owner, const void *message)
 
 static void create(void)
 {
-    bool is_compacted = world_chance(2);
+    bool is_compacted = chosen(CHOICE_COMPACTED_IMPORTS);
     struct create_topics_request_creatable_topic_config configs[] = {
         {VIEW_LITERAL("cleanup.policy"), view_text(is_compacted ? "compact" : "delete")},
         {VIEW_LITERAL("internal.segment.bytes"), VIEW_LITERAL("800")},

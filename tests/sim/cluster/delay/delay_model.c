@@ -10,6 +10,7 @@
 #include "io/clock.h"
 #include "protocol/control.h"
 #include "protocol/records.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_clock.h"
@@ -46,7 +47,7 @@ void delay_model_start(void)
 
 bool delay_model_trims(void)
 {
-    return world.seed % 12 == 7;
+    return chosen(CHOICE_DELAY_RETENTION);
 }
 
 int64_t delay_model_time_ms(void)

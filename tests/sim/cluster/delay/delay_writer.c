@@ -13,6 +13,7 @@
 #include "messages/init_producer_id.h"
 #include "messages/produce.h"
 #include "protocol/records.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/node.h"
@@ -72,7 +73,8 @@ static void create(struct writer *writer)
 {
     struct create_topics_request_creatable_topic_config configs[] = {
         {VIEW_LITERAL("ottla.delayed.delivery.enable"), VIEW_LITERAL("true")},
-        {VIEW_LITERAL("internal.segment.bytes"), view_text(world.seed % 7 < 4 ? "600" : "20000")},
+        {VIEW_LITERAL("internal.segment.bytes"),
+         view_text(chosen(CHOICE_SMALL_DELAY_SEGMENTS) ? "600" : "20000")},
         {VIEW_LITERAL("retention.ms"), view_text(delay_model_trims() ? "2000" : "-1")},
     };
     struct create_topics_request_creatable_topic topic =
@@ -97,10 +99,7 @@ static void reassigned(void *owner, const void *message)
 static void reassign(struct writer *writer)
 {
     int32_t replicas[REPLICAS_MOST];
-    int first = client_any_node();
-    for (int i = 0; i < REPLICAS_MOST; i++) {
-        replicas[i] = 1 + (first + i) % cluster.count;
-    }
+    client_choose_replicas(replicas);
     struct alter_partition_reassignments_request_reassignable_partition part = {
         .replicas = replicas, .replicas_count = REPLICAS_MOST};
     struct alter_partition_reassignments_request_reassignable_topic topic = {
@@ -317,7 +316,8 @@ static void next(void *context, uint64_t tag)
         init(writer);
     } else if (writer->must_end) {
         end_transaction(writer);
-    } else if (writer->batch_count == 0 && cluster.count > REPLICAS_MOST && world_chance(30)) {
+    } else if (writer->batch_count == 0 && cluster_broker_count() > REPLICAS_MOST &&
+               world_chance(30)) {
         reassign(writer);
     } else {
         if (writer->batch_count == 0) {
@@ -329,12 +329,14 @@ static void next(void *context, uint64_t tag)
 
 void delay_writers_start(void)
 {
-    bool is_enabled = world.seed % 3 == 1;
+    bool is_enabled = chosen(CHOICE_DELAY);
     has_topic = false;
     delay_model_start();
     for (int i = 0; i < WRITERS; i++) {
-        writers[i] = (struct writer){
-            .is_transactional = i == 1, .has_stopped = !is_enabled, .leader = 1, .producer_id = -1};
+        writers[i] = (struct writer){.is_transactional = i == 1,
+                                     .has_stopped = !is_enabled,
+                                     .leader = client_any_node(),
+                                     .producer_id = -1};
         if (is_enabled) {
             caller_start(&writers[i].caller, LEDGER_FIRST_PLACE - 1 - i, &writers[i]);
             later(&writers[i], PACE_MS);

@@ -6,6 +6,7 @@
 #include "broker/peer/liveness.h"
 #include "messages/metadata.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/settings.h"
 #include "tests/sim/cluster/world.h"
@@ -146,7 +147,7 @@ static void run_cluster(void)
 
 void broken_link_run(uint64_t seed, bool verbose)
 {
-    if (seed % 4 != 0 && (seed / 4) % 4 == 1) { /* every fourth needs three replicas in sync */
+    if (chosen(CHOICE_MIN_ISR) == 1 && choices_chance(seed, "broken link", 4)) {
         scenario_run(seed, verbose, run_cluster);
     }
 }

@@ -11,6 +11,7 @@
 #include "messages/errors.h"
 #include "messages/produce.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/links/cards.h"
 #include "tests/sim/cluster/rollback/scenario.h"
@@ -318,7 +319,7 @@ static void run_cluster(void)
     cluster_start(controllers + brokers, false, controllers > 0, world.seed);
     cluster.controller_count = controllers;
     cluster.replica_lag_ms = TIMEOUT_MS;
-    bool needs_all = world.seed % 4 == 0; /* min.insync.replicas is 3 */
+    bool needs_all = chosen(CHOICE_MIN_ISR) == 3;
     scenario.replication_factor = !needs_all && world_chance(4) ? 2 : 3;
     scenario.partition_count = 2 + (int)world_random(MAX_PARTITIONS - 1);
     scenario.caller.is_patient = true;

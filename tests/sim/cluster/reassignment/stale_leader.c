@@ -18,6 +18,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "messages/alter_partition_reassignments.h"
 #include "messages/errors.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
@@ -343,7 +344,7 @@ static void run_cluster(void)
 
 void stale_leader_run(uint64_t seed, bool is_forced, bool verbose)
 {
-    if (is_forced || (seed / 8 + 3) % 4 == seed % 4) {
+    if (is_forced || choices_chance(seed, "stale leader", 4)) {
         scenario_run(seed, verbose, run_cluster);
         memset(&state, 0, sizeof state);
     }

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "broker/features/backup/catalog.h"
+#include "broker/quorum/metadata_state.h"
 #include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
@@ -22,12 +23,13 @@
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/world.h"
 
-enum { MAX_LISTS = 64, MAX_PRODUCERS = 256 };
+enum { MAX_LISTS = 1024, MAX_PRODUCERS = 256 };
 
 /* A partition's tier log, as far as any replica has applied it. */
 static struct committed {
     struct uuid topic_id;
     int32_t partition;
+    uint64_t group; /* set with the first record */
     int64_t next_record;
     struct segment_list list;
 } lists[MAX_LISTS];
@@ -90,6 +92,7 @@ enum status __wrap_tier_log_appended(struct tier_log *tiers, struct view batch)
     struct batch_header header;
     struct record record;
     struct tier_record decoded;
+    known->group = tiers->owner->group->id;
     world_require(batch_read_header(batch, &header) == STATUS_OK, "a tier batch is corrupt");
     struct record_iterator records = record_iterator_start(
         &header, view_slice(batch, BATCH_HEADER_BYTES, batch.length - BATCH_HEADER_BYTES));
@@ -125,11 +128,25 @@ void __wrap_local_tier_trim(struct partition_log *log, struct segment_limit rete
                   log->identity.topic, log->identity.partition, log->start_offset);
 }
 
+/* By the metadata of any node that has seen the topic's creation. */
+static bool is_deleted(const struct committed *known)
+{
+    bool is_gone = false;
+    for (int i = 0; i < cluster.count && !is_gone; i++) {
+        const struct broker *broker = cluster.nodes[i].broker;
+        const struct metadata_log *log = broker != NULL ? broker->metadata : NULL;
+        is_gone = log != NULL && log->image != NULL &&
+                  image_next_group_id(log->image) > known->group &&
+                  image_topic_by_id(log->image, known->topic_id) == NULL;
+    }
+    return is_gone;
+}
+
 static bool is_tiered(uint64_t id)
 {
     for (int l = 0; l < list_count; l++) {
         for (size_t i = 0; i < lists[l].list.count; i++) {
-            if (segment_list_at(&lists[l].list, i)->id == id) {
+            if (segment_list_at(&lists[l].list, i)->id == id && !is_deleted(&lists[l])) {
                 return true;
             }
         }

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "broker/store/remote_node.h"
 #include "storage/remote/reference_index.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -227,7 +228,8 @@ void sim_store_end(void)
 int sim_store_settings(const char **overrides)
 {
     const char *const settings[] = {
-        world.seed % 5 < 2 ? "ottla.remote.delete.grace.ms=700" : "ottla.remote.delete.grace.ms=0",
+        chosen(CHOICE_REMOTE_GRACE) ? "ottla.remote.delete.grace.ms=700"
+                                    : "ottla.remote.delete.grace.ms=0",
         "ottla.remote.url=file:///store",
         "remote.log.storage.system.enable=true",
         "remote.log.manager.task.interval.ms=200",
@@ -248,7 +250,8 @@ void sim_store_tier(struct create_topics_request_creatable_topic *topic)
         {VIEW_LITERAL("remote.storage.enable"), VIEW_LITERAL("true")},
         {VIEW_LITERAL("cleanup.policy"), VIEW_LITERAL("delete")},
         {VIEW_LITERAL("internal.segment.bytes"), VIEW_LITERAL("1500")},
-        {VIEW_LITERAL("local.retention.bytes"), view_text(world.seed % 3 == 0 ? "0" : "1")},
+        {VIEW_LITERAL("local.retention.bytes"),
+         view_text(chosen(CHOICE_LOCAL_RETENTION) ? "1" : "0")},
     };
     if (sim_store.is_enabled) {
         for (int32_t i = 0; i < topic->configs_count; i++) {

@@ -8,6 +8,7 @@
 #include "broker/replica/read.h"
 #include "messages/errors.h"
 #include "messages/incremental_alter_configs.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/links/broken_link.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
@@ -121,7 +122,7 @@ static void run_cluster(void)
 
 void limited_disk_run(uint64_t seed, bool verbose)
 {
-    if (seed % 8 == 5) {
+    if (choices_chance(seed, "limited disk", 8)) {
         scenario_run(seed, verbose, run_cluster);
         memset(&state, 0, sizeof state);
     }

@@ -11,6 +11,7 @@
 #include "messages/find_coordinator.h"
 #include "messages/incremental_alter_configs.h"
 #include "messages/offset_commit.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/links/broken_link.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
@@ -163,7 +164,7 @@ static void run_cluster(void)
 
 void waiting_topic_run(uint64_t seed, bool verbose)
 {
-    if (seed % 8 == 2) {
+    if (choices_chance(seed, "waiting topic", 8)) {
         scenario_run(seed, verbose, run_cluster);
     }
 }

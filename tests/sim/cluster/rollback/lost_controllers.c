@@ -14,6 +14,7 @@
 #include "broker/quorum/metadata_state.h"
 #include "cli/recover.h"
 #include "io/file_whole.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
@@ -209,7 +210,7 @@ static void check_voters(void)
 static void run_cluster(void)
 {
     memset(acked, 0, sizeof acked);
-    int controllers = world.seed / 32 % 3 == 1 ? 1 : 3;
+    int controllers = world_chance(3) ? 1 : 3;
     cluster_start(controllers + BROKERS, false, controllers == 1, world.seed);
     cluster.controller_count = controllers;
     scenario.replication_factor = BROKERS;
@@ -246,7 +247,7 @@ static void run_cluster(void)
 
 void lost_controllers_run(uint64_t seed, bool verbose)
 {
-    if ((seed / 8 + 2) % 4 == seed % 4) {
+    if (choices_chance(seed, "lost controllers", 4)) {
         scenario_run(seed, verbose, run_cluster);
     }
 }

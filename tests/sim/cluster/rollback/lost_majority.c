@@ -14,6 +14,7 @@
 #include "broker/replica/reassignment/group_move.h"
 #include "messages/alter_partition_reassignments.h"
 #include "messages/elect_leaders.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
 
@@ -281,7 +282,7 @@ static void run_cluster(void)
 
 void lost_majority_run(uint64_t seed, bool verbose)
 {
-    if ((seed / 8 + 1) % 4 == seed % 4) {
+    if (choices_chance(seed, "lost majority", 4)) {
         scenario_run(seed, verbose, run_cluster);
     }
 }

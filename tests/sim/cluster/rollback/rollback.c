@@ -12,6 +12,7 @@
 #include "broker/quorum/history_guard.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/checks/check.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_disk.h"
@@ -218,8 +219,7 @@ static void run_cluster(void)
 
 void rollback_run(uint64_t seed, bool verbose)
 {
-    /* Other settings follow from the seed modulo 3, 4, 5 and 8. */
-    if (seed / 8 % 4 != seed % 4) {
+    if (!choices_chance(seed, "rollback", 4)) {
         return;
     }
     memset(&state, 0, sizeof state);

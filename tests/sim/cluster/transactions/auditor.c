@@ -140,7 +140,7 @@ static void fetched(void *owner, const void *message)
         }
         auditor->offset = 0;
         memset(auditor->next_numbers, 0, sizeof auditor->next_numbers);
-        auditor->node = auditor->node % cluster.count + 1;
+        auditor->node = client_next_node(auditor->node);
     } else if (!clients_are_stopping() && world_chance(10)) {
         auditor->node = client_any_node();
     }

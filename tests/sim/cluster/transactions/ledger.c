@@ -9,6 +9,7 @@
 #include "messages/create_topics.h"
 #include "messages/errors.h"
 #include "messages/offset_fetch.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
@@ -71,7 +72,8 @@ static void created(void *owner, const void *message)
 static void create(void)
 {
     struct create_topics_request_creatable_topic_config configs[] = {
-        {VIEW_LITERAL("cleanup.policy"), view_text(world.seed % 4 == 0 ? "compact" : "delete")},
+        {VIEW_LITERAL("cleanup.policy"),
+         view_text(chosen(CHOICE_COMPACTED_TRANSACTIONS) ? "compact" : "delete")},
         {VIEW_LITERAL("internal.segment.bytes"), VIEW_LITERAL("2000")},
         {VIEW_LITERAL("min.cleanable.dirty.ratio"), VIEW_LITERAL("0.3")},
         {VIEW_LITERAL("delete.retention.ms"), VIEW_LITERAL("0")},
@@ -104,10 +106,7 @@ static void reassigned(void *owner, const void *message)
 static void reassign(void)
 {
     int32_t replicas[REPLICAS_MOST];
-    int first = client_any_node();
-    for (int i = 0; i < REPLICAS_MOST; i++) {
-        replicas[i] = 1 + (first + i) % cluster.count;
-    }
+    client_choose_replicas(replicas);
     struct alter_partition_reassignments_request_reassignable_partition part = {
         .partition_index = (int32_t)world_random(LEDGER_PARTITIONS),
         .replicas = replicas,
@@ -148,7 +147,8 @@ static void next(void *context, uint64_t tag)
     } else if (ledger.running_processors == 0 && positions_read < PIPELINES) {
         ledger_ask_position(&operator_caller, client_any_node(), positions_read,
                             final_position_came);
-    } else if (!clients_are_stopping() && cluster.count > REPLICAS_MOST && world_chance(8)) {
+    } else if (!clients_are_stopping() && cluster_broker_count() > REPLICAS_MOST &&
+               world_chance(8)) {
         reassign();
     } else if (positions_read < PIPELINES) {
         ledger_later(500, next, NULL);
@@ -169,7 +169,7 @@ void ledger_start(bool is_used)
     caller_start(&operator_caller, LEDGER_FIRST_PLACE, NULL);
     ledger_later(100, next, NULL);
     /* The third one competes with the first for its transactional id. */
-    int processors = world_chance(2) ? PIPELINES : PROCESSORS;
+    int processors = chosen(CHOICE_ZOMBIES) ? PROCESSORS : PIPELINES;
     for (int i = 0; i < processors; i++) {
         processor_start(i);
     }
