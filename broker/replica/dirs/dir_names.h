@@ -2,6 +2,8 @@
 #ifndef OTTLA_BROKER_REPLICA_DIRS_DIR_NAMES_H
 #define OTTLA_BROKER_REPLICA_DIRS_DIR_NAMES_H
 
+#include <stdbool.h>
+
 #include "base/status.h"
 
 struct group;
