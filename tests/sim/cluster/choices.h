@@ -97,7 +97,7 @@ enum choice {
     CHOICE_NARROW_CARD,
     CHOICE_STALLED_LOGS,
     CHOICE_OLDER_FILE,
-    /* What lasts while it must recover. */
+    /* Faults during and after its recovery. */
     CHOICE_BROKEN_LINK,
     CHOICE_LAST_FAULT,
     CHOICE_LAST_STOP,

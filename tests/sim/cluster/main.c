@@ -161,7 +161,7 @@ static void deafen_away(void)
     run_for(CALM_MS);
 }
 
-/* A broker, but not the only voter: nobody could take note. */
+/* A broker, but not the only voter, without which no broker is fenced. */
 static void choose_away(void)
 {
     int first = cluster.has_one_voter ? 1 : cluster.controller_count;
