@@ -45,7 +45,8 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=replicas_raft_message',
     '-Wl,--wrap=group_step', '-Wl,--wrap=placed_boot_restore',
     '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append', '-Wl,--wrap=node_call',
-    '-Wl,--wrap=topic_log_open', '-Wl,--wrap=group_open'],
+    '-Wl,--wrap=topic_log_open', '-Wl,--wrap=group_open',
+    '-Wl,--wrap=dir_names_clear_unknown'],
   dependencies: [sim_io_dep, broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
 test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)

@@ -7,6 +7,7 @@
 
 #include "broker/metadata/topic_image.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/dirs/dir_names.h"
 #include "io/file.h"
 #include "io/file_whole.h"
 #include "storage/journal/journal.h"
@@ -68,8 +69,26 @@ enum status __real_log_dir_rename_discarded(struct log_dir *dir, const char *top
 enum status __wrap_log_dir_rename_discarded(struct log_dir *dir, const char *topic,
                                             int32_t partition);
 
+static bool is_replayed_now;
+
+enum status __real_dir_names_clear_unknown(const struct group *group,
+                                           const struct log_identity *identity, bool is_replayed);
+enum status __wrap_dir_names_clear_unknown(const struct group *group,
+                                           const struct log_identity *identity, bool is_replayed);
+
+/* An opening replica writes that log again from its journal, so it gives nothing up. */
+enum status __wrap_dir_names_clear_unknown(const struct group *group,
+                                           const struct log_identity *identity, bool is_replayed)
+{
+    is_replayed_now = is_replayed;
+    enum status status = __real_dir_names_clear_unknown(group, identity, is_replayed);
+    is_replayed_now = false;
+    return status;
+}
+
 /* An earlier topic of that name may have left the directory. */
-static bool has_id(const struct log_dir *dir, const struct topic_image *topic, int32_t partition)
+static bool has_other_id(const struct log_dir *dir, const struct topic_image *topic,
+                         int32_t partition)
 {
     char path[FILE_PATH_MAX];
     char id[UUID_TEXT_LENGTH + 1];
@@ -78,7 +97,8 @@ static bool has_id(const struct log_dir *dir, const struct topic_image *topic, i
                      VIEW_PRINT(topic->name), (int)partition);
     sim_disk_peek(path, &file);
     uuid_text(topic->id, id);
-    bool has = file.length > 0 && memmem(file.data, file.length, id, UUID_TEXT_LENGTH) != NULL;
+    bool has = file.length > 0 && file.data[0] != 0 &&
+               memmem(file.data, file.length, id, UUID_TEXT_LENGTH) == NULL;
     buffer_free(&file);
     return has;
 }
@@ -89,7 +109,8 @@ static void check_discard(const struct log_dir *dir, const char *topic, int32_t 
     const struct metadata_log *log = node->broker->metadata;
     assert(log != NULL);
     struct topic_image *known = image_topic(log->image, view_text(topic));
-    if (known != NULL && topic_image_has(known, partition) && has_id(dir, known, partition)) {
+    if (known != NULL && topic_image_has(known, partition) && !is_replayed_now &&
+        !has_other_id(dir, known, partition)) {
         const struct partition_group *group = topic_image_group(known, partition);
         world_require(partition_group_has(group, node->id) || is_forgotten(node, group->id),
                       "node %d removes %s-%d, which moved away, before its journal has forgotten "
