@@ -182,7 +182,7 @@ def test_explicit_keys_hold_until_they_are_removed():
 
 def test_a_raise_waits_for_room():
     limit, megabyte = "ottla.retention.disk.bytes", batch([b"x"], tail=Tail(bytes(1_000_000)))
-    # With a limit, broker 2 has room however full this machine's disk is.
+    # Within a limit, a broker has room however full this machine's disk is.
     with first_of_three(each={2: {limit: 1 << 30}, 3: {limit: 64 << 20}}) as cluster:
         use(cluster, "large", "small")
         bulk.write_all(cluster, "large", 0, [megabyte] * 60)
@@ -194,7 +194,7 @@ def test_a_raise_waits_for_room():
             return any(one["check"] == "replicas" for one in Api(cluster[1]).items("/findings"))
 
         until("the finding", is_listed)
-        cluster.alter_configs(BROKER, "3", {limit: "-1"})
+        cluster.alter_configs(BROKER, "3", {limit: str(1 << 30)})
         wait_copies(cluster, large=3)
         until("the finding ends", lambda: not is_listed())
 
