@@ -5,12 +5,14 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/memory.h"
 #include "base/min_max.h"
 #include "protocol/varint.h"
 
 enum {
     STEP_MIN_BYTES = 4 * 1024, /* the steps double, so that a small batch takes a small buffer */
     STEP_MAX_BYTES = 64 * 1024,
+    LARGE_WINDOW_BYTES = 4 * 1024 * 1024,
     STEP_COST = 64, /* besides its bytes, so that empty blocks are not free */
 };
 
@@ -41,6 +43,21 @@ void record_cursor_move(struct record_cursor *cursor, struct view batch)
     *input = view_slice(batch, batch.length - input->length, input->length);
 }
 
+/* A full buffer with the start of a large record grows to just that record's size. Doubling would
+ * end at up to twice as much, and copy it once more. */
+static void reserve_record(struct record_cursor *cursor)
+{
+    struct buffer *plain = &cursor->plain;
+    struct view rest = buffer_view(plain);
+    int32_t size = 0;
+    if (plain->length >= LARGE_WINDOW_BYTES && plain->capacity - plain->length < STEP_MAX_BYTES &&
+        cursor->unread_bytes == 0 && varint_take_32(&rest, &size) == STATUS_OK &&
+        (size_t)size > rest.length && (size_t)size <= cursor->max_record_bytes) {
+        plain->capacity = plain->length - rest.length + (size_t)size + STEP_MAX_BYTES;
+        plain->data = memory_resize(plain->data, plain->capacity, 1);
+    }
+}
+
 /* Appends one read of the decompressor to the window. */
 static enum status extend(struct record_cursor *cursor, int64_t *credit)
 {
@@ -56,6 +73,7 @@ static enum status extend(struct record_cursor *cursor, int64_t *credit)
         memmove(plain->data, window->data, window->length);
         plain->length = window->length;
     }
+    reserve_record(cursor);
     size_t step = max_u64(plain->capacity / 2, cursor->total_bytes);
     step = credit != NULL ? min_u64(step, (uint64_t)*credit) : step;
     step = min_u64(STEP_MIN_BYTES + step, STEP_MAX_BYTES);
