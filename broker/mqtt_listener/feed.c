@@ -169,6 +169,7 @@ static void take_chunk(struct mqtt_feed *feed, const struct feed_read *read,
                        const struct mqtt_read_response *response)
 {
     struct mqtt_feeds *feeds = feed->feeds;
+    trim_cache(feeds, feeds->cache_max_bytes); /* first, as one chunk may exceed the cache */
     struct mqtt_chunk *chunk = mqtt_chunk_new(feeds->shard, feed->topic, &read->request, response);
     if (chunk == NULL) {
         pause_feed(feed, BATCH_READER_RETRY_MS);
@@ -177,7 +178,6 @@ static void take_chunk(struct mqtt_feed *feed, const struct feed_read *read,
     if (chunk->to < response->next_offset && shard_slice_is_over(feeds->shard)) {
         pause_feed(feed, 0); /* local reads would take all chunks of a batch in this turn */
     }
-    trim_cache(feeds, feeds->cache_max_bytes);
     list_push_back(&feeds->cache, &chunk->in_cache);
     list_push_back(&feed->chunks, &chunk->in_feed);
     feeds->cache_count++;
