@@ -142,6 +142,7 @@ void __wrap_log_writer_submit(struct log_writer *writer, struct log_shard *shard
                               struct log_job *job)
 {
     current->writer_has_work = true;
+    check_steps_submitted(job);
     __real_log_writer_submit(writer, shard, job);
 }
 

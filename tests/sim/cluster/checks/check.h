@@ -53,6 +53,10 @@ void check_blocks_submitted(const struct journal_op *op);
 void check_blocks_turn_over(void);
 void check_blocks_forget(void);
 
+/* Sees what the log writer is given. */
+struct log_job;
+void check_steps_submitted(const struct log_job *job);
+
 /* Forgets what was proposed. */
 void check_steps_forget(void);
 

@@ -10,6 +10,7 @@
 #include "broker/controller/controller.h"
 #include "broker/metadata/image.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/quorum/metadata_state.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/multi_entry.h"
 #include "broker/replica/core/topic_logs.h"
@@ -431,16 +432,37 @@ static void check_caught_up(const struct group *group)
 enum status __real_log_dir_complete(struct log_dir *dir);
 enum status __wrap_log_dir_complete(struct log_dir *dir);
 
+/* A replica that is reassigned here recovers at every start, whatever its directory says. So one
+ * may open between the decision and its write. */
+static void check_all_caught_up(bool allows_newcomers)
+{
+    const struct broker *broker = node_current()->broker;
+    for (int i = 0; i < broker->shard_count; i++) {
+        const struct group *group = broker->shards[i].replicas->groups;
+        for (; group != NULL; group = group->by_id.next) {
+            const struct partition_group *place = group_place(group);
+            bool is_newcomer = place != NULL && partition_group_moves(place) &&
+                               !partition_group_was_on(place, broker->node_id);
+            if (!is_newcomer || !allows_newcomers) {
+                check_caught_up(group);
+            }
+        }
+    }
+}
+
+void check_steps_submitted(const struct log_job *job)
+{
+    const struct metadata_log *log = node_current()->broker->metadata;
+    if (log != NULL && job == &log->completion) {
+        check_all_caught_up(false);
+    }
+}
+
 enum status __wrap_log_dir_complete(struct log_dir *dir)
 {
     const struct broker *broker = node_current()->broker;
     assert(broker->log_dir == dir);
-    for (int i = 0; i < broker->shard_count; i++) {
-        const struct group *group = broker->shards[i].replicas->groups;
-        for (; group != NULL; group = group->by_id.next) {
-            check_caught_up(group);
-        }
-    }
+    check_all_caught_up(broker->metadata->is_completing);
     return __real_log_dir_complete(dir);
 }
 

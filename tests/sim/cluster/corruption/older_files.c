@@ -74,7 +74,7 @@ static bool is_candidate(const char *path, bool wants_checkpoint)
     if (wants_checkpoint) {
         return strcmp(name, "checkpoint") == 0 || strcmp(name, CHECKPOINT_STORE_NAME) == 0;
     }
-    return strstr(name, ".journal") == NULL;
+    return strstr(name, ".journal") == NULL && strcmp(name, "location") != 0;
 }
 
 void older_files_inject(struct sim_node *node)

@@ -276,15 +276,20 @@ static bool is_in_doubt(uint64_t id)
     return false;
 }
 
-/* A node whose clock is behind the start of a grace period keeps the segment until then. */
-static bool awaits_a_slow_clock(uint64_t id)
+/* A node whose clock is behind the start of a grace period keeps the segment until then. That is
+ * the segment's own, or that of its deleted topic. Both markers end with the time. */
+static bool awaits_a_slow_clock(const struct sim_object *object, uint64_t id)
 {
-    const struct object_name part = object_name("%016" PRIx64 "." LAYOUT_UNUSED, id);
+    const char *name = object->name.text;
+    const char *folder_end = strchr(strstr(name, LAYOUT_TOPICS) + strlen(LAYOUT_TOPICS), '/');
+    const struct object_name unused = object_name("%016" PRIx64 "." LAYOUT_UNUSED, id);
+    const struct object_name deleted =
+        object_name("%.*s/" LAYOUT_DELETED, (int)(folder_end - name), name);
     int64_t marked_ms = 0;
     for (const struct sim_object *at = sim_store.objects; at != NULL; at = at->hh.next) {
-        const char *marker = strstr(at->name.text, part.text);
-        if (marker != NULL) {
-            int64_t time_ms = strtoll(marker + strlen(part.text), NULL, 10);
+        if (strstr(at->name.text, unused.text) != NULL ||
+            strstr(at->name.text, deleted.text) != NULL) {
+            int64_t time_ms = strtoll(strrchr(at->name.text, '-') + 1, NULL, 10);
             marked_ms = time_ms > marked_ms ? time_ms : marked_ms;
         }
     }
@@ -301,7 +306,7 @@ bool check_remote_is_settled(void)
     for (const struct sim_object *at = sim_store.objects; at != NULL; at = at->hh.next) {
         uint64_t id;
         if (at->written_ns < sim_store.healed_ns && at->backups == 0 && is_segment(at, &id) &&
-            !is_tiered(id) && !is_in_doubt(id) && !awaits_a_slow_clock(id)) {
+            !is_tiered(id) && !is_in_doubt(id) && !awaits_a_slow_clock(at, id)) {
             world_say("%s is a stray", at->name.text);
             return false;
         }
