@@ -27,7 +27,7 @@ class Layer:
 
 
 LAYERS = {
-    "lint": Layer("ci", uses_java=False),
+    "lint": Layer("ci", CLIENTS, uses_java=False),
     "unit": Layer("quick", uses_java=False),
     "smoke": Layer("quick"),
     "sanitize": Layer("ci", variant="sanitize", uses_java=False),
