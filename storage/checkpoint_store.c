@@ -1,6 +1,6 @@
-/* The shared file has three kinds of lines: a checkpoint, which starts with its group,
- * {"group":ID,"removed":true}, and after each write {"crc":CRC} with the CRC-32C of all before it.
- * Memory has the latest line of each group.
+/* The shared file has a line for each checkpoint, which starts with its group, and for each
+ * removal, {"group":ID,"removed":true}. Each write ends with its number, {"write":N}, and with
+ * {"crc":CRC}, the CRC-32C of all before it. Memory has the latest line of each group.
  *
  * The first write of a process, and the first after an error, replaces both files. So nothing is
  * appended to a torn tail, or to pages whose writeback has failed. */
@@ -16,10 +16,12 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "io/file.h"
 #include "protocol/crc32c.h"
 
 #define GROUP_PREFIX "{\"group\":"
+#define WRITE_PREFIX "{\"write\":"
 #define REMOVED_SUFFIX ",\"removed\":true}\n"
 
 enum { METADATA_GROUP = 0, LINE_BYTES = 64 };
@@ -46,6 +48,7 @@ struct checkpoint_store {
     bool is_corrupt;
     uint64_t file_bytes; /* 0: the next write replaces the files */
     uint32_t crc;        /* of those */
+    uint64_t last_write; /* the highest number in either file */
 };
 
 struct checkpoint_store *checkpoint_store_new(const char *groups_directory)
@@ -122,15 +125,33 @@ static struct view crc_line(uint32_t crc, char line[LINE_BYTES])
     return view_text(line);
 }
 
+/* Removes the last line from the text, and returns it. */
+static struct view take_last_line(struct view *text)
+{
+    size_t start = text->length > 0 ? text->length - 1 : 0;
+    while (start > 0 && text->data[start - 1] != '\n') {
+        start--;
+    }
+    struct view line = view_slice(*text, start, text->length - start);
+    text->length = start;
+    return line;
+}
+
 static bool is_complete(struct view text)
 {
     char line[LINE_BYTES];
-    size_t start = text.length > 0 ? text.length - 1 : 0;
-    while (start > 0 && text.data[start - 1] != '\n') {
-        start--;
-    }
-    return text.length > 0 && view_equal(view_slice(text, start, text.length - start),
-                                         crc_line(crc32c(view_slice(text, 0, start)), line));
+    struct view last = take_last_line(&text);
+    return view_equal(last, crc_line(crc32c(text), line));
+}
+
+/* Of a complete file; 0 if release 0.7.0 has written it. */
+static uint64_t write_number(struct view text)
+{
+    (void)take_last_line(&text);
+    struct view line = take_last_line(&text);
+    return view_starts_with(line, VIEW_LITERAL(WRITE_PREFIX))
+               ? strtoull((const char *)line.data + strlen(WRITE_PREFIX), NULL, 10)
+               : 0;
 }
 
 /* Reading ----------------------------------------------------------------------------------- */
@@ -155,22 +176,17 @@ static enum status rewrite(const struct checkpoint_store *store, struct view tex
     return status == STATUS_NO_SPACE ? STATUS_OK : status == STATUS_NOT_FOUND ? STATUS_IO : status;
 }
 
-static enum status load_file(struct checkpoint_store *store, const char *name)
+static enum status read_file(struct checkpoint_store *store, const char *name, struct buffer *text)
 {
     char path[FILE_PATH_MAX];
-    struct buffer text = {0};
     enum status status =
-        file_read_whole(file_path_join(path, store->directory, name), INT32_MAX, &text);
-    if (status == STATUS_LIMIT || (status == STATUS_OK && !is_complete(buffer_view(&text)))) {
+        file_read_whole(file_path_join(path, store->directory, name), INT32_MAX, text);
+    if (status == STATUS_LIMIT || (status == STATUS_OK && !is_complete(buffer_view(text)))) {
         status = STATUS_CORRUPT;
     }
-    if (status == STATUS_OK && store->rewrites) {
-        status = rewrite(store, buffer_view(&text));
-    }
     if (status == STATUS_OK) {
-        take_lines(store, buffer_view(&text));
+        store->last_write = max_u64(store->last_write, write_number(buffer_view(text)));
     }
-    buffer_free(&text);
     return status;
 }
 
@@ -179,17 +195,49 @@ static bool is_lost(enum status status)
     return status == STATUS_NOT_FOUND || status == STATUS_CORRUPT;
 }
 
-/* With `lock`. The copy may be a write ahead, but that write has not completed. */
+/* The copy is newer after a crash between the two writes, and if the disk has lost a synced write
+ * of the first file. It takes that one's place only durably. */
+static bool takes_newer_copy(const struct checkpoint_store *store, struct view first,
+                             struct view copy)
+{
+    char path[FILE_PATH_MAX];
+    file_path_join(path, store->directory, CHECKPOINT_STORE_NAME);
+    return write_number(copy) > write_number(first) &&
+           (!store->rewrites || file_replace(path, copy, true) == STATUS_OK);
+}
+
+/* Returns the status of the file that counts, and sets `first` to that of the first file. */
+static enum status load_files(struct checkpoint_store *store, enum status *first)
+{
+    struct buffer text = {0};
+    struct buffer copy = {0};
+    *first = read_file(store, CHECKPOINT_STORE_NAME, &text);
+    enum status second = *first == STATUS_OK || is_lost(*first)
+                             ? read_file(store, CHECKPOINT_STORE_COPY_NAME, &copy)
+                             : *first;
+    enum status status = *first == STATUS_OK ? STATUS_OK : second;
+    bool is_replaced = *first == STATUS_OK && second == STATUS_OK &&
+                       takes_newer_copy(store, buffer_view(&text), buffer_view(&copy));
+    struct view lines = buffer_view(*first != STATUS_OK || is_replaced ? &copy : &text);
+    if (status == STATUS_OK && store->rewrites && !is_replaced) {
+        status = rewrite(store, lines);
+    }
+    if (status == STATUS_OK) {
+        take_lines(store, lines);
+    }
+    buffer_free(&text);
+    buffer_free(&copy);
+    return status;
+}
+
+/* With `lock`. */
 static enum status load(struct checkpoint_store *store)
 {
     if (store->is_loaded) {
         return STATUS_OK;
     }
-    enum status first = load_file(store, CHECKPOINT_STORE_NAME);
-    enum status status = first;
-    if (is_lost(first)) {
-        status = load_file(store, CHECKPOINT_STORE_COPY_NAME);
-    }
+    enum status first;
+    enum status status = load_files(store, &first);
     store->is_corrupt = is_lost(status) && (first == STATUS_CORRUPT || status == STATUS_CORRUPT);
     if (store->is_corrupt) {
         log_warn("checkpoint", "Cannot read the checkpoints in %s: %s and its copy are corrupt.",
@@ -297,6 +345,8 @@ static enum status write_files(struct checkpoint_store *store, struct view lines
         }
     }
     buffer_append(&text, lines.data, lines.length);
+    snprintf(line, sizeof line, WRITE_PREFIX "%" PRIu64 "}\n", ++store->last_write);
+    buffer_append(&text, line, strlen(line));
     store->crc = crc32c_extend(store->crc, buffer_view(&text));
     struct view last = crc_line(store->crc, line);
     store->crc = crc32c_extend(store->crc, last);

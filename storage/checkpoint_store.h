@@ -5,7 +5,8 @@
  * file of its own (checkpoint.h) that it may have from before. The metadata log keeps its own file.
  *
  * Each write goes to a copy first, and ends with a CRC of the whole file. So one of the two is
- * always complete: after a power failure, and also if the other is corrupt or missing.
+ * always complete: after a power failure, and also if the other is corrupt or missing. Of two
+ * complete ones, the one with the later write counts.
  *
  * Any thread may call these functions. All of them may block, but a read does not wait for a write.
  */

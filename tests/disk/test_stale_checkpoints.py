@@ -214,7 +214,8 @@ def return_older_checkpoint(cluster, node):
     cluster.create_on("other", [node])
     until("the mark", has_mark)
     cluster.kill(node)
-    shared_files(broker)[0].write_bytes(older)
+    for path in shared_files(broker):  # a newer one of the two would count
+        path.write_bytes(older)
     return values
 
 

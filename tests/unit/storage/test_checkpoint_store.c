@@ -226,6 +226,26 @@ START_TEST(any_damage_to_one_file_loses_nothing)
 }
 END_TEST
 
+/* The later writes append to the files, or replace them. */
+START_TEST(an_older_version_of_one_file_loses_nothing)
+{
+    static const char *const later[] = {"1", "s1x", "r1", "rsrx"};
+    const char *path = _i == 0 ? FIRST : COPY;
+    for (size_t i = 0; i < sizeof later / sizeof *later; i++) {
+        struct buffer older = {0};
+        start(i);
+        OK(play("ss"));
+        sim_disk_peek(path, &older);
+        OK(play(later[i]));
+        OK(file_replace(path, buffer_view(&older), true));
+        buffer_free(&older);
+        reopen();
+        checkpoint_store_recover(run.store);
+        check_groups();
+    }
+}
+END_TEST
+
 START_TEST(damage_to_both_files_is_corruption)
 {
     uint64_t index;
@@ -333,6 +353,7 @@ int main(void)
     tcase_add_test(tests, a_start_on_a_full_disk_reads_the_checkpoints);
     tcase_add_test(tests, a_start_uses_no_checkpoint_before_it_is_durable);
     tcase_add_loop_test(tests, any_damage_to_one_file_loses_nothing, 0, 2);
+    tcase_add_loop_test(tests, an_older_version_of_one_file_loses_nothing, 0, 2);
     tcase_add_loop_test(tests, damage_to_both_files_is_corruption, 0, 2);
     tcase_add_test(tests, a_removed_group_has_no_corrupt_checkpoint);
     tcase_add_test(tests, an_unreadable_file_is_not_a_missing_checkpoint);
