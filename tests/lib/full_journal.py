@@ -208,7 +208,11 @@ class Load(contextlib.AbstractContextManager):
 
 def journal_bytes(broker):
     root = broker.overrides.get("ottla.journal.dirs", broker.data_dir)
-    return sum(map(os.path.getsize, glob.glob(f"{root}/journal*/*.journal")))
+    total = 0
+    for path in glob.glob(f"{root}/journal*/*.journal"):
+        with contextlib.suppress(FileNotFoundError):  # a ring that shrinks removes files
+            total += os.path.getsize(path)
+    return total
 
 
 def is_full(broker):
