@@ -24,9 +24,12 @@ make_conda_client() {
     logged "$1/bin/pip" install --quiet --no-deps -r "$TOP/scripts/parts/conda-requirements.txt"
 }
 
+# The client's venv works only with the Python that made it, and several systems share the cache.
 conda_install() {
-  local client
-  client=$CACHE/conda-client-$(sha256sum <"$TOP/scripts/parts/conda-requirements.txt" | head -c 12)
+  local client key
+  key=$("$PYTHON" -c 'import sys; print(sys.executable, sys.version)' |
+    cat - "$TOP/scripts/parts/conda-requirements.txt" | sha256sum)
+  client=$CACHE/conda-client-${key:0:12}
   made_once "$client" make_conda_client "$client" &&
     logged "$client/bin/python" "$TOP/scripts/parts/conda_install.py" "$@"
 }
