@@ -572,6 +572,13 @@ START_TEST(producer_ids_are_given_out_once)
 }
 END_TEST
 
+/* The bounds on CPU time are for the release build. ASan makes the same work ten times as slow. */
+#ifdef __SANITIZE_ADDRESS__
+enum { SLOWDOWN = 10 };
+#else
+enum { SLOWDOWN = 1 };
+#endif
+
 static double cpu_ms(void)
 {
     struct timespec now;
@@ -579,7 +586,6 @@ static double cpu_ms(void)
     return (double)now.tv_sec * 1e3 + (double)now.tv_nsec / 1e6;
 }
 
-/* A sanitizer makes everything slower by a known factor; the bound is for the plain build. */
 START_TEST(ten_thousand_partitions_are_cheap)
 {
     double before = cpu_ms();
@@ -589,7 +595,7 @@ START_TEST(ten_thousand_partitions_are_cheap)
     printf("# 10,000 partitions: %.2f ms, %zu bytes\n", spent, topic_image_bytes(topic));
     ck_assert_uint_eq(topic->group_count, 64);
     ck_assert_uint_lt(topic_image_bytes(topic), 10000 * 4);
-    ck_assert_double_lt(spent, 100.0);
+    ck_assert_double_lt(spent, 100.0 * SLOWDOWN);
 }
 END_TEST
 
@@ -616,7 +622,7 @@ START_TEST(ten_thousand_topics_are_cheap)
     printf("# 10,000 topics: %.1f ms, %zu bytes each\n", spent, bytes);
     ck_assert_uint_eq(image_topic_count(world.image), COUNT);
     ck_assert_uint_lt(bytes, 200);
-    ck_assert_double_lt(spent, 1000.0);
+    ck_assert_double_lt(spent, 1000.0 * SLOWDOWN);
 }
 END_TEST
 
