@@ -572,7 +572,7 @@ START_TEST(producer_ids_are_given_out_once)
 }
 END_TEST
 
-/* The bounds on CPU time are for the release build. ASan makes the same work ten times as slow. */
+/* Under ASan, creating many topics takes about ten times the CPU time of the release build. */
 #ifdef __SANITIZE_ADDRESS__
 enum { SLOWDOWN = 10 };
 #else
@@ -595,7 +595,7 @@ START_TEST(ten_thousand_partitions_are_cheap)
     printf("# 10,000 partitions: %.2f ms, %zu bytes\n", spent, topic_image_bytes(topic));
     ck_assert_uint_eq(topic->group_count, 64);
     ck_assert_uint_lt(topic_image_bytes(topic), 10000 * 4);
-    ck_assert_double_lt(spent, 100.0 * SLOWDOWN);
+    ck_assert_double_lt(spent, 100.0);
 }
 END_TEST
 
