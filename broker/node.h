@@ -60,6 +60,7 @@ struct broker {
     _Atomic int storage_failure;   /* enum status of the metadata directory */
     atomic_bool metadata_is_unread; /* that failure was a read of the metadata log */
     uint64_t groups_before; /* partition groups below this id predate this process's registration */
+    bool has_older_disk;    /* an earlier process of this broker ran with other data than these */
 
     /* security/ */
     struct node_security *security;

@@ -323,11 +323,15 @@ static const char *given_directory(struct plan *plan, const struct config *confi
     return chosen;
 }
 
+static bool outlives_container(const struct mount *mount)
+{
+    return mount != NULL && !mount->is_anonymous && !mount->is_memory;
+}
+
 static void log_choice(const struct survey *survey, const char *path)
 {
     const struct mount *mount = mount_of(&survey->mounts, path);
-    bool lasts = mount != NULL && !mount->is_anonymous && !mount->is_memory;
-    if (lasts) {
+    if (outlives_container(mount)) {
         log_info(PLAN_LOG, "Data directory %s is on the volume mounted at %s.", path, mount->point);
     } else if (survey->mounted != NULL && (mount == NULL || mount->point != survey->mounted)) {
         log_warn(PLAN_LOG,
@@ -481,6 +485,10 @@ enum status volume_choose(struct plan *plan, const struct config *config)
         plan->is_inherited = plan->stored.cluster_id[0] != '\0' && !is_marked;
         plan->is_chosen = given == NULL;
         log_choice(&survey, plan->data_path);
+        if (!outlives_container(mount_of(&survey.mounts, plan->data_path)) &&
+            !plan_is_given(config, CONFIG_OTTLA_LOG_DIR_EPHEMERAL)) {
+            plan_set(plan, CONFIG_OTTLA_LOG_DIR_EPHEMERAL, "true");
+        }
     }
     uint32_t count = 0;
     const struct view *paths = is_given ? config_data_directories(config, &count) : NULL;
@@ -492,8 +500,7 @@ enum status volume_choose(struct plan *plan, const struct config *config)
     paths = config_list(config, CONFIG_OTTLA_JOURNAL_DIRS, &count);
     for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
         const char *path = plan_text(plan, "%.*s", VIEW_PRINT(paths[i]));
-        const struct mount *mount = mount_of(&survey.mounts, path);
-        if (mount == NULL || mount->is_anonymous || mount->is_memory) {
+        if (!outlives_container(mount_of(&survey.mounts, path))) {
             log_warn(PLAN_LOG,
                      "No volume is mounted for journal directory %s. The broker cannot start "
                      "without its journal, so mount one there.",

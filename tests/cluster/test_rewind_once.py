@@ -207,6 +207,7 @@ def test_a_cut_off_coordinator_skips_nothing_and_keeps_commits_with_epochs():
         for node in (1, 4):  # so that nothing waits in the sockets of node 2
             cluster.restart(node)
         cluster.start(3)
+        volumes.elect_unclean(cluster, 3)
         write(cluster, b"new", 10)
         epoch = leader_epoch(cluster)
         for node in (1, 3, 4):
@@ -234,9 +235,7 @@ def test_a_cut_off_share_coordinator_learns_the_event_from_the_read():
         queue = share.Queue(cluster, "t")
         queue.initialize(5)
         stale_metadata.pause(cluster, [2])
-        cluster.kill(3)
-        shutil.rmtree(cluster[3].data_dir)
-        cluster.start(3)
+        volumes.return_empty(cluster, 3)
         write(cluster, b"new", 10)  # the first one is held, and may be sent twice
         last = cluster.produce("t", 0, batch([b"last"]))
         cluster.restart(3)
@@ -259,9 +258,7 @@ def test_a_sole_replica_that_returns_empty_moves_its_groups():
             write(cluster, b"lost", 3)
         old = leader_epoch(cluster)
         commit_with_epoch(cluster, "g", 6, old)
-        cluster.kill(2)
-        shutil.rmtree(cluster[2].data_dir)
-        cluster.start(2)
+        volumes.return_empty(cluster, 2)
         assert cluster.produce("t", 0, batch([b"new"] * 10)) == 0
         assert offset_of(cluster, "g") == 0
         assert leader_epoch(cluster) > old

@@ -83,6 +83,25 @@ def roll_back_majority(cluster, between=lambda: None):
     return lost
 
 
+def return_empty(cluster, node):
+    """The node loses its disk with the only replica of t-0, which an unclean election restarts."""
+    cluster.kill(node)
+    shutil.rmtree(cluster[node].data_dir)
+    cluster.start(node)
+    elect_unclean(cluster, node)
+
+
+def elect_unclean(cluster, node):
+    """Asks the node for an unclean election of t-0, once it serves clients."""
+    until("the topic", lambda: cluster.partition(node, "t", 0))
+    with cluster.connect(node) as client:
+        wanted = [{"topic": "t", "partitions": [0]}]
+        response = client.call(
+            "ElectLeaders", 2, electionType=1, timeoutMs=30000, topicPartitions=wanted
+        )
+    assert response["replicaElectionResults"][0]["partitionResult"][0]["errorCode"] == 0, response
+
+
 def copies(cluster, node):
     return sorted(Path(cluster[node].data_dir).glob("diverged/*"))
 

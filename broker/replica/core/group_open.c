@@ -209,7 +209,11 @@ static void begin(struct group *group, const struct group_start *start)
     /* A sole member gets no ticks, so its start deadline would never pass. */
     bool cannot_lead =
         group->topic != NULL && (group->recovery.loss != NULL || raft_is_superseded(raft));
-    if (!group_is_online(group) || (cannot_lead && !group_is_replicated(group))) {
+    bool waits = cannot_lead && !group_is_replicated(group);
+    if (waits) {
+        group_loss_sole_waits(group);
+    }
+    if (!group_is_online(group) || waits) {
         group_tell_role(group);
         group_started(group);
     }

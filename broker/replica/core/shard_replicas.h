@@ -79,6 +79,7 @@ struct replicas {
     uint64_t lag_ms;                 /* replica.lag.time.max.ms (in_sync.h) */
     uint64_t next_log_ms[REPLICAS_LOGS];
     uint64_t next_gone_ms;          /* when to look for nodes that groups can rest without */
+    uint64_t next_loss_report_ms;   /* recovery/group_loss.h; 0: no sole replica waits */
     struct raft_limits raft_limits; /* of the topics' groups */
     struct raft_limits metadata_limits;
     struct raft_actions actions[REPLICAS_STEP_DEPTH];

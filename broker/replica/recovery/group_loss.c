@@ -13,6 +13,7 @@
 #include "base/planted.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/ask_leader.h"
 #include "broker/replica/recovery/boot.h"
@@ -20,12 +21,13 @@
 #include "broker/replica/core/group_members.h"
 #include "broker/replica/reassignment/group_move.h"
 #include "broker/peer/peers.h"
+#include "io/problems.h"
 #include "messages/errors.h"
 #include "messages/peer.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 
-enum { ASK_MS = 1000 };
+enum { ASK_MS = 1000, REPORT_MS = 500 };
 
 /* While what was lost is not made up for. */
 struct group_loss {
@@ -33,6 +35,7 @@ struct group_loss {
     struct peer_call call;
     uint64_t next_ask_ms;        /* of group_loss_tick; 0 before the first tick */
     bool is_asking;
+    bool is_counted;             /* in groups_catching_up */
     bool is_marked;              /* in the journal, on the disk */
     bool lacks_checkpoint;       /* one that can be used is written first: with the broken one the
                                   * next start would lose all that is promised from now on */
@@ -113,6 +116,27 @@ static bool is_only_voter(const struct group *group)
         return true;
     }
     return false;
+}
+
+static bool has_logs(const struct group *group, const struct checkpoint *checkpoint)
+{
+    bool has = checkpoint->index > 0;
+    for (int32_t i = 0; i < group->partition_count; i++) {
+        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
+            has = has || at->log == NULL || partition_log_end(at->log) > 0;
+        }
+    }
+    return has;
+}
+
+/* Whether a sole replica's records may be on a disk that is only not mounted. A lost journal leaves
+ * the logs in place, so a partition without a log had none. */
+static bool lacks_its_disk(const struct group *group, const struct checkpoint *checkpoint)
+{
+    const struct broker *broker = group->shard->broker;
+    return group->topic != NULL && broker->in_cluster && !group->dir->data->has_lost_journal &&
+           !has_logs(group, checkpoint) &&
+           !config_bool(broker->config, CONFIG_OTTLA_LOG_DIR_EPHEMERAL);
 }
 
 /* Only what others have too can come again from them. */
@@ -201,15 +225,28 @@ static void hold(struct group *group)
     struct group_loss *loss = memory_new_zero(1, sizeof *loss);
     assert(group->recovery.loss == NULL);
     loss->group = group;
+    loss->is_counted = true;
     group->recovery.loss = loss;
     atomic_fetch_add(&group->shard->broker->groups_catching_up, 1);
+}
+
+/* A sole replica may wait for the operator for long, and the journal now says so. It must not keep
+ * the directory incomplete, or the next start would take new topics for lost ones. */
+static void note_marked(struct group *group)
+{
+    struct group_loss *loss = group->recovery.loss;
+    loss->is_marked = true;
+    if (loss->is_counted && group->topic != NULL && group->members.count == 0) {
+        loss->is_counted = false;
+        atomic_fetch_sub(&group->shard->broker->groups_catching_up, 1);
+    }
 }
 
 /* As it was when the process before this one ended. */
 static void hold_again(struct group *group, const struct journal_boot *boot)
 {
     hold(group);
-    group->recovery.loss->is_marked = true;
+    note_marked(group);
     group->recovery.is_recorded = true;
     if (boot->loss == BOOT_TOLD) {
         group->recovery.loss->term = boot->vote_term;
@@ -231,7 +268,8 @@ void group_loss_begin(struct group *group, const struct group_start *start,
     }
     bool has_nothing = checkpoint_is_lost || (start->existed && has_lost(group));
     bool is_shared = has_nothing && has_several_voters(group, start);
-    bool is_lost = is_shared || (start->existed && is_only_voter(group));
+    bool is_lost = is_shared || (has_nothing && lacks_its_disk(group, checkpoint)) ||
+                   (start->existed && is_only_voter(group));
     if (!is_lost && (!is_newcomer(group) || planted(PLANT_NEWCOMER_BELIEVES))) {
         if (checkpoint_is_lost) {
             journal_forget(group->dir->journal, group->id);
@@ -245,7 +283,7 @@ void group_loss_begin(struct group *group, const struct group_start *start,
     bool keeps_log = is_lost && !is_shared && group->dir->data->has_lost_journal;
     group->recovery.loss->lacks_checkpoint =
         keeps_log || (checkpoint_is_lost && !planted(PLANT_BROKEN_LEFT));
-    if (is_lost && group->topic != NULL &&
+    if (is_shared && group->topic != NULL &&
         replicas_may_log(group->shard->replicas, REPLICAS_LOG_LOSS)) {
         log_warn("replica", "No local data for %s, and possibly other partitions; recovering from "
                  "the leader, not voting until caught up.", GROUP_LABEL(group));
@@ -258,7 +296,7 @@ static void marked(void *context, enum status status)
     if (status != STATUS_OK || group->recovery.loss == NULL) {
         return;
     }
-    group->recovery.loss->is_marked = true;
+    note_marked(group);
     if (group->recovery.loss->lacks_checkpoint) {
         group_checkpoint(group);
     }
@@ -395,7 +433,7 @@ static void uncount(struct group *group)
 static void leave(struct group *group)
 {
     assert(group->recovery.loss != NULL && !group->recovery.is_rejoining);
-    group->recovery.is_rejoining = true;
+    group->recovery.is_rejoining = group->recovery.loss->is_counted;
     if (group->recovery.loss->is_asking) {
         peers_cancel(group->shard, &group->recovery.loss->call);
     }
@@ -448,6 +486,45 @@ bool group_loss_is_recorded(const struct group *group)
 {
     return group->recovery.loss != NULL && group->recovery.loss->is_marked &&
            !group->recovery.loss->lacks_checkpoint;
+}
+
+void group_loss_sole_waits(struct group *group)
+{
+    group->shard->replicas->next_loss_report_ms = 1;
+}
+
+static bool is_waiting_sole(const struct group *group)
+{
+    return group->topic != NULL && group_is_online(group) && !group_is_replicated(group) &&
+           (group->recovery.loss != NULL || raft_is_superseded(group->raft));
+}
+
+void group_loss_report(struct replicas *replicas, uint64_t now_ms)
+{
+    if (replicas->next_loss_report_ms == 0 || now_ms < replicas->next_loss_report_ms) {
+        return;
+    }
+    bool has_any = false;
+    for (const struct group *group = replicas->groups; group != NULL; group = group->by_id.next) {
+        bool waits = is_waiting_sole(group);
+        has_any = has_any || waits;
+        /* With a pending reassignment, another replica may lead. */
+        if (waits && group_is_assigned(group) && group_other_leader(group) < 0) {
+            problem_hold(PROBLEM_PARTITIONS_LOST,
+                         ABOUT(.owner = replicas, .subject = VIEW_LITERAL("replicas"),
+                               .topic = group->topic->name),
+                         "%s has no leader, because its only replica %s %s. Other partitions may "
+                         "have none either.",
+                         GROUP_LABEL(group),
+                         group->recovery.loss != NULL ? "is missing or incomplete in"
+                                                      : "predates an unclean election in",
+                         group->dir->data->path);
+            replicas->next_loss_report_ms = now_ms + REPORT_MS;
+            return;
+        }
+    }
+    problem_clear(PROBLEM_PARTITIONS_LOST, replicas);
+    replicas->next_loss_report_ms = has_any ? now_ms + REPORT_MS : 0;
 }
 
 void group_loss_end(struct group *group)

@@ -31,6 +31,7 @@
 
 struct checkpoint;
 struct group;
+struct replicas;
 
 /* The state of a recovering replica. */
 struct group_recovery {
@@ -100,6 +101,12 @@ void group_loss_rejoined(struct group *group);
 
 /* Whether the replica is recovering, and its state on disk is usable. */
 bool group_loss_is_recorded(const struct group *group);
+
+/* A sole replica has opened, and cannot lead: it is recovering or superseded. */
+void group_loss_sole_waits(struct group *group);
+
+/* Holds a problem with the remedy while such a replica of the shard has no leader. */
+void group_loss_report(struct replicas *replicas, uint64_t now_ms);
 
 /* The group ends. */
 void group_loss_end(struct group *group);
