@@ -142,6 +142,11 @@ static int status(struct command *command)
         json_pack("{sosbsisisisiso}", "cluster", json_of_string(cluster.id), "healthy", is_healthy,
                   "topics", topics.count, "partitions", counts.all, "under_replicated",
                   counts.under_replicated, "offline", counts.offline, "brokers", rows);
+    if (counts.offline > 0 && !options_has(command->options, "json")) {
+        json_object_set_new(report, "remedy",
+                            json_string("Start the brokers with their disks. If those are lost, "
+                                        "run `ottla cluster recover`."));
+    }
     add_demoted(command, report);
     add_findings(command, report);
     if (json_array_size(problems) > 0) {
