@@ -11,6 +11,7 @@
 #include "broker/config/listeners.h"
 #include "broker/security/credentials.h"
 #include "broker/server/data_directory.h"
+#include "broker/server/unmounted.h"
 #include "cli/takeover/takeover.h"
 #include "cli/format_scram.h"
 #include "cli/format_voters.h"
@@ -185,7 +186,8 @@ static bool format_directories(const struct format *format)
     uint32_t used;
     const struct view *paths = config_data_directories(format->config, &count);
     bool is_pending;
-    if (takeover_is_pending(format->config, &is_pending) != STATUS_OK) {
+    if (!unmounted_check_all(format->config) ||
+        takeover_is_pending(format->config, &is_pending) != STATUS_OK) {
         return false;
     }
     if (is_pending) {
