@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/peer/histories.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"
@@ -28,6 +29,7 @@ struct history_guard {
     struct broker *broker;
     int64_t next_offset;        /* behind the last batch that was added */
     int64_t read_end;           /* the log end offset at the last read, also if that failed */
+    int64_t opened_end;         /* see history_guard_is_news */
     struct history_mark stored; /* in the file */
     uint64_t retry_ms;          /* after a failed write; monotonic */
     struct log_job job;
@@ -167,6 +169,7 @@ static void read_raft_log(struct history_guard *guard, const struct raft *raft)
         }
         add_batch(guard, &previous);
         previous = header;
+        guard->opened_end = max_i64(guard->opened_end, batch_last_offset(&header) + 1);
     }
 }
 
@@ -195,9 +198,16 @@ void history_guard_open(struct history_guard *guard, struct group *group)
     if (guard != NULL) {
         read_file(guard, group);
         history_guard_update(guard, group);
+        const struct group_status status = group_status(group);
+        guard->opened_end = status.is_offline || status.is_recovering ? INT64_MAX : guard->read_end;
         read_raft_log(guard, group_raft(group));
         histories_set_loaded(guard->broker->histories);
     }
+}
+
+bool history_guard_is_news(const struct history_guard *guard, int64_t offset)
+{
+    return guard != NULL && offset >= guard->opened_end;
 }
 
 /* A node that has joined after a snapshot takes the first mark from the active controller. */

@@ -50,6 +50,23 @@ static void note_registration(struct metadata_log *log)
     }
 }
 
+/* A process has its own registration in its log before it serves. So a disk that lacks the one of
+ * an earlier process is an older copy, or another disk. */
+static void note_older_disk(struct metadata_log *log)
+{
+    struct broker *broker = log->broker;
+    const struct register_broker_record *record = image_find_broker(log->image, broker->node_id);
+    if (record != NULL && !uuid_equal(record->incarnation_id, broker->self.incarnation) &&
+        history_guard_is_news(log->history, record->broker_epoch)) {
+        broker->has_older_disk = true;
+        log_warn("cluster",
+                 "The data directory lacks this broker's start with broker epoch %lld. It is an "
+                 "older copy, or that start was interrupted. Sole replicas may have lost their "
+                 "latest records, so their groups are checked.",
+                 (long long)record->broker_epoch);
+    }
+}
+
 static void apply_record(void *context, const struct batch_header *header,
                          const struct record *record)
 {
@@ -85,6 +102,9 @@ static void apply_record(void *context, const struct batch_header *header,
     bool is_history = !is_snapshot || planted(PLANT_REGISTERED_IN_SNAPSHOT);
     if (!log->ready && is_history && log->broker->groups_before == UINT64_MAX) {
         note_registration(log);
+    }
+    if (!log->ready && !log->broker->has_older_disk) {
+        note_older_disk(log);
     }
 }
 

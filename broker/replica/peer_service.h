@@ -50,6 +50,10 @@ void replicas_leader_announced(struct replicas *replicas, uint64_t group_id);
 void replicas_leader_ended(struct replicas *replicas, uint64_t group_id, int32_t node,
                            int32_t epoch);
 
+/* Another node knows of this epoch. A sole replica that leads in an earlier one has lost its tail,
+ * so it moves above that epoch and records the loss. */
+void lost_tail_pass_epoch(struct replicas *replicas, uint64_t group_id, int32_t epoch);
+
 /* PeerTransfer: transfers the leadership to a follower that keeps up. No error means that the
  * transfer has begun, or that the node leads already. */
 int16_t group_hand_to(struct group *group, int32_t node);

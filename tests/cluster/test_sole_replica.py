@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""A broker returns without its disk, and has the only replica of a partition.
+"""A broker returns without its disk or with an older one, and has the only replica of a partition.
 
 Three nodes have default settings, and node 2 has the only replica of the topic t.
 """
 
 import os
+import shutil
 import sys
 from pathlib import Path
 
@@ -14,6 +15,7 @@ import cases
 import image_nodes
 import tiering
 import toolchains
+import volumes
 from client import NONE, Client, batch, until, wait_for, wait_log
 from cluster import NO_LEADER, Cluster
 from steering import text
@@ -158,6 +160,107 @@ def test_it_holds_no_other_topic():
         wait_for("no finding", lambda: not has_finding(cluster), 60, 0.3)
 
 
+def leader_epoch(cluster):
+    cluster.wait_leader("t")
+    return cluster.partition(1, "t", 0)["leaderEpoch"]
+
+
+def check_continues(cluster, kept, seen_epoch):
+    """All nodes name the leader, and the group, which stood in the lost tail, skips nothing."""
+    assert leader_epoch(cluster) > seen_epoch
+    new = write(cluster, b"new", 10)
+    assert values_of(cluster) == kept + new
+    assert committed(cluster) == len(kept)
+    wait_for("a healthy cluster", lambda: run(cluster, "cluster", "status")["healthy"], 60, 0.3)
+
+
+def test_the_old_disk_returns_after_the_loss_was_accepted():
+    """Neither disk has all records, so the operator decides again."""
+    with Cluster(3) as cluster:
+        old = create_topic(cluster)
+        swap_disk(cluster, "real")
+        check_waits(cluster)
+        accept_loss(cluster)
+        write(cluster, b"lost", 15)
+        commit(cluster, 15)
+        cluster.create_on("later", [2])
+        write(cluster, b"lost", 1, "later")
+        epoch = leader_epoch(cluster)
+        swap_disk(cluster, "empty", "real")
+        for topic in ("t", "later"):
+            check_waits(cluster, topic)
+        assert set(accept_loss(cluster)) == {"t", "later"}
+        check_continues(cluster, old, epoch)
+
+
+def return_from_a_copy(cluster, kept, starts):
+    """Node 2 is copied while it is stopped, and starts so often before the copy replaces it."""
+    volumes.snapshot(cluster, 2)
+    cluster.start(2)
+    for _ in range(starts - 1):
+        cluster.wait_leader("t")
+        cluster.restart(2)
+    write(cluster, b"lost", 5)
+    commit(cluster, len(kept) + 5)
+    epoch = leader_epoch(cluster)
+    cluster.stop(2)
+    volumes.restore(cluster, 2)
+    cluster.start(2)
+    check_continues(cluster, kept, epoch)
+
+
+def test_an_older_copy_would_repeat_an_epoch():
+    with Cluster(3) as cluster:
+        return_from_a_copy(cluster, create_topic(cluster), 1)
+
+
+def test_an_older_copy_has_a_lower_epoch():
+    with Cluster(3) as cluster:
+        return_from_a_copy(cluster, create_topic(cluster), 3)
+
+
+def test_an_older_copy_has_an_epoch_ahead_of_the_clock():
+    with Cluster(3) as cluster:
+        create_topic(cluster)
+        swap_disk(cluster, "real")
+        check_waits(cluster)
+        accept_loss(cluster)
+        return_from_a_copy(cluster, write(cluster, b"kept", 3), 1)
+
+
+def test_an_older_copy_lacks_no_start_of_its_broker():
+    """It is taken while the broker runs, and reassignments raise the epoch."""
+    with Cluster(3) as cluster:
+        old = create_topic(cluster)
+        data_dir = cluster[2].data_dir
+        cluster.pause(2)
+        shutil.copytree(data_dir, data_dir + ".snapshot")
+        cluster.resume(2)
+        for node in (3, 2):
+            assert cluster.reassign("t", [node]) == NONE
+            cluster.wait_replicas("t", [node])
+        write(cluster, b"lost", 5)
+        commit(cluster, 15)
+        epoch = leader_epoch(cluster)
+        cluster.stop(2)
+        volumes.restore(cluster, 2)
+        cluster.start(2)
+        check_continues(cluster, old, epoch)
+
+
+def test_restarts_with_the_same_disk_report_no_loss():
+    with Cluster(3) as cluster:
+        old = create_topic(cluster)
+        epoch = leader_epoch(cluster)
+        for end in (cluster.kill, cluster.stop, cluster.kill):
+            end(2)
+            cluster.create_on(f"missed-{epoch}", [1])
+            cluster.start(2)
+            epoch += 1
+            assert leader_epoch(cluster) == epoch
+        assert values_of(cluster) == old and "older copy" not in cluster[2].log()
+
+
 def test_only_a_container_without_a_volume_starts_empty():
     anonymous = f"/docker/volumes/{'a' * 64}/_data"
     for root, kind in ((None, ""), (anonymous, "ext4"), ("/", "tmpfs"), ("/named", "ext4")):
@@ -177,7 +280,7 @@ def test_only_a_container_without_a_volume_starts_empty():
                 until("a write", lambda: client.produce("kept", 0, batch([b"v"])) == (NONE, 0))
 
 
-TAGS = {"*": "ci"}
+TAGS = {"*": "ci", "*lacks_no_start*": "impatient"}
 
 if __name__ == "__main__":
     toolchains.enter_venv("cluster")

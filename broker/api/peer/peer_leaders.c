@@ -81,6 +81,16 @@ static bool is_announced_directly(const struct broker *broker, int32_t leader,
            atomic_load(&node->incoming) > 0;
 }
 
+/* A sole replica that has returned from an older copy would be ignored for good, since no other
+ * replica can tell it of the later epoch. */
+static void report_later_epoch(struct shard *shard, int32_t leader, const struct told_leader *told)
+{
+    const struct group_leader known = directory_get(shard->broker->directory, told->group);
+    if (known.epoch > told->epoch && (known.leader < 0 || known.leader == leader)) {
+        peers_tell_end(shard, told->group, known.epoch);
+    }
+}
+
 static void arrived(struct shard *shard, struct mail *mail)
 {
     struct leaders_leg *leg = container_of(mail, struct leaders_leg, mail);
@@ -94,8 +104,10 @@ static void arrived(struct shard *shard, struct mail *mail)
         if (told->leads) {
             directory_set_told(directory, told->group, leg->leader, told->epoch, told->lag);
             replicas_leader_announced(shard->replicas, told->group);
+            report_later_epoch(shard, leg->leader, told);
         } else {
             end_leadership(shard, told->group, leg->leader, told->epoch);
+            lost_tail_pass_epoch(shard->replicas, told->group, told->epoch);
         }
     }
     if (leg->is_complete) {

@@ -263,10 +263,16 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         hold_again(group, boot);
         return;
     }
+    /* Other voters bring an older copy up to date. */
+    bool is_older = start->existed && group->shard->broker->has_older_disk &&
+                    group->topic != NULL && !has_several_voters(group, start);
     if (boot != NULL) {
+        if (is_older) {
+            lost_tail_suspect(group);
+        }
         return; /* what it promised is there, or it has made up for what was lost */
     }
-    bool has_nothing = checkpoint_is_lost || (start->existed && has_lost(group));
+    bool has_nothing = checkpoint_is_lost || is_older || (start->existed && has_lost(group));
     bool is_shared = has_nothing && has_several_voters(group, start);
     bool is_lost = is_shared || (has_nothing && lacks_its_disk(group, checkpoint)) ||
                    (start->existed && is_only_voter(group));
