@@ -18,7 +18,7 @@ import journal_dump
 import log_dirs
 import tiering
 import volumes
-from client import STORAGE_ERROR, batch, until, wait_log
+from client import STORAGE_ERROR, batch, read_batches, until, wait_log
 from disk_files import flip
 from faulty import Faulty
 from format_level import FORMAT_LEVEL, level_of
@@ -238,6 +238,54 @@ def test_a_sole_replica_is_being_reassigned():
         volumes.run(cluster, "cluster", "recover", "--accept-loss")
         cluster.wait_replicas("t", [4])
         assert tiering.Log(cluster, "t").read() == list(enumerate(values))
+
+
+def lose_checkpoint_in_a_reassignment(size):
+    """Small batches are only in the journal, as after a power failure. Large ones bypass it."""
+    with new_cluster({"ottla.journal.bypass.bytes": 131072}) as cluster:
+        create_sole_replica(cluster)
+        broker = cluster[3]
+        values = volumes.write(cluster, b"old", 5)
+        cluster.stop(4)
+        assert cluster.reassign("t", [4]) == 0
+        wait_log(broker, "The ISR of t-0 is now 3")
+        group_with(broker, len(values))
+        broker.overrides["checkpoint.interval.ms"] = HOUR_MS
+        cluster.restart(3)
+        (segment,) = Path(broker.data_dir, "t-0").glob("*.log")
+        synced_bytes = segment.stat().st_size
+        for number in range(12):
+            values.append(b"late-%d" % number + bytes(size))
+            cluster.produce("t", 0, batch([values[-1]]))
+        cluster.kill(3)
+        assert Path(broker.data_dir, "t-0", "placed").exists() == (size > 0)
+        if size == 0:
+            os.truncate(segment, synced_bytes)
+        for path in shared_files(broker):
+            path.unlink()
+        cluster.start(3)
+        wait_log(broker, "The checkpoint of t-0 is unusable")
+        cluster.start(4)
+        until("a survivor", lambda: volumes.run(cluster, "cluster", "recover")[0]["survivor"])
+        volumes.run(cluster, "cluster", "recover", "--accept-loss")
+        cluster.wait_replicas("t", [4])
+        served = [value for _, value in tiering.Log(cluster, "t").read()]
+        assert len(served) >= 5 and served == values[: len(served)]
+        files = Path(broker.data_dir).glob("diverged/stray.*/group.*/0.uncommitted")
+        batches = [one for path in files for one in read_batches(path.read_bytes())]
+        kept = {value for one in batches for value in one.values}
+        missing = [value[:7] for value in values[len(served) :] if value not in kept]
+        assert not missing, missing
+
+
+@cases.tag("slow")
+def test_a_sole_replica_in_a_reassignment_keeps_the_records_of_its_journal():
+    lose_checkpoint_in_a_reassignment(0)
+
+
+@cases.tag("slow")
+def test_a_sole_replica_in_a_reassignment_keeps_large_batches():
+    lose_checkpoint_in_a_reassignment(200_000)
 
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/recovery/ask_leader.h"
 #include "broker/replica/recovery/boot.h"
+#include "broker/replica/recovery/orphans.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/group_members.h"
 #include "broker/replica/reassignment/group_move.h"
@@ -190,6 +191,10 @@ bool group_loss_of_checkpoint(struct group *group, const struct group_start *sta
         return false;
     }
     *failure = begin_with_latest(group, start);
+    if (*failure == STATUS_OK && group->topic != NULL && group->members.count == 0) {
+        /* A sole replica with a pending reassignment: the others may not have these batches. */
+        *failure = orphans_keep_batches(group->dir->data, boot, GROUP_LABEL(group));
+    }
     if (*failure != STATUS_OK) {
         return false;
     }

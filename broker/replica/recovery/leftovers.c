@@ -115,7 +115,7 @@ static void add_stray(struct discard *discard, const struct log_dir_partition *f
     bool is_kept = discard->search->keeps || is_being_rebuilt(discard, group);
     if (is_kept) {
         struct data_dir *dir = discard->dir->data;
-        check_kept(discard, orphans_keep_batches(dir, boot_find(dir->boot, group)));
+        check_kept(discard, orphans_keep_batches(dir, boot_find(dir->boot, group), NULL));
     }
     discard->groups[discard->count] = group;
     discard->strays[discard->count++] =
@@ -235,7 +235,7 @@ static void keep_unknown_groups(struct search *search, struct shard_dir *dir,
     for (struct journal_boot *part = dir->data->boot->groups; part != NULL; part = part->hh.next) {
         if (part->group >= image_next_group_id(image)) {
             search->keeps = true;
-            check_kept(&discard, orphans_keep_batches(dir->data, part));
+            check_kept(&discard, orphans_keep_batches(dir->data, part, NULL));
         }
     }
 }
@@ -306,7 +306,7 @@ static void forget_groups(const struct shard_dir *dir)
     for (struct journal_boot *part = dir->data->boot->groups; part != NULL; part = part->hh.next) {
         enum status status = STATUS_OK;
         if (!part->used && lost_journal_may_shorten_metadata(dir->data->broker)) {
-            status = orphans_keep_batches(dir->data, part);
+            status = orphans_keep_batches(dir->data, part, NULL);
         }
         if (status != STATUS_OK) {
             orphans_fail(dir->data, status);

@@ -44,7 +44,8 @@ enum status orphans_keep_log(struct data_dir *dir, const char *topic, int32_t pa
     return status == STATUS_OK ? file_sync_parent(from) : status;
 }
 
-enum status orphans_keep_batches(struct data_dir *dir, const struct journal_boot *part)
+enum status orphans_keep_batches(struct data_dir *dir, const struct journal_boot *part,
+                                 const char *owner)
 {
     char name[NAME_BYTES];
     char folder[FILE_PATH_MAX];
@@ -63,10 +64,14 @@ enum status orphans_keep_batches(struct data_dir *dir, const struct journal_boot
     enum status status = make_place(dir, name, folder);
     status = status == STATUS_OK ? file_exists(folder, &exists) : status;
     if (status == STATUS_OK && !exists) {
-        log_error("storage", "Writing the journal's batches of a stray partition group to %s.",
-                  folder);
+        log_error("storage", "Writing the journal's batches of %s to %s.",
+                  owner != NULL ? owner : "a stray partition group", folder);
         status = file_make_path(folder);
         status = status == STATUS_OK ? aside_write_batches(folder, &payloads) : status;
+        if (status != STATUS_OK) {
+            enum status removed = file_remove_tree(folder); /* or a retry takes it for complete */
+            (void)removed;                                  /* the first failure is reported */
+        }
     }
     buffer_free(&payloads);
     return status;

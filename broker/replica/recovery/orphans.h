@@ -16,8 +16,10 @@ struct journal_boot;
 MUST_USE enum status orphans_keep_log(struct data_dir *dir, const char *topic, int32_t partition,
                                       const char *reason);
 
-/* Writes the batches of a partition group's journal records there. `part` may be null. */
-MUST_USE enum status orphans_keep_batches(struct data_dir *dir, const struct journal_boot *part);
+/* Writes the batches of a partition group's journal records there. `part` may be null. `owner`
+ * names the partition group in the log; null: it is stray. */
+MUST_USE enum status orphans_keep_batches(struct data_dir *dir, const struct journal_boot *part,
+                                          const char *owner);
 
 /* Logs the failure to find or keep the stray data of a directory, and takes the node offline, so
  * that its next start repeats the step. */
