@@ -372,7 +372,7 @@ void boot_start_window(const struct journal_boot *part, const struct checkpoint 
         return;
     }
     config->start_index = part->mark;
-    config->start_term = part->vote_term;
+    config->start_term = part->vote_term > 0 ? part->vote_term : 1; /* it may have no vote */
     for (size_t i = 0; i < part->count; i++) {
         const struct journal_record *record = &part->records[i];
         if (record->kind == JOURNAL_ENTRY && record->term < config->start_term) {
