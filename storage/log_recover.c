@@ -405,6 +405,16 @@ static enum status cut_tail(struct log_recover *recover, struct log_segment *seg
     return cut_file(recover, segment, LOG_FILE_LOG, position);
 }
 
+/* A crash leaves holes between placed batches. They are torn writes if the journal has them and all
+ * that follows. */
+static int64_t first_not_in_journal(const struct log_recover *recover)
+{
+    const struct log_recovery *given = recover->given;
+    bool is_replayed = given->journal_end > recover->expected
+        && given->journal_epochs->entries[0].start_offset <= recover->expected;
+    return is_replayed ? given->journal_end : recover->expected;
+}
+
 /* The bytes at `position` are no batch: which case it is, and what follows from it. */
 static enum status settle_end(struct log_recover *recover, struct log_segment *segment,
     struct file *file, uint64_t position, bool is_last, enum log_recover_case *result)
@@ -416,7 +426,8 @@ static enum status settle_end(struct log_recover *recover, struct log_segment *s
     bool is_uncommitted = is_last && recover->expected >= recover->committed;
     enum status status = STATUS_OK;
     if (!whole && recover->recovery_point < 0 && !is_uncommitted) {
-        status = find_good_batch(file, position, segment->size_bytes, recover->expected, &resume);
+        int64_t from = is_last ? first_not_in_journal(recover) : recover->expected;
+        status = find_good_batch(file, position, segment->size_bytes, from, &resume);
         follows = follows || status == STATUS_OK;
     }
     if (status == STATUS_IO) {

@@ -92,6 +92,7 @@ struct log_recovery {
     bool is_sole_replica;  /* no other replica can repair a corrupt range */
     bool needs_topic_id;   /* nothing else says that the directory's segments are this topic's */
     const struct log_epochs *journal_epochs; /* of its batches from next_offset on; may be null */
+    int64_t journal_end;                     /* of those batches; needed without a checkpoint */
     struct view index_end;                   /* both from unsaved_save; they may be empty */
     struct view producers;
 };

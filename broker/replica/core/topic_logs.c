@@ -144,6 +144,29 @@ struct log_identity topic_log_identity(const struct partition *partition)
     };
 }
 
+static bool is_batch_of(const struct journal_record *record, int32_t number,
+                        struct batch_header *header)
+{
+    if (record->kind == JOURNAL_TRUNCATE || record->entry_kind != RAFT_ENTRY_DATA) {
+        return false;
+    }
+    struct view batch = payload_batch(slice_view(record->payload), LOG_RECORDS);
+    return batch.length > 0 && (int32_t)(load_be32(record->payload.data) & 0xffffff) == number &&
+           batch_read_header(batch, header) == STATUS_OK;
+}
+
+/* The offset after the journal's last batch for this partition; 0 if it cannot replay any. */
+static int64_t journal_end(const struct journal_boot *boot, int32_t number)
+{
+    struct batch_header header;
+    for (size_t i = boot != NULL && !boot->damaged ? boot->count : 0; i > 0; i--) {
+        if (is_batch_of(&boot->records[i - 1], number, &header)) {
+            return batch_last_offset(&header) + 1;
+        }
+    }
+    return 0;
+}
+
 /* The leader epochs of the journal's batches for this partition, from an offset on. All batches of
  * a term have one epoch. An entry that Raft will discard can only cause a needless truncation. */
 static struct log_epochs journal_epochs(const struct journal_boot *boot, int32_t number,
@@ -154,13 +177,8 @@ static struct log_epochs journal_epochs(const struct journal_boot *boot, int32_t
     for (size_t i = 0; boot != NULL && i < boot->count; i++) {
         const struct journal_record *record = &boot->records[i];
         struct batch_header header;
-        if (record->term == noted_term || record->kind == JOURNAL_TRUNCATE ||
-            record->entry_kind != RAFT_ENTRY_DATA) {
-            continue;
-        }
-        struct view batch = payload_batch(slice_view(record->payload), LOG_RECORDS);
-        if (batch.length > 0 && (int32_t)(load_be32(record->payload.data) & 0xffffff) == number &&
-            batch_read_header(batch, &header) == STATUS_OK && header.base_offset >= from) {
+        if (record->term != noted_term && is_batch_of(record, number, &header) &&
+            header.base_offset >= from) {
             log_epochs_cut_back(&epochs, header.base_offset);
             log_epochs_note(&epochs, header.leader_epoch, header.base_offset);
             noted_term = record->term;
@@ -218,6 +236,9 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     };
     struct log_epochs epochs = journal_epochs(boot, partition->number, recovery.next_offset);
     recovery.journal_epochs = &epochs;
+    if (recovery.next_offset < 0 && epochs.count > 0) {
+        recovery.journal_end = journal_end(boot, partition->number);
+    }
     placed_boot_keep(group, boot, partition->number, &recovery);
     *damage = (struct log_damage){.file = ""};
     struct log_shard *logs = group->dir->logs;
