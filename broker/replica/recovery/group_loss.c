@@ -335,6 +335,10 @@ void group_loss_record(struct group *group)
     if (group->recovery.loss != NULL && !group->recovery.loss->is_marked) {
         assert(raft_role(group->raft) == RAFT_FOLLOWER && !group->recovery.is_recorded);
         group_journal_save_loss(group, true, marked, group);
+    } else if (group->dir->data->boot->all_damaged && group_is_online(group) &&
+               group->recovery.loss == NULL && raft_last_index(group->raft) == 0) {
+        /* The corrupt frame stays, and the next start must not count it against a new replica. */
+        group_journal_save_loss(group, true, NULL, NULL);
     }
 }
 
