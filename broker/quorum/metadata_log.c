@@ -51,18 +51,22 @@ static void note_registration(struct metadata_log *log)
 }
 
 /* A process has its own registration in its log before it serves. So a disk that lacks the one of
- * an earlier process is an older copy, or another disk. */
-static void note_older_disk(struct metadata_log *log)
+ * an earlier process is an older copy, or another disk. A snapshot that already has this process's
+ * registration no longer shows the previous one. */
+static void note_older_disk(struct metadata_log *log, bool is_snapshot)
 {
     struct broker *broker = log->broker;
     const struct register_broker_record *record = image_find_broker(log->image, broker->node_id);
-    if (record != NULL && !uuid_equal(record->incarnation_id, broker->self.incarnation) &&
-        history_guard_is_news(log->history, record->broker_epoch)) {
+    if (record == NULL || !history_guard_is_news(log->history, record->broker_epoch)) {
+        return;
+    }
+    if (!uuid_equal(record->incarnation_id, broker->self.incarnation) ||
+        (is_snapshot && broker->groups_before == UINT64_MAX)) {
         broker->has_older_disk = true;
         log_warn("cluster",
-                 "The data directory lacks this broker's start with broker epoch %lld. It is an "
-                 "older copy, or that start was interrupted. Sole replicas may have lost their "
-                 "latest records, so their groups are checked.",
+                 "The data directory may be an older copy: it lacks a start of this broker up to "
+                 "broker epoch %lld. An interrupted start looks the same. Its replicas may lack "
+                 "their latest records, so they are checked.",
                  (long long)record->broker_epoch);
     }
 }
@@ -104,7 +108,7 @@ static void apply_record(void *context, const struct batch_header *header,
         note_registration(log);
     }
     if (!log->ready && !log->broker->has_older_disk) {
-        note_older_disk(log);
+        note_older_disk(log, is_snapshot);
     }
 }
 

@@ -267,13 +267,13 @@ static void start_raft(struct group *group, const struct group_start *start,
     }
     group_loss_begin(group, start, checkpoint, boot, checkpoint_is_lost);
     status = create_raft(group, start, checkpoint, boot, status);
-    lost_tail_open(group, checkpoint);
     if (status == STATUS_OK) {
         group_set_online(group);
     } else {
         group->offline.boot = boot;
         could_not_open(group, status);
     }
+    lost_tail_open(group, checkpoint);
     group_kept_return(group, start->boot, checkpoint_is_lost);
     group_loss_record(group);
     write_cache_open(group, boot);

@@ -268,9 +268,8 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         hold_again(group, boot);
         return;
     }
-    /* Other voters bring an older copy up to date. */
-    bool is_older = start->existed && group->shard->broker->has_older_disk &&
-                    group->topic != NULL && !has_several_voters(group, start);
+    /* It may have acknowledged entries on another disk, so its vote proves nothing about those. */
+    bool is_older = start->existed && group->shard->broker->has_older_disk && group->topic != NULL;
     if (boot != NULL) {
         if (is_older) {
             lost_tail_suspect(group);
