@@ -113,7 +113,7 @@ enum raft_message_kind {
  * between two brokers merge into one request per tick. `entries` is borrowed (see raft_entry). */
 struct raft_message {
     uint8_t kind; /* enum raft_message_kind */
-    bool accepted;
+    bool accepted;  /* in an APPEND or HEARTBEAT it is the caller's, like `note` */
     bool transfer;
     bool sleep;
     bool withdrawn; /* APPEND_REPLY, HEARTBEAT_REPLY: the sender may not vote */

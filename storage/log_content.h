@@ -29,6 +29,12 @@ struct aborted_checksum {
     bool is_corrupt;
 };
 
+/* Identifies the batch with which a log ends at that offset. Zero: it is not known. */
+struct last_batch {
+    int64_t end_offset;
+    uint32_t crc;
+};
+
 struct log_segment {
     int64_t base_offset;
     uint64_t size_bytes;       /* with what is not in the file yet */
@@ -100,6 +106,8 @@ struct log_content {
     uint64_t unwritten_bytes;
     int64_t written_offset;    /* batches below are in files */
     int64_t synced_offset;     /* and below this on the disk */
+    struct last_batch last_batch; /* either one is void unless it ends where its log does */
+    struct last_batch last_synced;
     int64_t held_from;         /* if is_held: cache/log_cache.h */
     int64_t records_unsynced;
     int64_t unsynced_since_ms; /* -1: nothing */

@@ -16,6 +16,7 @@
 #include "storage/bypass/log_places.h"
 #include "storage/verify/gap_entries.h"
 #include "storage/verify/header_check.h"
+#include "storage/verify/log_checksums.h"
 #include "storage/verify/open_check.h"
 
 enum { INDEX_BYTES_MAX = 256 * 1024 * 1024, SEARCH_WINDOW_BYTES = 1024 * 1024 };
@@ -308,7 +309,10 @@ static enum status check_batch(struct log_recover *recover, struct log_segment *
         || scan->position + batch_size_bytes(header) > INT32_MAX) {
         return STATUS_INVALID;
     }
-    status = header_check(recover, segment, scan, header);
+    recover->has_other_batch =
+        !log_checksums_match_last(recover->log, recover->given, segment, header);
+    status =
+        recover->has_other_batch ? STATUS_INVALID : header_check(recover, segment, scan, header);
     if (status != STATUS_OK
         || (header->base_offset < recover->recovery_point && !batch_has(header, BATCH_CONTROL))) {
         return status;
@@ -334,6 +338,9 @@ static void take_batch(struct log_recover *recover, struct log_segment *segment,
     }
     recover->expected = batch_last_offset(header) + 1;
     recover->expected_is_exact = true;
+    if (recover->expected == recover->recovery_point) {
+        recover->log->content->last_synced = recover->log->content->last_batch;
+    }
 }
 
 static void note_damage(struct log_recover *recover, const struct log_segment *segment,
@@ -439,7 +446,9 @@ static enum status settle_end(struct log_recover *recover, struct log_segment *s
     case LOG_RECOVER_WHOLE:
         return STATUS_OK;
     case LOG_RECOVER_LOST:
-        note_damage(recover, segment, position, -1, "the log ends before its checkpoint");
+        note_damage(recover, segment, position, -1,
+            recover->has_other_batch ? "its checkpoint was written for another batch"
+                                     : "the log ends before its checkpoint");
         break;
     case LOG_RECOVER_CORRUPT:
         note_damage(recover, segment, position, resume, "an invalid batch precedes valid ones");

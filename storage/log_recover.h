@@ -29,6 +29,7 @@ struct log_recover {
     int64_t expected;       /* next offset, by what was read so far */
     int64_t committed;      /* the last segment's batches from here on may be uncommitted */
     bool expected_is_exact; /* false: a batch may start above it */
+    bool has_other_batch;   /* the one that ends at R is not the checkpoint's */
     bool has_true_epochs;   /* they match the checkpoint's checksum */
     struct log_epochs listed_epochs; /* all of leader-epoch-checkpoint, also above R */
     uint64_t unknown_from;  /* of the segment: where corruption of unknown extent starts */

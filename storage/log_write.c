@@ -179,6 +179,7 @@ static void note_written(struct partition_log *log, struct log_write *write)
     }
     if (write->sync) {
         note_synced(content, segment);
+        content->last_synced = write->last_batch;
         log->shard->stats.syncs++;
     }
     note_snapshot(content, write);
@@ -474,6 +475,7 @@ static struct log_write *new_write(struct partition_log *log, struct log_segment
     write->position = segment->written_bytes;
     write->dirty_bytes = min_u64(segment->dirty_bytes, write->position);
     write->end_offset = log->content->written_offset;
+    write->last_batch = log->content->last_batch;
     if (log->content->resync_segment == segment->base_offset) {
         write->resync = log->content->resync;
         log->content->resync = (struct resync){0};

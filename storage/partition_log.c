@@ -322,6 +322,7 @@ void log_note_batch(struct partition_log *log, struct log_segment *segment, uint
     } else {
         log_segment_index_batch(segment, log->settings->index_interval_bytes, position, header);
     }
+    content->last_batch = (struct last_batch){batch_last_offset(header) + 1, header->crc};
     if (log_epochs_note(&content->epochs, header->leader_epoch, header->base_offset)) {
         content->epochs_changed = true;
     }

@@ -1,5 +1,6 @@
 /* The layout is flags:1 epochs_crc:4, and for each segment with aborted transactions base_offset:8
- * length:8 crc:4. Each checksum covers only what is below the checkpoint, and so is durable. */
+ * length:8 crc:4. The last batch's crc:4 follows if it is known. Each checksum covers only what is
+ * below the checkpoint, and so is durable. */
 #include "storage/verify/log_checksums.h"
 
 #include <assert.h>
@@ -72,6 +73,39 @@ void log_checksums_save(struct partition_log *log, int64_t log_start, int64_t ne
             buffer_append_be32(out, checksum->crc);
         }
     }
+    if (content->last_synced.end_offset == next_offset && log_start < next_offset) {
+        buffer_append_be32(out, content->last_synced.crc);
+    }
+}
+
+/* The cleaner rewrites the batches of all segments but the active one. */
+bool log_checksums_match_last(const struct partition_log *log, const struct log_recovery *given,
+                              const struct log_segment *segment, const struct batch_header *header)
+{
+    struct view saved = given->checksums;
+    bool is_saved = saved.length % SEGMENT_BYTES == HEADER_BYTES + sizeof header->crc;
+    bool may_be_cleaned = log_may_have_gaps(log) && segment != log_active(log->content);
+    return !is_saved || may_be_cleaned || batch_last_offset(header) + 1 != given->next_offset ||
+           load_be32(saved.data + saved.length - sizeof header->crc) == header->crc;
+}
+
+/* A copy of a compacted log may have rewritten batches, and knows an epoch only from its first
+ * remaining batch on. */
+bool log_checksums_have_batch(const struct partition_log *log, const struct batch_header *header)
+{
+    int64_t last = batch_last_offset(header);
+    if (last < log->start_offset || last >= log->next_offset) {
+        return last < log->start_offset;
+    }
+    const struct log_content *content = log->content;
+    int32_t epoch = partition_log_epoch_at(log, last);
+    if (log_may_have_gaps(log)) {
+        return content->has_unordered_epochs ||
+               (epoch <= header->leader_epoch &&
+                header->leader_epoch <= partition_log_latest_epoch(log));
+    }
+    return (content->has_unordered_epochs || epoch == header->leader_epoch) &&
+           (content->last_batch.end_offset != last + 1 || content->last_batch.crc == header->crc);
 }
 
 bool log_checksums_match_epochs(struct partition_log *log, const struct log_recovery *given)

@@ -51,8 +51,8 @@ int16_t group_error(const struct group *group)
     return group->leads && group_is_online(group) ? KAFKA_NONE : KAFKA_NOT_LEADER_OR_FOLLOWER;
 }
 
-/* STATUS_BUSY: the entry is for a partition that this node has yet to hear of. Where others write
- * too, they may know of it first. */
+/* STATUS_BUSY: the replica has diverged, or the entry is for a partition that this node has yet to
+ * hear of. Where others write too, they may know of it first. */
 static enum status apply_payload(struct group *group, struct slice payload, int64_t now_ms)
 {
     if (payload.length <= GROUP_PAYLOAD_PREFIX) {
@@ -160,6 +160,7 @@ static void send_out(struct group *group, struct raft_action *action)
     switch ((enum raft_action_kind)action->kind) {
     case RAFT_ACTION_SEND:
         action->message.note = group->move.id;
+        divergence_add_proof(group, &action->message);
         if (group->topic != NULL) { /* for the metadata log, PeerHello has compared it */
             action->message.unclean_term = (uint32_t)raft_unclean_term(group->raft);
         }

@@ -33,6 +33,7 @@
 #include "io/problems.h"
 #include "messages/errors.h"
 #include "storage/arrivals.h"
+#include "storage/verify/log_checksums.h"
 #include "protocol/records.h"
 
 struct partition *partition_new(struct group *group, int32_t number)
@@ -626,6 +627,26 @@ enum status partition_restart(struct partition *partition, int64_t offset)
     return status;
 }
 
+/* After a restart or a catch-up, the log is ahead of the applied entries. If it has another batch
+ * there, that may be acknowledged too, so the replica keeps its data. */
+static enum status skip_batch(struct partition *partition, const struct batch_header *header,
+                              int64_t now_ms)
+{
+    struct group *group = partition->group;
+    if (log_checksums_have_batch(partition->log, header)) {
+        arrivals_note(partition->log, header, now_ms);
+        return STATUS_OK;
+    }
+    log_error("replica", "The log of %s-%d has another batch at offset %" PRId64 " than the "
+              "committed one.", topic_log_name(group), log_owner_of(partition->number),
+              header->base_offset);
+    if (!group_is_replicated(group) || raft_role(group->raft) == RAFT_LEADER) {
+        return STATUS_CORRUPT;
+    }
+    divergence_declare(group, "its log differs from its Raft log");
+    return STATUS_BUSY;
+}
+
 static enum status apply_batch(struct partition *partition, struct slice batch, bool follows_gap,
                                int64_t now_ms)
 {
@@ -639,13 +660,9 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
     }
     bool is_there = header.base_offset < partition_log_end(partition->log);
     if (is_there && !planted(PLANT_APPLIED_TWICE)) {
-        arrivals_note(partition->log, &header, now_ms);
-        return STATUS_OK; /* it was in the log before */
+        return skip_batch(partition, &header, now_ms);
     }
-    /* A copy of a compacted log may end before the offsets that were given out. */
-    if (header.base_offset > partition_log_end(partition->log) && !follows_gap &&
-        (!partition->group->log_settings.compact ||
-         log_role_of(partition->number) != LOG_RECORDS)) {
+    if (header.base_offset > partition_log_end(partition->log) && !follows_gap) {
         log_error("replica", "The log of %s-%d has a gap: the next committed batch starts at "
                   "offset %" PRId64 ", but the log end offset is %" PRId64 ". The replica goes "
                   "offline.", topic_log_name(partition->group), log_owner_of(partition->number),

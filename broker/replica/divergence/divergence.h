@@ -26,6 +26,13 @@ struct divergence {
 /* Whether a received message may go to Raft. A new leader's first one may start a comparison. */
 bool divergence_admits(struct group *group, const struct raft_message *message);
 
+/* Replicas that have applied the same entries must have the same log ends. A leader puts the sum of
+ * its own into a message's `note`, and sets `accepted`. A leader of release 0.7.0 does neither. */
+void divergence_add_proof(const struct group *group, struct raft_message *message);
+
+/* Raft has taken the message. If the sums differ, the replica acknowledges nothing more. */
+void divergence_check_proof(struct group *group, const struct raft_message *message);
+
 /* Whether a message may be sent. Removes the acknowledgements that no comparison covers. */
 bool divergence_filter_reply(const struct group *group, struct raft_message *message);
 
