@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The worst outcomes of faults that the cluster simulator does not inject or combine.
+"""The worst outcomes of rare faults on real processes, most of which no simulator injects.
 
 docs/internals/simulators.md#simulator-limits lists them. Node 1 is the only controller.
 """

@@ -364,6 +364,7 @@ void sim_disk_reset(uint64_t seed)
         change_free(&sim_disk->changes[i]);
     }
     free(sim_disk->changes);
+    sim_disk_watch_write(NULL, 0);
     tree_clear(&sim_disk->seen);
     assert(sim_disk->used == 0); /* else a handle is left */
     *sim_disk = (struct sim_disk){.random = seed, .crash_after = -1, .fail_sync = -1,
@@ -371,6 +372,13 @@ void sim_disk_reset(uint64_t seed)
     struct sim_inode *root = memory_new_zero(1, sizeof *root);
     root->is_directory = true;
     sim_tree_add(&sim_disk->seen, "/", root);
+}
+
+void sim_disk_watch_write(const char *suffix, uint64_t skipped)
+{
+    buffer_free(&sim_disk->watched.before);
+    buffer_free(&sim_disk->watched.after);
+    sim_disk->watched = (struct sim_write){suffix, skipped};
 }
 
 void sim_disk_set_capacity(uint64_t bytes)

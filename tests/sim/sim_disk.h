@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/status.h"
 #include "tests/sim/sim_file.h"
 #include "tests/sim/sim_image.h"
@@ -52,6 +53,18 @@ struct sim_change {
     struct sim_inode *inode;
 };
 
+/* One write, as sim_disk_watch_write records it. */
+struct sim_write {
+    const char *suffix; /* of the files that count; null: none is awaited */
+    uint64_t skipped;   /* writes that are still to pass */
+    uint64_t operation;
+    uint64_t inode;
+    uint64_t position;
+    struct buffer before; /* with zeros beyond the file's end */
+    struct buffer after;
+    bool has_successor; /* a later part of the file was written since */
+};
+
 struct sim_disk {
     struct sim_tree seen; /* every path; "/" is the root */
     struct sim_change *changes;
@@ -76,10 +89,15 @@ struct sim_disk {
     int64_t fail_sync;
     uint64_t calls;        /* that can fail, since sim_disk_fail_call */
     uint64_t failing_call; /* 0: none */
+    struct sim_write watched;
 };
 
 /* The disk in use. */
 extern struct sim_disk *sim_disk;
+
+/* Records, in `watched`, the write after so many others to files whose names end with the suffix.
+ * Null only forgets the last one. */
+void sim_disk_watch_write(const char *suffix, uint64_t skipped);
 
 /* What the path names; null when nothing. */
 struct sim_inode *sim_tree_find(const struct sim_tree *tree, const char *path);

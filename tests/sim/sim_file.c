@@ -218,6 +218,26 @@ static void put_torn(struct file *file, uint64_t position, const uint8_t *bytes,
     }
 }
 
+/* The file has its new size already. */
+static void watch(const struct file *file, uint64_t position, const struct iovec *part)
+{
+    struct sim_write *watched = &sim_disk->watched;
+    bool is_same_file = watched->inode == file->inode->number;
+    bool continues = is_same_file && watched->operation == sim_disk->operations;
+    watched->has_successor |= is_same_file && !continues && position > watched->position;
+    if (watched->suffix != NULL && view_ends_with(view_text(file->path), view_text(watched->suffix))
+        && watched->skipped-- == 0) {
+        *watched = (struct sim_write){.inode = file->inode->number, .position = position,
+            .operation = sim_disk->operations};
+        continues = true;
+    }
+    if (continues && part->iov_len > 0) {
+        sim_image_get(&file->inode->seen, position, buffer_extend(&watched->before, part->iov_len),
+            part->iov_len);
+        buffer_append(&watched->after, part->iov_base, part->iov_len);
+    }
+}
+
 /* Writes one part, within the disk's capacity. */
 static enum status write_part(struct file *file, uint64_t position, const struct iovec *part,
     bool torn)
@@ -230,6 +250,7 @@ static enum status write_part(struct file *file, uint64_t position, const struct
     if (torn) {
         put_torn(file, position, part->iov_base, length);
     } else {
+        watch(file, position, part);
         put(file, position, part->iov_base, length);
     }
     return STATUS_OK;

@@ -22,6 +22,7 @@ const struct choice_row choice_rows[CHOICE_COUNT] = {
 
     [CHOICE_MIN_ISR] = {"min-isr", {{1, 3}, {3, 1}}},
     [CHOICE_JOURNAL_KIB] = {"journal-kib", {{512, 1}, {2048, 1}, {32768, 2}}},
+    [CHOICE_MEMORY_KIB] = {"memory-kib", {{0, 4}, {16, 1}, {128, 1}}},
     [CHOICE_CHECKPOINT_MS] = {"checkpoint-ms", {{1000, 1}, {5000, 2}, {60000, 1}}},
     [CHOICE_CACHING] = {"caching", ONE_IN(4)},
     [CHOICE_SHARED_GROUPS] = {"shared-groups", MOSTLY(4)},
@@ -66,7 +67,9 @@ const struct choice_row choice_rows[CHOICE_COUNT] = {
                               {{500, 1}, {1200, 1}, {2200, 1}, {3200, 1}},
                               {CHOICE_FAULTS, 1}},
     [CHOICE_HURRY] = {"hurry", {{1, 3}, {10, 1}}, {CHOICE_FAULTS, 1}},
+    [CHOICE_LULL] = {"lull", ONE_IN(3), {CHOICE_FAULTS, 1}},
     [CHOICE_FLIPS] = {"flips", ONE_IN(2), {CHOICE_FAULTS, 1}},
+    [CHOICE_LOST_WRITES] = {"lost-writes", ONE_IN(2), {CHOICE_FLIPS, 1}},
     [CHOICE_KILL] = FAULT("kill"),
     [CHOICE_POWER_CUT] = FAULT("power-cut"),
     [CHOICE_PAUSE] = FAULT("pause"),
@@ -94,6 +97,7 @@ const struct choice_row choice_rows[CHOICE_COUNT] = {
     [CHOICE_NARROW_CARD] = FAULT("narrow-card"),
     [CHOICE_STALLED_LOGS] = FAULT("stalled-logs"),
     [CHOICE_OLDER_FILE] = FAULT("older-file"),
+    [CHOICE_ABSENT_DISK] = FAULT("absent-disk"),
 
     [CHOICE_BROKEN_LINK] = {"broken-link", ONE_IN(3)},
     [CHOICE_LAST_FAULT] = {"last-fault",
@@ -104,19 +108,11 @@ const struct choice_row choice_rows[CHOICE_COUNT] = {
                           {{LAST_STOP_SIGTERM, 1}, {LAST_STOP_KILL, 1}, {LAST_STOP_POWER, 1}}},
 };
 
-static const char only_copy[] = "the model allows no loss, and this may hit the only copy";
+static const char only_copy[] = "a corrupt batch is repaired only from another replica";
 static const char only_voter[] = "the loss of the only controller needs ottla recover";
 static const char three_nodes[] = "the fault needs exactly three nodes";
 static const char needed_link[] = "the link might be the only way to the controller";
 static const char alone[] = "there is no other broker";
-
-/* clang-format off */
-#define NO_DATA_LOSS(choice, value, reason)                     \
-    {{choice, value}, {CHOICE_LOST_DISK, 1}, reason},           \
-    {{choice, value}, {CHOICE_LOST_WITNESS, 1}, reason},        \
-    {{choice, value}, {CHOICE_CORRUPT_CHECKPOINT, 1}, reason},  \
-    {{choice, value}, {CHOICE_OLDER_FILE, 1}, reason}
-/* clang-format on */
 
 const struct choice_exclusion choice_exclusions[] = {
     {{CHOICE_BALANCE, 1}, {CHOICE_BROKERS, 1}, alone},
@@ -138,15 +134,14 @@ const struct choice_exclusion choice_exclusions[] = {
      "voters.c takes every node for a candidate"},
     {{CHOICE_QUORUM, QUORUM_ONE_VOTER}, {CHOICE_BROKEN_LINK, 1}, needed_link},
     {{CHOICE_QUORUM, QUORUM_DYNAMIC}, {CHOICE_BROKEN_LINK, 1}, needed_link},
-    NO_DATA_LOSS(CHOICE_REPLICAS, 1, only_copy),
-    NO_DATA_LOSS(CHOICE_REPLICAS, 2, only_copy),
-    NO_DATA_LOSS(CHOICE_MIXED_REPLICAS, 1, only_copy),
-    NO_DATA_LOSS(CHOICE_QUORUM, QUORUM_ONE_VOTER, only_voter),
+    {{CHOICE_BROKERS, 1}, {CHOICE_LOST_WITNESS, 1}, three_nodes},
     {{CHOICE_REPLICAS, 1}, {CHOICE_FLIPS, 1}, only_copy},
     {{CHOICE_REPLICAS, 2}, {CHOICE_FLIPS, 1}, only_copy},
+    {{CHOICE_MIXED_REPLICAS, 1}, {CHOICE_LOST_WRITES, 1}, only_copy},
+    {{CHOICE_QUORUM, QUORUM_DYNAMIC},
+     {CHOICE_LOST_WRITES, 1},
+     "a corrupt metadata log is repaired only by a leader, which two voters may not have"},
     {{CHOICE_QUORUM, QUORUM_ONE_VOTER}, {CHOICE_FLIPS, 1}, only_voter},
-    {{CHOICE_REPLICAS, 1}, {CHOICE_CACHING, 1}, only_copy},
-    {{CHOICE_MIXED_REPLICAS, 1}, {CHOICE_CACHING, 1}, only_copy},
     {{CHOICE_BROKERS, 4}, {CHOICE_LOST_WITNESS, 1}, three_nodes},
     {{CHOICE_BROKERS, 5}, {CHOICE_LOST_WITNESS, 1}, three_nodes},
     {{CHOICE_BROKERS, 6}, {CHOICE_LOST_WITNESS, 1}, three_nodes},

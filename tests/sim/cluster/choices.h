@@ -30,6 +30,7 @@ enum choice {
     /* Its settings. */
     CHOICE_MIN_ISR,
     CHOICE_JOURNAL_KIB,
+    CHOICE_MEMORY_KIB,
     CHOICE_CHECKPOINT_MS,
     CHOICE_CACHING,
     CHOICE_SHARED_GROUPS,
@@ -69,7 +70,9 @@ enum choice {
     CHOICE_FAULT_SECONDS,
     CHOICE_FAULT_PACE_MS,
     CHOICE_HURRY,
+    CHOICE_LULL,
     CHOICE_FLIPS,
+    CHOICE_LOST_WRITES,
     CHOICE_KILL,
     CHOICE_POWER_CUT,
     CHOICE_PAUSE,
@@ -97,6 +100,7 @@ enum choice {
     CHOICE_NARROW_CARD,
     CHOICE_STALLED_LOGS,
     CHOICE_OLDER_FILE,
+    CHOICE_ABSENT_DISK,
     /* Faults during and after its recovery. */
     CHOICE_BROKEN_LINK,
     CHOICE_LAST_FAULT,

@@ -93,9 +93,11 @@ struct client {
     int64_t last_offset;         /* acknowledged; of the last batch that is not among these */
     bool resends;                /* one is to be sent again: nothing else before */
     bool careful;                /* and then one at a time */
+    bool is_out_of_order;        /* its batches were lost, so it needs a new producer id */
     /* consumer */
     int64_t position;
     int32_t leader_epoch;        /* as the metadata said */
+    size_t seen_cuts;            /* of its partition */
     /* committer */
     int64_t committed;           /* acknowledged */
     int64_t sent;                /* the highest one that was tried */

@@ -9,6 +9,7 @@
 #include "messages/offset_commit.h"
 #include "messages/offset_fetch.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -70,7 +71,7 @@ bool committer_may_have(const struct client *committer, int64_t floor, int64_t o
             return true;
         }
     }
-    return offset >= floor && offset <= committer->sent;
+    return (offset >= floor || lost_records_in_groups()) && offset <= committer->sent;
 }
 
 static void committed(void *owner, const void *message)

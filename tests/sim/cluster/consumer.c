@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/min_max.h"
 #include "messages/errors.h"
 #include "messages/fetch.h"
 #include "protocol/records.h"
@@ -51,11 +52,20 @@ static void read_records(struct client *client, struct view bytes)
     }
 }
 
+/* A stock consumer finds the end of the lost tail by its leader epoch. */
+static bool moves_back(struct client *client)
+{
+    int64_t offset = model_cut_offset(client->partition, client->seen_cuts);
+    client->seen_cuts = model_cut_count(client->partition);
+    client->position = min_i64(client->position, offset);
+    return offset != INT64_MAX;
+}
+
 static void came(void *owner, const void *message)
 {
     struct client *client = owner;
     const struct fetch_response *response = message;
-    if (response == NULL || response->responses_count == 0) {
+    if (moves_back(client) || response == NULL || response->responses_count == 0) {
         client->knows = false;
         client_later(client, 50);
         return;

@@ -23,6 +23,11 @@ bool dirs_are_several(void)
     return chosen(CHOICE_DIRS) > 1;
 }
 
+int dirs_index_of(const char *path)
+{
+    return strstr(path, "/second/") == path ? 1 : strstr(path, "/third/") == path ? 2 : 0;
+}
+
 bool dirs_has_offline(const struct sim_node *node)
 {
     bool has_offline = false;

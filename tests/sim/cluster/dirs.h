@@ -10,6 +10,9 @@ struct sim_node;
 /* Whether the nodes of this run have several directories. */
 bool dirs_are_several(void);
 
+/* The data directory that has this file. */
+int dirs_index_of(const char *path);
+
 /* Starts or stops the moves and failures. */
 void dirs_disturb(bool is_on);
 

@@ -10,7 +10,6 @@
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "storage/log_dir.h"
-#include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/corruption/older_files.h"
@@ -18,12 +17,14 @@
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/links/cards.h"
+#include "tests/sim/cluster/losses/absent_disk.h"
+#include "tests/sim/cluster/losses/limits.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_file.h"
 
-enum { PRESSES_ALONE = 6, PRESSES = 10, ADMIN_HURRY_MS = 400 };
+enum { ADMIN_HURRY_MS = 400 };
 enum { ALL_STOP_AFTER_MS = 900, ALL_STOP_TAKES_MS = 300 }; /* first, admin clients wake up */
 
 static bool active;
@@ -130,29 +131,9 @@ static void cut(int a, int b, bool both)
     }
 }
 
-/* The node's journal asks for room. */
-static void press(struct sim_node *node)
-{
-    if (node->broker != NULL && !node->is_paused) {
-        node_press(node);
-    }
-}
-
-static void press_alone(void *context, uint64_t life)
-{
-    struct sim_node *node = context;
-    if (node->life == life) {
-        press(node);
-    }
-}
-
-/* Its journal is full of what it cannot commit; then of what comes behind what it lacks. */
 static void isolate(struct sim_node *node, uint64_t for_ns)
 {
     world_say("node %d is alone for %.1f s", node->id, (double)for_ns / 1e9);
-    for (int i = 0; i < PRESSES; i++) {
-        world_after(for_ns / PRESSES_ALONE * (uint64_t)i, press_alone, node, node->life);
-    }
     for (int i = 1; i <= cluster.count; i++) {
         if (i != node->id) {
             cut_way(node->id, i, for_ns);
@@ -241,24 +222,12 @@ static void break_disk(struct sim_node *node)
     }
 }
 
-/* What could not be read stays in the journal, which asks for room now and then. */
-static void press_journal(void *context, uint64_t tag)
-{
-    struct sim_node *node = context;
-    (void)tag;
-    if (node->bad_disk) {
-        press(node);
-        world_after(a_while_ns(2000), press_journal, node, 0);
-    }
-}
-
 /* Most of what a node reads it reads when it starts. */
 static void break_reads(struct sim_node *node)
 {
     bool part = world_chance(2);
     world_say("node %d: its disk cannot be read", node->id);
     node_break_reads(node, part);
-    world_after(a_while_ns(2000), press_journal, node, 0);
     if (!world_chance(8)) {
         world_after(a_while_ns(6000), mend_disk, node, 0);
     }
@@ -280,7 +249,6 @@ static void break_lookups(struct sim_node *node)
     sim_disk_fail_lookups(fault);
     sim_disk_use(NULL);
     admin_grow();
-    world_after(a_while_ns(2000), press_journal, node, 0);
     if (!world_chance(8)) {
         world_after(a_while_ns(6000), mend_disk, node, 0);
     }
@@ -310,25 +278,9 @@ static void stop_all(void *context, uint64_t tag)
     }
 }
 
-/* What was on one disk may be lost, as long as the others have theirs: no other node may still be
- * on its way back from such a loss. */
-static bool may_lose_disk(void)
+bool faults_are_active(void)
 {
-    if (!voters_may_lose_disk()) {
-        return false;
-    }
-    for (int i = 0; i < cluster.count; i++) {
-        struct sim_node *node = &cluster.nodes[i];
-        if (!node_is_whole(node)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-bool faults_may_lose_data(void)
-{
-    return active && may_lose_disk();
+    return active;
 }
 
 void faults_restart(struct sim_node *node)
@@ -338,7 +290,7 @@ void faults_restart(struct sim_node *node)
 
 static void lose_disk(struct sim_node *node)
 {
-    if (node->broker == NULL || !may_lose_disk()) {
+    if (node->broker == NULL || !limits_allow_lost_metadata(node)) {
         return;
     }
     bool loses_all = node->broker->dirs[METADATA_DIR].link != NULL && world_chance(4);
@@ -352,9 +304,10 @@ static void lose_disk(struct sim_node *node)
 /* While it is away a checkpoint rots. What the node promised in that group counts as lost. */
 static void rot(struct sim_node *node)
 {
-    if (node->broker != NULL && may_lose_disk()) {
+    if (node->broker != NULL && limits_allow_lost_checkpoint()) {
+        bool may_hit_metadata = limits_allow_lost_metadata(node);
         kill_node(node, world_chance(2));
-        node_rot_checkpoint(node);
+        node_rot_checkpoint(node, may_hit_metadata);
     }
 }
 
@@ -381,11 +334,11 @@ static void lose_witness(void *context, uint64_t life)
     struct sim_node *forgetful = &cluster.nodes[sleeper->id % cluster.count];
     struct sim_node *away = &cluster.nodes[forgetful->id % cluster.count];
     if (sleeper->life != life || !sleeper->is_paused || forgetful->broker == NULL ||
-        away->broker == NULL || !may_lose_disk()) {
+        away->broker == NULL || !limits_allow_lost_metadata(forgetful)) {
         return;
     }
     world_say("node %d forgets what it did with node %d", forgetful->id, away->id);
-    node_kill(away, !caching_is_enabled); /* cached writes must survive on one of the two */
+    node_kill(away, true);
     if (!journals_lose(forgetful, false)) {
         node_kill(forgetful, true);
         node_lose_disk(forgetful);
@@ -562,6 +515,7 @@ static const struct fault_kind {
     {CHOICE_NARROW_CARD, 4, narrow_card},
     {CHOICE_STALLED_LOGS, 4, stall_logs},
     {CHOICE_OLDER_FILE, 8, older_files_inject},
+    {CHOICE_ABSENT_DISK, 2, absent_disk_inject},
 };
 
 /* One of the kinds that this run has, by their weights; null if it has none. */

@@ -1,5 +1,5 @@
 /* What goes wrong: kills, power cuts, torn writes, pauses, partitions, slow, stalled, full and
- * failing disks, clock jumps, lost disks. The run's choices (choices.h) say which kinds occur, and
+ * failing disks, clock jumps, lost and absent disks. The run's choices (choices.h) say which kinds occur, and
  * how often.
  */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_FAULTS_H
@@ -13,8 +13,8 @@ void faults_start(void);
 /* No more faults; what is broken is mended: nodes start, the network heals, disks are quick. */
 void faults_stop(void);
 
-/* Whether one node may lose data now, because all others have theirs. */
-bool faults_may_lose_data(void);
+/* Whether faults happen now. */
+bool faults_are_active(void);
 
 /* Kills the node, perhaps with its power, and starts it a while later. */
 struct sim_node;

@@ -10,6 +10,7 @@
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/dirs.h"
+#include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_file.h"
@@ -71,6 +72,7 @@ bool journals_lose(struct sim_node *node, bool of_metadata)
     const struct broker *broker = node->broker;
     char folders[MAX_DIRS][LINE];
     bool is_missing[MAX_DIRS];
+    int dirs[MAX_DIRS];
     int count = 0;
     size_t length = 0;
     for (int i = 0; i < broker->dir_count && i < MAX_DIRS && are_used(); i++) {
@@ -92,6 +94,7 @@ bool journals_lose(struct sim_node *node, bool of_metadata)
         }
         is_missing[count] = dir->link != NULL && world_chance(2);
         node->lost_dirs[i] = is_known || is_missing[count] ? dir->id : (struct uuid){0};
+        dirs[count] = i;
         snprintf(folders[count++], LINE, "%s", dir->journal_path);
     }
     if (count == 0) {
@@ -102,6 +105,8 @@ bool journals_lose(struct sim_node *node, bool of_metadata)
     for (int i = 0; i < count; i++) {
         world_say("node %d loses its journal %s", node->id, folders[i]);
         ruin(folders[i], is_missing[i]);
+        copies_destroy(node, dirs[i], DESTROYED_JOURNAL);
+        node->lost_metadata |= dirs[i] == METADATA_DIR;
     }
     check_losses_disk_lost(node->id);
     node->lost_disk = true;

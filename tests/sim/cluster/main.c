@@ -13,8 +13,8 @@
  *   sim_cluster --list
  *
  * Each seed is a cluster of one to seven brokers. For some virtual time faults happen; then they
- * stop, and within a bounded time the cluster must be whole, every acknowledged record readable and
- * every committed offset there. The invariants of check.h hold at every moment. A seed that breaks
+ * stop, and within a bounded time the cluster must be whole, with every acknowledged record and
+ * committed offset of which a copy is left (losses/copies.h). The invariants of check.h hold at every moment. A seed that breaks
  * a promise is printed and aborts; the same seed runs the same way, with the same trace hash (the
  * first seed is run twice to see that). Seeds are divided among N processes: as many as there are
  * processors, unless there are few seeds. The seed also makes the choices of choices.h. An option
@@ -47,6 +47,8 @@
 #include "tests/sim/cluster/late/late_node.h"
 #include "tests/sim/cluster/links/broken_link.h"
 #include "tests/sim/cluster/links/full_links.h"
+#include "tests/sim/cluster/losses/elector.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/reassignment/stale_leader.h"
 #include "tests/sim/cluster/remote/sim_store.h"
@@ -304,6 +306,7 @@ struct outcome {
     uint64_t acked;
     uint64_t virtual_ns;
     uint64_t events;
+    bool has_lost_records;
 };
 
 static bool has_only_lost_tails;
@@ -331,6 +334,7 @@ static void start_cluster(void)
     cluster.controller_count = controllers;
     cluster.checkpoint_ms = chosen(CHOICE_CHECKPOINT_MS);
     cluster.journal_bytes = (uint64_t)chosen(CHOICE_JOURNAL_KIB) * 1024;
+    cluster.memory_bytes = (uint64_t)chosen(CHOICE_MEMORY_KIB) * 1024;
     cluster.shares_groups = chosen(CHOICE_SHARED_GROUPS);
     cluster.joins_itself = cluster.changes_voters && chosen(CHOICE_AUTO_JOIN);
     for (int i = 0; i < cluster.count; i++) {
@@ -359,6 +363,27 @@ static void start_clients(void)
     }
     restorer_start();
     topic_writer_start();
+    elector_start();
+}
+
+/* In a lull the cluster recovers, so that the later faults meet what that leaves. */
+static void run_faults(void)
+{
+    uint64_t half_ms = (uint64_t)chosen(CHOICE_FAULT_SECONDS) * 1000 / 2;
+    if (chosen(CHOICE_FLIPS)) {
+        bit_flips_start();
+    }
+    if (chosen(CHOICE_FAULTS)) {
+        faults_start();
+    }
+    run_for(half_ms);
+    if (chosen(CHOICE_LULL)) {
+        faults_stop();
+        world_say("the faults pause");
+        require_soon(check_all_are_led, tell_whole, "a partition stays offline in a lull");
+        faults_start();
+    }
+    run_for(half_ms);
 }
 
 static struct outcome run(uint64_t seed, bool tell)
@@ -370,16 +395,12 @@ static struct outcome run(uint64_t seed, bool tell)
     start_cluster();
     start_clients();
     run_for(CALM_MS);
-    if (chosen(CHOICE_FLIPS)) {
-        bit_flips_start();
-    }
-    if (chosen(CHOICE_FAULTS)) {
-        faults_start();
-    }
-    run_for((uint64_t)chosen(CHOICE_FAULT_SECONDS) * 1000);
+    run_faults();
     finish();
-    struct outcome outcome = {world.trace, model_acked_count(), world.now_ns, world.events_run};
+    struct outcome outcome = {world.trace, model_acked_count(), world.now_ns, world.events_run,
+                              lost_records_count() > 0};
     clients_end();
+    elector_end();
     older_files_end();
     cluster_end();
     importer_end();
@@ -575,6 +596,7 @@ static void run_one(uint64_t number, struct tally *tally)
     tally->virtual_ns += outcome.virtual_ns;
     tally->acked += outcome.acked;
     tally->trace += outcome.trace;
+    tally->lossy_runs += outcome.has_lost_records;
     if (are_few) {
         printf("seed %" PRIu64 ": trace %016" PRIx64 ", %" PRIu64 " records acknowledged, "
                "%.1f s, %" PRIu64 " events\n", seed, outcome.trace, outcome.acked,
@@ -615,6 +637,8 @@ int main(int argument_count, char **arguments)
            count, first_seed, (uint64_t)tally.acked, virtual_s, took, virtual_s / took, workers,
            (uint64_t)tally.trace);
     if (tally.trace != 0 && !are_few) { /* a scenario that runs alone has no trace */
+        printf("%" PRIu64 " of them lost records whose copies were all destroyed\n",
+               (uint64_t)tally.lossy_runs);
         report_unmet(count, MAX_UNMET_PRINTED);
     }
     return 0;

@@ -19,6 +19,7 @@
 #include "messages/sync_group.h"
 #include "protocol/crc32c.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/world.h"
 
 enum {
@@ -92,7 +93,7 @@ static void note_owned(const struct client *client, unsigned owned)
     }
     for (int i = 0; slot->number == member->generation && i < MODEL_PARTITIONS; i++) {
         if ((owned >> i & 1) != 0) {
-            world_require(slot->owners[i] == 0 || slot->owners[i] == self,
+            world_require(slot->owners[i] == 0 || slot->owners[i] == self || lost_records_in_groups(),
                           "partition %d has two owners in generation %d", i, member->generation);
             slot->owners[i] = self;
         }
@@ -163,7 +164,7 @@ static void joined(void *owner, const void *message)
     if (has_id && response->error_code == KAFKA_MEMBER_ID_REQUIRED) {
         client_later(client, 1);
     } else if (is_good(client, response == NULL ? NULL : &response->error_code, "JoinGroup")) {
-        world_require(response->generation_id >= member->newest,
+        world_require(response->generation_id >= member->newest || lost_records_in_groups(),
                       "generation %d was there, and now comes %d", member->newest,
                       response->generation_id);
         member->generation = response->generation_id;
@@ -247,7 +248,7 @@ static void committed(void *owner, const void *message)
     int16_t error = response == NULL ? KAFKA_REQUEST_TIMED_OUT
                                      : response->topics[0].partitions[0].error_code;
     int32_t generation = member->generation - member->is_late;
-    world_require(error != KAFKA_NONE || generation >= member->newest,
+    world_require(error != KAFKA_NONE || generation >= member->newest || lost_records_in_groups(),
                   "a commit of generation %d is taken in generation %d", generation,
                   member->newest);
     if (member->is_late) {
@@ -314,13 +315,13 @@ static void fetched(void *owner, const void *message)
     for (int i = 0; i < MODEL_PARTITIONS; i++) {
         int64_t offset = response->topics[0].partitions[i].committed_offset;
         world_require(response->topics[0].partitions[i].partition_index == i &&
-                      offset >= member->floors[i] && offset <= tried[i],
+                      (offset >= member->floors[i] || lost_records_in_groups()) && offset <= tried[i],
                       "members, partition %d: committed %" PRId64 ", sent %" PRId64
                       ", read back %" PRId64, i, member->floors[i], tried[i], offset);
         member->positions[i] = offset;
     }
     member->must_read = false;
-    if (member->generation < newest) {
+    if (member->generation < newest && !lost_records_in_groups()) {
         get_out(client, false); /* the others went on without it */
     } else {
         client->done = clients_are_stopping();

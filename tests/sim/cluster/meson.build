@@ -5,6 +5,8 @@ sim_cluster = executable('sim_cluster',
   'checks/check_losses.c', 'checks/check_members.c', 'checks/check_steps.c',
   'checks/check_strays.c', 'clients.c', 'committer.c', 'consumer.c', 'faults.c', 'loop.c', 'main.c',
   'dirs.c', 'member.c', 'model.c', 'mover.c', 'network.c', 'node.c', 'producer.c', 'settings.c',
+  'checks/check_batches.c', 'losses/copies.c', 'losses/elector.c', 'losses/limits.c',
+  'losses/lost_records.c', 'losses/absent_disk.c', 'corruption/lost_writes.c',
   'topics/topic_writer.c', 'corruption/older_files.c',
   'choices.c', 'choice_table.c', 'transport.c', 'voters.c', 'witness.c', 'workers.c', 'world.c',
   'checks/check_compaction.c', 'compaction/keyed_writer.c', '../log_oracle.c',
@@ -46,7 +48,7 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=group_step', '-Wl,--wrap=placed_boot_restore',
     '-Wl,--wrap=controller_end_move', '-Wl,--wrap=partition_append', '-Wl,--wrap=node_call',
     '-Wl,--wrap=topic_log_open', '-Wl,--wrap=group_open',
-    '-Wl,--wrap=dir_names_clear_unknown'],
+    '-Wl,--wrap=dir_names_clear_unknown', '-Wl,--wrap=memory_budget_divide'],
   dependencies: [sim_io_dep, broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
 test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)

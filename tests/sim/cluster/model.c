@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
+#include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/world.h"
 
 struct cell {
@@ -13,7 +15,13 @@ struct cell {
     bool read;
 };
 
+struct cut {
+    int64_t offset;
+    uint64_t next_serial;
+};
+
 struct column {
+    struct growing cuts; /* struct cut */
     struct cell *cells;
     int64_t count;
     int64_t capacity;
@@ -27,7 +35,7 @@ static uint64_t acked_count;
 void model_start(void)
 {
     for (int i = 0; i < MODEL_PARTITIONS; i++) {
-        columns[i] = (struct column){0};
+        columns[i] = (struct column){.cuts.item_bytes = sizeof(struct cut)};
     }
     places = NULL;
     place_count = 0;
@@ -38,6 +46,7 @@ void model_end(void)
 {
     for (int i = 0; i < MODEL_PARTITIONS; i++) {
         free(columns[i].cells);
+        growing_forget(&columns[i].cuts);
     }
     free(places);
 }
@@ -82,8 +91,47 @@ static struct cell *place(int partition, int64_t offset, uint64_t serial, const 
     return cell;
 }
 
+void model_cut(int partition, int64_t offset, uint64_t next_serial)
+{
+    struct column *column = &columns[partition];
+    *(struct cut *)growing_add(&column->cuts) = (struct cut){offset, next_serial};
+    while (column->count > offset) {
+        column->cells[--column->count] = (struct cell){0};
+    }
+}
+
+size_t model_cut_count(int partition)
+{
+    return columns[partition].cuts.count;
+}
+
+int64_t model_cut_offset(int partition, size_t skipped)
+{
+    const struct growing *cuts = &columns[partition].cuts;
+    int64_t offset = INT64_MAX;
+    for (size_t i = skipped; i < cuts->count; i++) {
+        offset = min_i64(offset, ((const struct cut *)growing_at(cuts, i))->offset);
+    }
+    return offset;
+}
+
+static bool may_be_lost(int partition, int64_t offset, uint64_t serial)
+{
+    const struct growing *cuts = &columns[partition].cuts;
+    for (size_t i = 0; i < cuts->count; i++) {
+        const struct cut *cut = growing_at(cuts, i);
+        if (offset >= cut->offset && serial < cut->next_serial) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void model_acked(int partition, int64_t offset, uint64_t serial)
 {
+    if (may_be_lost(partition, offset, serial)) {
+        return;
+    }
     struct cell *cell = place(partition, offset, serial, "acknowledged");
     acked_count += !cell->acked;
     cell->acked = true;
@@ -91,7 +139,9 @@ void model_acked(int partition, int64_t offset, uint64_t serial)
 
 void model_read(int partition, int64_t offset, uint64_t serial)
 {
-    place(partition, offset, serial, "read")->read = true;
+    if (!may_be_lost(partition, offset, serial)) {
+        place(partition, offset, serial, "read")->read = true;
+    }
 }
 
 void model_check_read(int partition, int64_t end_offset)

@@ -2,12 +2,13 @@
  * producers write to, which record is at which offset.
  *
  * A record has a serial number of its own (its value). Acknowledged or read once, it stays at its
- * offset for ever, and at no other.
+ * offset and at no other, unless the log is cut (losses/lost_records.h).
  */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_MODEL_H
 #define OTTLA_TESTS_SIM_CLUSTER_MODEL_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum { MODEL_PARTITIONS = 4 };
@@ -21,6 +22,16 @@ void model_acked(int partition, int64_t offset, uint64_t serial);
 
 /* A consumer read this record there. */
 void model_read(int partition, int64_t offset, uint64_t serial);
+
+/* The partition has lost its records from this offset on. Those with a serial number below
+ * `next_serial` may be reported there still, or be written again. */
+void model_cut(int partition, int64_t offset, uint64_t next_serial);
+
+/* How often that has happened. */
+size_t model_cut_count(int partition);
+
+/* The lowest offset of the cuts after the first `skipped` ones; INT64_MAX if there is none. */
+int64_t model_cut_offset(int partition, size_t skipped);
 
 /* Offsets below are known to be read by the caller: every acknowledged record among them was. */
 void model_check_read(int partition, int64_t end_offset);

@@ -27,12 +27,13 @@
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/journals.h"
 #include "tests/sim/cluster/loop.h"
+#include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/settings.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/sim/sim_file.h"
 
-enum { PRESSED_MOST = 1000, TURNS_MOST = 100000, WATCH_MS = 1000, SUPERVISOR_MS = 500 };
+enum { TURNS_MOST = 100000, WATCH_MS = 1000, SUPERVISOR_MS = 500 };
 enum { EXIT_POLL_MS = 10 };
 
 struct cluster cluster;
@@ -382,6 +383,9 @@ void cluster_end(void)
             node_kill(node, false);
         }
         sim_disk_free(node->disk);
+        if (node->absent_disk != NULL) {
+            sim_disk_free(node->absent_disk);
+        }
         config_free(node->config);
     }
 }
@@ -397,7 +401,6 @@ static void end_process(struct sim_node *node, bool vanishes, bool loses)
         network_place_died(node->id);
     }
     node->is_off = vanishes;
-    loses = loses && caching_lose_tail(node);
     node->lost_disk |= dirs_has_offline(node); /* a rebuild may have begun */
     enter(node);
     sim_disk_crash();
@@ -406,7 +409,7 @@ static void end_process(struct sim_node *node, bool vanishes, bool loses)
     node->broker = NULL;
     node->torn = NULL;
     node->hung_dirs = 0;
-    if (!loses) {
+    if (!loses || !caching_lose_tail(node)) {
         sim_disk_keep();
     }
     sim_disk_restart();
@@ -584,27 +587,6 @@ void node_break_reads(struct sim_node *node, bool part)
     leave();
 }
 
-void node_press(struct sim_node *node)
-{
-    uint64_t ids[PRESSED_MOST];
-    size_t count = 0;
-    assert(node->broker != NULL);
-    for (int i = 0; i < node->broker->shard_count; i++) {
-        const struct group *group = node->broker->shards[i].replicas->groups;
-        for (; group != NULL && count < PRESSED_MOST; group = group->by_id.next) {
-            /* A journal names only groups that it has records of. */
-            if (group->raft == NULL || group->recovery.loss != NULL || raft_term(group->raft) > 0) {
-                ids[count++] = group->id;
-            }
-        }
-    }
-    enter(node);
-    const struct journal_pressure pressure = {.groups = ids, .count = count, .wants_copies = true};
-    storage_watch_handler(node->broker->dirs).pressure(node->broker->dirs, &pressure);
-    leave();
-    node_wake(node, 0);
-}
-
 void node_mend_disk(struct sim_node *node)
 {
     enter(node);
@@ -634,31 +616,9 @@ void node_lose_disk(struct sim_node *node)
     enter(node);
     sim_disk_reset(world_random(UINT32_MAX));
     check_losses_disk_lost(node->id);
-    node->lost_disk = true;
+    copies_destroy(node, ALL_DIRS, DESTROYED_DISK);
+    node->lost_disk = node->lost_metadata = true;
     leave();
-}
-
-bool node_is_whole(struct sim_node *node)
-{
-    struct broker *broker = node->broker;
-    if (node->has_flipped_bits || caching_lacks_tail(node) || node->hung_dirs >> 1 != 0 ||
-        (broker != NULL && dirs_has_offline(node))) {
-        return false;
-    }
-    if (!node->lost_disk) {
-        return true;
-    }
-    if (broker == NULL || broker->metadata == NULL || !broker->metadata->announced ||
-        log_dir_is_incomplete(broker->log_dir) || atomic_load(&broker->groups_catching_up) > 0) {
-        return false;
-    }
-    for (int i = 0; i < broker->shard_count; i++) {
-        if (!broker->shards[i].replicas->has_image) {
-            return false;
-        }
-    }
-    node->lost_disk = false;
-    return true;
 }
 
 void __real_unsaved_allow(struct log_shard *shard, size_t min_jobs);
@@ -670,10 +630,20 @@ void __wrap_unsaved_allow(struct log_shard *shard, size_t min_jobs)
     __real_unsaved_allow(shard, min_jobs != SIZE_MAX && chosen(CHOICE_LARGE_ROUNDS) ? 0 : min_jobs);
 }
 
-static bool is_checkpoint(const char *path)
+bool node_is_checkpoint(const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
     return strcmp(name, "checkpoint") == 0 || strcmp(name, CHECKPOINT_STORE_NAME) == 0;
+}
+
+void node_lose_checkpoint(struct sim_node *node, const char *path)
+{
+    node->lost_disk = true;
+    if (strstr(path, CHECKPOINT_STORE_NAME) != NULL) {
+        copies_destroy(node, dirs_index_of(path), DESTROYED_CHECKPOINT);
+    } else {
+        node->lost_metadata = true;
+    }
 }
 
 static void rot(const char *path)
@@ -683,24 +653,25 @@ static void rot(const char *path)
 }
 
 /* In its second half, where it does not turn into one of a later version. */
-void node_rot_checkpoint(struct sim_node *node)
+void node_rot_checkpoint(struct sim_node *node, bool may_hit_metadata)
 {
     const char *path;
     size_t count = 0;
     assert(node->broker == NULL);
     enter(node);
     for (size_t i = 0; (path = sim_disk_file_name(i)) != NULL; i++) {
-        count += is_checkpoint(path);
+        count += node_is_checkpoint(path);
     }
     size_t chosen = (size_t)world_random(count + 1); /* none, if it is the last one */
     chosen = world_chance(3) ? 0 : chosen;           /* the first one is the metadata's */
     for (size_t i = 0; (path = sim_disk_file_name(i)) != NULL; i++) {
-        if (is_checkpoint(path) && chosen-- == 0) {
+        if (node_is_checkpoint(path) && chosen-- == 0 &&
+            (may_hit_metadata || strstr(path, CHECKPOINT_STORE_NAME) != NULL)) {
             char copy[FILE_PATH_MAX];
             const char *name = strrchr(path, '/') + 1;
             file_path_format(copy, "%.*s" CHECKPOINT_STORE_COPY_NAME, (int)(name - path), path);
             world_say("node %d: %s rots", node->id, path);
-            node->lost_disk = true;
+            node_lose_checkpoint(node, path);
             rot(path);
             if (strcmp(name, CHECKPOINT_STORE_NAME) == 0 && !world_chance(4)) {
                 rot(copy);

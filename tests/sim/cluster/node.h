@@ -51,6 +51,10 @@ struct sim_node {
         uint64_t max_id, earlier_max_id;
     } opened;                    /* partition groups, for check_recovery.c */
     bool lost_disk;              /* or a part of it, and has not caught up since */
+    bool has_had_loss;           /* lost_disk was set once */
+    bool lost_metadata;          /* the same for its replica of the metadata log */
+    uint64_t metadata_to_regain; /* the Raft index that it had, if it is unaware of the loss */
+    bool needs_repair;           /* a log or the journal may be corrupt, until lost_disk ends */
     bool lost_tail;              /* caching/caching.h */
     bool has_flipped_bits;       /* corruption/bit_flips.h */
     bool has_had_flips;
@@ -76,6 +80,7 @@ struct sim_node {
     struct lateness lateness;
     int64_t wall_ahead_ms;
     struct sim_disk *disk;
+    struct sim_disk *absent_disk; /* losses/absent_disk.h; null as a rule */
     void (*torn)(void *context, uint64_t life); /* its power went while it wrote */
     struct sim_loop loops[SHARDS_MAX];
     int loop_count;
@@ -90,10 +95,12 @@ struct cluster {
     int replica_lag_ms;          /* replica.lag.time.max.ms; 0: one second */
     int checkpoint_ms;           /* checkpoint.interval.ms; 0: five seconds */
     uint64_t journal_bytes;      /* 0: as configured */
+    uint64_t memory_bytes;       /* the budget; 0: as configured */
     int rack_count;              /* 0: none; else node N is in rack N % rack_count */
     bool changes_voters;         /* on metadata: at the beginning the first node votes alone */
     bool has_one_voter;          /* and never another one: the others are brokers around it */
     bool joins_itself;           /* who does not vote asks for it (controller.quorum.auto.join) */
+    bool is_ephemeral;           /* ottla.log.dir.ephemeral */
     bool shares_groups;          /* partitions that are added join existing partition groups */
     int added_partitions;        /* that were asked for, in the work topic */
     int64_t first_batch_ms;      /* of the metadata log; 0 until it is committed */
@@ -135,17 +142,17 @@ void node_break_disk(struct sim_node *node);
 void node_break_reads(struct sim_node *node, bool part);
 void node_mend_disk(struct sim_node *node);
 
-/* Its journal asks all groups to make room, as if it were full. */
-void node_press(struct sim_node *node);
-
 /* Its whole data directory is lost; the node is down. */
 void node_lose_disk(struct sim_node *node);
 
-/* Whether it has made up for the disk or the checkpoint that it lost, or has lost none. */
-bool node_is_whole(struct sim_node *node);
+/* Whether the file has the checkpoint of the metadata log, or those of a data directory. */
+bool node_is_checkpoint(const char *path);
+
+/* Tells the models that a fault has hit such a file. */
+void node_lose_checkpoint(struct sim_node *node, const char *path);
 
 /* A bit of one of its checkpoints flips; the node is down. */
-void node_rot_checkpoint(struct sim_node *node);
+void node_rot_checkpoint(struct sim_node *node, bool may_hit_metadata);
 
 /* The process is stopped, or goes on. */
 void node_pause(struct sim_node *node, bool paused);

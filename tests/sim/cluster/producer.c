@@ -42,9 +42,11 @@ static void drop_acked(struct client *client)
 {
     while (client->batch_count > 0 && client->batches[0].offset >= 0) {
         const struct produced *first = &client->batches[0];
-        world_require(first->offset > client->last_offset, "producer %d: the batch of sequence %d "
-                      "is at offset %" PRId64 ", the one before at %" PRId64, client->number,
-                      first->sequence, first->offset, client->last_offset);
+        world_require(first->offset > client->last_offset ||
+                          model_cut_offset(client->partition, 0) <= client->last_offset,
+                      "producer %d: the batch of sequence %d is at offset %" PRId64
+                      ", the one before at %" PRId64,
+                      client->number, first->sequence, first->offset, client->last_offset);
         client->last_offset = first->offset + first->records - 1;
         client->batch_count--;
         memmove(&client->batches[0], &client->batches[1],
@@ -99,9 +101,11 @@ static void batch_answered(void *owner, const void *message)
         batch_acked(client, batch, part->base_offset);
         return;
     }
+    client->is_out_of_order |= part != NULL && model_cut_count(client->partition) > 0 &&
+                               part->error_code == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER;
     /* Nor is one out of order that comes behind a batch that was refused for now: librdkafka would
      * begin another epoch, and what it has under way elsewhere be there twice. */
-    world_require(part == NULL || client_may_retry(part->error_code),
+    world_require(part == NULL || client_may_retry(part->error_code) || client->is_out_of_order,
                   "producer %d, partition %d, sequence %d: error %d", client->number,
                   client->partition, batch->sequence, part == NULL ? 0 : part->error_code);
     client->knows = false;
@@ -190,6 +194,11 @@ void producer_next(struct client *client)
     assert(client->kind == CLIENT_PRODUCER);
     if (client->resends && any_is_sent(client)) {
         return; /* their answers come first */
+    }
+    if (client->is_out_of_order) {
+        client->is_out_of_order = client->resends = false;
+        client->batch_count = client->sequence = 0;
+        client->producer_id = -1;
     }
     if (client->batch_count == 0 && clients_are_stopping()) {
         client->done = true;

@@ -12,6 +12,7 @@
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/quorum_search.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "broker/server/memory_budget.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/caching/caching.h"
@@ -25,7 +26,7 @@
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
 
-enum { LINE = 200, OWN = 20, ADMITTED_MOST = 2000 };
+enum { LINE = 200, OWN = 21, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=4",
@@ -41,7 +42,7 @@ static const char *const fixed[] = {
 
 enum { FIXED = sizeof fixed / sizeof *fixed };
 
-static bool is_voter(int32_t id)
+bool settings_may_vote(int32_t id)
 {
     int voters = cluster.has_one_voter ? 1 : cluster.count >= 5 ? 5 : 3;
     voters = cluster.controller_count > 1 ? 3 : voters;
@@ -59,7 +60,7 @@ static void write_quorum(char line[LINE])
         if (cluster.changes_voters) {
             length += (size_t)snprintf(line + length, LINE - length, "%snode%d:%u", comma,
                                        (int)node->id, node->controller_port);
-        } else if (is_voter(node->id)) {
+        } else if (settings_may_vote(node->id)) {
             length += (size_t)snprintf(line + length, LINE - length, "%s%d@node%d:%d", comma,
                                        (int)node->id, (int)node->id, CONTROLLER_PORT);
         }
@@ -75,7 +76,7 @@ static void write_listeners(char line[LINE], const struct sim_node *node)
     } else if (cluster.changes_voters) {
         snprintf(line + length, (size_t)(LINE - length), ",CONTROLLER://node%d:%u", (int)node->id,
                  node->controller_port);
-    } else if (is_voter(node->id)) {
+    } else if (settings_may_vote(node->id)) {
         snprintf(line + length, (size_t)(LINE - length), ",CONTROLLER://:%d", CONTROLLER_PORT);
     }
 }
@@ -107,7 +108,7 @@ void settings_make(struct sim_node *node)
     snprintf(own[2], LINE, "node.id=%d", (int)node->id);
     snprintf(own[3], LINE, "process.roles=%s",
              node->id <= cluster.controller_count ? "controller"
-             : is_voter(node->id) ? "broker,controller" : "broker");
+             : settings_may_vote(node->id) ? "broker,controller" : "broker");
     snprintf(own[4], LINE, "ottla.shards=%d", node->shard_count);
     snprintf(own[5], LINE, "log.dirs=/data%s", dirs_are_several() ? ",/second,/third" : "");
     snprintf(own[6], LINE, "ottla.elections.max=%d", node->elections_most);
@@ -133,6 +134,7 @@ void settings_make(struct sim_node *node)
     snprintf(own[18], LINE, "checkpoint.interval.ms=%d",
              cluster.checkpoint_ms > 0 ? cluster.checkpoint_ms : 5000);
     snprintf(own[19], LINE, "default.replication.factor=%d", replication_factor);
+    snprintf(own[20], LINE, "ottla.log.dir.ephemeral=%s", cluster.is_ephemeral ? "true" : "false");
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }
@@ -153,6 +155,29 @@ void settings_make(struct sim_node *node)
     enum status status = config_load(&sources, &node->config, why);
     world_require(status == STATUS_OK, "the configuration: %s", why);
 }
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
+struct memory_budget __real_memory_budget_divide(const struct config *config, uint64_t limit_bytes,
+                                                 int shard_count);
+struct memory_budget __wrap_memory_budget_divide(const struct config *config, uint64_t limit_bytes,
+                                                 int shard_count);
+
+/* The clients write little, so the shares of traffic run out only below what the configuration
+ * allows. */
+struct memory_budget __wrap_memory_budget_divide(const struct config *config, uint64_t limit_bytes,
+                                                 int shard_count)
+{
+    struct memory_budget budget = __real_memory_budget_divide(config, limit_bytes, shard_count);
+    uint64_t *const shares[] = {&budget.response_bytes, &budget.raft_log_bytes,
+                                &budget.backlog_bytes,  &budget.uncommitted_bytes,
+                                &budget.replay_bytes,   &budget.frame_bytes};
+    for (size_t i = 0; i < sizeof shares / sizeof *shares && cluster.memory_bytes > 0; i++) {
+        *shares[i] = *shares[i] * cluster.memory_bytes / budget.total_bytes;
+    }
+    budget.tail_bytes = cluster.memory_bytes > 0 ? cluster.memory_bytes / 6 : budget.tail_bytes;
+    return budget;
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 void settings_format_first(int count)
 {

@@ -2,6 +2,8 @@
 #ifndef OTTLA_TESTS_SIM_CLUSTER_SETTINGS_H
 #define OTTLA_TESTS_SIM_CLUSTER_SETTINGS_H
 
+#include <stdint.h>
+
 struct sim_node;
 
 enum { CONTROLLER_PORT = 9093, CONTROLLER_PORTS = 8 };
@@ -18,5 +20,8 @@ void settings_format_first(int count);
 
 /* Its controller is reached elsewhere from its next process on. */
 void settings_move(struct sim_node *node);
+
+/* Whether the node is a controller, or may become one. */
+bool settings_may_vote(int32_t id);
 
 #endif

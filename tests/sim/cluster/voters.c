@@ -114,8 +114,7 @@ static bool knows_several(const struct sim_node *node)
     return votes > 1 && voted != 1;
 }
 
-/* What a single voter has, nobody else can bring again. Groups of partitions go from three replicas
- * to three. */
+/* What a single voter has, nobody else can bring again. */
 bool voters_may_lose_disk(void)
 {
     bool may = true;
@@ -134,17 +133,6 @@ bool voters_are_settled(void)
         all_known = voter == NULL || voter->port == node_find(id)->controller_port;
     }
     return all_known;
-}
-
-/* A node that lost its disk and is not whole again: no voters are changed meanwhile. */
-static bool is_one_lost(void)
-{
-    for (int i = 0; i < cluster.count; i++) {
-        if (!node_is_whole(&cluster.nodes[i])) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* ---- Invariants ---------------------------------------------------------------------------- */
@@ -330,7 +318,7 @@ void voters_next(struct client *client)
     if (client->done || !client_may_begin(client)) {
         return;
     }
-    if (world.now_ns < CALM_NS || is_one_lost()) {
+    if (world.now_ns < CALM_NS) {
         client_later(client, 300);
         return;
     }

@@ -9,9 +9,10 @@
 #include "messages/fetch.h"
 #include "messages/offset_fetch.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/world.h"
 
-enum { FETCH_VERSION = 12, DELETE_VERSION = 2, PACE_MS = 300, KEPT = 100, NO_EPOCH = 1 << 20 };
+enum { FETCH_VERSION = 12, DELETE_VERSION = 2, PACE_MS = 300, KEPT = 100 };
 
 static void again(struct client *client)
 {
@@ -55,7 +56,7 @@ static void ask_in_no_epoch(struct client *client)
 {
     struct fetch_request_fetch_partition part = fetch_request_fetch_partition_default;
     part.partition = (int32_t)world_random(MODEL_PARTITIONS);
-    part.current_leader_epoch = NO_EPOCH;
+    part.current_leader_epoch = INT32_MAX;
     part.partition_max_bytes = 1;
     struct fetch_request_fetch_topic topic = fetch_request_fetch_topic_default;
     topic.topic = VIEW_LITERAL(WORK_TOPIC);
@@ -76,7 +77,9 @@ static void deleted(void *owner, const void *message)
     const struct delete_records_response *response = message;
     int16_t error =
         response == NULL ? KAFKA_NONE : response->topics[0].partitions[0].error_code;
-    world_require(error == KAFKA_NONE || client_may_retry(error), "DeleteRecords: error %d", error);
+    world_require(error == KAFKA_NONE || client_may_retry(error) ||
+                      (error == KAFKA_OFFSET_OUT_OF_RANGE && lost_records_in(WORK_TOPIC)),
+                  "DeleteRecords: error %d", error);
     again(client);
 }
 
@@ -97,7 +100,7 @@ static void delete_records(struct client *client)
     request.topics = &topic;
     request.topics_count = 1;
     request.timeout_ms = CALL_TIMEOUT_MS;
-    if (part.offset < KEPT) {
+    if (part.offset < KEPT || consumer->seen_cuts < model_cut_count(consumer->partition)) {
         ask_offset(client);
         return;
     }

@@ -105,7 +105,7 @@ struct tally workers_run(int workers, uint64_t count,
         }
         wait_for(made, workers);
     }
-    struct tally tally = {shared->tally.acked, shared->tally.virtual_ns, shared->tally.trace};
+    struct tally tally = shared->tally;
     munmap(shared, sizeof *shared);
     return tally;
 }

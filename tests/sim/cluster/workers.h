@@ -8,6 +8,7 @@
 struct tally {
     _Atomic uint64_t acked;
     _Atomic uint64_t virtual_ns;
+    _Atomic uint64_t lossy_runs;
     _Atomic uint64_t trace;      /* of every run */
 };
 

@@ -5,7 +5,8 @@
 
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/multi_entry.h"
-#include "tests/sim/cluster/rollback/scenario.h"
+#include "tests/sim/cluster/losses/copies.h"
+#include "tests/sim/cluster/losses/limits.h"
 #include "tests/sim/cluster/world.h"
 
 bool caching_is_enabled;
@@ -30,12 +31,14 @@ bool caching_lacks_tail(struct sim_node *node)
 
 bool caching_lose_tail(struct sim_node *node)
 {
-    for (int i = 0; i < cluster.count && caching_is_enabled && !scenario.logs_may_differ; i++) {
-        if (&cluster.nodes[i] != node && !node_is_whole(&cluster.nodes[i])) {
-            return false;
-        }
+    if (!caching_is_enabled) {
+        return true;
     }
-    node->lost_tail = caching_is_enabled;
+    if (!limits_allow_lost_copy()) {
+        return false;
+    }
+    node->lost_tail = true;
+    copies_destroy(node, ALL_DIRS, DESTROYED_PAGE_CACHE);
     return true;
 }
 

@@ -1,7 +1,7 @@
 /* Write caching in simulated clusters.
  *
- * In a main run with caching, processes crash freely, but only one node at a time loses its page
- * cache, and the models allow no loss. A scenario of its own cuts the power of all nodes. */
+ * In a main run with caching, any nodes may lose their page caches (losses/copies.h). A scenario
+ * of its own checks that a power cut of all nodes takes no more than the last second. */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_CACHING_CACHING_H
 #define OTTLA_TESTS_SIM_CLUSTER_CACHING_CACHING_H
 

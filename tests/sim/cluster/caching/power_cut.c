@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tests/sim/cluster/caching/caching.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_disk.h"
@@ -76,13 +77,11 @@ static void require_no_divergence(void)
     }
 }
 
-/* Checkpoints and stalled disks put the logs and journals of the nodes at different points. */
+/* Stalled disks put the logs and journals of the nodes at different points. */
 static void disturb(void)
 {
     struct sim_node *node = &cluster.nodes[world_random((uint64_t)cluster.count)];
-    if (node->broker != NULL && world_chance(6)) {
-        node_press(node);
-    } else if (node->disk_stall_ns + (uint64_t)FLUSH_MS * MS_NS < world.now_ns && world_chance(8)) {
+    if (node->disk_stall_ns + (uint64_t)FLUSH_MS * MS_NS < world.now_ns && world_chance(8)) {
         node->disk_stall_ns = world.now_ns + world_random(FLUSH_MS / 4) * MS_NS;
     }
 }
@@ -111,6 +110,8 @@ static void run_cluster(void)
     scenario.replication_factor = factors[world_random(sizeof factors / sizeof *factors)];
     scenario.acknowledged = acknowledged;
     cluster_start(scenario.replication_factor == 5 ? 5 : 3, false, false, world.seed);
+    cluster.checkpoint_ms = chosen(CHOICE_CHECKPOINT_MS);
+    cluster.journal_bytes = (uint64_t)chosen(CHOICE_JOURNAL_KIB) * 1024;
     for (int i = 0; i < cluster.count; i++) {
         node_start(&cluster.nodes[i]);
     }

@@ -1,6 +1,5 @@
-/* The invariants. Batches are seen on their way into a partition's log (the linker wraps
- * partition_log_append): the first node that appends one says what is committed there. Groups are
- * seen at the end of each of their steps (group_window_release). */
+/* The invariants of Raft groups, which are seen at the end of each of their steps (the linker wraps
+ * group_window_release), and the checks at the end of a run. */
 #include "tests/sim/cluster/checks/check.h"
 
 #include <assert.h>
@@ -22,13 +21,14 @@
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/topic_logs.h"
 #include "broker/replica/tiering/tier_log.h"
-#include "protocol/crc32c.h"
 #include "protocol/records.h"
 #include "storage/dirs/dir_table.h"
 #include "tests/sim/cluster/checks/check_records.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/checks/check_removals.h"
+#include "tests/sim/cluster/losses/copies.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/voters.h"
@@ -41,6 +41,7 @@ struct term_leader {
     struct {
         uint64_t group;
         uint64_t term;
+        uint64_t unclean_term; /* no message passes between replicas that differ in it */
     } key;
     int32_t node;
     uint64_t commit;             /* when it was last seen, */
@@ -50,54 +51,13 @@ struct term_leader {
     UT_hash_handle hh;
 };
 
-/* A batch that is committed. */
-struct committed {
-    int64_t base_offset;
-    uint32_t crc;
-    uint32_t length;
-    int32_t node;
-};
-
-/* All of a partition, by rising offset. */
-struct history {
-    struct {
-        struct uuid topic;
-        int64_t partition;
-    } key;
-    struct committed *batches;
-    size_t count;
-    size_t capacity;
-    UT_hash_handle hh;
-};
-
-/* What a producer has written to a partition, without a gap and nothing twice. */
-struct written {
-    struct {
-        int64_t producer_id;
-        int64_t partition;
-    } key;
-    int32_t next_sequence;
-    UT_hash_handle hh;
-};
-
-static struct written *producers;
 static struct term_leader *leaders;
 static struct term_leader **last_seen; /* that was seen of each group, whose ids are dense */
 static size_t last_seen_count;
-static struct history *histories;
-static int64_t committed_ends[MODEL_PARTITIONS];
 
 void check_start(void)
 {
     leaders = NULL;
-    producers = NULL;
-    histories = NULL;
-    memset(committed_ends, 0, sizeof committed_ends);
-}
-
-int64_t check_committed_end(int partition)
-{
-    return committed_ends[partition];
 }
 
 void check_end(void)
@@ -109,6 +69,9 @@ void check_end(void)
     check_steps_forget();
     check_losses_forget();
     check_records_forget();
+    check_batches_forget();
+    copies_forget();
+    lost_records_forget();
     struct term_leader *leader;
     struct term_leader *next_leader;
     HASH_ITER(hh, leaders, leader, next_leader) {
@@ -118,19 +81,6 @@ void check_end(void)
     free(last_seen);
     last_seen = NULL;
     last_seen_count = 0;
-    struct written *producer;
-    struct written *next_producer;
-    HASH_ITER(hh, producers, producer, next_producer) {
-        HASH_DEL(producers, producer);
-        free(producer);
-    }
-    struct history *history;
-    struct history *next_history;
-    HASH_ITER(hh, histories, history, next_history) {
-        HASH_DEL(histories, history);
-        free(history->batches);
-        free(history);
-    }
 }
 
 static const struct group *group_on(const struct sim_node *node, uint64_t id)
@@ -268,9 +218,11 @@ static struct term_leader *new_leader(const struct sim_node *node, const struct 
     struct term_leader *leader = memory_new_zero(1, sizeof *leader);
     leader->key.group = group->id;
     leader->key.term = raft_term(group->raft);
+    leader->key.unclean_term = raft_unclean_term(group->raft);
     leader->node = node->id;
     leader->commit = raft_commit_index(group->raft);
     note_members(group, leader);
+    check_members_elected(group);
     HASH_ADD(hh, leaders, key, sizeof leader->key, leader);
     world_say("group %" PRIu64 ": node %d leads term %" PRIu64, group->id, node->id,
               leader->key.term);
@@ -289,11 +241,13 @@ static struct term_leader *find_leader(const struct group *group)
         last_seen_count = count;
     }
     struct term_leader *known = last_seen[group->id];
-    if (known == NULL || known->key.term != term) {
+    if (known == NULL || known->key.term != term ||
+        known->key.unclean_term != raft_unclean_term(group->raft)) {
         struct term_leader probe;
         memset(&probe, 0, sizeof probe);
         probe.key.group = group->id;
         probe.key.term = term;
+        probe.key.unclean_term = raft_unclean_term(group->raft);
         HASH_FIND(hh, leaders, &probe.key, sizeof probe.key, known);
     }
     return known;
@@ -329,153 +283,8 @@ void __wrap_group_window_release(struct group *group)
         check_members(group);
     }
     check_voters(group);
+    copies_note(group);
     __real_group_window_release(group);
-}
-
-/* The partition that owns the log, in the node that is run. */
-static const struct partition *owner_of(const struct partition_log *log)
-{
-    const struct sim_node *node = node_current();
-    for (int i = 0; node != NULL && node->broker != NULL && i < node->broker->shard_count; i++) {
-        const struct replicas *replicas = node->broker->shards[i].replicas;
-        const struct group *group = replicas == NULL ? NULL : replicas->groups;
-        for (; group != NULL; group = group->by_id.next) {
-            for (int32_t k = 0; k < group->partition_count; k++) {
-                const struct partition *at = group->partitions[k];
-                while (at != NULL && at->log != log) {
-                    at = at->next_log;
-                }
-                if (at != NULL) {
-                    return at;
-                }
-            }
-        }
-    }
-    return NULL;
-}
-
-/* A batch that nobody had before, of a producer that begins with sequence 0. */
-static void note_sequence(const struct batch_header *header, int32_t partition)
-{
-    struct written probe;
-    struct written *known = NULL;
-    memset(&probe, 0, sizeof probe);
-    probe.key.producer_id = header->producer_id;
-    probe.key.partition = partition;
-    HASH_FIND(hh, producers, &probe.key, sizeof probe.key, known);
-    if (known == NULL) {
-        known = memory_new_zero(1, sizeof *known);
-        known->key = probe.key;
-        HASH_ADD(hh, producers, key, sizeof known->key, known);
-    }
-    world_require(header->base_sequence == known->next_sequence,
-                  "partition %d: the batch at offset %" PRId64 " has sequence %d, not %d",
-                  partition, header->base_offset, header->base_sequence, known->next_sequence);
-    known->next_sequence += header->last_offset_delta + 1;
-}
-
-static struct history *history_of(const struct partition *partition)
-{
-    struct history *history = NULL;
-    struct history probe;
-    memset(&probe, 0, sizeof probe);
-    probe.key.topic = topic_log_id(partition->group);
-    probe.key.partition = partition->number;
-    HASH_FIND(hh, histories, &probe.key, sizeof probe.key, history);
-    if (history == NULL) {
-        history = memory_new_zero(1, sizeof *history);
-        history->key = probe.key;
-        HASH_ADD(hh, histories, key, sizeof history->key, history);
-    }
-    return history;
-}
-
-/* The place of the first batch that does not begin before the offset: near the end mostly. */
-static size_t batch_place(const struct history *history, int64_t base_offset)
-{
-    size_t to = history->count;
-    size_t step = 1;
-    for (; step <= to && history->batches[to - step].base_offset >= base_offset; step *= 2) {
-        to -= step;
-    }
-    size_t from = step <= to ? to - step + 1 : 0;
-    while (from < to) {
-        size_t middle = from + (to - from) / 2;
-        bool is_before = history->batches[middle].base_offset < base_offset;
-        from = is_before ? middle + 1 : from;
-        to = is_before ? to : middle;
-    }
-    return to;
-}
-
-static struct committed *new_batch(struct history *history, size_t place)
-{
-    if (history->count == history->capacity) {
-        history->capacity = history->capacity * 2 + 16;
-        history->batches =
-            memory_resize(history->batches, history->capacity, sizeof *history->batches);
-    }
-    struct committed *made = &history->batches[place];
-    memmove(made + 1, made, (history->count - place) * sizeof *made);
-    history->count++;
-    return made;
-}
-
-static void note_batch(const struct partition *partition, struct view batch)
-{
-    struct batch_header header;
-    enum status status = batch_read_header(batch, &header);
-    assert(status == STATUS_OK);
-    (void)status;
-    struct history *history = history_of(partition);
-    size_t place = batch_place(history, header.base_offset);
-    bool is_new = place == history->count ||
-                  history->batches[place].base_offset != header.base_offset;
-    bool is_tier_log = log_role_of(partition->number) == LOG_TIERS;
-    bool is_work = strcmp(topic_log_name(partition->group), WORK_TOPIC) == 0 && !is_tier_log;
-    if (is_work && is_new && header.producer_id >= 0) {
-        note_sequence(&header, partition->number);
-    }
-    if (is_work) {
-        int64_t *end = &committed_ends[partition->number];
-        int64_t here = batch_last_offset(&header) + 1;
-        *end = here > *end ? here : *end;
-    }
-    if (is_new && !is_tier_log && strcmp(topic_log_name(partition->group), DELAY_TOPIC) == 0) {
-        delay_model_committed(partition, batch);
-    }
-    uint32_t crc = crc32c(batch);
-    int32_t node = node_current()->id;
-    world_note(crc);
-    if (is_new) {
-        *new_batch(history, place) = (struct committed){header.base_offset, crc,
-                                                        (uint32_t)batch.length, node};
-    }
-    const struct committed *known = &history->batches[place];
-    bool may_be_cleaned = partition->group->log_settings.compact &&
-                          claims_is_held(&partition->group->claims, CLAIM_CATCH_UP);
-    if (is_new && partition->group->topic != NULL) {
-        check_records_committed(partition, batch);
-    }
-    world_require(may_be_cleaned || (known->crc == crc && known->length == batch.length),
-                  "%s-%d offset %" PRId64 " on node %d differs from what node %d committed",
-                  topic_log_name(partition->group), partition->number, header.base_offset, node,
-                  known->node);
-}
-
-enum status __real_partition_log_append(struct partition_log *log, struct slice batch,
-                                        int64_t now_ms);
-enum status __wrap_partition_log_append(struct partition_log *log, struct slice batch,
-                                        int64_t now_ms);
-
-enum status __wrap_partition_log_append(struct partition_log *log, struct slice batch,
-                                        int64_t now_ms)
-{
-    const struct partition *partition = owner_of(log);
-    if (partition != NULL && !scenario.logs_may_differ) {
-        note_batch(partition, slice_view(batch));
-    }
-    return __real_partition_log_append(log, batch, now_ms);
 }
 
 /* ---- At the end ---------------------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /* What must be true at every moment, looked at with each step of a group and each batch applied.
  *
  * One leader in each term of a group; what is committed at an offset of a partition is the same on
- * every node and for ever; ends of logs do not go back while a process lives. A leader commits by
+ * every node, while any copy of it is left; ends of logs do not go back while a process lives. A leader commits by
  * counting only what is of its term and on the disks of the majorities, and changes the members one
  * step after the other. What check_steps.c looks at where it happens.
  */
@@ -32,8 +32,12 @@ bool check_all_are_led(void);
 /* Whether a member may have the entry on its disk: it has, or cannot be asked, or lost its part. */
 bool check_may_have(int32_t node, uint64_t group, uint64_t index);
 
-/* What is committed of a partition of the work topic, by any node's word. */
+/* The highest log end that a partition of the work topic has had. */
 int64_t check_committed_end(int partition);
+
+/* The replica begins to lead: it has every committed batch, or may have lost it. */
+void check_batches_lead(const struct group *group);
+void check_batches_forget(void);
 
 /* Whether all nodes that run know this one as fenced, or all know it as there. */
 bool check_is_known(int32_t node, bool fenced);
@@ -42,6 +46,9 @@ bool check_is_known(int32_t node, bool fenced);
  * forgets what is known of them. */
 void check_members(const struct group *group);
 void check_members_forget(void);
+
+/* The replica has won an election, after which changes of the members may be lost. */
+void check_members_elected(const struct group *group);
 
 /* Sees what the journal is given; what it is told to forget goes before the logs of it. */
 void check_strays_submitted(const struct journal_op *op);

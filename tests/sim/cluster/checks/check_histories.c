@@ -1,4 +1,4 @@
-/* Without a rollback, each log has one history, and no node may conclude otherwise. */
+/* Without a rollback or a loss, each log has one history, and no node may conclude otherwise. */
 #include <string.h>
 
 #include "broker/peer/histories.h"
@@ -6,6 +6,8 @@
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/dirs.h"
+#include "tests/sim/cluster/losses/elector.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/rollback/scenario.h"
@@ -28,13 +30,14 @@ struct history_claim __wrap_histories_own_claim(struct histories *histories)
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
-/* A directory that returns during the rebuild of a replica keeps its old copy as a stray one. */
+/* A directory that returns during the rebuild of a replica keeps its old copy as a stray one. So
+ * does one that has lost its journal, for a log of which it cannot tell the topic. */
 static bool has_diverged_copy(const struct sim_node *node)
 {
     if (data_dirs_diverged_copies(node->broker->dirs, node->broker->dir_count) == 0) {
         return false;
     }
-    bool has_copy = !dirs_are_several();
+    bool has_copy = !dirs_are_several() && !node->lost_disk && !node->has_had_loss;
     for (size_t i = 0; i < node->disk->seen.count && !has_copy; i++) {
         const char *path = node->disk->seen.names[i].path;
         has_copy = strstr(path, "/diverged/") != NULL && strstr(path, "/diverged/stray.") == NULL;
@@ -48,8 +51,8 @@ void check_histories(const struct sim_node *node)
     if (rollback_has_happened) {
         return;
     }
-    world_require(scenario.logs_may_differ || (atomic_load(&node->broker->diverged_groups) == 0 &&
-                                               !has_diverged_copy(node)),
+    world_require(scenario.logs_may_differ || lost_records_count() > 0 || elector_has_acted() ||
+                      (atomic_load(&node->broker->diverged_groups) == 0 && !has_diverged_copy(node)),
                   "node %d takes one of its replicas for diverged", node->id);
     for (int i = 0; i < cluster.count; i++) {
         const struct sim_node *other = &cluster.nodes[i];

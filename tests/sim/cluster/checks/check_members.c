@@ -11,11 +11,13 @@
 #include "broker/replica/core/group_members.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/checks/check_removals.h"
+#include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
 struct change {
     uint64_t index;
+    uint64_t term;
     uint64_t members;            /* a checksum */
 };
 
@@ -64,7 +66,7 @@ static const struct change *change_at(const struct history *history, uint64_t in
     return at == 0 ? NULL : &history->changes[at - 1];
 }
 
-static void note(uint64_t group, uint64_t index, uint64_t members)
+static void note(uint64_t group, uint64_t index, uint64_t term, uint64_t members)
 {
     struct history *history = history_of(group);
     const struct change *known = change_at(history, index);
@@ -80,7 +82,7 @@ static void note(uint64_t group, uint64_t index, uint64_t members)
     for (; at > 0 && history->changes[at - 1].index > index; at--) {
         history->changes[at] = history->changes[at - 1];
     }
-    history->changes[at] = (struct change){index, members};
+    history->changes[at] = (struct change){index, term, members};
 }
 
 void __real_group_members_apply(struct group *group, const struct raft_entry *entry);
@@ -90,14 +92,31 @@ void __wrap_group_members_apply(struct group *group, const struct raft_entry *en
 {
     __real_group_members_apply(group, entry);
     assert(group->members.index == entry->index);
-    note(group->id, entry->index, checksum(group));
+    note(group->id, entry->index, entry->term, checksum(group));
     check_removals_applied(group, entry->term);
+}
+
+static bool has_entry(const struct raft *raft, const struct change *change)
+{
+    return change->index <= raft_start_index(raft) ||
+           (change->index <= raft_last_index(raft) &&
+            raft_entry_at(raft, change->index)->term == change->term);
+}
+
+void check_members_elected(const struct group *group)
+{
+    struct history *history = history_of(group->id);
+    bool may_lack = copies_were_destroyed(group->id) && !copies_leader_is_stale(group);
+    while (may_lack && history->count > 0 &&
+           !has_entry(group->raft, &history->changes[history->count - 1])) {
+        history->count--;
+    }
 }
 
 void check_members(const struct group *group)
 {
-    if (!group_is_online(group)) {
-        return; /* it could not read what it knew, and takes no part */
+    if (!group_is_online(group) || raft_is_superseded(group->raft)) {
+        return; /* it could not read what it knew, or that is void */
     }
     const struct change *change = change_at(history_of(group->id), group->applied_index);
     world_require(change == NULL || change->members == checksum(group),

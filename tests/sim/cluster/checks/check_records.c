@@ -1,4 +1,4 @@
-/* Keeps the history of each log, which check.c fills from the first replica to append a batch. */
+/* Keeps the batches of each log, as check_batches.c reports them. */
 #include "tests/sim/cluster/checks/check_records.h"
 
 #include <inttypes.h>
@@ -56,6 +56,26 @@ void check_records_committed(const struct partition *partition, struct view batc
     if (!group->is_restoring) {
         *(struct committed_end *)growing_add(&history->ends) =
             (struct committed_end){raft_commit_index(group->raft), history->oracle.end_offset};
+    }
+}
+
+void check_records_cut(const struct partition *partition, int64_t offset)
+{
+    struct history *history = history_of(topic_log_id(partition->group), partition->number);
+    struct log_oracle *oracle = &history->oracle;
+    struct view rest = buffer_view(&oracle->batches);
+    struct view batch;
+    struct batch_header header;
+    oracle->batches.length = 0;
+    oracle->end_offset = 0;
+    while (batch_next(&rest, &batch, &header) == STATUS_OK && header.base_offset < offset) {
+        oracle->batches.length += batch.length;
+        oracle->end_offset = batch_last_offset(&header) + 1;
+    }
+    struct growing *ends = &history->ends;
+    while (ends->count > 0 &&
+           ((struct committed_end *)growing_at(ends, ends->count - 1))->offset > offset) {
+        ends->count--;
     }
 }
 

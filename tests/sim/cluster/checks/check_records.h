@@ -11,6 +11,9 @@ struct log_oracle *committed_log(struct uuid topic_id, int32_t number);
 /* Adds a batch that no replica has appended before. */
 void check_records_committed(const struct partition *partition, struct view batch);
 
+/* The batches from this offset on are lost. */
+void check_records_cut(const struct partition *partition, int64_t offset);
+
 /* Removes the batches that end below the offset, and then takes one. Empty if none is left. */
 struct view take_batch_from(struct view *batches, int64_t offset);
 

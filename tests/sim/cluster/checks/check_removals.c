@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 
@@ -113,6 +114,7 @@ void __wrap_group_removal_begin(struct group *group)
         !disk_waits_is_held(group->shard->replicas, group->id)) {
         check_removals_deleted(group->id);
     }
+    copies_remove(group->id);
     __real_group_removal_begin(group);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */

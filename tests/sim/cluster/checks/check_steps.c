@@ -293,6 +293,7 @@ void __wrap_in_sync_begin(struct group *group);
 void __wrap_in_sync_begin(struct group *group)
 {
     check_nothing_proposed(group);
+    check_batches_lead(group);
     for (int32_t i = 0; i < group->partition_count; i++) {
         const struct partition *partition = group->partitions[i];
         world_require(partition->next_offset == partition_log_end(partition->log),
@@ -416,7 +417,9 @@ static void check_caught_up(const struct group *group)
     bool is_new = group->topic == NULL && raft_last_index(group->raft) == 0; /* so is the cluster */
     bool is_told = check_losses_ended_here(group->id) && group->recovery.catch_up_to != UINT64_MAX;
     if (is_new || !is_told) {
-        world_require(is_new || group->recovery.loss == NULL,
+        /* The journal remembers a sole replica that waits for an operator. */
+        bool waits = group->topic != NULL && group->members.count == 0 && group->recovery.is_recorded;
+        world_require(is_new || waits || group->recovery.loss == NULL,
                       "node %d counts as complete before group %" PRIu64 " has caught up",
                       node_current()->id, group->id);
         return;

@@ -20,6 +20,7 @@
 #include "tests/sim/cluster/compaction/keyed_writer.h"
 #include "tests/sim/cluster/copies/importer.h"
 #include "tests/sim/cluster/delay/delay_model.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/transactions/ledger.h"
@@ -213,7 +214,8 @@ static void check_log(const struct restore *restore, const struct partition *par
 static void check_replica(const struct partition *partition)
 {
     for (int i = 0; i < restore_count && log_role_of(partition->number) != LOG_TIERS; i++) {
-        if (strcmp(topic_log_name(partition->group), restores[i].name) == 0) {
+        if (strcmp(topic_log_name(partition->group), restores[i].name) == 0 &&
+            !lost_records_in(restores[i].name) && !lost_records_in_id(restores[i].source_id)) {
             check_log(&restores[i], partition);
         }
     }

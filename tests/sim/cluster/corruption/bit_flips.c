@@ -10,8 +10,11 @@
 #include "storage/log_content.h"
 #include "storage/verify/segment_check.h"
 #include "tests/sim/cluster/checks/check_records.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/corruption/lost_writes.h"
 #include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/losses/limits.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_file.h"
@@ -134,6 +137,14 @@ static void scrub(void *context, uint64_t life)
     world_after((uint64_t)POLL_MS * MS_NS, victim->has_flipped_bits ? scrub : flip, context, life);
 }
 
+static void reveal(void *context, uint64_t tag)
+{
+    if (faults_are_active()) {
+        lost_writes_reveal(victim);
+    }
+    world_after(world_random(MAX_LATENT_MS) * MS_NS, scrub, context, tag);
+}
+
 static void flip(void *context, uint64_t tag)
 {
     (void)tag;
@@ -141,7 +152,13 @@ static void flip(void *context, uint64_t tag)
         return;
     }
     victim = node_find(client_any_node());
-    if (is_serving(victim) && faults_may_lose_data()) {
+    if (is_serving(victim) && faults_are_active() && limits_allow_corruption()) {
+        if (chosen(CHOICE_LOST_WRITES) && !world_chance(3)) {
+            victim->has_flipped_bits = true; /* no other node may lose data meanwhile */
+            lost_writes_begin(victim);
+            world_after(world_random(PACE_MS) * MS_NS, reveal, context, 0);
+            return;
+        }
         each_replica_log(flip_in);
     }
     if (!victim->has_flipped_bits) {

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "storage/checkpoint_store.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/losses/limits.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_disk.h"
@@ -46,10 +48,27 @@ static void replace(struct sim_node *node)
         world_say("node %d: an older version of %s returns", node->id, older.path);
         sim_image_copy(&inode->seen, &older.image);
         sim_image_copy(&inode->stored, &older.image);
-        node->lost_disk = true;
         node->has_had_flips = true; /* a log may be corrupt now */
+        if (node_is_checkpoint(older.path)) {
+            node_lose_checkpoint(node, older.path);
+        } else {
+            node->lost_disk = node->needs_repair = true;
+        }
     }
     sim_disk_use(NULL);
+}
+
+static bool is_allowed(struct sim_node *node)
+{
+    if (!node_is_checkpoint(older.path)) {
+        return limits_allow_corruption() && limits_have_three_copies();
+    }
+    if (strstr(older.path, CHECKPOINT_STORE_NAME) != NULL) {
+        return limits_allow_lost_checkpoint();
+    }
+    /* With a journal device the metadata log then counts as corrupt, and needs a leader. */
+    return limits_allow_lost_metadata(node) &&
+           !(cluster.changes_voters && chosen(CHOICE_JOURNAL_DEVICES));
 }
 
 static void put_back(void *context, uint64_t tries)
@@ -58,7 +77,7 @@ static void put_back(void *context, uint64_t tries)
     sim_disk_use(node->disk);
     bool is_due = node->broker != NULL && !node->bad_disk && has_changed();
     sim_disk_use(NULL);
-    if (is_due && faults_may_lose_data()) {
+    if (is_due && faults_are_active() && is_allowed(node)) {
         faults_restart(node);
         replace(node);
     } else if (tries < TRIES) {
@@ -72,7 +91,7 @@ static bool is_candidate(const char *path, bool wants_checkpoint)
 {
     const char *name = strrchr(path, '/') + 1;
     if (wants_checkpoint) {
-        return strcmp(name, "checkpoint") == 0 || strcmp(name, CHECKPOINT_STORE_NAME) == 0;
+        return node_is_checkpoint(path);
     }
     return strstr(name, ".journal") == NULL && strcmp(name, "location") != 0;
 }
@@ -80,7 +99,7 @@ static bool is_candidate(const char *path, bool wants_checkpoint)
 void older_files_inject(struct sim_node *node)
 {
     const char *path;
-    bool wants_checkpoint = world_chance(2);
+    bool wants_checkpoint = world_chance(2) || !limits_have_three_copies();
     uint64_t count = 0;
     if (older.node != NULL) {
         return;

@@ -6,11 +6,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "broker/config/topic_name.h"
 #include "broker/replica/delay/delay_store.h"
 #include "io/clock.h"
 #include "protocol/control.h"
 #include "protocol/records.h"
 #include "tests/sim/cluster/choices.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_clock.h"
@@ -50,6 +52,11 @@ bool delay_model_trims(void)
     return chosen(CHOICE_DELAY_RETENTION);
 }
 
+bool delay_model_is_void(void)
+{
+    return lost_records_in(DELAY_TOPIC) || lost_records_in(TOPIC_TRANSACTION_STATE);
+}
+
 int64_t delay_model_time_ms(void)
 {
     sim_clock_set(world.now_ns, 0);
@@ -70,6 +77,9 @@ uint32_t delay_model_count(void)
 
 void delay_model_acknowledged(uint32_t first_serial, uint32_t count, int64_t base_offset)
 {
+    if (delay_model_is_void()) {
+        return;
+    }
     bool is_all_delayed = true;
     for (uint32_t i = 0; i < count; i++) {
         const struct model_record *record = &records[first_serial + i];
@@ -92,6 +102,9 @@ static void each_record(struct view batch, void (*each)(const struct batch_heade
     struct buffer scratch = {0};
     struct view bytes = VIEW_EMPTY;
     struct record record;
+    if (delay_model_is_void()) {
+        return;
+    }
     world_require(batch_validate(batch, &header) == STATUS_OK &&
                       batch_unpack(batch, &header, INT32_MAX, &scratch, &bytes) == STATUS_OK,
                   "a batch of the delay topic is invalid");
@@ -199,6 +212,9 @@ void delay_model_committed(const struct partition *log, struct view batch)
 
 bool delay_model_is_settled(void)
 {
+    if (delay_model_is_void()) {
+        return true;
+    }
     int64_t ahead_ms = INT64_MAX;
     for (int i = 0; i < cluster.count; i++) {
         int64_t node_ms = cluster.nodes[i].wall_ahead_ms;

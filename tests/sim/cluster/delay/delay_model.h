@@ -18,6 +18,9 @@ void delay_model_start(void);
 /* Whether the topic's retention is so short that a retried batch may be accepted twice. */
 bool delay_model_trims(void);
 
+/* Whether lost records have ended the model, so that it requires nothing more. */
+bool delay_model_is_void(void);
+
 /* The wall clock of a node that has had no clock fault. */
 int64_t delay_model_time_ms(void);
 

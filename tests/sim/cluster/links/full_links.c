@@ -264,7 +264,7 @@ static void flood(void)
 /* The leaders release their entries while the broker is down, so it needs catch-ups. */
 static void return_late(struct sim_node *node)
 {
-    node_press(node); /* a checkpoint, so that it lacks only what it misses from now on */
+    scenario_checkpoint(node); /* so that it lacks only what it misses from now on */
     pass(500);
     node->is_away = true;
     node_kill(node, false);

@@ -249,7 +249,7 @@ static void crash_brokers(void)
     }
     for (int i = CONTROLLERS; i < NODES; i++) {
         if (&cluster.nodes[i] != unlucky && !world_chance(3) && cluster.nodes[i].broker != NULL) {
-            node_press(&cluster.nodes[i]);
+            scenario_checkpoint(&cluster.nodes[i]);
             run_for_ms(world_random(20));
             node_kill(&cluster.nodes[i], world_chance(2));
             node_start(&cluster.nodes[i]);

@@ -18,6 +18,7 @@
 #include "storage/remote/partition_manifest.h"
 #include "tests/sim/cluster/checks/check_records.h"
 #include "tests/sim/cluster/delay/delay_model.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/transactions/ledger.h"
@@ -86,20 +87,38 @@ void __wrap_local_tier_trim(struct partition_log *log, struct segment_limit rete
                             int64_t uploaded, int64_t now_ms);
 /* NOLINTEND(bugprone-reserved-identifier) */
 
-enum status __wrap_tier_log_appended(struct tier_log *tiers, struct view batch)
+/* Returns its offset. */
+static int64_t decode_record(struct view batch, struct tier_record *decoded)
 {
-    struct committed *known = committed_of(tiers->owner->log);
     struct batch_header header;
     struct record record;
-    struct tier_record decoded;
-    known->group = tiers->owner->group->id;
     world_require(batch_read_header(batch, &header) == STATUS_OK, "a tier batch is corrupt");
     struct record_iterator records = record_iterator_start(
         &header, view_slice(batch, BATCH_HEADER_BYTES, batch.length - BATCH_HEADER_BYTES));
     world_require(record_next(&records, &record) == STATUS_OK &&
-                      tier_record_decode(record.value, &decoded) == STATUS_OK,
+                      tier_record_decode(record.value, decoded) == STATUS_OK,
                   "a tier record is corrupt");
-    if (record.offset == known->next_record) {
+    return record.offset;
+}
+
+void check_remote_cut(const struct partition *tier_log)
+{
+    struct committed *known = committed_of(tier_log->tiers->owner->log);
+    struct view rest = buffer_view(&committed_log(known->topic_id, tier_log->number)->batches);
+    segment_list_free(&known->list);
+    for (known->next_record = 0; rest.length > 0; known->next_record++) {
+        struct tier_record decoded;
+        decode_record(take_batch_from(&rest, 0), &decoded);
+        segment_list_apply(&known->list, &decoded, known->next_record);
+    }
+}
+
+enum status __wrap_tier_log_appended(struct tier_log *tiers, struct view batch)
+{
+    struct committed *known = committed_of(tiers->owner->log);
+    struct tier_record decoded;
+    known->group = tiers->owner->group->id;
+    if (decode_record(batch, &decoded) == known->next_record) {
         int64_t end = known->list.count > 0 ? segment_list_end(&known->list, INT64_MAX)
                                             : known->list.start_offset;
         end = decoded.start_offset > end ? decoded.start_offset : end;
@@ -226,7 +245,7 @@ static void count_backup(const struct sim_object *summary, int change)
         bool belongs = strcmp(strrchr(at->name.text, '/') + 1, name.text) == 0 &&
                        (change > 0 || at->backups > 0);
         int64_t records = belongs ? count_manifest(at, change, parsed.is_partial) : -1;
-        world_require(records < 0 || committed < 0 || records == committed,
+        world_require(records < 0 || committed < 0 || records == committed || ledger_may_be_torn(),
                       "backup %s tears a transaction", name.text);
         committed = records >= 0 ? records : committed;
         partitions += records >= 0;
@@ -301,12 +320,24 @@ static bool awaits_a_slow_clock(const struct sim_object *object, uint64_t id)
     return false;
 }
 
+/* A partition that has started empty sweeps its folder only after its next upload. */
+static bool is_of_lost_records(const struct sim_object *object)
+{
+    bool is_lost = false;
+    for (int i = 0; i < list_count && !is_lost; i++) {
+        char id[UUID_TEXT_LENGTH + 1];
+        uuid_text(lists[i].topic_id, id);
+        is_lost = lost_records_in_id(lists[i].topic_id) && strstr(object->name.text, id) != NULL;
+    }
+    return is_lost;
+}
+
 bool check_remote_is_settled(void)
 {
     for (const struct sim_object *at = sim_store.objects; at != NULL; at = at->hh.next) {
         uint64_t id;
         if (at->written_ns < sim_store.healed_ns && at->backups == 0 && is_segment(at, &id) &&
-            !is_tiered(id) && !is_in_doubt(id) && !awaits_a_slow_clock(at, id)) {
+            !is_of_lost_records(at) && !is_tiered(id) && !is_in_doubt(id) && !awaits_a_slow_clock(at, id)) {
             world_say("%s is a stray", at->name.text);
             return false;
         }

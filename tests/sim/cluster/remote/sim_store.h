@@ -45,6 +45,10 @@ struct sim_object *sim_store_find(const char *name);
 void check_remote_written(struct sim_object *object);
 void check_remote_removing(struct sim_object *object);
 
+/* The tier log has lost records, and committed_log has the remaining ones. */
+struct partition;
+void check_remote_cut(const struct partition *tier_log);
+
 /* Whether a backup has succeeded since the faults ended, and the strays from before are gone. */
 bool check_remote_is_settled(void);
 

@@ -504,6 +504,7 @@ static void run_cluster(void)
     caller_start(&state.caller, NODES_MAX + 2, NULL);
     state.caller.is_patient = true;
     cluster_start(NODES, false, true, world.seed);
+    cluster.is_ephemeral = true; /* a sole replica starts empty without an operator */
     for (int i = 0; i < NODES; i++) {
         node_start(&cluster.nodes[i]);
     }

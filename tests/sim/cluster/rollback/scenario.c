@@ -140,6 +140,18 @@ void scenario_set_clock(struct sim_node *node)
     world_say("node %d: its clock is %d s ahead", node->id, (int)(node->wall_ahead_ms / 1000));
 }
 
+void scenario_checkpoint(struct sim_node *node)
+{
+    node_enter_place(node->id);
+    for (int i = 0; i < node->broker->shard_count; i++) {
+        struct group *group = node->broker->shards[i].replicas->groups;
+        for (; group != NULL; group = group->by_id.next) {
+            group_checkpoint(group);
+        }
+    }
+    node_leave_place(node->id);
+}
+
 void scenario_step(void)
 {
     uint64_t until_ns = world.now_ns + (uint64_t)STEP_MS * MS_NS;

@@ -1,5 +1,5 @@
-/* A small scripted cluster with one topic and one producer, for scenarios in which acknowledged
- * records may be lost. The model of the main run does not allow that. */
+/* A small scripted cluster with one topic and one producer, for scenarios whose faults need
+ * a particular order, or an operator who does not wait for all nodes. */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_ROLLBACK_SCENARIO_H
 #define OTTLA_TESTS_SIM_CLUSTER_ROLLBACK_SCENARIO_H
 
@@ -50,6 +50,9 @@ void scenario_produce(int partition, const struct sim_node *leader);
 
 /* Sets the node's wall clock up to three hours ahead or behind. */
 void scenario_set_clock(struct sim_node *node);
+
+/* Starts a checkpoint of each replica on the running node. */
+void scenario_checkpoint(struct sim_node *node);
 
 /* Lets STEP_MS pass. */
 void scenario_step(void);

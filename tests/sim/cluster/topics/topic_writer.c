@@ -18,6 +18,7 @@
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/growing.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/world.h"
@@ -143,7 +144,7 @@ void topic_writer_finish(void)
         struct view batch = take_batch_from(&history, one->offset);
         bool is_deleted = metadata_topic_by_id(metadata, one->value.topic_id) == NULL;
         world_require(contains(batch, &one->value, sizeof one->value) ||
-                          (batch.length == 0 && is_deleted),
+                          (batch.length == 0 && is_deleted) || lost_records_in_id(one->value.topic_id),
                       "the acknowledged record %" PRIu64 " is not at offset %" PRId64,
                       one->value.serial, one->offset);
     }

@@ -127,6 +127,10 @@ static void fetched(void *owner, const void *message)
     const struct fetch_response *response = message;
     const struct fetch_response_partition_data *data =
         response != NULL ? &response->responses[0].partitions[0] : NULL;
+    if (ledger_may_be_torn()) {
+        ledger.running_auditors--;
+        return;
+    }
     if (data == NULL || data->error_code != KAFKA_NONE) {
         auditor->node = client_any_node();
         ledger_later(50, next, auditor);

@@ -11,6 +11,7 @@
 #include "messages/offset_fetch.h"
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/world.h"
@@ -21,6 +22,11 @@ struct ledger ledger;
 
 static struct caller operator_caller;
 static int positions_read;
+
+bool ledger_may_be_torn(void)
+{
+    return lost_records_in_transactions(LEDGER_TOPIC);
+}
 
 struct view ledger_name(int pipeline)
 {
@@ -129,7 +135,7 @@ static void final_position_came(void *owner, const void *response)
     (void)owner;
     int32_t position = ledger_position_in(response);
     if (position >= 0) {
-        world_require(position >= ledger.acknowledged[positions_read],
+        world_require(position >= ledger.acknowledged[positions_read] || ledger_may_be_torn(),
                       "pipeline %d: position %d was committed, and at the end it is %d",
                       positions_read, ledger.acknowledged[positions_read], position);
         world_say("pipeline %d ends at position %d", positions_read, position);

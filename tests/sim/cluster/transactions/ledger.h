@@ -46,6 +46,9 @@ void ledger_start(bool is_used);
 /* Whether the processors have stopped and the auditors have found the ledger complete. */
 bool ledger_is_done(void);
 
+/* Whether lost records may have torn a transaction. The processors go on, but the auditors stop. */
+bool ledger_may_be_torn(void);
+
 /* The pipeline's transactional id and consumer group. */
 struct view ledger_name(int pipeline);
 

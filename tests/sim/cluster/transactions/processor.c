@@ -79,7 +79,8 @@ static bool succeeded(struct processor *processor, const void *response, int err
         go(processor, processor->step, 60);
         return false;
     }
-    world_require(error == KAFKA_PRODUCER_FENCED || error == KAFKA_INVALID_PRODUCER_EPOCH,
+    world_require(error == KAFKA_PRODUCER_FENCED || error == KAFKA_INVALID_PRODUCER_EPOCH ||
+                      ledger_may_be_torn(),
                   "pipeline %d, version %d, producer %" PRId64 " epoch %d: step %d gets %s",
                   processor->pipeline, processor->version, processor->producer_id, processor->epoch,
                   processor->step, kafka_error_name(error));
@@ -89,7 +90,8 @@ static bool succeeded(struct processor *processor, const void *response, int err
 
 static void take_epoch(struct processor *processor, int64_t producer_id, int16_t epoch)
 {
-    world_require(producer_id != processor->producer_id || epoch > processor->epoch,
+    world_require(producer_id != processor->producer_id || epoch > processor->epoch ||
+                      ledger_may_be_torn(),
                   "pipeline %d: epoch %d follows epoch %d", processor->pipeline, epoch,
                   processor->epoch);
     processor->producer_id = producer_id;
@@ -142,7 +144,7 @@ static void position_came(void *owner, const void *response)
         go(processor, STEP_POSITION, 60);
         return;
     }
-    world_require(position >= processor->least_position,
+    world_require(position >= processor->least_position || ledger_may_be_torn(),
                   "pipeline %d: position %d was committed, and %d is read back",
                   processor->pipeline, processor->least_position, position);
     processor->entry = (struct entry){.pipeline = processor->pipeline, .number = position};

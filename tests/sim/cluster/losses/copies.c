@@ -1,0 +1,248 @@
+/* A node holds an entry once its leader has committed it and has counted that node. So the model
+ * may know fewer copies than exist, but never fewer than the majority that committed. */
+#include "tests/sim/cluster/losses/copies.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/min_max.h"
+#include "broker/replica/caching/cache_state.h"
+#include "broker/replica/core/shard_replicas.h"
+#include "tests/sim/cluster/growing.h"
+#include "tests/sim/cluster/node.h"
+
+/* Raft indexes of one replica. */
+struct copy {
+    uint64_t held;    /* committed, and on its disk */
+    uint64_t durable; /* by its own word, with uncommitted entries */
+    uint64_t synced;
+    uint64_t empty_since_term;
+    uint64_t held_aside; /* on its absent disk */
+    uint64_t aside_term;
+    uint64_t checkpointed;
+    int dir;
+    bool exists;
+    bool is_destroyed; /* and has not caught up since */
+    bool has_rejoined; /* it has run since, and is not recovering */
+    bool is_empty;     /* since it lost its disk, and until it leads or has caught up */
+};
+
+struct copies {
+    struct copy on[NODES_MAX + 1];
+    uint64_t destroyed_index; /* the highest one of which a fault has destroyed a copy */
+    uint64_t latest_term;     /* with the unclean term in the upper half */
+    int32_t latest_leader;
+    size_t min_voters; /* since all copies were last whole; 0: unknown */
+    bool were_destroyed;
+};
+
+static struct growing groups = {.item_bytes = sizeof(struct copies *)}; /* by id */
+
+static uint64_t metadata_commit;
+
+static struct copies *copies_of(uint64_t id)
+{
+    while (groups.count <= id) {
+        *(struct copies **)growing_add(&groups) = NULL;
+    }
+    struct copies **slot = growing_at(&groups, id);
+    if (*slot == NULL) {
+        *slot = memory_new_zero(1, sizeof **slot);
+    }
+    return *slot;
+}
+
+void copies_forget(void)
+{
+    for (size_t i = 0; i < groups.count; i++) {
+        free(*(struct copies **)growing_at(&groups, i));
+    }
+    growing_forget(&groups);
+    metadata_commit = 0;
+}
+
+static uint64_t term_of(const struct group *group)
+{
+    return raft_unclean_term(group->raft) << 32 | raft_term(group->raft);
+}
+
+static void note_leader(struct copies *copies, const struct group *group)
+{
+    size_t count;
+    size_t voters[2] = {0};
+    bool are_whole = true;
+    const struct raft_member *members = raft_members(group->raft, &count);
+    uint64_t commit = raft_commit_index(group->raft);
+    for (size_t i = 0; i < count; i++) {
+        struct copy *copy = &copies->on[members[i].id];
+        struct raft_peer_info peer = {.match_index = commit};
+        raft_peer_info(group->raft, members[i].id, &peer);
+        uint64_t held = min_u64(min_u64(commit, peer.match_index), copy->durable);
+        if (group->leads) { /* until then its indexes may be those of lost entries */
+            copy->held = max_u64(copy->held, held);
+            copy->is_destroyed = copy->is_destroyed && (held < commit || !copy->has_rejoined);
+        }
+        copy->is_empty = copy->is_empty && copy->is_destroyed;
+        are_whole = are_whole && !copy->is_destroyed;
+        voters[0] += (members[i].flags & RAFT_VOTER) != 0;
+        voters[1] += (members[i].flags & RAFT_OLD_VOTER) != 0;
+    }
+    size_t fewest = voters[1] > 0 ? min_u64(voters[0], voters[1]) : voters[0];
+    bool starts_anew = are_whole && raft_members_index(group->raft) <= commit;
+    copies->min_voters = starts_anew ? fewest : min_u64(copies->min_voters, fewest);
+    if (term_of(group) >= copies->latest_term) {
+        copies->latest_term = term_of(group);
+        copies->latest_leader = node_current()->id;
+    }
+}
+
+void copies_note(const struct group *group)
+{
+    if (group->topic == NULL) {
+        metadata_commit = max_u64(metadata_commit, raft_commit_index(group->raft));
+    }
+    if (group->topic == NULL || !group_is_online(group)) {
+        return;
+    }
+    struct copies *copies = copies_of(group->id);
+    const struct sim_node *node = node_current();
+    struct copy *copy = &copies->on[node->id];
+    /* A catch-up may drop what it has. */
+    bool is_recovering = group->recovery.loss != NULL && group_is_replicated(group);
+    copy->has_rejoined = group->recovery.loss == NULL;
+    if (!copy->has_rejoined && raft_last_index(group->raft) == 0 &&
+        (node->lost_disk || node->has_had_loss || node->broker->has_older_disk)) {
+        copy->is_destroyed = true; /* it cannot know that it has never had this replica */
+    }
+    if (copies->min_voters == 0) {
+        copies->min_voters = max_u64(group->members.count, 1);
+    }
+    copy->exists = true;
+    copy->dir = group->dir->data->index;
+    copy->durable = is_recovering ? 0 : raft_durable_index(group->raft);
+    copy->held = is_recovering ? 0 : copy->held;
+    copy->checkpointed = group->checkpoint.marked_index;
+    copy->synced = group->cache != NULL ? max_u64(group->cache->durable_index, copy->checkpointed)
+                                        : copy->durable;
+    if (raft_role(group->raft) == RAFT_LEADER) {
+        note_leader(copies, group);
+    }
+}
+
+void copies_remove(uint64_t group)
+{
+    struct copy *copy = &copies_of(group)->on[node_current()->id];
+    copy->held = copy->durable = 0;
+}
+
+void copies_destroy(const struct sim_node *node, int dir, enum destroyed what)
+{
+    for (uint64_t id = 0; id < groups.count; id++) {
+        struct copies *copies = *(struct copies **)growing_at(&groups, id);
+        struct copy *copy = copies != NULL ? &copies->on[node->id] : NULL;
+        if (copy == NULL || !copy->exists || (dir != ALL_DIRS && copy->dir != dir)) {
+            continue;
+        }
+        uint64_t kept = what == DESTROYED_DISK         ? 0
+                        : what == DESTROYED_JOURNAL    ? copy->checkpointed
+                        : what == DESTROYED_PAGE_CACHE ? copy->synced
+                                                       : copy->durable;
+        if (what == DESTROYED_PAGE_CACHE && kept >= copy->durable) {
+            continue;
+        }
+        copies->were_destroyed = true;
+        copies->destroyed_index = max_u64(copies->destroyed_index, copy->durable);
+        copy->is_destroyed = true;
+        copy->has_rejoined = false;
+        copy->is_empty = copy->is_empty && what != DESTROYED_JOURNAL; /* that loss is declared */
+        if (what == DESTROYED_DISK && !copy->is_empty) {
+            copy->is_empty = true;
+            copy->empty_since_term = copies->latest_term;
+        }
+        copy->held = min_u64(copy->held, kept);
+        copy->durable = min_u64(copy->durable, kept);
+    }
+}
+
+void copies_put_aside(const struct sim_node *node)
+{
+    for (uint64_t id = 0; id < groups.count; id++) {
+        struct copy *copy = &copies_of(id)->on[node->id];
+        copy->held_aside = copy->held;
+        copy->aside_term = copies_of(id)->latest_term;
+    }
+}
+
+/* Only where nobody has led meanwhile is it sure that no entry was replaced. */
+void copies_bring_back(const struct sim_node *node)
+{
+    copies_destroy(node, ALL_DIRS, DESTROYED_DISK);
+    for (uint64_t id = 0; id < groups.count; id++) {
+        struct copies *copies = copies_of(id);
+        struct copy *copy = &copies->on[node->id];
+        bool is_untouched =
+            copies->latest_leader == node->id && copies->latest_term == copy->aside_term;
+        copy->held = is_untouched ? copy->held_aside : 0;
+        copy->is_empty = false;
+    }
+}
+
+uint64_t copies_metadata_commit(void)
+{
+    return metadata_commit;
+}
+
+const char *copies_forbid_loss(const struct group *group, uint64_t first, uint64_t last)
+{
+    static char reason[80];
+    const struct copies *copies = copies_of(group->id);
+    const struct partition_group *place = group_place(group);
+    if (last > copies->destroyed_index) {
+        return "no fault has destroyed a copy";
+    }
+    const struct copy *own = &copies->on[node_current()->id];
+    if (own->is_empty && term_of(group) >> 32 <= own->empty_since_term >> 32) {
+        return "it has lost its disk, and no operator has accepted that";
+    }
+    for (int32_t id = 1; id <= cluster.count; id++) {
+        bool is_replica = group_has_member(group, id) || id == node_current()->id ||
+                          (place != NULL && partition_group_has(place, id));
+        if (is_replica && copies->on[id].held >= first) {
+            snprintf(reason, sizeof reason, "node %d has the entries up to %" PRIu64, id,
+                     copies->on[id].held);
+            return reason;
+        }
+    }
+    return NULL;
+}
+
+void copies_lead(const struct group *group)
+{
+    struct copies *copies = copies_of(group->id);
+    for (int32_t id = 1; id <= cluster.count; id++) {
+        struct copy *copy = &copies->on[id];
+        copy->held = min_u64(copy->held, group->applied_index - (id != node_current()->id));
+    }
+    copies->on[node_current()->id].is_empty = false;
+}
+
+bool copies_leader_is_stale(const struct group *group)
+{
+    const struct copies *copies = copies_of(group->id);
+    return term_of(group) < copies->latest_term && copies->latest_leader != node_current()->id;
+}
+
+bool copies_were_destroyed(uint64_t group)
+{
+    return copies_of(group)->were_destroyed;
+}
+
+bool copies_need_operator(uint64_t group)
+{
+    const struct copies *copies = copies_of(group);
+    size_t destroyed = 0;
+    for (int32_t id = 1; id <= cluster.count; id++) {
+        destroyed += copies->on[id].is_destroyed;
+    }
+    return destroyed > 0 && 2 * destroyed >= copies->min_voters;
+}
