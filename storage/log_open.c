@@ -354,7 +354,10 @@ static enum status trust_segment(struct log_recover *recover, size_t number, boo
     }
     enum log_recover_case result = LOG_RECOVER_WHOLE;
     recover->expected = segment->base_offset;
-    status = is_consistent ? STATUS_OK : open_check_drop_indexes(recover->log, segment);
+    status = open_check_version(recover, segment);
+    if (status == STATUS_OK && !is_consistent) {
+        status = open_check_drop_indexes(recover->log, segment);
+    }
     status = status == STATUS_OK ? log_recover_segment(recover, segment, &result) : status;
     status = status == STATUS_OK ? log_recover_save_indexes(recover, segment) : status;
     segment->finished = true;

@@ -178,6 +178,9 @@ static enum status load_indexes(struct log_recover *recover, struct log_segment 
     if (status == STATUS_OK && fits && segment->times.pending.length == 0) { /* else it had a CRC */
         status = open_check_max_timestamp(recover->log, segment, &fits);
     }
+    if (status == STATUS_OK && (!fits || good * LOG_OFFSET_ENTRY_BYTES < offsets.length)) {
+        status = open_check_version(recover, segment);
+    }
     if (status == STATUS_OK && !fits) {
         status = open_check_drop_indexes(recover->log, segment);
     } else if (first > 0) {

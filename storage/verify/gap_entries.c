@@ -122,6 +122,21 @@ bool gap_reader_is_moved(struct gap_reader *reader, uint64_t position,
     return base_offset >= 0 && base_offset != header->base_offset;
 }
 
+struct log_offset_entry gap_reader_last_pair(struct gap_reader *reader)
+{
+    struct log_offset_entry last = {0};
+    if (reader->path[0] != '\0') {
+        open_at(reader, 0);
+    }
+    for (; reader->next + 1 < reader->count; reader->next++) {
+        struct log_offset_entry entry = entry_at(reader, reader->next);
+        struct log_offset_entry second = entry_at(reader, reader->next + 1);
+        bool is_pair = entry.offset == second.offset && entry.position == second.position;
+        last = is_pair && entry.offset > 0 ? entry : last;
+    }
+    return last;
+}
+
 enum status gap_reader_close(struct gap_reader *reader)
 {
     file_unref(reader->file);

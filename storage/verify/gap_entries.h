@@ -54,6 +54,9 @@ int64_t gap_reader_find(struct gap_reader *reader, uint64_t position,
 bool gap_reader_is_moved(struct gap_reader *reader, uint64_t position,
                          const struct batch_header *header);
 
+/* The segment's last pair; zero without one. Ends the lookups. */
+struct log_offset_entry gap_reader_last_pair(struct gap_reader *reader);
+
 /* Closes the file, and returns `failure`. */
 enum status gap_reader_close(struct gap_reader *reader);
 

@@ -244,6 +244,65 @@ enum status open_check_end(struct partition_log *log, struct log_segment *segmen
     return unless_invalid(status);
 }
 
+/* Reads all headers, and says whether a batch starts at the position. STATUS_NOT_FOUND if all are
+ * valid. */
+static enum status walk_all(struct partition_log *log, struct log_segment *segment,
+                            uint64_t position, bool *has_batch, struct walk *walk)
+{
+    struct file *file;
+    struct log_scan scan;
+    enum status status = log_segment_file(log, segment, &file);
+    if (status != STATUS_OK) {
+        return status;
+    }
+    log_scan_start(&scan, file, 0, segment->size_bytes);
+    while ((status = log_scan_header(&scan, &walk->last)) == STATUS_OK) {
+        walk->offset = batch_last_offset(&walk->last) + 1;
+        if (walk->last.record_count > 0 && walk->last.max_timestamp > walk->max_timestamp) {
+            walk->max_timestamp = walk->last.max_timestamp;
+        }
+        *has_batch = *has_batch || scan.position == position;
+        log_scan_skip(&scan, &walk->last);
+    }
+    log_scan_free(&scan);
+    return status;
+}
+
+/* Another version lacks the batch of the last pair, or it ends at a gap without a pair and has
+ * another max timestamp. No flipped bit in an index does either. Invalid bytes and moved batches
+ * are left to become corrupt ranges. */
+enum status open_check_version(const struct log_recover *recover, struct log_segment *segment)
+{
+    struct partition_log *log = recover->log;
+    int64_t next_base = next_base_offset(log->content, segment);
+    if (!log->content->has_gaps || next_base > recover->recovery_point) {
+        return STATUS_OK;
+    }
+    char path[FILE_PATH_MAX];
+    struct gap_reader pairs = {.path = path, .segment = segment->base_offset};
+    segment_pairs_path(log, segment, path);
+    const struct log_offset_entry pair = gap_reader_last_pair(&pairs);
+    bool has_pair = pair.offset == 0;
+    struct walk walk = {.offset = segment->base_offset, .max_timestamp = -1};
+    enum status status = gap_reader_close(&pairs);
+    status = status == STATUS_OK ? walk_all(log, segment, pair.position, &has_pair, &walk) : status;
+    bool lacks_pair = walk.offset < next_base &&
+                      walk.offset != segment->base_offset + pair.offset + 1 &&
+                      (pair.offset > 0 || segment->max_timestamp_offset >= walk.offset);
+    bool has_other_end = lacks_pair && segment->finished && segment->max_timestamp >= 0 &&
+                         segment->max_timestamp != walk.max_timestamp;
+    uint64_t moved = UINT64_MAX;
+    if (status != STATUS_NOT_FOUND || (has_pair && !has_other_end) ||
+        (status = find_moved(log, segment, 0, &moved)) != STATUS_OK || moved != UINT64_MAX) {
+        return unless_invalid(status);
+    }
+    log_error("log",
+              "%s describes another version of its segment, so one is an older file. To use "
+              "the segment as it is, remove its .index and .timeindex, and restart.",
+              path);
+    return STATUS_CORRUPT;
+}
+
 enum status open_check_drop_indexes(struct partition_log *log, struct log_segment *segment)
 {
     assert(segment->offsets.flying.length == 0 && segment->times.flying.length == 0);

@@ -30,6 +30,11 @@ MUST_USE enum status open_check_max_timestamp(struct partition_log *log,
 MUST_USE enum status open_check_end(struct partition_log *log, struct log_segment *segment,
                                     int64_t *end_offset, bool *is_consistent);
 
+/* Before any entry of a closed segment's index is given up. STATUS_CORRUPT: the indexes are of
+ * another version of the segment, so its gaps may not be the cleaner's (gap_entries.h). */
+MUST_USE enum status open_check_version(const struct log_recover *recover,
+                                        struct log_segment *segment);
+
 /* Empties the segment's offset and time index and forgets what they said, before a replay. They
  * stay if a batch differs from its pair (gap_entries.h): then the batch is the corrupt one. */
 MUST_USE enum status open_check_drop_indexes(struct partition_log *log,

@@ -187,6 +187,23 @@ START_TEST(a_moved_batch_above_the_checkpoint_is_truncated)
 }
 END_TEST
 
+/* As an older version of the file does, from before the cleaner merged others into it. */
+START_TEST(a_segment_that_ends_before_its_last_pair_is_corrupt)
+{
+    write_log(_i);
+    sim_log_settle(&f);
+    partition_log_close(f.log);
+    ck_assert(sim_disk_cut_file(log_path, (uint64_t)(KEPT - 2) * BATCH_BYTES));
+    for (int start = 0; start < 2; start++) {
+        ck_assert_int_eq(sim_log_open(&f, END, 0), STATUS_CORRUPT);
+    }
+    ck_assert(sim_disk_lose_file(index_path));
+    ck_assert(sim_disk_lose_file("/data/t-0/00000000000000000000.timeindex"));
+    ck_assert_int_eq(sim_log_open(&f, END, 0), STATUS_OK);
+    sim_log_close_shard(&f);
+}
+END_TEST
+
 START_TEST(a_flip_in_the_index_costs_no_record)
 {
     struct buffer index = {0};
@@ -230,6 +247,7 @@ int main(void)
     tcase_add_loop_test(tests, a_moved_batch_is_corrupt_until_it_is_repaired, 0, LAYOUTS);
     tcase_add_loop_test(tests, the_cleaner_does_not_copy_a_moved_batch, 0, LAYOUTS);
     tcase_add_test(tests, a_moved_batch_above_the_checkpoint_is_truncated);
+    tcase_add_loop_test(tests, a_segment_that_ends_before_its_last_pair_is_corrupt, 0, LAYOUTS);
     tcase_add_loop_test(tests, a_flip_in_the_index_costs_no_record, 0, LAYOUTS);
     tcase_add_loop_test(tests, a_rebuilt_index_keeps_its_pairs, 0, LAYOUTS);
     suite_add_tcase(suite, tests);
