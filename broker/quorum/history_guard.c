@@ -14,6 +14,7 @@
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/machine.h"
+#include "broker/replica/startup.h"
 #include "broker/replica/status.h"
 #include "io/clock.h"
 #include "io/file_whole.h"
@@ -201,6 +202,11 @@ void history_guard_open(struct history_guard *guard, struct group *group)
         const struct group_status status = group_status(group);
         guard->opened_end = status.is_offline || status.is_recovering ? INT64_MAX : guard->read_end;
         read_raft_log(guard, group_raft(group));
+        if (group_loss_unchecked_offset(group) > 0) {
+            guard->opened_end = group_loss_unchecked_offset(group);
+        } else if (guard->opened_end != INT64_MAX && status.has_peers) {
+            group_loss_store_unchecked(group, guard->opened_end);
+        }
         histories_set_loaded(guard->broker->histories);
     }
 }

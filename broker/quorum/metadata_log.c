@@ -110,6 +110,9 @@ static void apply_record(void *context, const struct batch_header *header,
     if (!log->ready && !log->broker->has_older_disk) {
         note_older_disk(log, is_snapshot);
     }
+    if (!log->ready && !log->broker->has_older_disk && log->broker->groups_before != UINT64_MAX) {
+        group_loss_store_unchecked(log->group, 0);
+    }
 }
 
 /* The records that were applied are all there is for now: what follows from them is made. */

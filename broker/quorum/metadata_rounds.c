@@ -145,6 +145,7 @@ static void update_home(struct shard *shard, struct mail *mail)
     if (!log->announced && !log->closed) {
         log->announced = true;
         leftovers_forget_groups(log->broker);
+        group_loss_store_unchecked(log->group, 0);
         log->broker->opened(log->broker);
     }
     metadata_commands_go(log);

@@ -121,6 +121,12 @@ void leftovers_discard_partitions(struct group *carrier, const struct image *ima
  * logs are deleted in the background. */
 void leftovers_forget_groups(struct broker *broker);
 
+/* The offset from which the metadata log may show that the disk is an older one; 0: none. Its vote
+ * stores that until the check has passed, or all replicas have flagged their votes, because a start
+ * in between finds a longer log. */
+int64_t group_loss_unchecked_offset(const struct group *metadata);
+void group_loss_store_unchecked(struct group *metadata, int64_t offset);
+
 /* ---- The journals --------------------------------------------------------------------------- */
 
 /* The node serves, so its journals may preallocate. */

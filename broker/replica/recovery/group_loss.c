@@ -273,6 +273,8 @@ void group_loss_begin(struct group *group, const struct group_start *start,
     if (boot != NULL) {
         if (is_older) {
             lost_tail_suspect(group);
+        } else if (group->topic == NULL) {
+            group->recovery.unchecked_offset = (int64_t)(boot->catch_up_to & INT64_MAX);
         }
         return; /* what it promised is there, or it has made up for what was lost */
     }
@@ -341,10 +343,24 @@ void group_loss_record(struct group *group)
     }
 }
 
+int64_t group_loss_unchecked_offset(const struct group *metadata)
+{
+    return metadata->recovery.unchecked_offset;
+}
+
+void group_loss_store_unchecked(struct group *metadata, int64_t offset)
+{
+    if (metadata->recovery.unchecked_offset != offset && group_may_write(metadata)) {
+        metadata->recovery.unchecked_offset = offset;
+        group_journal_save_loss(metadata, false, NULL, NULL);
+    }
+}
+
 void group_loss_fill(struct group *group, struct journal_record *vote)
 {
     const struct group_loss *loss = group->recovery.loss;
     group->recovery.is_recorded = loss != NULL;
+    vote->index = (uint64_t)group->recovery.unchecked_offset;
     if (loss == NULL || planted(PLANT_LOSS_NOT_KEPT)) {
         return;
     }

@@ -40,6 +40,7 @@ struct group_recovery {
     /* the leader's last index at the first contact or the confirmation; UINT64_MAX: unknown.
      * The metadata log has it without a loss too. */
     uint64_t catch_up_to;
+    int64_t unchecked_offset; /* of the metadata log: group_loss_unchecked_offset */
     bool is_rejoining; /* it has caught up, and its vote is not synced yet */
     bool is_recorded; /* its latest vote in the journal says that it is recovering */
     bool awaits_checkpoint; /* and does not lead before it (lost_journal.h) */
