@@ -118,6 +118,9 @@ void check_members(const struct group *group)
     if (!group_is_online(group) || raft_is_superseded(group->raft)) {
         return; /* it could not read what it knew, or that is void */
     }
+    if (group->members.index == 0 && copies_were_destroyed(group->id)) {
+        return; /* without its checkpoint, a sole replica starts from its assignment */
+    }
     const struct change *change = change_at(history_of(group->id), group->applied_index);
     world_require(change == NULL || change->members == checksum(group),
                   "group %" PRIu64 ", entry %" PRIu64 ": node %d does not know the members as of "

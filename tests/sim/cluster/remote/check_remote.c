@@ -321,23 +321,12 @@ static bool awaits_a_slow_clock(const struct sim_object *object, uint64_t id)
 }
 
 /* A partition that has started empty sweeps its folder only after its next upload. */
-static bool is_of_lost_records(const struct sim_object *object)
-{
-    bool is_lost = false;
-    for (int i = 0; i < list_count && !is_lost; i++) {
-        char id[UUID_TEXT_LENGTH + 1];
-        uuid_text(lists[i].topic_id, id);
-        is_lost = lost_records_in_id(lists[i].topic_id) && strstr(object->name.text, id) != NULL;
-    }
-    return is_lost;
-}
-
 bool check_remote_is_settled(void)
 {
     for (const struct sim_object *at = sim_store.objects; at != NULL; at = at->hh.next) {
         uint64_t id;
         if (at->written_ns < sim_store.healed_ns && at->backups == 0 && is_segment(at, &id) &&
-            !is_of_lost_records(at) && !is_tiered(id) && !is_in_doubt(id) && !awaits_a_slow_clock(at, id)) {
+            lost_records_count() == 0 && !is_tiered(id) && !is_in_doubt(id) && !awaits_a_slow_clock(at, id)) {
             world_say("%s is a stray", at->name.text);
             return false;
         }
