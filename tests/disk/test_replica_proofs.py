@@ -16,6 +16,7 @@ import volumes
 from client import STORAGE_ERROR, batch, until, wait_log
 from disk_files import flip
 from test_corruption import FRAME, record_frames
+from test_journal_device import DIRS, declare_lost
 from test_lost_checkpoints import check_nothing_is_lost, new_cluster, shared_files
 from test_stale_checkpoints import PLACING
 
@@ -115,6 +116,33 @@ def test_a_disk_that_was_absent_elects_nobody():
         swap_disk(cluster, 3, "other", "own")
         cluster.start(3)
         check_nothing_is_lost(cluster, values)
+
+
+def test_an_unclean_election_prefers_acknowledged_records_to_a_longer_tail():
+    """Node 3 has continued alone, and then loses its journal."""
+    cluster = new_cluster()
+    journals = cluster[3].overrides[DIRS] = cluster[3].data_dir + ".journals"
+    with cluster:
+        cluster.create_on("t", [2, 3])
+        values = volumes.write(cluster, b"early", 2)
+        cluster.pause(1)
+        cluster.kill(3)
+        with cluster.connect(2) as client:
+            data = [{"index": 0, "records": batch([b"unacknowledged"] * 20)}]
+            topics = [{"name": "t", "partitionData": data}]
+            client.call("Produce", 9, acks=-1, timeoutMs=300, topicData=topics)
+        cluster.kill(2)
+        cluster.resume(1)
+        cluster.start(3)
+        values += volumes.write(cluster, b"late", 3)
+        cluster.stop(3)
+        shutil.rmtree(journals)
+        assert declare_lost(cluster[3]) == 1
+        for node in (2, 3):
+            cluster.start(node)
+        cluster.wait_brokers(4)
+        tiering.ottla(cluster, "cluster", "recover", "--accept-loss")
+        volumes.wait_equal(cluster, values, (2, 3))
 
 
 def test_a_topic_is_created_after_the_journal_was_repaired():
