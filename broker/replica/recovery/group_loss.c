@@ -247,13 +247,13 @@ static void note_marked(struct group *group)
     }
 }
 
-/* As it was when the process before this one ended. */
-static void hold_again(struct group *group, const struct journal_boot *boot)
+/* As it was when the process before this one ended. An older disk must confirm a leader anew. */
+static void hold_again(struct group *group, const struct journal_boot *boot, bool is_older)
 {
     hold(group);
     note_marked(group);
     group->recovery.is_recorded = true;
-    if (boot->loss == BOOT_TOLD) {
+    if (boot->loss == BOOT_TOLD && !is_older) {
         group->recovery.loss->term = boot->vote_term;
         group->recovery.catch_up_to = boot->catch_up_to;
     }
@@ -264,12 +264,12 @@ void group_loss_begin(struct group *group, const struct group_start *start,
                       bool checkpoint_is_lost)
 {
     group->recovery.catch_up_to = UINT64_MAX;
-    if (boot != NULL && boot->loss != BOOT_NOTHING_LOST) {
-        hold_again(group, boot);
-        return;
-    }
     /* It may have acknowledged entries on another disk, so its vote proves nothing about those. */
     bool is_older = start->existed && group->shard->broker->has_older_disk && group->topic != NULL;
+    if (boot != NULL && boot->loss != BOOT_NOTHING_LOST) {
+        hold_again(group, boot, is_older);
+        return;
+    }
     if (boot != NULL) {
         if (is_older) {
             lost_tail_suspect(group);
