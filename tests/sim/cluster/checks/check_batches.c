@@ -142,7 +142,8 @@ static void lose_from(const struct partition *partition, struct history *history
 static void check_leader_log(const struct partition *partition)
 {
     struct history *history = history_of(partition);
-    size_t place = batch_place(history, partition_log_end(partition->log));
+    size_t place =
+        partition->log != NULL ? batch_place(history, partition_log_end(partition->log)) : 0;
     if (place < history->batches.count) {
         lose_from(partition, history, place, "lacks");
     }
@@ -158,8 +159,11 @@ void check_batches_lead(const struct group *group)
         return;
     }
     for (int32_t i = 0; i < group->partition_count; i++) {
-        for (const struct partition *at = group->partitions[i]; at != NULL; at = at->next_log) {
-            check_leader_log(at);
+        for (int role = 0; role <= LOG_TIERS; role++) {
+            const struct partition absent = {.group = group->partitions[i]->group,
+                                             .number = group->partitions[i]->number | role << 24};
+            const struct partition *log = group_log(absent.group, absent.number, false);
+            check_leader_log(log != NULL ? log : &absent);
         }
     }
     copies_lead(group);

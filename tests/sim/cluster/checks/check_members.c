@@ -118,8 +118,10 @@ void check_members(const struct group *group)
     if (!group_is_online(group) || raft_is_superseded(group->raft)) {
         return; /* it could not read what it knew, or that is void */
     }
-    if (group->members.index == 0 && copies_were_destroyed(group->id)) {
-        return; /* without its checkpoint, a sole replica starts from its assignment */
+    if (copies_were_destroyed(group->id) &&
+        (group->members.index == 0 || group->recovery.loss != NULL ||
+         group->applied_index < raft_start_index(group->raft))) {
+        return; /* it has started from its assignment, or from entries that are lost since */
     }
     const struct change *change = change_at(history_of(group->id), group->applied_index);
     world_require(change == NULL || change->members == checksum(group),

@@ -107,7 +107,7 @@ void copies_note(const struct group *group)
     struct copies *copies = copies_of(group->id);
     const struct sim_node *node = node_current();
     struct copy *copy = &copies->on[node->id];
-    /* A catch-up may drop what it has. */
+    /* It keeps the logs of its checkpoint, but an election cannot weigh those of several. */
     bool is_recovering = group->recovery.loss != NULL && group_is_replicated(group);
     copy->has_rejoined = group->recovery.loss == NULL;
     if (!copy->has_rejoined && raft_last_index(group->raft) == 0 &&
@@ -120,8 +120,10 @@ void copies_note(const struct group *group)
     copy->exists = true;
     copy->dir = group->dir->data->index;
     copy->durable = is_recovering ? 0 : raft_durable_index(group->raft);
-    copy->held = is_recovering ? 0 : copy->held;
     copy->checkpointed = group->checkpoint.marked_index;
+    if (is_recovering) {
+        copy->held = group->partition_count == 1 ? min_u64(copy->held, copy->checkpointed) : 0;
+    }
     copy->synced = group->cache != NULL ? max_u64(group->cache->durable_index, copy->checkpointed)
                                         : copy->durable;
     if (raft_role(group->raft) == RAFT_LEADER) {
@@ -237,12 +239,12 @@ bool copies_were_destroyed(uint64_t group)
     return copies_of(group)->were_destroyed;
 }
 
-bool copies_need_operator(uint64_t group)
+bool copies_need_operator(uint64_t group, size_t corrupt_count)
 {
     const struct copies *copies = copies_of(group);
     size_t destroyed = 0;
     for (int32_t id = 1; id <= cluster.count; id++) {
         destroyed += copies->on[id].is_destroyed;
     }
-    return destroyed > 0 && 2 * destroyed >= copies->min_voters;
+    return destroyed > 0 && 2 * (destroyed + corrupt_count) >= copies->min_voters;
 }

@@ -5,6 +5,7 @@
 #define OTTLA_TESTS_SIM_CLUSTER_LOSSES_COPIES_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct group;
@@ -50,8 +51,9 @@ bool copies_leader_is_stale(const struct group *group);
 /* Whether a fault has ever destroyed a copy of this partition group. */
 bool copies_were_destroyed(uint64_t group);
 
-/* Whether faults have destroyed so many copies at once that only an operator can help. */
-bool copies_need_operator(uint64_t group);
+/* Whether so many copies are destroyed at once, with the corrupt ones, that only an operator can
+ * help. */
+bool copies_need_operator(uint64_t group, size_t corrupt_count);
 
 /* Forgets the run. */
 void copies_forget(void);

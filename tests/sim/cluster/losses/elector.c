@@ -45,12 +45,15 @@ static const struct group *replica_on(const struct sim_node *node, uint64_t id)
 static bool is_stuck(const struct group *group)
 {
     const struct partition_group *place = group_place(group);
-    bool is_stuck = place != NULL && copies_need_operator(group->id);
+    bool is_stuck = place != NULL;
+    size_t corrupt_count = 0;
     for (int32_t i = 0; is_stuck && i < place->replica_count; i++) {
         const struct group *replica = replica_on(node_find(place->replicas[i]), group->id);
-        is_stuck = replica != NULL && group_is_online(replica) && !replica->leads;
+        bool is_corrupt = replica != NULL && group_is_offline_for(replica, OFFLINE_CORRUPT);
+        is_stuck = is_corrupt || (replica != NULL && group_is_online(replica) && !replica->leads);
+        corrupt_count += is_corrupt;
     }
-    return is_stuck;
+    return is_stuck && copies_need_operator(group->id, corrupt_count);
 }
 
 static void ignore(void *, const void *)

@@ -47,16 +47,16 @@ struct tally {
     int producer_count;
 };
 
-static struct committed *committed_of(const struct partition_log *log)
+static struct committed *committed_of(struct log_identity identity)
 {
     for (int i = 0; i < list_count; i++) {
-        if (uuid_equal(lists[i].topic_id, log->identity.topic_id) &&
-            lists[i].partition == log->identity.partition) {
+        if (uuid_equal(lists[i].topic_id, identity.topic_id) &&
+            lists[i].partition == identity.partition) {
             return &lists[i];
         }
     }
     world_require(list_count < MAX_LISTS, "too many tiered partitions");
-    lists[list_count] = (struct committed){log->identity.topic_id, log->identity.partition};
+    lists[list_count] = (struct committed){identity.topic_id, identity.partition};
     return &lists[list_count++];
 }
 
@@ -103,7 +103,7 @@ static int64_t decode_record(struct view batch, struct tier_record *decoded)
 
 void check_remote_cut(const struct partition *tier_log)
 {
-    struct committed *known = committed_of(tier_log->tiers->owner->log);
+    struct committed *known = committed_of(topic_log_identity(tier_log));
     struct view rest = buffer_view(&committed_log(known->topic_id, tier_log->number)->batches);
     segment_list_free(&known->list);
     for (known->next_record = 0; rest.length > 0; known->next_record++) {
@@ -115,7 +115,7 @@ void check_remote_cut(const struct partition *tier_log)
 
 enum status __wrap_tier_log_appended(struct tier_log *tiers, struct view batch)
 {
-    struct committed *known = committed_of(tiers->owner->log);
+    struct committed *known = committed_of(tiers->owner->log->identity);
     struct tier_record decoded;
     known->group = tiers->owner->group->id;
     if (decode_record(batch, &decoded) == known->next_record) {
@@ -138,7 +138,7 @@ enum status __wrap_tier_log_appended(struct tier_log *tiers, struct view batch)
 void __wrap_local_tier_trim(struct partition_log *log, struct segment_limit retention,
                             int64_t uploaded, int64_t now_ms)
 {
-    const struct segment_list *list = &committed_of(log)->list;
+    const struct segment_list *list = &committed_of(log->identity)->list;
     int64_t start_before = log->start_offset;
     __real_local_tier_trim(log, retention, uploaded, now_ms);
     world_require(log->start_offset <= segment_list_end(list, INT64_MAX) ||
