@@ -10,6 +10,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 import tiering
 from client import batch, until, wait_log
 from disk_files import with_checksums
@@ -81,6 +82,7 @@ def alter_value(cluster, node, value):
     cluster.stop(node)
     (path,) = Path(cluster[node].data_dir).glob("t-0/*.log")
     path.write_bytes(with_checksums(path.read_bytes().replace(value, value.upper())))
+    checkpoint_files.forget_checksums(cluster[node].data_dir)
 
 
 def test_equal_terms_with_other_content_and_the_limit_of_copies():

@@ -11,6 +11,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 from client import NONE, UNKNOWN_TOPIC, Client, batch
 from cluster import Cluster
 from disk_files import with_checksums
@@ -31,6 +32,7 @@ def rewrite(broker, old, new):
     assert data.count(old) == 1 and len(old) == len(new)
     with open(path, "wb") as file:
         file.write(with_checksums(data.replace(old, new)))
+    checkpoint_files.forget_checksums(broker.data_dir)
 
 
 def test_an_invalid_record_takes_its_topic_offline():

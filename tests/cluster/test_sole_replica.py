@@ -232,10 +232,7 @@ def test_an_older_copy_lacks_no_start_of_its_broker():
     """It is taken while the broker runs, and reassignments raise the epoch."""
     with Cluster(3) as cluster:
         old = create_topic(cluster)
-        data_dir = cluster[2].data_dir
-        cluster.pause(2)
-        shutil.copytree(data_dir, data_dir + ".snapshot")
-        cluster.resume(2)
+        volumes.snapshot_running(cluster, 2)
         for node in (3, 2):
             assert cluster.reassign("t", [node]) == NONE
             cluster.wait_replicas("t", [node])

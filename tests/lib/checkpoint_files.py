@@ -46,6 +46,15 @@ def split(data_dir):
     return {int(path.parent.name): path for path in Path(data_dir).glob("groups/*/checkpoint")}
 
 
+def forget_checksums(data_dir):
+    """Lets a stopped broker open logs in which a test has changed the last batch."""
+    for path in split(data_dir).values():
+        checkpoint = json.loads(path.read_text())
+        for log in checkpoint["partitions"]:
+            log.pop("checksums", None)
+        write(path, checkpoint)
+
+
 def write(path, checkpoint):
     """Replaces a file of `split`, with the right CRC."""
     fields = {key: value for key, value in checkpoint.items() if key != "crc"}

@@ -58,6 +58,13 @@ def snapshot(cluster, node):
     shutil.copytree(cluster[node].data_dir, cluster[node].data_dir + ".snapshot")
 
 
+def snapshot_running(cluster, node):
+    """The node cannot tell that it has returned from this one, unless it restarts before."""
+    cluster.pause(node)
+    shutil.copytree(cluster[node].data_dir, cluster[node].data_dir + ".snapshot")
+    cluster.resume(node)
+
+
 def restore(cluster, node):
     shutil.rmtree(cluster[node].data_dir)
     Path(cluster[node].data_dir + ".snapshot").rename(cluster[node].data_dir)
@@ -69,8 +76,7 @@ def roll_back_majority(cluster, between=lambda: None):
     old = write(cluster, b"old", 3)
     for node in (2, 3):
         wait_equal(cluster, old)
-        snapshot(cluster, node)
-        cluster.start(node)
+        snapshot_running(cluster, node)
     between()
     lost = write(cluster, b"lost", 5)
     wait_equal(cluster, lost)

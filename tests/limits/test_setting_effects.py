@@ -15,6 +15,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import checkpoint_files
 from certificates import Authority
 from client import NONE, Client, wait_for
 from cluster import Cluster
@@ -282,6 +283,7 @@ def rewrite_first_batch(path, old, new):
     at = data.index(old, 61, end)
     data[at : at + len(old)] = new
     path.write_bytes(with_checksums(data[:end]) + data[end:])
+    checkpoint_files.forget_checksums(path.parents[1])
 
 
 def test_an_offset_of_a_newer_version_is_reported_and_kept():
