@@ -36,7 +36,7 @@ struct log_write {
     uint64_t placed_end;
     struct block **blocks; /* references, one for each batch */
     size_t batch_count;
-    int64_t end_offset; /* batches below are written when this is done */
+    int64_t end_offset;           /* batches below are written when this is done */
     struct last_batch last_batch; /* of the log, when the job was made */
     uint64_t offsets_position;
     uint64_t times_position;

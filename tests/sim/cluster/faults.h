@@ -1,6 +1,6 @@
 /* What goes wrong: kills, power cuts, torn writes, pauses, partitions, slow, stalled, full and
- * failing disks, clock jumps, lost and absent disks. The run's choices (choices.h) say which kinds occur, and
- * how often.
+ * failing disks, clock jumps, lost and absent disks. The run's choices (choices.h) say which
+ * kinds occur, and how often.
  */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_FAULTS_H
 #define OTTLA_TESTS_SIM_CLUSTER_FAULTS_H

@@ -14,11 +14,11 @@
  *
  * Each seed is a cluster of one to seven brokers. For some virtual time faults happen; then they
  * stop, and within a bounded time the cluster must be whole, with every acknowledged record and
- * committed offset of which a copy is left (losses/copies.h). The invariants of check.h hold at every moment. A seed that breaks
- * a promise is printed and aborts; the same seed runs the same way, with the same trace hash (the
- * first seed is run twice to see that). Seeds are divided among N processes: as many as there are
- * processors, unless there are few seeds. The seed also makes the choices of choices.h. An option
- * with the name of one fixes it for every seed.
+ * committed offset of which a copy is left (losses/copies.h). The invariants of check.h hold at
+ * every moment. A seed that breaks a promise is printed and aborts; the same seed runs the same
+ * way, with the same trace hash (the first seed is run twice to see that). Seeds are divided among
+ * N processes: as many as there are processors, unless there are few seeds. The seed also makes the
+ * choices of choices.h. An option with the name of one fixes it for every seed.
  */
 #include <inttypes.h>
 #include <malloc.h>

@@ -93,7 +93,8 @@ static void note_owned(const struct client *client, unsigned owned)
     }
     for (int i = 0; slot->number == member->generation && i < MODEL_PARTITIONS; i++) {
         if ((owned >> i & 1) != 0) {
-            world_require(slot->owners[i] == 0 || slot->owners[i] == self || lost_records_in_groups(),
+            world_require(slot->owners[i] == 0 || slot->owners[i] == self ||
+                              lost_records_in_groups(),
                           "partition %d has two owners in generation %d", i, member->generation);
             slot->owners[i] = self;
         }
@@ -315,7 +316,8 @@ static void fetched(void *owner, const void *message)
     for (int i = 0; i < MODEL_PARTITIONS; i++) {
         int64_t offset = response->topics[0].partitions[i].committed_offset;
         world_require(response->topics[0].partitions[i].partition_index == i &&
-                      (offset >= member->floors[i] || lost_records_in_groups()) && offset <= tried[i],
+                      (offset >= member->floors[i] || lost_records_in_groups()) &&
+                      offset <= tried[i],
                       "members, partition %d: committed %" PRId64 ", sent %" PRId64
                       ", read back %" PRId64, i, member->floors[i], tried[i], offset);
         member->positions[i] = offset;

@@ -1,9 +1,9 @@
 /* What must be true at every moment, looked at with each step of a group and each batch applied.
  *
  * One leader in each term of a group; what is committed at an offset of a partition is the same on
- * every node, while any copy of it is left; ends of logs do not go back while a process lives. A leader commits by
- * counting only what is of its term and on the disks of the majorities, and changes the members one
- * step after the other. What check_steps.c looks at where it happens.
+ * every node, while any copy of it is left; ends of logs do not go back while a process lives. A
+ * leader commits by counting only what is of its term and on the disks of the majorities, and
+ * changes the members one step after the other. What check_steps.c looks at where it happens.
  */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_CHECKS_CHECK_H
 #define OTTLA_TESTS_SIM_CLUSTER_CHECKS_CHECK_H

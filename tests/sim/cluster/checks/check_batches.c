@@ -263,12 +263,16 @@ static void note_batch(const struct partition *partition, struct view batch)
     world_require(batch_read_header(batch, &header) == STATUS_OK, "a batch has no header");
     struct history *history = history_of(partition);
     size_t place = batch_place(history, header.base_offset);
-    const struct committed own = {header.base_offset,       batch_last_offset(&header),
-                                  group->applied_index + 1, header.leader_epoch,
-                                  crc32c(batch),            (uint32_t)batch.length,
+    const struct committed own = {header.base_offset,
+                                  batch_last_offset(&header),
+                                  group->applied_index + 1,
+                                  header.leader_epoch,
+                                  crc32c(batch),
+                                  (uint32_t)batch.length,
                                   node_current()->id};
     world_note(own.crc);
-    if (place < history->batches.count && batch_at(history, place)->base_offset == own.base_offset) {
+    if (place < history->batches.count &&
+        batch_at(history, place)->base_offset == own.base_offset) {
         const struct committed *known = batch_at(history, place);
         bool may_be_cleaned =
             group->log_settings.compact && claims_is_held(&group->claims, CLAIM_CATCH_UP);

@@ -51,9 +51,10 @@ void check_histories(const struct sim_node *node)
     if (rollback_has_happened) {
         return;
     }
-    world_require(scenario.logs_may_differ || lost_records_count() > 0 || elector_has_acted() ||
-                      (atomic_load(&node->broker->diverged_groups) == 0 && !has_diverged_copy(node)),
-                  "node %d takes one of its replicas for diverged", node->id);
+    world_require(
+        scenario.logs_may_differ || lost_records_count() > 0 || elector_has_acted() ||
+            (atomic_load(&node->broker->diverged_groups) == 0 && !has_diverged_copy(node)),
+        "node %d takes one of its replicas for diverged", node->id);
     for (int i = 0; i < cluster.count; i++) {
         const struct sim_node *other = &cluster.nodes[i];
         const struct liveness_node *seen = liveness_find(node->broker->liveness, other->id);

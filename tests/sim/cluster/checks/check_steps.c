@@ -418,7 +418,8 @@ static void check_caught_up(const struct group *group)
     bool is_told = check_losses_ended_here(group->id) && group->recovery.catch_up_to != UINT64_MAX;
     if (is_new || !is_told) {
         /* The journal remembers a sole replica that waits for an operator. */
-        bool waits = group->topic != NULL && group->members.count == 0 && group->recovery.is_recorded;
+        bool waits =
+            group->topic != NULL && group->members.count == 0 && group->recovery.is_recorded;
         world_require(is_new || waits || group->recovery.loss == NULL,
                       "node %d counts as complete before group %" PRIu64 " has caught up",
                       node_current()->id, group->id);

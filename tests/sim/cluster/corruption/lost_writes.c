@@ -53,7 +53,8 @@ static const struct sim_name *choose_target(const char *path)
 static void overwrite(struct sim_inode *inode, uint64_t position, struct view bytes)
 {
     if (position < inode->stored.size && position < inode->seen.size) {
-        uint64_t size = inode->stored.size < inode->seen.size ? inode->stored.size : inode->seen.size;
+        uint64_t size =
+            inode->stored.size < inode->seen.size ? inode->stored.size : inode->seen.size;
         sim_image_put_both(&inode->seen, &inode->stored, position, bytes.data,
                            bytes.length < size - position ? bytes.length : size - position);
     }

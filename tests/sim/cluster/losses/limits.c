@@ -40,10 +40,10 @@ bool limits_allow_older_metadata(const struct sim_node *node)
 {
     bool allows = limits_allow_lost_metadata(node) && has_opened_all(node->broker);
     for (struct sim_node *other = cluster.nodes; other < cluster.nodes + cluster.count; other++) {
-        allows = allows && (!settings_may_vote(node->id) || !settings_may_vote(other->id) ||
-                            (has_opened_all(other->broker) &&
-                             raft_commit_index(metadata_of(other)->raft) >=
-                                 raft_last_index(metadata_of(node)->raft)));
+        allows = allows &&
+                 (!settings_may_vote(node->id) || !settings_may_vote(other->id) ||
+                  (has_opened_all(other->broker) && raft_commit_index(metadata_of(other)->raft) >=
+                                                        raft_last_index(metadata_of(node)->raft)));
     }
     return allows;
 }

@@ -63,7 +63,8 @@ bool lost_records_in_groups(void)
 
 bool lost_records_in_transactions(const char *topic)
 {
-    return lost_records_in(topic) || lost_records_in(TOPIC_TRANSACTION_STATE) || lost_records_in_groups();
+    return lost_records_in(topic) || lost_records_in(TOPIC_TRANSACTION_STATE) ||
+           lost_records_in_groups();
 }
 
 uint64_t lost_records_count(void)

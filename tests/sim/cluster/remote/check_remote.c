@@ -326,7 +326,8 @@ bool check_remote_is_settled(void)
     for (const struct sim_object *at = sim_store.objects; at != NULL; at = at->hh.next) {
         uint64_t id;
         if (at->written_ns < sim_store.healed_ns && at->backups == 0 && is_segment(at, &id) &&
-            lost_records_count() == 0 && !is_tiered(id) && !is_in_doubt(id) && !awaits_a_slow_clock(at, id)) {
+            lost_records_count() == 0 && !is_tiered(id) && !is_in_doubt(id) &&
+            !awaits_a_slow_clock(at, id)) {
             world_say("%s is a stray", at->name.text);
             return false;
         }

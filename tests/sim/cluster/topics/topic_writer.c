@@ -144,7 +144,8 @@ void topic_writer_finish(void)
         struct view batch = take_batch_from(&history, one->offset);
         bool is_deleted = metadata_topic_by_id(metadata, one->value.topic_id) == NULL;
         world_require(contains(batch, &one->value, sizeof one->value) ||
-                          (batch.length == 0 && is_deleted) || lost_records_in_id(one->value.topic_id),
+                          (batch.length == 0 && is_deleted) ||
+                          lost_records_in_id(one->value.topic_id),
                       "the acknowledged record %" PRIu64 " is not at offset %" PRId64,
                       one->value.serial, one->offset);
     }

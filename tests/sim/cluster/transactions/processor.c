@@ -90,10 +90,9 @@ static bool succeeded(struct processor *processor, const void *response, int err
 
 static void take_epoch(struct processor *processor, int64_t producer_id, int16_t epoch)
 {
-    world_require(producer_id != processor->producer_id || epoch > processor->epoch ||
-                      ledger_may_be_torn(),
-                  "pipeline %d: epoch %d follows epoch %d", processor->pipeline, epoch,
-                  processor->epoch);
+    world_require(
+        producer_id != processor->producer_id || epoch > processor->epoch || ledger_may_be_torn(),
+        "pipeline %d: epoch %d follows epoch %d", processor->pipeline, epoch, processor->epoch);
     processor->producer_id = producer_id;
     processor->epoch = epoch;
     processor->has_given_up = false;
