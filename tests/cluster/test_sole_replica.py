@@ -5,7 +5,6 @@ Three nodes have default settings, and node 2 has the only replica of the topic 
 """
 
 import os
-import shutil
 import sys
 from pathlib import Path
 

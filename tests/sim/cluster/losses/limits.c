@@ -73,7 +73,8 @@ static bool is_whole(struct sim_node *node)
         (broker != NULL && dirs_has_offline(node))) {
         return false;
     }
-    if (node->lost_disk && are_all_online(broker) && !log_dir_is_incomplete(broker->log_dir)) {
+    if (node->lost_disk && broker != NULL && are_all_online(broker) &&
+        !log_dir_is_incomplete(broker->log_dir)) {
         node->lost_disk = node->needs_repair = false;
         node->has_had_loss = true;
     }
