@@ -275,6 +275,9 @@ def sweep_recovery(error, copies):
             is_done = recover(node, *options)
         assert is_done or recover(node, *options)
         node.start()
+        if copies:  # the new directory lacks the only replicas
+            wait_log(node, "has no leader, because its only replica")
+            run_ottla("cluster", "recover", "--accept-loss", "-b", f"127.0.0.1:{node.port}")
         expected = [] if copies else [b"kept"]
         assert [values(node, "late", partition) for partition in PARTITIONS] == [expected] * 2
         assert producer_id(node) > 1 << 33
