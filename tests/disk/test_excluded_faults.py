@@ -279,20 +279,22 @@ def with_clock(cluster, *nodes):
     return clock
 
 
+def raise_epoch_above_clock(cluster, clock):
+    """Node 4 brings its min term. Nodes 2 and 3 would notice a restore if they restarted too."""
+    cluster.pause(3)
+    cluster.kill(4)
+    cluster.start(4)
+    until("the min term", lambda: cluster.partition(1, "t", 0)["leaderEpoch"] > 10**8)
+    cluster.resume(3)
+    clock.set_wall(-HOUR_MS)
+
+
 @cases.tag("slow")
 def test_snapshots_are_restored_with_clocks_that_are_behind():
     cluster = volumes.new_cluster()
     clock = with_clock(cluster, *cluster)
-
-    def raise_the_epoch():
-        for node in (2, 3, 4):
-            cluster.kill(node)
-        start(cluster, 2, 3, 4)
-        cluster.wait_leader("t")
-        clock.set_wall(-HOUR_MS)
-
     with cluster:
-        volumes.roll_back_majority(cluster, raise_the_epoch)
+        volumes.roll_back_majority(cluster, lambda: raise_epoch_above_clock(cluster, clock))
         cluster.restart(1)  # it forgets the leader epoch, as in a restore of the whole cluster
         acked = write(cluster, b"new", 3)
         volumes.wait_equal(cluster, acked, (2, 3))
@@ -312,9 +314,7 @@ def test_a_snapshot_has_placed_batches_above_its_checkpoint():
         old = write(cluster, b"old", 3)
         volumes.wait_equal(cluster, old)
         for node in (2, 3):
-            snapshot(cluster, node)
-            cluster.start(node)
-            volumes.wait_equal(cluster, old)
+            volumes.snapshot_running(cluster, node)
         cluster.stop(3)
         cluster.give_lead("t", 0, 2)
         (large,) = write(cluster, b"x" * 100_000, 1)
@@ -662,16 +662,8 @@ def test_a_crash_follows_a_restore_with_clocks_that_are_behind():
     """The record after the restore may be lost. The replicas agree, and keep the older ones."""
     cluster = volumes.new_cluster(NO_CHECKPOINTS)
     clock = with_clock(cluster, *cluster)
-
-    def raise_the_epoch():
-        for node in (2, 3, 4):
-            cluster.kill(node)
-        start(cluster, 2, 3, 4)
-        cluster.wait_leader("t")
-        clock.set_wall(-HOUR_MS)
-
     with cluster:
-        volumes.roll_back_majority(cluster, raise_the_epoch)
+        volumes.roll_back_majority(cluster, lambda: raise_epoch_above_clock(cluster, clock))
         cluster.restart(1)  # it forgets the leader epoch, as in a restore of the whole cluster
         write(cluster, b"n" * 100_000, 1)
         for node in (2, 3):
