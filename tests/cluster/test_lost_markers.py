@@ -9,12 +9,15 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cases
 import volumes
 from client import NONE, batch, produce_one
+from commands import run_ottla
 from steering import text, until
 from test_lost_tails import lose_the_others
 from transactional import TRANSACTIONAL, TransactionalProducer
 
 TAGS = {"*": "slow"}
 STATE = "__transaction_state"
+OFFSETS = "__consumer_offsets"
+UNSTABLE_OFFSET_COMMIT = 88
 SETTINGS = {
     "transaction.state.log.num.partitions": 1,
     "transaction.state.log.replication.factor": 1,
@@ -79,6 +82,19 @@ class Producer(TransactionalProducer):
     def abort(self):
         self.commit(False)
 
+    def send_offset(self, group, offset):
+        own = {"transactionalId": self.name, "producerId": self.id, "producerEpoch": self.epoch}
+        topics = [{"name": "t", "partitions": [{"partitionIndex": 0, "committedOffset": offset}]}]
+        with self.cluster.connect(self.cluster.wait_leader(OFFSETS)) as coordinator:
+
+            def is_stored():
+                response = coordinator.call(
+                    "TxnOffsetCommit", 5, groupId=group, topics=topics, **own
+                )
+                return response["topics"][0]["partitions"][0]["errorCode"] == NONE
+
+            until("the offset in the transaction", is_stored)
+
 
 def check_scripts(restarts):
     with volumes.new_cluster(SETTINGS) as cluster, cluster.connect(1) as client:
@@ -123,6 +139,47 @@ def test_the_next_write_or_marker_restores_the_outcome():
 
 def test_a_later_leader_and_coordinator_restore_it_too():
     check_scripts(restarts=(1, 4))
+
+
+def stable_offset(client, group):
+    """(error, offset), or None while the coordinator loads."""
+    topics = [{"name": "t", "partitionIndexes": [0]}]
+    response = client.call("OffsetFetch", 7, groupId=group, topics=topics, requireStable=True)
+    if response["errorCode"] != NONE:
+        return None
+    (part,) = response["topics"][0]["partitions"]
+    return part["errorCode"], part["committedOffset"]
+
+
+def test_an_operator_aborts_offsets_whose_marker_is_lost():
+    """The application waits for its offsets before it writes, so it cannot end that transaction."""
+    settings = {**SETTINGS, "offsets.topic.num.partitions": 1, "broker.session.timeout.ms": 9000}
+    with volumes.new_cluster(settings) as cluster, cluster.connect(1) as client:
+        client.wait_coordinator("app", 1)
+        client.wait_coordinator("g")
+        for topic, nodes in ((STATE, [1]), (OFFSETS, [2, 3, 4])):
+            cluster.reassign(topic, nodes)
+            cluster.wait_replicas(topic, nodes)
+        cluster.create_on("t", [1])
+        producer = Producer(cluster, client, "app", 2)
+        producer.send_offset("g", 5)
+        producer.commit()
+        producer.send_offset("g", 7)
+        volumes.wait_equal(cluster, [], topic=OFFSETS)
+        cluster.stop(4)
+        producer.commit()
+        lose_the_others(cluster)
+        text(cluster, "cluster", "recover", "--accept-loss")
+        producer.restart()
+        cluster.wait_brokers(2)  # find-hanging asks every listed broker
+        with cluster.connect(4) as reader:
+            assert until("a load", lambda: stable_offset(reader, "g"))[0] == UNSTABLE_OFFSET_COMMIT
+            tool = ("kafka-transactions", "--bootstrap-server", f"127.0.0.1:{cluster[4].port}")
+            find = ("find-hanging", "--topic", OFFSETS, "--max-transaction-timeout", "0")
+            _, row = run_ottla(*tool, *find).stdout.splitlines()
+            place = ("--topic", OFFSETS, "--partition", "0", "--start-offset", row.split()[5])
+            run_ottla(*tool, "abort", *place)
+            assert stable_offset(reader, "g") == (NONE, 5)
 
 
 if __name__ == "__main__":

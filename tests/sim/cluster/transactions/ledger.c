@@ -47,7 +47,7 @@ void ledger_ask_position(struct caller *caller, int node, int pipeline, answered
     request.group_id = ledger_name(pipeline);
     request.topics = &topic;
     request.topics_count = 1;
-    request.require_stable = true;
+    request.require_stable = !ledger_may_be_torn(); /* a lost marker needs an operator */
     caller_ask(caller, node, API_OFFSET_FETCH, FETCH_VERSION, &request, done);
 }
 
