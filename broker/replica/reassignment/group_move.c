@@ -39,6 +39,7 @@ void group_move_note(struct group *group)
     bool may_differ = place != NULL && group->raft != NULL && group->leads;
     int32_t move = moves ? partition_group_move(place) : 0;
     group->move.told_ms = move == group->move.id ? group->move.told_ms : 0;
+    group->move.is_new |= move != group->move.id;
     group->move.id = move;
     if ((moves || may_differ) && !list_contains(&group->move.link)) {
         list_push_back(&replicas->moving, &group->move.link);
@@ -149,6 +150,19 @@ bool group_move_is_unknown(const struct group *group, const struct raft_message 
            !planted(PLANT_EARLIER_STAY_COUNTS);
 }
 
+/* A learner whose image was as old as this leader's has responded without knowing this move. */
+static void probe_newcomers(struct group *group, const int32_t *target, int32_t target_count)
+{
+    for (int32_t i = 0; i < target_count && group->leads; i++) {
+        if (group_member_flags(group, target[i]) == RAFT_LEARNER &&
+            !partition_group_was_on(group_place(group), target[i])) {
+            group_step(group,
+                       &(struct raft_event){.kind = RAFT_EVENT_PEER_LOST, .node = target[i]});
+        }
+    }
+    group->move.is_new = false;
+}
+
 static void take_step(struct group *group)
 {
     const struct partition_group *place = group_place(group);
@@ -156,6 +170,9 @@ static void take_step(struct group *group)
     int32_t target_count;
     assert(place != NULL);
     const int32_t *target = partition_group_target(place, &target_count);
+    if (group->move.is_new) {
+        probe_newcomers(group, target, target_count);
+    }
     if (group->leads && !move_epoch_is_current(group)) {
         move_epoch_propose(group);
         return;

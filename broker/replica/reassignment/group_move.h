@@ -26,6 +26,7 @@ struct group_move {
     struct list_link link; /* in the shard's `moving` */
     uint64_t told_ms; /* when the controller was last told of its completion */
     int32_t id; /* of the reassignment; 0: there is none */
+    bool is_new; /* the responses so far were to another reassignment */
 };
 
 /* The group's place in its topic's image; null: it has no topic, or is none of it. */
