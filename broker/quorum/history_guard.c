@@ -200,8 +200,12 @@ void history_guard_open(struct history_guard *guard, struct group *group)
         read_file(guard, group);
         history_guard_update(guard, group);
         const struct group_status status = group_status(group);
-        guard->opened_end = status.is_offline || status.is_recovering ? INT64_MAX : guard->read_end;
+        guard->opened_end = status.is_offline ? INT64_MAX : guard->read_end;
         read_raft_log(guard, group_raft(group));
+        if (status.is_recovering && !status.is_offline) {
+            bool is_blank = guard->broker->dirs[METADATA_DIR].boot->groups == NULL;
+            guard->opened_end = is_blank ? INT64_MAX : 1;
+        }
         if (group_loss_unchecked_offset(group) > 0) {
             guard->opened_end = group_loss_unchecked_offset(group);
         } else if (guard->opened_end != INT64_MAX && status.has_peers) {

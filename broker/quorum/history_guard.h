@@ -24,8 +24,8 @@ void history_guard_free(struct history_guard *guard);
 /* Reads the file, the log and the Raft log of the metadata group, which has just opened. */
 void history_guard_open(struct history_guard *guard, struct group *group);
 
-/* Whether the log and the Raft log ended before this offset when they opened. False if they had to
- * be recovered, because their end then says nothing about the rest of the disk. */
+/* Whether the log and the Raft log ended before this offset when they opened. If they had to be
+ * recovered, they prove no offset. False with an empty journal, which has promised nothing. */
 bool history_guard_is_news(const struct history_guard *guard, int64_t offset);
 
 /* Takes the batches that were committed since the last call, and a change of leadership. */
