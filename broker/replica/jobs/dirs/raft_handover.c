@@ -65,7 +65,8 @@ void raft_handover_write(struct shard *shard, struct shard_dir *dir,
     handover->op =
         (struct journal_op){.records = handover->records, .record_count = count, .done = written};
     handover->records[0] = (struct journal_record){.kind = JOURNAL_FORGET, .group = state->group};
-    handover->records[1] = (struct journal_record){.kind = JOURNAL_VOTE,
+    /* No earlier corrupt frame of this journal concerns the replica. */
+    handover->records[1] = (struct journal_record){.kind = JOURNAL_ANEW,
                                                    .group = state->group,
                                                    .term = state->vote_term,
                                                    .voted_for = state->voted_for,
