@@ -247,7 +247,7 @@ static void note_marked(struct group *group)
     }
 }
 
-/* As it was when the process before this one ended. An older disk must confirm a leader anew. */
+/* As it was when the process before this one ended. An older disk must confirm a leader again. */
 static void hold_again(struct group *group, const struct journal_boot *boot, bool is_older)
 {
     hold(group);

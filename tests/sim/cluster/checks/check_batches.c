@@ -1,4 +1,4 @@
-/* What is committed at an offset stays the same on every node, unless faults have destroyed every
+/* The batch at a committed offset is the same on every node, unless faults have destroyed every
  * copy (losses/copies.h). The first node that appends a batch says what is committed there: the
  * linker wraps partition_log_append. */
 #include <inttypes.h>
@@ -138,7 +138,7 @@ static void lose_from(const struct partition *partition, struct history *history
     lost_records_add(partition, first.base_offset);
 }
 
-/* A sole replica that has lost its checkpoint numbers its entries anew. */
+/* A sole replica that has lost its checkpoint renumbers its entries. */
 static void check_leader_log(const struct partition *partition)
 {
     struct history *history = history_of(partition);

@@ -175,7 +175,7 @@ void copies_put_aside(const struct sim_node *node)
     }
 }
 
-/* Only where nobody has led meanwhile is it sure that no entry was replaced. */
+/* No entry was replaced only if no other replica has led meanwhile. */
 void copies_bring_back(const struct sim_node *node)
 {
     copies_destroy(node, ALL_DIRS, DESTROYED_DISK);

@@ -11,7 +11,7 @@
 struct group;
 struct sim_node;
 
-/* What a fault destroys, and what the replica must still have afterwards. */
+/* The records that a fault destroys, and those that the replica must keep. */
 enum destroyed {
     DESTROYED_DISK,       /* nothing */
     DESTROYED_JOURNAL,    /* the entries up to its checkpoint */
