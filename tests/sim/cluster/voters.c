@@ -114,7 +114,7 @@ static bool knows_several(const struct sim_node *node)
     return votes > 1 && voted != 1;
 }
 
-/* What a single voter has, nobody else can bring again. */
+/* No other replica can restore the entries of a sole voter. */
 bool voters_may_lose_disk(void)
 {
     bool may = true;
