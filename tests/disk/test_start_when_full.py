@@ -266,8 +266,7 @@ def test_a_journal_full_of_entries_without_a_majority_holds_up_no_other_partitio
                 assert {error for _, error, _ in results} == {NONE}
                 peak = max(peak, journal_bytes(cluster[1]))
         written = metrics.Scrape(cluster[1]).total("ottla_journal_written_bytes_total")
-        # The pairs' entries are copied once more whenever a checkpoint is late.
-        assert size < peak <= 4 * size and written < 30 * size, (peak, written)
+        assert size < peak <= 4 * size and written < 15 * size, (peak, written)
         end(cluster, signal.SIGKILL, [1])
         start(cluster, [1, 2])
         found = 0
