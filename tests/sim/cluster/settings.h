@@ -2,6 +2,7 @@
 #ifndef OTTLA_TESTS_SIM_CLUSTER_SETTINGS_H
 #define OTTLA_TESTS_SIM_CLUSTER_SETTINGS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct sim_node;

@@ -6,6 +6,8 @@
 #ifndef OTTLA_TESTS_SIM_CLUSTER_LOSSES_ELECTOR_H
 #define OTTLA_TESTS_SIM_CLUSTER_LOSSES_ELECTOR_H
 
+#include <stdbool.h>
+
 /* From now on it acts whenever no fault is injected. */
 void elector_start(void);
 
