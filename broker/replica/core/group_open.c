@@ -216,6 +216,8 @@ static void begin(struct group *group, const struct group_start *start)
     if (!group_is_online(group) || waits) {
         group_tell_role(group);
         group_started(group);
+    } else if (group_is_replicated(group) && group_loss_awaits_registration(group)) {
+        group_started(group); /* the broker registers when all have started */
     }
 }
 

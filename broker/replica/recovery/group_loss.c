@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/planted.h"
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 #include "broker/replica/core/partition.h"
@@ -398,7 +399,8 @@ static void ask(struct group_loss *loss, int32_t leader)
 
 static bool may_ask(const struct group_loss *loss)
 {
-    return loss->is_marked && !loss->lacks_checkpoint && !loss->is_asking;
+    return loss->is_marked && !loss->lacks_checkpoint && !loss->is_asking &&
+           !group_loss_awaits_registration(loss->group);
 }
 
 void group_loss_tick(struct group *group, uint64_t now_ms)
@@ -426,11 +428,23 @@ static bool asks_for_vote(const struct raft_message *message)
     return message->kind == RAFT_PRE_VOTE || message->kind == RAFT_VOTE;
 }
 
+bool group_loss_awaits_registration(const struct group *group)
+{
+    const struct shard *shard = group->shard;
+    const struct broker *broker = shard->broker;
+    return group->topic != NULL && !shard->metadata->cluster->is_registered &&
+           !shard->replicas->is_struck_off && broker->in_cluster &&
+           (broker->has_older_disk || log_dir_is_incomplete(broker->log_dir));
+}
+
 bool group_loss_lets_pass(struct group *group, const struct raft_message *message)
 {
     struct group_loss *loss = group->recovery.loss;
     bool is_untold = group->recovery.catch_up_to == UINT64_MAX;
     assert(loss == NULL || loss->group == group);
+    if (group_loss_awaits_registration(group)) {
+        return false;
+    }
     if (loss != NULL && !planted(PLANT_LEADER_BELIEVED)) {
         if (message->term > loss->term && may_ask(loss) && is_leaders(message)) {
             ask(loss, message->from);

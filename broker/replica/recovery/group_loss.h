@@ -85,6 +85,11 @@ void group_loss_fill(struct group *group, struct journal_record *vote);
  * node. A recovering replica that has confirmed no leader therefore asks the known one. */
 void group_loss_tick(struct group *group, uint64_t now_ms);
 
+/* Whether the replica takes no Raft message yet, because its disk is empty or older, and this
+ * process has not registered. The right disk may return, and only a registration tells it that
+ * there were votes and acknowledgements in between. */
+bool group_loss_awaits_registration(const struct group *group);
+
 /* Whether a message may be stepped. The first one of a leader in each term makes the group ask
  * whether it leads, and how far there is to go. */
 bool group_loss_lets_pass(struct group *group, const struct raft_message *message);

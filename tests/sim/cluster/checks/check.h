@@ -72,6 +72,10 @@ void check_steps_forget(void);
  * is run has made up for it. */
 void check_losses_submitted(const struct journal_op *op);
 void check_losses_disk_lost(int32_t node);
+
+/* An absent disk has returned. Where the node has taken no message without it, a leader that it
+ * had confirmed before still counts. */
+void check_losses_disk_back(int32_t node);
 void check_losses_vote(const struct group *group, const struct raft_message *message);
 void check_losses_voter(const struct group *group, int32_t voter);
 bool check_losses_ended_here(uint64_t group);

@@ -2,7 +2,9 @@
  * has made up for the loss, whatever happens to its process meanwhile (the linker wraps the
  * functions). What is held back, and since when, is seen in what the journals are given. */
 #include <inttypes.h>
+#include <string.h>
 
+#include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/reassignment/group_move.h"
@@ -28,6 +30,7 @@ struct loss {
     bool is_over;
     unsigned over_in;            /* life of the node; 0: it was given up */
     uint64_t since_ns;
+    uint64_t earlier_since_ns;   /* of the last loss before it, after which the node has listened */
 };
 
 /* A move of a group, in the order in which the metadata had them. */
@@ -49,9 +52,11 @@ static struct growing moves = {.item_bytes = sizeof(struct move)};
 static struct growing known_moves = {.item_bytes = sizeof(struct known_move)};
 static struct growing confirmed = {.item_bytes = sizeof(struct confirmed)};
 static struct growing losses = {.item_bytes = sizeof(struct loss)};
+static bool has_registered[NODES_MAX + 1]; /* while its disk is absent */
 
 void check_losses_forget(void)
 {
+    memset(has_registered, 0, sizeof has_registered);
     growing_forget(&moves);
     growing_forget(&known_moves);
     growing_forget(&confirmed);
@@ -73,8 +78,10 @@ static struct loss *loss_of(int32_t node, uint64_t group)
 static void note_loss(int32_t node, uint64_t group)
 {
     struct loss *loss = loss_of(node, group);
+    uint64_t earlier = loss == NULL ? 0 : loss->is_written ? loss->since_ns : loss->earlier_since_ns;
     loss = loss == NULL ? growing_add(&losses) : loss;
-    *loss = (struct loss){.group = group, .node = node, .since_ns = world.now_ns};
+    *loss = (struct loss){
+        .group = group, .node = node, .since_ns = world.now_ns, .earlier_since_ns = earlier};
 }
 
 static void end_loss(int32_t node, uint64_t group)
@@ -116,6 +123,18 @@ void check_losses_disk_lost(int32_t node)
     for (size_t i = 0; i < losses.count; i++) {
         struct loss *loss = growing_at(&losses, i);
         loss->is_over = loss->is_over || loss->node == node;
+    }
+}
+
+void check_losses_disk_back(int32_t node)
+{
+    check_losses_disk_lost(node);
+    has_registered[node] = false;
+    for (size_t i = 0; i < losses.count; i++) {
+        struct loss *loss = growing_at(&losses, i);
+        if (loss->node == node && !loss->is_written) {
+            loss->since_ns = loss->earlier_since_ns;
+        }
     }
 }
 
@@ -271,6 +290,18 @@ static bool comes_by_move(const struct group *group)
     return place != NULL && !was_here;
 }
 
+/* Only a registration tells a disk that returns that its node has made promises without it. */
+static void check_registered(const struct group *group, bool passes)
+{
+    const struct sim_node *node = node_current();
+    if (node->absent_disk != NULL) {
+        has_registered[node->id] |= group->shard->metadata->cluster->is_registered;
+        world_require(!passes || group->topic == NULL || has_registered[node->id],
+                      "group %" PRIu64 ": node %d takes a Raft message on another disk before it "
+                      "has registered", group->id, node->id);
+    }
+}
+
 bool __real_group_loss_lets_pass(struct group *group, const struct raft_message *message);
 bool __wrap_group_loss_lets_pass(struct group *group, const struct raft_message *message);
 
@@ -279,6 +310,7 @@ bool __wrap_group_loss_lets_pass(struct group *group, const struct raft_message 
 bool __wrap_group_loss_lets_pass(struct group *group, const struct raft_message *message)
 {
     bool passes = __real_group_loss_lets_pass(group, message);
+    check_registered(group, passes);
     struct loss *loss = loss_of(node_current()->id, group->id);
     if (passes && loss != NULL && group->recovery.loss != NULL) {
         loss->is_written = true;

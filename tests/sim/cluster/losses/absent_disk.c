@@ -29,7 +29,7 @@ static void bring_back(void *context, uint64_t earlier_losses)
     node->disk = node->absent_disk;
     node->absent_disk = NULL;
     node_mend_disk(node);
-    check_losses_disk_lost(node->id);
+    check_losses_disk_back(node->id);
     copies_bring_back(node);
     limits_note_older_metadata(node);
 }
