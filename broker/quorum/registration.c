@@ -65,13 +65,21 @@ static bool is_known(const struct broker *broker)
     return known->is_cordoned_itself == broker->self.is_cordoned_itself;
 }
 
+static void retry(struct metadata_wait *wait, int16_t error)
+{
+    struct registration *registration = container_of(wait, struct registration, wait);
+    (void)error;
+    if (!atomic_load(&registration->broker->stopping)) {
+        ask(registration);
+    }
+}
+
 static void in_force(struct metadata_wait *wait, int16_t error)
 {
     struct registration *registration = container_of(wait, struct registration, wait);
     if (error != KAFKA_NONE) {
-        return;
-    }
-    if (is_known(registration->broker)) {
+        retry(wait, error); /* the metadata log was closed, as for its repair */
+    } else if (is_known(registration->broker)) {
         registration->broker->ready(registration->broker);
     } else {
         tell_cordon(registration);
@@ -138,15 +146,6 @@ static int16_t read_answer(struct view body, int64_t *epoch)
                                              REGISTRATION_VERSION, body, &response);
     *epoch = response.broker_epoch;
     return status == STATUS_OK ? response.error_code : KAFKA_UNKNOWN_SERVER_ERROR;
-}
-
-static void retry(struct metadata_wait *wait, int16_t error)
-{
-    struct registration *registration = container_of(wait, struct registration, wait);
-    (void)error; /* the wait is only a timer */
-    if (!atomic_load(&registration->broker->stopping)) {
-        ask(registration);
-    }
 }
 
 static void answered(struct controller_call *call, int16_t error, struct view body)
