@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "broker/config/listeners.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/quorum/registration.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/startup.h"
 #include "broker/replica/status.h"
@@ -196,7 +197,8 @@ void first_start_tick(struct metadata_log *log, uint64_t now_ms)
     if (log->first_start != FIRST_START_OVER) {
         go_on(log, now_ms);
     } else if (log->announced && atomic_load(&broker->groups_catching_up) == 0 &&
-               !log->is_completing && log_dir_is_incomplete(broker->log_dir)) {
+               !log->is_completing && log_dir_is_incomplete(broker->log_dir) &&
+               (broker->registration == NULL || registration_epoch(broker->registration) >= 0)) {
         start_completion(log);
     }
 }
