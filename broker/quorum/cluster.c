@@ -186,8 +186,9 @@ enum status cluster_find_voters(struct broker *broker)
     if (status == STATUS_NOT_FOUND) {
         status = search(broker, &now);
         first = now;
-        if (status == STATUS_OK && history_fits(broker, now) != STATUS_OK) {
-            return STATUS_INVALID;
+        enum status fit = status == STATUS_OK ? history_fits(broker, now) : STATUS_OK;
+        if (fit != STATUS_OK) {
+            return fit;
         }
         status = status == STATUS_OK ? quorum_file_write(path, first, now) : status;
     }
