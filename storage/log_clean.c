@@ -514,6 +514,10 @@ static enum status run_renames(struct log_job *job)
         if (deletion->status == STATUS_OK && owner == PARTITION_DIR_FOREIGN) {
             log_warn("log", "Not deleting %s: it belongs to another topic.", deletion->directory);
         }
+        if (deletion->status != STATUS_OK) {
+            log_warn("log", "Cannot delete %s: %s. Retrying at the next start.",
+                     deletion->directory, status_text(deletion->status));
+        }
         if (deletion->status != STATUS_OK || owner != PARTITION_DIR_OWN) {
             continue;
         }
