@@ -52,5 +52,5 @@ void peer_relay_handle(struct request *request)
               VIEW_PRINT(request_principal(request)->user), connection->address,
               wanted.to_broker ? "inter-broker" : "controller", wanted.target_id);
     int32_t correlation_id = request->correlation_id;
-    relay_open(home, take_socket(request), correlation_id, target);
+    relay_open(home, take_socket(request), correlation_id, target, wanted.to_broker);
 }

@@ -132,8 +132,11 @@ const struct peer_link *relay_find_target(const struct shard *shard, int32_t tar
     if (to_broker) {
         return is_dialed(data) && data->place.is_broker ? data : NULL;
     }
+    if (link->place.is_broker) { /* it may have become a voter since the link connected */
+        return link->places.recorded.port != 0 && !link->places.recorded.is_broker ? link : NULL;
+    }
     bool is_listener_known = link->is_to_controller || data != link || is_at_recorded_place(link);
-    return is_listener_known && !link->place.is_broker ? link : NULL;
+    return is_listener_known ? link : NULL;
 }
 
 bool relay_is_host_of(const struct shard *shard, int32_t node, const char *address)
@@ -164,7 +167,7 @@ static bool respond(struct side *sender, int32_t correlation_id)
 }
 
 void relay_open(struct shard *shard, struct transport *transport, int32_t correlation_id,
-                const struct peer_link *target)
+                const struct peer_link *target, bool to_broker)
 {
     static const struct link_purpose purpose = {.logged_in = target_connected,
                                                 .failed = target_failed};
@@ -179,13 +182,16 @@ void relay_open(struct shard *shard, struct transport *transport, int32_t correl
         close_relay(relay);
         return;
     }
-    struct places plain = {.recorded = target->place};
+    bool is_new_voter = !to_broker && target->place.is_broker;
+    struct places plain = {.recorded = is_new_voter ? target->places.recorded : target->place};
     plain.recorded.is_broker = true; /* so that the null `dial` applies */
     plain.recorded.dial = NULL;
     struct peer_link *link =
         link_new_auxiliary(shard, target->node, &plain, &purpose, &relay->dialing);
     link->owner = relay;
-    link_pin(link, target);
+    if (!is_new_voter) {
+        link_pin(link, target);
+    }
 }
 
 void relays_close(struct peers *peers)

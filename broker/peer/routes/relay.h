@@ -1,7 +1,8 @@
 /* The middle of a detour (detour.h): copies bytes between two other nodes.
  *
- * The relay connects only to addresses at which its own links are up, and lends none of its
- * credentials: the two ends run TLS and SASL with each other.
+ * The relay connects only to addresses at which its own links are up, or to the recorded controller
+ * listener of a node to which one is. It lends none of its credentials: the two ends run TLS and
+ * SASL with each other.
  */
 #ifndef OTTLA_BROKER_PEER_ROUTES_RELAY_H
 #define OTTLA_BROKER_PEER_ROUTES_RELAY_H
@@ -26,7 +27,7 @@ bool relay_is_host_of(const struct shard *shard, int32_t node, const char *addre
 
 /* Takes over the detached socket, responds to its PeerRelay, and dials the link's address. */
 void relay_open(struct shard *shard, struct transport *transport, int32_t correlation_id,
-                const struct peer_link *target);
+                const struct peer_link *target, bool to_broker);
 
 /* Closes all relayed connections of a shard. */
 void relays_close(struct peers *peers);
