@@ -27,6 +27,7 @@ enum choice {
     CHOICE_AUTO_JOIN,
     CHOICE_DIRS,
     CHOICE_JOURNAL_DEVICES,
+    CHOICE_EPHEMERAL,
     /* Its settings. */
     CHOICE_MIN_ISR,
     CHOICE_JOURNAL_KIB,
@@ -53,6 +54,8 @@ enum choice {
     CHOICE_TOPIC_NAMES,
     CHOICE_ADMIN_PACE_MS,
     CHOICE_MEMBERS,
+    CHOICE_READERS,
+    CHOICE_RETENTION,
     CHOICE_MOVER,
     CHOICE_BUSY_CLIENTS,
     CHOICE_TRANSACTIONS,
@@ -71,6 +74,7 @@ enum choice {
     CHOICE_FAULT_PACE_MS,
     CHOICE_HURRY,
     CHOICE_LULL,
+    CHOICE_SHAKY_LEADERS,
     CHOICE_FLIPS,
     CHOICE_LOST_WRITES,
     CHOICE_KILL,
@@ -101,6 +105,7 @@ enum choice {
     CHOICE_STALLED_LOGS,
     CHOICE_OLDER_FILE,
     CHOICE_ABSENT_DISK,
+    CHOICE_SNAPSHOT,
     /* Faults during and after its recovery. */
     CHOICE_BROKEN_LINK,
     CHOICE_LAST_FAULT,
@@ -109,8 +114,15 @@ enum choice {
 };
 
 enum quorum_choice { QUORUM_STATIC, QUORUM_ONE_VOTER, QUORUM_DYNAMIC };
+enum retention_choice { RETENTION_NONE, RETENTION_GROUPS, RETENTION_DISK };
+enum lull_choice { LULL_NONE, LULL_CALM, LULL_LOST_MAJORITY, LULL_LOST_CONTROLLERS };
 enum last_stop_choice { LAST_STOP_SIGTERM, LAST_STOP_KILL, LAST_STOP_POWER };
-enum last_fault_choice { LAST_FAULT_NONE, LAST_FAULT_DEAD_NODE, LAST_FAULT_HUNG_DISK };
+enum last_fault_choice {
+    LAST_FAULT_NONE,
+    LAST_FAULT_DEAD_NODE,
+    LAST_FAULT_HUNG_DISK,
+    LAST_FAULT_BROKEN_LINK
+};
 
 /* Draws all choices for this seed. */
 void choices_draw(uint64_t seed);

@@ -100,6 +100,11 @@ void client_later(struct client *client, uint64_t most_ms)
     world_after(1000 + world_random(most_ns + 1), go_on, client, 0);
 }
 
+bool clients_topic_exists(void)
+{
+    return topic_is_made;
+}
+
 void clients_topic_is_made(void)
 {
     topic_is_made = true;

@@ -196,6 +196,7 @@ void members_start(void);
 /* The work topic is there, and so all of its replicas' brokers: before, the coordinators' topic
  * would be made with fewer replicas than it is to have. */
 void clients_topic_is_made(void);
+bool clients_topic_exists(void);
 
 /* Whether it is; else the client is called again later. */
 bool client_may_begin(struct client *client);

@@ -9,6 +9,7 @@
 #include "broker/replica/core/group.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "storage/dirs/partition_dir.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
@@ -409,6 +410,25 @@ static void cut_off_leader(struct sim_node *)
     }
 }
 
+static void disturb_leader(void *context, uint64_t life)
+{
+    struct sim_node *node = context;
+    if (active && node->life == life && world_chance(2)) {
+        pause_node(node);
+    } else if (active && node->life == life) {
+        kill_node(node, world_chance(2));
+    }
+}
+
+void faults_note_election(const struct group *group)
+{
+    if (active && chosen(CHOICE_SHAKY_LEADERS) && strcmp(group->topic_name, WORK_TOPIC) == 0 &&
+        world_chance(8)) {
+        world_after(world_random(1 + world_random(100)) * MS_NS, disturb_leader, node_current(),
+                    node_current()->life);
+    }
+}
+
 /* A node that was cut off may return to a cluster that cannot update its metadata. */
 static void stop_controller(void *context, uint64_t tag)
 {
@@ -516,6 +536,7 @@ static const struct fault_kind {
     {CHOICE_STALLED_LOGS, 4, stall_logs},
     {CHOICE_OLDER_FILE, 8, older_files_inject},
     {CHOICE_ABSENT_DISK, 2, absent_disk_inject},
+    {CHOICE_SNAPSHOT, 2, absent_disk_inject_snapshot},
 };
 
 /* One of the kinds that this run has, by their weights; null if it has none. */
@@ -546,7 +567,7 @@ static void next_fault(void *context, uint64_t tag)
 void faults_start(void)
 {
     dirs_disturb(true);
-    active = true;
+    active = cluster.has_had_faults = true;
     next_fault(NULL, 0);
 }
 
@@ -583,6 +604,23 @@ enum status __wrap_log_dir_each_partition(struct log_dir *dir, partition_visitor
                                           void *context)
 {
     return note_strays(__real_log_dir_each_partition(dir, each, context));
+}
+
+enum status __real_partition_dir_owner(const char *directory, struct uuid topic_id,
+                                       enum partition_dir_owner *owner);
+enum status __wrap_partition_dir_owner(const char *directory, struct uuid topic_id,
+                                       enum partition_dir_owner *owner);
+
+/* So does a log whose owner the log writer cannot read when it is to delete it. */
+enum status __wrap_partition_dir_owner(const char *directory, struct uuid topic_id,
+                                       enum partition_dir_owner *owner)
+{
+    enum status status = __real_partition_dir_owner(directory, topic_id, owner);
+    struct sim_node *node = node_current();
+    if (status != STATUS_OK && !node->is_running) {
+        node->strays_life = node->life;
+    }
+    return status;
 }
 
 void faults_stop(void)

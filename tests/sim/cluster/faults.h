@@ -16,6 +16,10 @@ void faults_stop(void);
 /* Whether faults happen now. */
 bool faults_are_active(void);
 
+/* A replica of the current node has won an election, and may fail before its first commit. */
+struct group;
+void faults_note_election(const struct group *group);
+
 /* Kills the node, perhaps with its power, and starts it a while later. */
 struct sim_node;
 void faults_restart(struct sim_node *node);

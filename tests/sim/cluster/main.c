@@ -4,9 +4,7 @@
  *   sim_cluster [--jobs N] [--plant BUG] [--CHOICE[=VALUE]]... [SEED [COUNT [tell]]]
  *   sim_cluster --unmet [SEED [COUNT]]            runs nothing; fails if two choices never meet
  *   sim_cluster --main [SEED [COUNT [tell]]]      without the scenarios
- *   sim_cluster --links [SEED [COUNT [tell]]]     only the scenario of links/broken_link.h
- *   sim_cluster --full-links [SEED [COUNT [tell]]]  only that of links/full_links.h
- *   sim_cluster --lost-tails [SEED [COUNT [tell]]]  only that of rollback/lost_tails.h
+ *   sim_cluster --full-links [SEED [COUNT [tell]]]  only the scenario of links/full_links.h
  *   sim_cluster --moves [SEED [COUNT [tell]]]     only that of reassignment/stale_leader.h
  *   sim_cluster --late [SEED [COUNT [tell]]]      only that of late/late_node.h
  *   sim_cluster --nodes N [SEED [COUNT [tell]]]   only that of size/large_cluster.h
@@ -48,19 +46,21 @@
 #include "tests/sim/cluster/links/broken_link.h"
 #include "tests/sim/cluster/links/full_links.h"
 #include "tests/sim/cluster/losses/elector.h"
+#include "tests/sim/cluster/losses/lost_controllers.h"
+#include "tests/sim/cluster/losses/lost_majority.h"
 #include "tests/sim/cluster/losses/lost_records.h"
+#include "tests/sim/cluster/losses/readers.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/reassignment/stale_leader.h"
 #include "tests/sim/cluster/remote/sim_store.h"
-#include "tests/sim/cluster/retention/limited_disk.h"
-#include "tests/sim/cluster/retention/waiting_topic.h"
-#include "tests/sim/cluster/rollback/lost_controllers.h"
-#include "tests/sim/cluster/rollback/lost_majority.h"
-#include "tests/sim/cluster/rollback/lost_tails.h"
+#include "tests/sim/cluster/retention/trimmed_topic.h"
 #include "tests/sim/cluster/rollback/rollback.h"
+#include "tests/sim/cluster/rollback/two_histories.h"
+#include "tests/sim/cluster/settings.h"
 #include "tests/sim/cluster/size/large_cluster.h"
 #include "tests/sim/cluster/topics/topic_writer.h"
 #include "tests/sim/cluster/transactions/ledger.h"
+#include "tests/sim/cluster/waits.h"
 #include "tests/sim/cluster/workers.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_clock.h"
@@ -71,27 +71,7 @@ enum {
     MAX_UNMET_PRINTED = 10,
     CALM_MS = 3000,          /* before the first fault */
     AFTER_MS = 500,          /* clients go on for so long after the last one */
-    LIVENESS_MS = 60000      /* after the last one everything must be well again */
 };
-
-static void run_for(uint64_t ms)
-{
-    uint64_t until_ns = world.now_ns + ms * MS_NS;
-    while (world_next(until_ns)) {
-    }
-}
-
-/* Whether it came to be within the time; looks every 100 ms. */
-static bool run_until(bool (*holds)(void), uint64_t most_ms)
-{
-    for (uint64_t ms = 0; ms < most_ms; ms += 100) {
-        if (holds()) {
-            return true;
-        }
-        run_for(100);
-    }
-    return holds();
-}
 
 static bool is_whole(void)
 {
@@ -104,28 +84,15 @@ static bool is_whole(void)
 
 static bool is_over(void)
 {
-    return clients_are_done() && ledger_is_done() && delay_writers_are_done() && importer_is_done();
-}
-
-static void require_soon(bool (*holds)(void), void (*tell)(void), const char *what)
-{
-    if (run_until(holds, LIVENESS_MS)) {
-        return;
-    }
-    world.verbose = true;
-    tell();
-    world_require(false, "%s", what);
-}
-
-static void tell_whole(void)
-{
-    check_is_whole(true);
+    return clients_are_done() && ledger_is_done() && delay_writers_are_done() &&
+           importer_is_done() && readers_are_done();
 }
 
 static void tell_over(void)
 {
     clients_are_done();
     ledger_is_done();
+    readers_are_done();
     check_is_whole(true);
 }
 
@@ -278,6 +245,7 @@ static void finish(void)
         model_check_read(i, model_end_offset(i));
     }
     require_soon(bit_flips_are_repaired, tell_whole, "a corrupt replica is not repaired");
+    require_soon(trimmed_topic_is_done, trimmed_topic_tell, "retention does not delete");
     require_soon(restorer_is_done, tell_whole, "a restore does not end");
     require_soon(delay_model_is_settled, tell_delayed, "a record that is due is not delivered");
     delay_model_pass_time();
@@ -290,6 +258,9 @@ static void finish(void)
         fence_one();
     } else if (chosen(CHOICE_LAST_FAULT) == LAST_FAULT_HUNG_DISK) {
         fence_hung_one();
+    } else if (chosen(CHOICE_LAST_FAULT) == LAST_FAULT_BROKEN_LINK) {
+        network_heal();
+        broken_link_check();
     }
     require_soon(is_whole, tell_whole, "a restore that has waited for its turn does not end");
     check_replicas();
@@ -309,14 +280,20 @@ struct outcome {
     bool has_lost_records;
 };
 
-static bool has_only_lost_tails;
-static bool has_only_links;
 static bool has_only_full_links;
 static bool has_only_moves;
 static bool has_only_late;
 static bool has_only_main;
 static bool only_checks_choices;
 static int large_node_count; /* 0 without --nodes */
+
+static bool accept_from_brokers(struct wire *wire, int place, int from, unsigned port,
+                                struct wire_end *end)
+{
+    world_require(from > cluster.controller_count || port == CONTROLLER_PORT,
+                  "controller %d connects to broker %d", from, place);
+    return node_accept(wire, place, from, port, end);
+}
 
 static void start_cluster(void)
 {
@@ -326,7 +303,7 @@ static void start_cluster(void)
     caching_is_enabled = chosen(CHOICE_CACHING);
     check_start();
     sim_store_start();
-    network_start(node_accept);
+    network_start(accept_from_brokers);
     bool has_one_voter = chosen(CHOICE_QUORUM) == QUORUM_ONE_VOTER;
     int controllers = !chosen(CHOICE_DEDICATED_CONTROLLERS) ? 0 : has_one_voter ? 1 : 3;
     cluster_start(controllers + chosen(CHOICE_BROKERS), chosen(CHOICE_QUORUM) == QUORUM_DYNAMIC,
@@ -335,6 +312,8 @@ static void start_cluster(void)
     cluster.checkpoint_ms = chosen(CHOICE_CHECKPOINT_MS);
     cluster.journal_bytes = (uint64_t)chosen(CHOICE_JOURNAL_KIB) * 1024;
     cluster.memory_bytes = (uint64_t)chosen(CHOICE_MEMORY_KIB) * 1024;
+    cluster.is_ephemeral = chosen(CHOICE_EPHEMERAL);
+    cluster.keeps_topics = chosen(CHOICE_RETENTION) == RETENTION_DISK;
     cluster.shares_groups = chosen(CHOICE_SHARED_GROUPS);
     cluster.joins_itself = cluster.changes_voters && chosen(CHOICE_AUTO_JOIN);
     for (int i = 0; i < cluster.count; i++) {
@@ -361,6 +340,11 @@ static void start_clients(void)
     if (chosen(CHOICE_IMPORTS)) {
         importer_start();
     }
+    if (chosen(CHOICE_READERS)) {
+        readers_start();
+    }
+    trimmed_topic_start();
+    caching_watch_syncs();
     restorer_start();
     topic_writer_start();
     elector_start();
@@ -377,10 +361,15 @@ static void run_faults(void)
         faults_start();
     }
     run_for(half_ms);
-    if (chosen(CHOICE_LULL)) {
+    if (chosen(CHOICE_LULL) != LULL_NONE) {
         faults_stop();
         world_say("the faults pause");
         require_soon(check_all_are_led, tell_whole, "a partition stays offline in a lull");
+        if (chosen(CHOICE_LULL) == LULL_LOST_MAJORITY) {
+            lost_majority_inject();
+        } else if (chosen(CHOICE_LULL) == LULL_LOST_CONTROLLERS) {
+            lost_controllers_inject();
+        }
         faults_start();
     }
     run_for(half_ms);
@@ -400,6 +389,8 @@ static struct outcome run(uint64_t seed, bool tell)
     struct outcome outcome = {world.trace, model_acked_count(), world.now_ns, world.events_run,
                               lost_records_count() > 0};
     clients_end();
+    readers_end();
+    trimmed_topic_end();
     elector_end();
     older_files_end();
     cluster_end();
@@ -460,9 +451,8 @@ static bool *flag_of(const char *option)
         const char *name;
         bool *flag;
     } flags[] = {
-        {"--links", &has_only_links},       {"--full-links", &has_only_full_links},
-        {"--moves", &has_only_moves},       {"--lost-tails", &has_only_lost_tails},
-        {"--late", &has_only_late},         {"--unmet", &only_checks_choices},
+        {"--full-links", &has_only_full_links}, {"--moves", &has_only_moves},
+        {"--late", &has_only_late},             {"--unmet", &only_checks_choices},
         {"--main", &has_only_main},
     };
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
@@ -536,21 +526,11 @@ static bool compares; /* two runs of the first three */
 /* Each of them for some seeds. */
 static void run_scenarios(uint64_t seed)
 {
-    if (choices_chance(seed, "lost tails", 3)) {
-        lost_tails_run(seed, tells);
-    }
-    broken_link_run(seed, tells);
-    waiting_topic_run(seed, tells);
-    limited_disk_run(seed, tells);
     rollback_run(seed, tells);
-    lost_majority_run(seed, tells);
-    lost_controllers_run(seed, tells);
+    two_histories_run(seed, tells);
     stale_leader_run(seed, false, tells);
     if (choices_chance(seed, "late node", 6)) {
         late_node_run(seed, tells);
-    }
-    if (chosen(CHOICE_CACHING)) {
-        power_cut_run(seed, tells);
     }
 }
 
@@ -576,14 +556,6 @@ static void run_one(uint64_t number, struct tally *tally)
     if (has_only_moves) {
         stale_leader_run(seed, true, tells);
         tally->virtual_ns += world.now_ns;
-        return;
-    }
-    if (has_only_lost_tails) {
-        lost_tails_run(seed, tells);
-        return;
-    }
-    if (has_only_links) {
-        broken_link_run(seed, tells);
         return;
     }
     if (!has_only_main) {

@@ -22,6 +22,7 @@ struct cut {
 
 struct column {
     struct growing cuts; /* struct cut */
+    size_t reused_cuts;
     struct cell *cells;
     int64_t count;
     int64_t capacity;
@@ -105,14 +106,29 @@ size_t model_cut_count(int partition)
     return columns[partition].cuts.count;
 }
 
-int64_t model_cut_offset(int partition, size_t skipped)
+void model_append(int partition)
 {
-    const struct growing *cuts = &columns[partition].cuts;
+    columns[partition].reused_cuts = model_cut_count(partition);
+}
+
+size_t model_reused_cut_count(int partition)
+{
+    return columns[partition].reused_cuts;
+}
+
+int64_t model_lowest_cut(int partition, size_t from, size_t to)
+{
     int64_t offset = INT64_MAX;
-    for (size_t i = skipped; i < cuts->count; i++) {
-        offset = min_i64(offset, ((const struct cut *)growing_at(cuts, i))->offset);
+    for (size_t i = from; i < to; i++) {
+        const struct cut *cut = growing_at(&columns[partition].cuts, i);
+        offset = min_i64(offset, cut->offset);
     }
     return offset;
+}
+
+int64_t model_cut_offset(int partition, size_t skipped)
+{
+    return model_lowest_cut(partition, skipped, model_cut_count(partition));
 }
 
 static bool may_be_lost(int partition, int64_t offset, uint64_t serial)

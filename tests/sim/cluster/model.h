@@ -33,6 +33,13 @@ size_t model_cut_count(int partition);
 /* The lowest offset of the cuts after the first `skipped` ones; INT64_MAX if there is none. */
 int64_t model_cut_offset(int partition, size_t skipped);
 
+/* The same, of the cuts with the numbers from `from` to just below `to`. */
+int64_t model_lowest_cut(int partition, size_t from, size_t to);
+
+/* A new batch is committed, so the cuts so far have given an offset to a second record. */
+void model_append(int partition);
+size_t model_reused_cut_count(int partition);
+
 /* Offsets below are known to be read by the caller: every acknowledged record among them was. */
 void model_check_read(int partition, int64_t end_offset);
 

@@ -16,6 +16,7 @@
 #include "broker/replica/core/group.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/server/disk_watchdog.h"
 #include "broker/server/storage_watch.h"
@@ -48,6 +49,18 @@ struct sim_node *node_current(void)
 struct sim_node *node_find(int32_t id)
 {
     return id >= 1 && id <= cluster.count ? &cluster.nodes[id - 1] : NULL;
+}
+
+struct partition *node_replica(const struct sim_node *node, const char *topic, int partition)
+{
+    const struct topic_image *image =
+        node->broker != NULL ? metadata_topic(node->broker->shards[0].metadata, view_text(topic))
+                             : NULL;
+    if (image == NULL) {
+        return NULL;
+    }
+    uint64_t id = topic_image_group(image, partition)->id;
+    return replicas_partition(broker_shard_of(node->broker, id)->replicas, id, partition);
 }
 
 static void enter(struct sim_node *node)

@@ -11,6 +11,7 @@
 #include "tests/sim/cluster/late/lateness.h"
 #include "tests/sim/cluster/network.h"
 
+struct partition;
 struct sim_disk;
 struct shard_timer;
 
@@ -81,6 +82,7 @@ struct sim_node {
     int64_t wall_ahead_ms;
     struct sim_disk *disk;
     struct sim_disk *absent_disk; /* losses/absent_disk.h; null as a rule */
+    bool is_disk_copied;          /* that one is a volume snapshot */
     void (*torn)(void *context, uint64_t life); /* its power went while it wrote */
     struct sim_loop loops[SHARDS_MAX];
     int loop_count;
@@ -101,7 +103,9 @@ struct cluster {
     bool has_one_voter;          /* and never another one: the others are brokers around it */
     bool joins_itself;           /* who does not vote asks for it (controller.quorum.auto.join) */
     bool is_ephemeral;           /* ottla.log.dir.ephemeral */
+    bool keeps_topics;           /* log.retention.ms=-1 */
     bool shares_groups;          /* partitions that are added join existing partition groups */
+    bool has_had_faults;
     int added_partitions;        /* that were asked for, in the work topic */
     int64_t first_batch_ms;      /* of the metadata log; 0 until it is committed */
 };
@@ -119,6 +123,9 @@ void cluster_end(void);
 
 /* The node of this id, or null. */
 struct sim_node *node_find(int32_t id);
+
+/* Its replica of a partition; null if it is down or has none. */
+struct partition *node_replica(const struct sim_node *node, const char *topic, int partition);
 
 /* Starts the node's process. */
 void node_start(struct sim_node *node);

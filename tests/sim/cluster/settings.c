@@ -26,7 +26,7 @@
 
 #define CLUSTER_ID "c2ltdWxhdGVkQ2x1c3Rlcg"
 
-enum { LINE = 200, OWN = 21, ADMITTED_MOST = 2000 };
+enum { LINE = 200, OWN = 22, ADMITTED_MOST = 2000 };
 
 static const char *const fixed[] = {
     "cluster.id=" CLUSTER_ID, "offsets.topic.num.partitions=4",
@@ -135,6 +135,8 @@ void settings_make(struct sim_node *node)
              cluster.checkpoint_ms > 0 ? cluster.checkpoint_ms : 5000);
     snprintf(own[19], LINE, "default.replication.factor=%d", replication_factor);
     snprintf(own[20], LINE, "ottla.log.dir.ephemeral=%s", cluster.is_ephemeral ? "true" : "false");
+    snprintf(own[21], LINE, "%s",
+             cluster.keeps_topics ? "log.retention.ms=-1" : "log.cleanup.policy=delete");
     for (int i = 0; i < FIXED; i++) {
         overrides[i] = fixed[i];
     }

@@ -3,11 +3,16 @@
 
 #include <inttypes.h>
 
+#include "broker/replica/caching/cache_state.h"
+#include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/multi_entry.h"
+#include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/losses/limits.h"
 #include "tests/sim/cluster/world.h"
+
+enum { FLUSH_MS = 1000 };
 
 bool caching_is_enabled;
 
@@ -40,6 +45,37 @@ bool caching_lose_tail(struct sim_node *node)
     node->lost_tail = true;
     copies_destroy(node, ALL_DIRS, DESTROYED_PAGE_CACHE);
     return true;
+}
+
+static void require_synced(void *context, uint64_t index)
+{
+    const struct sim_node *node = context;
+    const struct group *group = node_replica(node, WORK_TOPIC, 0)->group;
+    world_require(group->cache == NULL || group->cache->durable_index >= index ||
+                      group->checkpoint.marked_index >= index,
+                  "node %d has not synced entry %" PRIu64 " within flush.ms", node->id, index);
+}
+
+static void watch_syncs(void *context, uint64_t commit)
+{
+    if (cluster.has_had_faults || clients_are_stopping()) {
+        return;
+    }
+    if (context != NULL && node_replica(context, WORK_TOPIC, 0) != NULL) {
+        require_synced(context, commit);
+    }
+    struct sim_node *node = node_find(client_any_node());
+    const struct partition *replica = node_replica(node, WORK_TOPIC, 0);
+    bool leads = replica != NULL && replica->group->leads;
+    world_after((uint64_t)(leads ? FLUSH_MS : FLUSH_MS / 20) * MS_NS, watch_syncs,
+                leads ? node : NULL, leads ? replica->group->applied_index : 0);
+}
+
+void caching_watch_syncs(void)
+{
+    if (caching_is_enabled) {
+        watch_syncs(NULL, 0);
+    }
 }
 
 // NOLINTBEGIN(bugprone-reserved-identifier)

@@ -1,7 +1,6 @@
 /* Write caching in simulated clusters.
  *
- * In a main run with caching, any nodes may lose their page caches (losses/copies.h). A scenario
- * of its own checks that a power cut of all nodes takes no more than the last second. */
+ * In a main run with caching, any nodes may lose their page caches (losses/copies.h). */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_CACHING_CACHING_H
 #define OTTLA_TESTS_SIM_CLUSTER_CACHING_CACHING_H
 
@@ -16,7 +15,7 @@ bool caching_lose_tail(struct sim_node *node);
 /* Whether the node has lost its page cache, and some replica has not caught up since. */
 bool caching_lacks_tail(struct sim_node *node);
 
-/* Runs the scenario. No other world may exist. */
-void power_cut_run(uint64_t seed, bool verbose);
+/* Until the first fault, every cached entry must be synced within flush.ms. */
+void caching_watch_syncs(void);
 
 #endif

@@ -27,14 +27,17 @@
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/delay/delay_model.h"
 #include "tests/sim/cluster/checks/check_removals.h"
+#include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/retention/trimmed_topic.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/voters.h"
 #include "tests/sim/cluster/world.h"
 
-enum { MEMBERS_MAX = 2 * NODES_MAX };
+enum { MEMBERS_MAX = 2 * NODES_MAX, MIN_HIGH_ID = 1 << 16 };
 
 /* Who led a group in a term. */
 struct term_leader {
@@ -52,8 +55,25 @@ struct term_leader {
 };
 
 static struct term_leader *leaders;
-static struct term_leader **last_seen; /* that was seen of each group, whose ids are dense */
+static struct term_leader **last_seen; /* by check_slot_of */
 static size_t last_seen_count;
+
+static struct growing high_ids = {.item_bytes = sizeof(uint64_t)};
+
+size_t check_slot_of(uint64_t group)
+{
+    if (group < MIN_HIGH_ID) {
+        return 2 * group;
+    }
+    size_t at = 0;
+    while (at < high_ids.count && *(uint64_t *)growing_at(&high_ids, at) != group) {
+        at++;
+    }
+    if (at == high_ids.count) {
+        *(uint64_t *)growing_add(&high_ids) = group;
+    }
+    return 2 * at + 1;
+}
 
 void check_start(void)
 {
@@ -81,6 +101,7 @@ void check_end(void)
     free(last_seen);
     last_seen = NULL;
     last_seen_count = 0;
+    growing_forget(&high_ids);
 }
 
 static const struct group *group_on(const struct sim_node *node, uint64_t id)
@@ -223,6 +244,7 @@ static struct term_leader *new_leader(const struct sim_node *node, const struct 
     leader->commit = raft_commit_index(group->raft);
     note_members(group, leader);
     check_members_elected(group);
+    faults_note_election(group);
     HASH_ADD(hh, leaders, key, sizeof leader->key, leader);
     world_say("group %" PRIu64 ": node %d leads term %" PRIu64, group->id, node->id,
               leader->key.term);
@@ -234,13 +256,14 @@ static struct term_leader *new_leader(const struct sim_node *node, const struct 
 static struct term_leader *find_leader(const struct group *group)
 {
     uint64_t term = raft_term(group->raft);
-    if (group->id >= last_seen_count) {
-        size_t count = (size_t)group->id * 2 + 16;
+    size_t slot = check_slot_of(group->id);
+    if (slot >= last_seen_count) {
+        size_t count = slot * 2 + 16;
         last_seen = memory_resize(last_seen, count, sizeof *last_seen);
         memset(last_seen + last_seen_count, 0, (count - last_seen_count) * sizeof *last_seen);
         last_seen_count = count;
     }
-    struct term_leader *known = last_seen[group->id];
+    struct term_leader *known = last_seen[slot];
     if (known == NULL || known->key.term != term ||
         known->key.unclean_term != raft_unclean_term(group->raft)) {
         struct term_leader probe;
@@ -259,7 +282,7 @@ static void note_leader(const struct sim_node *node, const struct group *group)
     if (known == NULL) {
         known = new_leader(node, group);
     }
-    last_seen[group->id] = known;
+    last_seen[check_slot_of(group->id)] = known;
     world_require(known->node == node->id, "group %" PRIu64 " has two leaders in term %" PRIu64
                   ": nodes %d and %d", group->id, known->key.term, known->node, node->id);
     check_commit(group, known);
@@ -543,6 +566,9 @@ static void compare_logs(const struct partition *a, const struct partition *b)
     if (strcmp(topic_log_name(a->group), DELAY_TOPIC) == 0 && delay_model_trims() &&
         log_role_of(a->number) == LOG_RECORDS) {
         return; /* each replica applies retention by itself */
+    }
+    if (strcmp(topic_log_name(a->group), TRIMMED_TOPIC) == 0) {
+        return; /* likewise */
     }
     world_require(partition_log_start(a->log) == partition_log_start(b->log),
                   "%s-%d begins at %" PRId64 " and %" PRId64, topic_log_name(a->group), a->number,

@@ -9,6 +9,7 @@
 #define OTTLA_TESTS_SIM_CLUSTER_CHECKS_CHECK_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/view.h"
@@ -17,6 +18,9 @@ struct group;
 struct journal_op;
 struct partition;
 struct raft_message;
+
+/* A small number for a partition group, to index arrays. Ids jump after `ottla recover`. */
+size_t check_slot_of(uint64_t group);
 
 /* Nothing is known yet; and forgets it again. */
 void check_start(void);
@@ -34,6 +38,14 @@ bool check_may_have(int32_t node, uint64_t group, uint64_t index);
 
 /* The highest log end that a partition of the work topic has had. */
 int64_t check_committed_end(int partition);
+
+/* Where it ends now, and the leader epoch of its last batch; -1 without one. */
+struct committed_tail {
+    int64_t end_offset;
+    int32_t epoch;
+};
+
+struct committed_tail check_committed_tail(int partition);
 
 /* The replica begins to lead: it has every committed batch, or may have lost it. */
 void check_batches_lead(const struct group *group);

@@ -34,6 +34,7 @@ struct committed {
     uint32_t crc;
     uint32_t length;
     int32_t node;
+    bool is_marker;
 };
 
 /* The next sequence of a producer that has written to a partition of the work topic. */
@@ -51,13 +52,14 @@ struct history {
     struct log_key key;
     struct growing batches;   /* struct committed, by rising offset */
     struct growing sequences; /* struct sequence */
-    int32_t lost_epoch;       /* the latest of any lost batch */
+    int32_t lost_epoch;       /* the latest of any lost record that consumers read */
     bool awaits_event;        /* it has lost batches, and no leader has written since */
     UT_hash_handle hh;
 };
 
 static struct history *histories;
 static int64_t committed_ends[MODEL_PARTITIONS]; /* the highest ever */
+static const struct history *work_histories[MODEL_PARTITIONS];
 
 int64_t check_committed_end(int partition)
 {
@@ -76,6 +78,7 @@ void check_batches_forget(void)
         history = next;
     }
     memset(committed_ends, 0, sizeof committed_ends);
+    memset((void *)work_histories, 0, sizeof work_histories);
 }
 
 static struct history *history_of(const struct partition *partition)
@@ -94,6 +97,16 @@ static struct history *history_of(const struct partition *partition)
 static struct committed *batch_at(const struct history *history, size_t place)
 {
     return growing_at(&history->batches, place);
+}
+
+struct committed_tail check_committed_tail(int partition)
+{
+    const struct history *history = work_histories[partition];
+    if (history == NULL || history->batches.count == 0) {
+        return (struct committed_tail){0, -1};
+    }
+    const struct committed *last = batch_at(history, history->batches.count - 1);
+    return (struct committed_tail){last->last_offset + 1, last->epoch};
 }
 
 /* The place of the first batch that does not begin before the offset: near the end mostly. */
@@ -128,8 +141,13 @@ static void lose_from(const struct partition *partition, struct history *history
                   ", and %s",
                   topic_log_name(partition->group), partition->number, first.base_offset,
                   node_current()->id, how, first.node, first.index, reason);
-    history->batches.count = place;
-    history->lost_epoch = last.epoch > history->lost_epoch ? last.epoch : history->lost_epoch;
+    while (history->batches.count > place) {
+        const struct committed *lost = batch_at(history, history->batches.count - 1);
+        if (!lost->is_marker && lost->epoch > history->lost_epoch) {
+            history->lost_epoch = lost->epoch;
+        }
+        history->batches.count--;
+    }
     history->awaits_event = true;
     for (size_t i = 0; i < history->sequences.count; i++) {
         ((struct sequence *)growing_at(&history->sequences, i))->next = ANY_SEQUENCE;
@@ -243,6 +261,10 @@ static void note_new(const struct partition *partition, struct history *history,
     if (!is_tier_log && strcmp(topic_log_name(group), WORK_TOPIC) == 0) {
         int64_t *end = &committed_ends[partition->number];
         *end = max_i64(*end, batch_last_offset(header) + 1);
+        work_histories[partition->number] = history;
+        if (group->leads) {
+            model_append(partition->number);
+        }
         if (header->producer_id >= 0) {
             note_sequence(history, header);
         }
@@ -269,7 +291,8 @@ static void note_batch(const struct partition *partition, struct view batch)
                                   header.leader_epoch,
                                   crc32c(batch),
                                   (uint32_t)batch.length,
-                                  node_current()->id};
+                                  node_current()->id,
+                                  batch_has(&header, BATCH_CONTROL)};
     world_note(own.crc);
     if (place < history->batches.count &&
         batch_at(history, place)->base_offset == own.base_offset) {
@@ -298,7 +321,7 @@ enum status __wrap_partition_log_append(struct partition_log *log, struct slice 
                                         int64_t now_ms)
 {
     const struct partition *partition = owner_of(log);
-    if (partition != NULL && !scenario.logs_may_differ) {
+    if (partition != NULL && !scenario.logs_may_differ && !copies_is_given_up(partition->group)) {
         note_batch(partition, slice_view(batch));
     }
     return __real_partition_log_append(log, batch, now_ms);

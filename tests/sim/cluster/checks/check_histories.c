@@ -1,4 +1,4 @@
-/* Without a rollback or a loss, each log has one history, and no node may conclude otherwise. */
+/* Without a rollback or lost files, each log has one history, and no node may conclude otherwise. */
 #include <string.h>
 
 #include "broker/peer/histories.h"
@@ -6,6 +6,7 @@
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/corruption/bit_flips.h"
 #include "tests/sim/cluster/dirs.h"
+#include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/losses/elector.h"
 #include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
@@ -52,7 +53,8 @@ void check_histories(const struct sim_node *node)
         return;
     }
     world_require(
-        scenario.logs_may_differ || lost_records_count() > 0 || elector_has_acted() ||
+        scenario.logs_may_differ || elector_has_acted() ||
+            (lost_records_count() > 0 && copies_lost_files()) ||
             (atomic_load(&node->broker->diverged_groups) == 0 && !has_diverged_copy(node)),
         "node %d takes one of its replicas for diverged", node->id);
     for (int i = 0; i < cluster.count; i++) {

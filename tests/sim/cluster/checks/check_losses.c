@@ -294,7 +294,7 @@ static bool comes_by_move(const struct group *group)
 static void check_registered(const struct group *group, bool passes)
 {
     const struct sim_node *node = node_current();
-    if (node->absent_disk != NULL) {
+    if (node->absent_disk != NULL && !node->is_disk_copied) {
         has_registered[node->id] |= group->shard->metadata->cluster->is_registered;
         world_require(!passes || group->topic == NULL || has_registered[node->id],
                       "group %" PRIu64 ": node %d takes a Raft message on another disk before it "

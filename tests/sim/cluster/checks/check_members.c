@@ -27,7 +27,7 @@ struct history {
     size_t capacity;
 };
 
-static struct history *histories; /* by group, whose ids are dense */
+static struct history *histories; /* by check_slot_of */
 static size_t history_count;
 
 /* Whatever the order in which they are listed. */
@@ -47,13 +47,14 @@ static uint64_t checksum(const struct group *group)
 
 static struct history *history_of(uint64_t group)
 {
-    if (group >= history_count) {
-        size_t count = (size_t)group * 2 + 16;
+    size_t slot = check_slot_of(group);
+    if (slot >= history_count) {
+        size_t count = slot * 2 + 16;
         histories = memory_resize(histories, count, sizeof *histories);
         memset(histories + history_count, 0, (count - history_count) * sizeof *histories);
         history_count = count;
     }
-    return &histories[group];
+    return &histories[slot];
 }
 
 /* The latest change up to the index; null: none is known. */

@@ -9,6 +9,7 @@
 #include "broker/replica/core/topic_logs.h"
 #include "storage/log_content.h"
 #include "tests/sim/cluster/growing.h"
+#include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
@@ -235,7 +236,8 @@ void __wrap_group_open(struct shard *shard, const struct group_start *start, str
 void __wrap_group_open(struct shard *shard, const struct group_start *start, struct group **out)
 {
     __real_group_open(shard, start, out);
-    if (group_is_online(*out) && (*out)->recovery.loss == NULL && !scenario.logs_may_differ) {
+    if (group_is_online(*out) && (*out)->recovery.loss == NULL && !scenario.logs_may_differ &&
+        !copies_is_given_up(*out)) {
         each_log_of(*out, check_log_end);
     }
 }

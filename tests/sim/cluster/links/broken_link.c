@@ -1,26 +1,29 @@
-/* The checks use only what a client sees: Metadata responses and acknowledgements. */
+/* The checks use what a client sees: Metadata responses, and the leaders' acknowledgements. */
 #include "tests/sim/cluster/links/broken_link.h"
 
 #include <string.h>
 
 #include "broker/peer/liveness.h"
+#include "messages/errors.h"
 #include "messages/metadata.h"
-#include "tests/sim/cluster/checks/check.h"
-#include "tests/sim/cluster/choices.h"
-#include "tests/sim/cluster/rollback/scenario.h"
-#include "tests/sim/cluster/settings.h"
+#include "messages/produce.h"
+#include "protocol/records.h"
+#include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/transactions/ledger.h"
+#include "tests/sim/cluster/waits.h"
 #include "tests/sim/cluster/world.h"
 
-enum { SETTLE_MS = 15000, OBSERVATIONS = 10 };
+enum { PLACE = LEDGER_FIRST_PLACE - 10, SETTLE_MS = 15000, OBSERVATIONS = 10, PACE_MS = 1500 };
 
 struct client_view {
     int32_t broker_count;
-    int32_t leaders[PARTITIONS];
-    int32_t epochs[PARTITIONS];
+    int32_t leaders[MODEL_PARTITIONS];
+    int32_t epochs[MODEL_PARTITIONS];
 };
 
+static struct caller caller;
 static struct client_view seen;
-static int acknowledged_count;
 
 void broken_link_cut(void)
 {
@@ -32,35 +35,21 @@ void broken_link_cut(void)
               network.cut[to][from]);
 }
 
-static bool accept_from_brokers(struct wire *wire, int place, int from, unsigned port,
-                                struct wire_end *end)
+static void call(int node, enum api_key api, const void *request, answered *done)
 {
-    world_require(from > cluster.controller_count || port == CONTROLLER_PORT,
-                  "controller %d connects to broker %d", from, place);
-    return node_accept(wire, place, from, port, end);
-}
-
-static void acknowledged(int64_t offset)
-{
-    (void)offset;
-    acknowledged_count++;
-}
-
-static void pass(int ms)
-{
-    for (int i = 0; i < ms / STEP_MS || caller_waits(&scenario.caller); i++) {
-        scenario_step();
+    caller_ask(&caller, node, api, 9, request, done);
+    while (caller_waits(&caller)) {
+        run_for(1);
     }
 }
 
-static void described(void *owner, const void *message)
+static void described(void *, const void *message)
 {
     const struct metadata_response *response = message;
-    (void)owner;
-    world_require(response != NULL && response->topics[0].partitions_count == PARTITIONS,
-                  "node %d does not describe the topic", scenario.caller.node);
+    world_require(response != NULL && response->topics[0].partitions_count >= MODEL_PARTITIONS,
+                  "node %d does not describe the topic", caller.node);
     seen.broker_count = response->brokers_count;
-    for (int i = 0; i < PARTITIONS; i++) {
+    for (int i = 0; i < MODEL_PARTITIONS; i++) {
         seen.leaders[i] = response->topics[0].partitions[i].leader_id;
         seen.epochs[i] = response->topics[0].partitions[i].leader_epoch;
     }
@@ -68,46 +57,70 @@ static void described(void *owner, const void *message)
 
 static struct client_view view_of(int node)
 {
-    struct metadata_request_metadata_request_topic topic = {.name = VIEW_LITERAL(TOPIC)};
+    struct metadata_request_metadata_request_topic topic = {.name = VIEW_LITERAL(WORK_TOPIC)};
     const struct metadata_request request = {.topics = &topic, .topics_count = 1};
-    caller_ask(&scenario.caller, node, API_METADATA, 9, &request, described);
-    pass(0);
+    call(node, API_METADATA, &request, described);
     return seen;
+}
+
+static void produced(void *, const void *message)
+{
+    const struct produce_response *response = message;
+    world_require(response != NULL &&
+                      response->responses[0].partition_responses[0].error_code == KAFKA_NONE,
+                  "node %d takes no write", caller.node);
+}
+
+static void produce(int partition, int leader)
+{
+    struct batch_builder builder;
+    struct buffer bytes = {0};
+    const uint64_t serial = client_new_serial();
+    batch_builder_start(&builder);
+    batch_builder_add(&builder, client_time_ms(), VIEW_NULL,
+                      (struct view){(const uint8_t *)&serial, sizeof serial}, NULL, 0);
+    batch_builder_finish(&builder, 0, &bytes);
+    struct produce_request_partition_produce_data part = {.index = partition,
+                                                          .records.bytes = buffer_view(&bytes)};
+    struct produce_request_topic_produce_data topic = {
+        .name = VIEW_LITERAL(WORK_TOPIC), .partition_data = &part, .partition_data_count = 1};
+    const struct produce_request request = {
+        .acks = -1, .timeout_ms = 500, .topic_data = &topic, .topic_data_count = 1};
+    call(leader, API_PRODUCE, &request, produced);
+    buffer_free(&bytes);
 }
 
 static void observe(const struct client_view *expected)
 {
     for (int node = cluster.controller_count + 1; node <= cluster.count; node++) {
         const struct client_view view = view_of(node);
-        world_require(view.broker_count == cluster.count - cluster.controller_count,
-                      "node %d lists %d brokers", node, view.broker_count);
+        world_require(view.broker_count == cluster_broker_count(), "node %d lists %d brokers", node,
+                      view.broker_count);
         world_require(memcmp(&view, expected, sizeof view) == 0,
-                      "node %d names other leaders or epochs: %d, %d, %d", node, view.leaders[0],
-                      view.leaders[1], view.leaders[2]);
+                      "node %d names other leaders or epochs", node);
     }
-    for (int i = 0; i < PARTITIONS; i++) {
-        int before = acknowledged_count;
+    for (int i = 0; i < MODEL_PARTITIONS; i++) {
         world_require(expected->leaders[i] > 0, "partition %d has no leader", i);
-        scenario_produce(i, node_find(expected->leaders[i]));
-        pass(0);
-        world_require(acknowledged_count > before, "partition %d takes no write", i);
+        produce(i, expected->leaders[i]);
     }
 }
 
-static void run_round(void)
+static bool are_links_direct(void)
 {
-    scenario_work(80, true);
-    scenario_settle();
-    pass((int)world_random(4000)); /* partition groups may quiesce */
-    broken_link_cut();
-    scenario_work(world_chance(2) ? 1 : 60, false);
-    if (!cluster.has_one_voter && !cluster.changes_voters && world_chance(2)) {
-        struct sim_node *node = &cluster.nodes[world_random((uint64_t)cluster.count)];
-        pass((int)world_random(8000));
-        node_kill(node, world_chance(2));
-        node_start(node);
+    bool are_direct = true;
+    for (int i = 0; i < cluster.count; i++) {
+        are_direct = are_direct && cluster.nodes[i].broker->liveness->relayed_links == 0;
     }
-    pass(SETTLE_MS);
+    return are_direct;
+}
+
+void broken_link_check(void)
+{
+    caller_start(&caller, PLACE, NULL);
+    caller.is_patient = true;
+    run_for(world_random(4000)); /* partition groups may quiesce */
+    broken_link_cut();
+    run_for(SETTLE_MS);
     const struct client_view expected = view_of(cluster.count);
     for (int i = 0; i < 2 * OBSERVATIONS; i++) {
         if (i == OBSERVATIONS) {
@@ -115,39 +128,7 @@ static void run_round(void)
             network_heal();
         }
         observe(&expected);
-        pass(1500);
+        run_for(PACE_MS);
     }
-    scenario_settle();
-    for (int i = 0; i < cluster.count; i++) {
-        world_require(cluster.nodes[i].broker->liveness->relayed_links == 0,
-                      "node %d does not return to the direct path", i + 1);
-    }
-}
-
-static void run_cluster(void)
-{
-    bool has_one_voter = world_chance(3);
-    int controllers = world_chance(2) ? 0 : has_one_voter ? 1 : 2 + (int)world_random(2);
-    int brokers = (controllers > 0 ? 2 : 3) + (int)world_random(2);
-    bool changes_voters = controllers == 0 && !has_one_voter && world_chance(3);
-    cluster_start(controllers + brokers, changes_voters, has_one_voter, world.seed);
-    cluster.controller_count = controllers;
-    network.accept = accept_from_brokers;
-    scenario.replication_factor = brokers == 2 || world_chance(2) ? 2 : 3;
-    scenario.acknowledged = acknowledged;
-    scenario.caller.is_patient = true;
-    world_say("%d controllers, %d brokers, %d replicas", controllers, brokers,
-              scenario.replication_factor);
-    for (int i = 0; i < cluster.count; i++) {
-        node_start(&cluster.nodes[i]);
-    }
-    scenario_settle();
-    run_round();
-}
-
-void broken_link_run(uint64_t seed, bool verbose)
-{
-    if (chosen(CHOICE_MIN_ISR) == 1 && choices_chance(seed, "broken link", 4)) {
-        scenario_run(seed, verbose, run_cluster);
-    }
+    require_soon(are_links_direct, tell_whole, "a node does not return to the direct path");
 }

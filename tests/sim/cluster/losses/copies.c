@@ -8,6 +8,7 @@
 #include "base/min_max.h"
 #include "broker/replica/caching/cache_state.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/growing.h"
 #include "tests/sim/cluster/node.h"
 
@@ -20,14 +21,18 @@ struct copy {
     uint64_t held_aside; /* on its absent disk */
     uint64_t aside_term;
     uint64_t checkpointed;
+    uint64_t away_term; /* the latest, when the operator gave up on its node */
     int dir;
     bool exists;
     bool is_destroyed; /* and has not caught up since */
     bool has_rejoined; /* it has run since, and is not recovering */
     bool is_empty;     /* since it lost its disk, and until it leads or has caught up */
+    bool is_away;      /* the next unclean election may pass over it */
+    bool is_given_up;  /* one has, and it still has its own history */
 };
 
 struct copies {
+    struct copies *next;
     struct copy on[NODES_MAX + 1];
     uint64_t destroyed_index; /* the highest one of which a fault has destroyed a copy */
     uint64_t latest_term;     /* with the unclean term in the upper half */
@@ -36,18 +41,23 @@ struct copies {
     bool were_destroyed;
 };
 
-static struct growing groups = {.item_bytes = sizeof(struct copies *)}; /* by id */
+static struct growing groups = {.item_bytes = sizeof(struct copies *)}; /* by check_slot_of */
+static struct copies *first_copies;
 
 static uint64_t metadata_commit;
+static bool has_lost_files;
 
 static struct copies *copies_of(uint64_t id)
 {
-    while (groups.count <= id) {
+    size_t at = check_slot_of(id);
+    while (groups.count <= at) {
         *(struct copies **)growing_add(&groups) = NULL;
     }
-    struct copies **slot = growing_at(&groups, id);
+    struct copies **slot = growing_at(&groups, at);
     if (*slot == NULL) {
         *slot = memory_new_zero(1, sizeof **slot);
+        (*slot)->next = first_copies;
+        first_copies = *slot;
     }
     return *slot;
 }
@@ -58,7 +68,9 @@ void copies_forget(void)
         free(*(struct copies **)growing_at(&groups, i));
     }
     growing_forget(&groups);
+    first_copies = NULL;
     metadata_commit = 0;
+    has_lost_files = false;
 }
 
 static uint64_t term_of(const struct group *group)
@@ -108,7 +120,10 @@ void copies_note(const struct group *group)
     const struct sim_node *node = node_current();
     struct copy *copy = &copies->on[node->id];
     /* It keeps the logs of its checkpoint, but an election cannot weigh those of several. */
-    bool is_recovering = group->recovery.loss != NULL && group_is_replicated(group);
+    const struct partition_group *place = group_place(group);
+    bool has_others = group_is_replicated(group) || (place != NULL && partition_group_moves(place));
+    bool is_recovering = group->recovery.loss != NULL && has_others;
+    copy->is_given_up = copies_is_given_up(group);
     copy->has_rejoined = group->recovery.loss == NULL;
     if (!copy->has_rejoined && raft_last_index(group->raft) == 0 &&
         (node->lost_disk || node->has_had_loss || node->broker->has_older_disk)) {
@@ -139,10 +154,9 @@ void copies_remove(uint64_t group)
 
 void copies_destroy(const struct sim_node *node, int dir, enum destroyed what)
 {
-    for (uint64_t id = 0; id < groups.count; id++) {
-        struct copies *copies = *(struct copies **)growing_at(&groups, id);
-        struct copy *copy = copies != NULL ? &copies->on[node->id] : NULL;
-        if (copy == NULL || !copy->exists || (dir != ALL_DIRS && copy->dir != dir)) {
+    for (struct copies *copies = first_copies; copies != NULL; copies = copies->next) {
+        struct copy *copy = &copies->on[node->id];
+        if (!copy->exists || (dir != ALL_DIRS && copy->dir != dir)) {
             continue;
         }
         uint64_t kept = what == DESTROYED_DISK         ? 0
@@ -152,6 +166,7 @@ void copies_destroy(const struct sim_node *node, int dir, enum destroyed what)
         if (what == DESTROYED_PAGE_CACHE && kept >= copy->durable) {
             continue;
         }
+        has_lost_files = has_lost_files || what != DESTROYED_PAGE_CACHE;
         copies->were_destroyed = true;
         copies->destroyed_index = max_u64(copies->destroyed_index, copy->durable);
         copy->is_destroyed = true;
@@ -168,10 +183,10 @@ void copies_destroy(const struct sim_node *node, int dir, enum destroyed what)
 
 void copies_put_aside(const struct sim_node *node)
 {
-    for (uint64_t id = 0; id < groups.count; id++) {
-        struct copy *copy = &copies_of(id)->on[node->id];
+    for (struct copies *copies = first_copies; copies != NULL; copies = copies->next) {
+        struct copy *copy = &copies->on[node->id];
         copy->held_aside = copy->held;
-        copy->aside_term = copies_of(id)->latest_term;
+        copy->aside_term = copies->latest_term;
     }
 }
 
@@ -179,14 +194,39 @@ void copies_put_aside(const struct sim_node *node)
 void copies_bring_back(const struct sim_node *node)
 {
     copies_destroy(node, ALL_DIRS, DESTROYED_DISK);
-    for (uint64_t id = 0; id < groups.count; id++) {
-        struct copies *copies = copies_of(id);
+    for (struct copies *copies = first_copies; copies != NULL; copies = copies->next) {
         struct copy *copy = &copies->on[node->id];
         bool is_untouched =
             copies->latest_leader == node->id && copies->latest_term == copy->aside_term;
         copy->held = is_untouched ? copy->held_aside : 0;
         copy->is_empty = false;
     }
+}
+
+void copies_give_up(const struct sim_node *node)
+{
+    for (struct copies *copies = first_copies; copies != NULL; copies = copies->next) {
+        struct copy *copy = &copies->on[node->id];
+        copy->is_away = copy->exists;
+        copy->away_term = copies->latest_term;
+        copies->were_destroyed = copies->were_destroyed || copy->exists;
+    }
+}
+
+static bool passes_over(const struct group *group, const struct copy *copy)
+{
+    return copy->is_away && term_of(group) >> 32 > copy->away_term >> 32;
+}
+
+bool copies_is_given_up(const struct group *group)
+{
+    const struct copy *copy = &copies_of(group->id)->on[node_current()->id];
+    return copy->is_given_up && (group->raft == NULL || raft_is_superseded(group->raft));
+}
+
+bool copies_lost_files(void)
+{
+    return has_lost_files;
 }
 
 uint64_t copies_metadata_commit(void)
@@ -199,17 +239,22 @@ const char *copies_forbid_loss(const struct group *group, uint64_t first, uint64
     static char reason[80];
     const struct copies *copies = copies_of(group->id);
     const struct partition_group *place = group_place(group);
-    if (last > copies->destroyed_index) {
+    bool is_destroyed = last <= copies->destroyed_index;
+    for (int32_t id = 1; id <= cluster.count; id++) {
+        is_destroyed = is_destroyed || passes_over(group, &copies->on[id]);
+    }
+    if (!is_destroyed) {
         return "no fault has destroyed a copy";
     }
     const struct copy *own = &copies->on[node_current()->id];
-    if (own->is_empty && term_of(group) >> 32 <= own->empty_since_term >> 32) {
+    if (own->is_empty && !cluster.is_ephemeral &&
+        term_of(group) >> 32 <= own->empty_since_term >> 32) {
         return "it has lost its disk, and no operator has accepted that";
     }
     for (int32_t id = 1; id <= cluster.count; id++) {
         bool is_replica = group_has_member(group, id) || id == node_current()->id ||
                           (place != NULL && partition_group_has(place, id));
-        if (is_replica && copies->on[id].held >= first) {
+        if (is_replica && copies->on[id].held >= first && !passes_over(group, &copies->on[id])) {
             snprintf(reason, sizeof reason, "node %d has the entries up to %" PRIu64, id,
                      copies->on[id].held);
             return reason;
@@ -224,6 +269,11 @@ void copies_lead(const struct group *group)
     for (int32_t id = 1; id <= cluster.count; id++) {
         struct copy *copy = &copies->on[id];
         copy->held = min_u64(copy->held, group->applied_index - (id != node_current()->id));
+        if (passes_over(group, copy) && id != node_current()->id) {
+            copy->is_given_up = copy->is_destroyed = true;
+            copy->is_away = copy->has_rejoined = false;
+            copy->held = copy->durable = 0;
+        }
     }
     copies->on[node_current()->id].is_empty = false;
 }

@@ -35,6 +35,14 @@ void copies_destroy(const struct sim_node *node, int dir, enum destroyed what);
 void copies_put_aside(const struct sim_node *node);
 void copies_bring_back(const struct sim_node *node);
 
+/* The node is down, and the operator will not wait for it: an unclean election may pass over its
+ * replicas. They keep their own history until they follow the new leader. */
+void copies_give_up(const struct sim_node *node);
+bool copies_is_given_up(const struct group *group);
+
+/* Whether a fault has destroyed more than page caches. */
+bool copies_lost_files(void);
+
 /* The highest commit index of the metadata log. */
 uint64_t copies_metadata_commit(void);
 

@@ -85,6 +85,15 @@ static void elect(void)
     }
 }
 
+void elector_elect_all(void)
+{
+    const struct elect_leaders_request request = {ELECTION_UNCLEAN, NULL, -1, TIMEOUT_MS};
+    if (!caller_waits(&caller)) {
+        has_acted = true;
+        caller_ask(&caller, client_any_node(), API_ELECT_LEADERS, ELECT_VERSION, &request, ignore);
+    }
+}
+
 static void look(void *context, uint64_t calm_looks)
 {
     calm_looks = !faults_are_active() && all_are_back() ? calm_looks + 1 : 0;

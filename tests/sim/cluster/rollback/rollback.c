@@ -8,15 +8,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/memory.h"
 #include "broker/quorum/history_guard.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/choices.h"
+#include "tests/sim/cluster/losses/absent_disk.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_disk.h"
-#include "tests/sim/sim_file.h"
 
 struct volume_snapshot {
     struct sim_disk *disk;
@@ -60,25 +59,6 @@ static void replace_stopped_nodes(void)
 
 /* Disks ------------------------------------------------------------------------------------- */
 
-static struct sim_disk *copy_disk(const struct sim_disk *from)
-{
-    struct sim_disk *copy = sim_disk_new(world_random(UINT32_MAX));
-    sim_disk_use(copy);
-    for (size_t i = 1; i < from->seen.count; i++) { /* the first is the root */
-        const struct sim_name *name = &from->seen.names[i];
-        struct sim_inode *inode = memory_new_zero(1, sizeof *inode);
-        inode->is_directory = name->inode->is_directory;
-        sim_image_copy(&inode->seen, &name->inode->seen);
-        sim_inode_sync(inode);
-        copy->used += inode->seen.size;
-        sim_change_note(NULL, name->path, inode);
-        sim_tree_add(&copy->seen, name->path, inode);
-    }
-    sim_changes_store(NULL);
-    sim_disk_use(NULL);
-    return copy;
-}
-
 static bool has_had_runs(const struct sim_disk *disk, int32_t partition)
 {
     char marker[64];
@@ -117,7 +97,7 @@ static void take_snapshot(const struct sim_node *node)
 {
     struct volume_snapshot *snapshot = &state.snapshots[node->id - 1];
     world_say("the disk of node %d is copied", node->id);
-    snapshot->disk = copy_disk(node->disk);
+    snapshot->disk = absent_disk_copy(node->disk);
     for (int i = 0; i < PARTITIONS; i++) {
         const struct partition *replica = scenario_replica_on(node, i);
         if (replica != NULL) {

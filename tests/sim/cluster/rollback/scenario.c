@@ -27,15 +27,7 @@ struct scenario scenario;
 
 struct partition *scenario_replica_on(const struct sim_node *node, int partition)
 {
-    const struct topic_image *topic =
-        node->broker == NULL
-            ? NULL
-            : metadata_topic(node->broker->shards[0].metadata, VIEW_LITERAL(TOPIC));
-    if (topic == NULL) {
-        return NULL;
-    }
-    uint64_t id = topic_image_group(topic, partition)->id;
-    return replicas_partition(broker_shard_of(node->broker, id)->replicas, id, partition);
+    return node_replica(node, TOPIC, partition);
 }
 
 struct sim_node *scenario_leader_of(int partition)

@@ -5,7 +5,7 @@
  *
  * An acknowledged record may be missing only if it precedes an unclean election and no survivor had
  * it. Unless a disk was lost, it must then be in the copy of a diverged replica. */
-#include "tests/sim/cluster/rollback/lost_majority.h"
+#include "tests/sim/cluster/rollback/two_histories.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -280,9 +280,9 @@ static void run_cluster(void)
     }
 }
 
-void lost_majority_run(uint64_t seed, bool verbose)
+void two_histories_run(uint64_t seed, bool verbose)
 {
-    if (choices_chance(seed, "lost majority", 4)) {
+    if (choices_chance(seed, "two histories", 4)) {
         scenario_run(seed, verbose, run_cluster);
     }
 }

@@ -1,10 +1,8 @@
-/* One or three controllers, and three brokers. The controllers lose their disks or their journals
- * while all nodes have the same metadata, so nothing may be lost, and all checks of the main run
- * apply. The command loses its power at random operations. Afterwards the nodes start in a random
- * order, old controller disks among them, and some crash. */
-#include "tests/sim/cluster/rollback/lost_controllers.h"
+/* The loss comes while all nodes have the same metadata, so nothing may be lost. The command loses
+ * its power at random operations. Afterwards the nodes start in a random order, old controller
+ * disks among them, and some crash. */
+#include "tests/sim/cluster/losses/lost_controllers.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,34 +10,29 @@
 #include "base/memory.h"
 #include "broker/quorum/history_guard.h"
 #include "broker/quorum/metadata_state.h"
+#include "broker/replica/core/group.h"
 #include "cli/recover.h"
 #include "io/file_whole.h"
-#include "tests/sim/cluster/choices.h"
+#include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/journals.h"
-#include "tests/sim/cluster/rollback/scenario.h"
+#include "tests/sim/cluster/losses/limits.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/waits.h"
 #include "tests/sim/cluster/world.h"
 #include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_file.h"
 
 #define COPY_PATH "/copy"
 
-enum { BROKERS = 3, MAX_OPERATIONS = 150, EARLY_STEPS = 80 };
+enum { MAX_OPERATIONS = 150, STEP_MS = 50, EARLY_STEPS = 80, MAX_WAIT_MS = 2000 };
 
-static struct contents acked[PARTITIONS];
-
-static void acknowledged(int64_t offset)
+/* Stands in for the main thread of a real process, until the run ends. */
+static void restart_joining_nodes(void *, uint64_t)
 {
-    world_require(offset < MAX_RECORDS && acked[scenario.partition].serials[offset] == 0,
-                  "offset %" PRId64 " is acknowledged twice", offset);
-    acked[scenario.partition].serials[offset] = scenario.serial;
-}
-
-/* Stands in for the main thread of a real process. */
-static void restart_joining_nodes(void)
-{
+    world_after((uint64_t)STEP_MS * MS_NS, restart_joining_nodes, NULL, 0);
     for (int i = 0; i < cluster.count; i++) {
         struct sim_node *node = &cluster.nodes[i];
-        if (node->broker == NULL || !world_chance(10)) {
+        if (node->broker == NULL || node->is_paused || !world_chance(10)) {
             continue;
         }
         node_enter_place(node->id);
@@ -49,9 +42,10 @@ static void restart_joining_nodes(void)
         if (has_lost_power) {
             continue;
         }
-        world_require(verdict != RECOVERY_STOP && !history_guard_must_stop(node->broker),
+        world_require((verdict != RECOVERY_STOP || node->bad_disk) &&
+                          !history_guard_must_stop(node->broker),
                       "node %d stops, although no metadata was lost", node->id);
-        if (verdict == RECOVERY_RESTART) {
+        if (verdict == RECOVERY_RESTART || verdict == RECOVERY_STOP) {
             node_kill(node, world_chance(4));
             node_start(node);
         }
@@ -126,7 +120,7 @@ static void start_too_early(const bool *has_lost_journal)
         }
     }
     for (int step = 0; step < EARLY_STEPS; step++) {
-        scenario_step();
+        run_for(STEP_MS);
         for (int i = 0; i < cluster.controller_count; i++) {
             const struct broker *broker = cluster.nodes[i].broker;
             const struct group *log = broker != NULL ? broker->metadata->group : NULL;
@@ -137,7 +131,6 @@ static void start_too_early(const bool *has_lost_journal)
         if (cluster.nodes[i].broker != NULL) {
             node_kill(&cluster.nodes[i], world_chance(2));
         }
-        cluster.nodes[i].life++; /* ends a pending restart */
     }
 }
 
@@ -145,7 +138,7 @@ static void lose_controllers(void)
 {
     int controllers = cluster.controller_count;
     struct sim_node *first = &cluster.nodes[world_random((uint64_t)controllers)];
-    struct sim_node *source = &cluster.nodes[controllers + world_random(BROKERS)];
+    struct sim_node *source = node_find(client_any_node());
     bool copies = world_chance(2) || controllers == 1;
     bool brokers_run = world_chance(2);
     bool has_lost_journal[NODES_MAX] = {false};
@@ -159,6 +152,7 @@ static void lose_controllers(void)
             (i < controllers || !brokers_run || (copies && node == source))) {
             node_kill(node, world_chance(2));
         }
+        node->is_away = node->broker == NULL;
         if (loses && !has_lost_journal[i]) {
             node_lose_disk(node);
         }
@@ -169,85 +163,72 @@ static void lose_controllers(void)
     if (has_lost_journal[first->id - 1]) {
         node_lose_disk(first);
     }
-    scenario_work(40, false);
+    run_for(world_random(MAX_WAIT_MS));
     if (copies) {
         copy_directory(source, journal, first);
     }
     world_say("node %d is recovered%s", first->id, copies ? " from a broker" : "");
     run_command(first, copies ? COPY_PATH : NULL);
+    first->is_away = false;
     node_start(first);
-    scenario_work(world_chance(2) ? 1 : 40, false);
 }
 
-static void check_partition(int partition)
+static const struct group *metadata_of(const struct sim_node *node)
 {
-    static struct contents own;
-    for (int i = cluster.controller_count; i < cluster.count; i++) {
-        const struct sim_node *node = &cluster.nodes[i];
-        scenario_read_log(node, scenario_replica_on(node, partition)->log, &own);
-        for (int at = 0; at < MAX_RECORDS; at++) {
-            uint64_t serial = acked[partition].serials[at];
-            world_require(serial == 0 || own.serials[at] == serial,
-                          TOPIC "-%d has lost offset %d on node %d", partition, at, node->id);
-        }
+    const struct broker *broker = node->broker;
+    bool is_there = broker != NULL && broker->serving && group_is_online(broker->metadata->group) &&
+                    broker->metadata->group->recovery.loss == NULL;
+    return is_there ? broker->metadata->group : NULL;
+}
+
+static bool have_same_metadata(void)
+{
+    const struct group *first = metadata_of(cluster.nodes);
+    bool are_same = first != NULL;
+    for (int i = 0; i < cluster.count && are_same; i++) {
+        const struct group *own = metadata_of(&cluster.nodes[i]);
+        uint64_t last = raft_last_index(first->raft);
+        are_same = own != NULL && raft_last_index(own->raft) == last &&
+                   raft_durable_index(own->raft) == last && own->applied_index == last;
     }
+    return are_same;
 }
 
-static void check_voters(void)
+static bool are_all_voters(void)
 {
-    for (int i = 0; i < cluster.count; i++) {
+    bool are_voters = have_same_metadata();
+    for (int i = 0; i < cluster.count && are_voters; i++) {
         size_t count;
         const struct raft_member *members =
-            raft_members(cluster.nodes[i].broker->metadata->group->raft, &count);
+            raft_members(metadata_of(&cluster.nodes[i])->raft, &count);
         int voters = 0;
         for (size_t k = 0; k < count; k++) {
             voters += members[k].flags == RAFT_VOTER;
         }
-        world_require(voters == cluster.controller_count, "node %d knows %d voters", i + 1, voters);
+        are_voters = voters == cluster.controller_count;
     }
+    return are_voters;
 }
 
-static void run_cluster(void)
+void lost_controllers_inject(void)
 {
-    memset(acked, 0, sizeof acked);
-    int controllers = world_chance(3) ? 1 : 3;
-    cluster_start(controllers + BROKERS, false, controllers == 1, world.seed);
-    cluster.controller_count = controllers;
-    scenario.replication_factor = BROKERS;
-    scenario.acknowledged = acknowledged;
-    scenario.stepped = restart_joining_nodes;
+    require_soon(have_same_metadata, tell_whole, "the nodes do not get the same metadata");
+    if (!limits_allow_lost_copy()) {
+        return;
+    }
+    restart_joining_nodes(NULL, 0);
+    lose_controllers();
+    int start = (int)world_random((uint64_t)cluster.count);
     for (int i = 0; i < cluster.count; i++) {
-        node_start(&cluster.nodes[i]);
-    }
-    scenario_settle();
-    for (uint64_t rounds = 1 + world_random(2); rounds > 0; rounds--) {
-        for (int i = world_chance(2) ? cluster.count : 0; i < cluster.count; i++) {
-            scenario_set_clock(&cluster.nodes[i]);
+        struct sim_node *node = &cluster.nodes[(start + i) % cluster.count];
+        run_for(world_chance(2) ? 0 : world_random(MAX_WAIT_MS));
+        node->is_away = false;
+        if (node->broker != NULL && world_chance(6)) {
+            node_kill(node, world_chance(2));
         }
-        scenario_work(120, world_chance(2));
-        scenario_settle();
-        lose_controllers();
-        int start = (int)world_random((uint64_t)cluster.count);
-        for (int i = 0; i < cluster.count; i++) {
-            struct sim_node *node = &cluster.nodes[(start + i) % cluster.count];
-            if (node->broker == NULL) {
-                node_start(node);
-                scenario_work(world_chance(2) ? 1 : 40, world_chance(2));
-            }
-        }
-        scenario_settle();
-        scenario_work(20, false);
-        scenario_settle();
-        check_voters();
-        for (int i = 0; i < PARTITIONS; i++) {
-            check_partition(i);
+        if (node->broker == NULL) {
+            node_start(node);
         }
     }
-}
-
-void lost_controllers_run(uint64_t seed, bool verbose)
-{
-    if (choices_chance(seed, "lost controllers", 4)) {
-        scenario_run(seed, verbose, run_cluster);
-    }
+    require_soon(are_all_voters, tell_whole, "a controller does not join the recovered quorum");
 }
