@@ -206,6 +206,14 @@ static bool is_offline(const struct group *group)
     return group_is_offline_for(group, OFFLINE_CORRUPT);
 }
 
+/* The checkpoint of an offline replica may be from a time when it was the only one. */
+static bool has_other_replicas(const struct group *group)
+{
+    const struct partition_group *place = group_place(group);
+    return group_is_replicated(group) ||
+           (is_offline(group) && place != NULL && place->replica_count > 1);
+}
+
 static bool needs_repair(const struct group *group)
 {
     return is_offline(group) || (group_is_online(group) && repair_has_corruption(group));
@@ -223,7 +231,7 @@ static void advance(struct repair *repair, uint64_t now_ms)
         if (group->topic != NULL && (group_is_online(group) || group->io_pending == 0)) {
             repair_reset(group);
         }
-    } else if (now_ms < repair->next_ms || group->members.count == 0) {
+    } else if (now_ms < repair->next_ms || !has_other_replicas(group)) {
         return;
     } else if (is_offline(group)) {
         check_sources(repair);
@@ -284,7 +292,7 @@ static void report(struct repair *repair, uint64_t now_ms)
         repair->next_report_ms = now_ms + MAX_BACKOFF_MS;
         problem_hold(PROBLEM_CORRUPT_REPLICA, ABOUT_GROUP(group),
                      "The replica of %s is corrupt, and %s.", GROUP_LABEL(group),
-                     group_is_replicated(group) ? "is not repaired yet" : "is the only one");
+                     has_other_replicas(group) ? "is not repaired yet" : "is the only one");
     }
 }
 
