@@ -90,7 +90,7 @@ bool log_checksums_match_last(const struct partition_log *log, const struct log_
 }
 
 /* A copy of a compacted log may have rewritten batches, and knows an epoch only from its first
- * remaining batch on. */
+ * remaining batch on. After a truncation, the log may end in a gap. */
 bool log_checksums_have_batch(const struct partition_log *log, const struct batch_header *header)
 {
     int64_t last = batch_last_offset(header);
@@ -100,9 +100,10 @@ bool log_checksums_have_batch(const struct partition_log *log, const struct batc
     const struct log_content *content = log->content;
     int32_t epoch = partition_log_epoch_at(log, last);
     if (log_may_have_gaps(log)) {
+        bool is_in_last_gap = content->last_batch.end_offset <= header->base_offset;
         return content->has_unordered_epochs ||
                (epoch <= header->leader_epoch &&
-                header->leader_epoch <= partition_log_latest_epoch(log));
+                (is_in_last_gap || header->leader_epoch <= partition_log_latest_epoch(log)));
     }
     return (content->has_unordered_epochs || epoch == header->leader_epoch) &&
            (content->last_batch.end_offset != last + 1 || content->last_batch.crc == header->crc);
