@@ -61,6 +61,7 @@ struct broker {
     atomic_bool metadata_is_unread; /* that failure was a read of the metadata log */
     uint64_t groups_before; /* partition groups below this id predate this process's registration */
     bool has_older_disk;    /* an earlier process of this broker ran with other data than these */
+    atomic_bool has_unchecked_replica; /* one did not open, so the next process must know that too */
 
     /* security/ */
     struct node_security *security;

@@ -145,7 +145,9 @@ static void update_home(struct shard *shard, struct mail *mail)
     if (!log->announced && !log->closed) {
         log->announced = true;
         leftovers_forget_groups(log->broker);
-        group_loss_store_unchecked(log->group, 0);
+        if (!log->broker->has_older_disk || !atomic_load(&log->broker->has_unchecked_replica)) {
+            group_loss_store_unchecked(log->group, 0);
+        }
         log->broker->opened(log->broker);
     }
     metadata_commands_go(log);
@@ -165,6 +167,9 @@ void metadata_log_groups_started(struct shard *shard)
     struct metadata_update *update = shard->update;
     if (update != NULL) {
         shard->update = NULL;
+        if (!replicas_are_all_open(shard->replicas)) {
+            atomic_store(&shard->broker->has_unchecked_replica, true);
+        }
         visit_done(update);
     }
 }
