@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/min_max.h"
 #include "broker/replica/caching/cache_state.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
@@ -51,8 +52,8 @@ static void require_synced(void *context, uint64_t index)
 {
     const struct sim_node *node = context;
     const struct group *group = node_replica(node, WORK_TOPIC, 0)->group;
-    world_require(group->cache == NULL || group->cache->durable_index >= index ||
-                      group->checkpoint.marked_index >= index,
+    world_require(!group->leads || group->cache == NULL ||
+                      max_u64(group->cache->durable_index, group->checkpoint.marked_index) >= index,
                   "node %d has not synced entry %" PRIu64 " within flush.ms", node->id, index);
 }
 

@@ -367,6 +367,8 @@ static void check_group(struct roll_call *call, const struct group *group,
     } else if (led->applied_index != group->applied_index ||
                raft_last_index(led->raft) != led->applied_index) {
         miss(call, group, node, "it is behind");
+    } else if (raft_may_lack_tail(group->raft)) {
+        miss(call, group, node, "its vote is still flagged");
     } else if (leading != node) {
         struct raft_peer_info peer;
         bool known = raft_peer_info(led->raft, node->id, &peer);

@@ -17,6 +17,7 @@ struct known_group {
     UT_hash_handle hh;
     uint64_t id;
     uint64_t unclean_term; /* of the membership, which orders before its index */
+    uint64_t term;         /* so does this, because a sole replica may lose entries */
     uint64_t index;
     int32_t move_epoch; /* of the assignment */
     bool is_settled;
@@ -63,10 +64,14 @@ void check_removals_applied(const struct group *group, uint64_t term)
 {
     struct known_group *known = find(group->id);
     uint64_t unclean_term = raft_log_unclean_term(group->raft, term);
-    if (known == NULL || unclean_term < known->unclean_term ||
-        (unclean_term == known->unclean_term && group->members.index <= known->index)) {
+    if (known == NULL || unclean_term < known->unclean_term) {
         return;
     }
+    if (unclean_term == known->unclean_term &&
+        (term < known->term || (term == known->term && group->members.index <= known->index))) {
+        return;
+    }
+    known->term = term;
     known->unclean_term = unclean_term;
     known->index = group->members.index;
     memset(known->is_voter, 0, sizeof known->is_voter);
@@ -114,7 +119,7 @@ void __wrap_group_removal_begin(struct group *group)
         !disk_waits_is_held(group->shard->replicas, group->id)) {
         check_removals_deleted(group->id);
     }
-    copies_remove(group->id);
+    copies_remove(group->id, disk_waits_is_held(group->shard->replicas, group->id));
     __real_group_removal_begin(group);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */

@@ -1,6 +1,8 @@
 /* Exchanges the node's simulated disk. */
 #include "tests/sim/cluster/losses/absent_disk.h"
 
+#include <string.h>
+
 #include "base/memory.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/faults.h"
@@ -50,6 +52,7 @@ static void bring_back(void *context, uint64_t earlier_losses)
     node->disk = node->absent_disk;
     node->absent_disk = NULL;
     node_mend_disk(node);
+    memset(node->lost_dirs, 0, sizeof node->lost_dirs);
     check_losses_disk_back(node->id);
     copies_bring_back(node);
     limits_note_older_metadata(node);

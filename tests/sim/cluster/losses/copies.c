@@ -146,17 +146,19 @@ void copies_note(const struct group *group)
     }
 }
 
-void copies_remove(uint64_t group)
+void copies_remove(uint64_t group, bool has_moved)
 {
     struct copy *copy = &copies_of(group)->on[node_current()->id];
-    copy->held = copy->durable = 0;
+    copy->held = 0;
+    copy->durable = has_moved ? copy->durable : 0;
+    copy->dir = ALL_DIRS;
 }
 
 void copies_destroy(const struct sim_node *node, int dir, enum destroyed what)
 {
     for (struct copies *copies = first_copies; copies != NULL; copies = copies->next) {
         struct copy *copy = &copies->on[node->id];
-        if (!copy->exists || (dir != ALL_DIRS && copy->dir != dir)) {
+        if (!copy->exists || (dir != ALL_DIRS && copy->dir != ALL_DIRS && copy->dir != dir)) {
             continue;
         }
         uint64_t kept = what == DESTROYED_DISK         ? 0

@@ -24,8 +24,8 @@ enum { ALL_DIRS = -1 };
 /* At the end of each step of a replica on the current node. */
 void copies_note(const struct group *group);
 
-/* The current node deletes its replica. */
-void copies_remove(uint64_t group);
+/* The current node deletes its replica, perhaps after a move to another directory. */
+void copies_remove(uint64_t group, bool has_moved);
 
 /* A fault hits the replicas of topics in this data directory of the node, or in all. */
 void copies_destroy(const struct sim_node *node, int dir, enum destroyed what);

@@ -54,6 +54,7 @@ struct reader {
     char member_id[MEMBER_ID_BYTES];
     int32_t generation;
     struct commit next;
+    bool tracks_epochs;     /* until its next OffsetFetch; a member stands for another client then */
     bool has_offset;        /* by its last OffsetFetch */
     struct growing commits; /* struct commit */
     size_t reused_cuts;     /* when its OffsetFetch was sent */
@@ -144,7 +145,7 @@ static void committed(void *owner, const void *message)
     world_say("%s commits %" PRId64 " with epoch %d: error %d", reader->group, commit->offset,
               commit->epoch, error);
     if (succeeds(reader, error)) {
-        bool reads_on = reader->kind == KIND_MEMBER && !world_chance(4);
+        bool reads_on = reader->kind == KIND_MEMBER && !reader->tracks_epochs && !world_chance(4);
         later(reader, reads_on ? read_to_end : fetch_offset, PACE_MS);
     }
 }
@@ -169,8 +170,8 @@ static void read_to_end(struct reader *reader)
     struct commit *next = &reader->next;
     const struct committed_tail tail = check_committed_tail(reader->partition);
     size_t cuts = model_cut_count(reader->partition);
-    if (reader->kind != KIND_MEMBER) {
-        int32_t epoch = reader->kind == KIND_EPOCHS ? tail.epoch : -1;
+    if (reader->kind != KIND_MEMBER || reader->tracks_epochs) {
+        int32_t epoch = reader->tracks_epochs ? tail.epoch : -1;
         *next = (struct commit){tail.end_offset, cuts, tail.end_offset, epoch};
     } else {
         next->offset = max_i64(next->offset, tail.end_offset);
@@ -212,18 +213,6 @@ static bool is_explained(const struct reader *reader, int64_t offset, bool allow
     return offset < 0 && !is_replaced;
 }
 
-/* A member that gets an offset beyond the log end has not seen the cut that caused it. */
-static void start_member(struct reader *reader, int64_t offset, int32_t epoch)
-{
-    const struct committed_tail tail = check_committed_tail(reader->partition);
-    reader->next = (struct commit){offset, reader->reused_cuts, offset, epoch};
-    bool is_current = reader->reused_cuts == model_cut_count(reader->partition);
-    if (is_current && world_chance(4)) { /* it tracks epochs, and its successor does not */
-        reader->next.offset = reader->next.read_end = tail.end_offset;
-        reader->next.epoch = tail.epoch;
-    }
-}
-
 static void fetched(void *owner, const void *message)
 {
     struct reader *reader = owner;
@@ -239,10 +228,10 @@ static void fetched(void *owner, const void *message)
                   reader->partition, offset);
     reader->is_done = clients_are_stopping() && is_explained(reader, offset, false);
     reader->has_offset = offset >= 0;
-    if (reader->kind == KIND_MEMBER) {
-        start_member(reader, max_i64(offset, 0),
-                     response->topics[0].partitions[0].committed_leader_epoch);
-    }
+    reader->tracks_epochs = reader->kind == KIND_EPOCHS ||
+                            (reader->kind == KIND_MEMBER && world_chance(4));
+    reader->next = (struct commit){max_i64(offset, 0), reader->reused_cuts, max_i64(offset, 0),
+                                   response->topics[0].partitions[0].committed_leader_epoch};
     if (!reader->is_done) {
         later(reader, read_to_end, RETRY_MS);
     }

@@ -53,7 +53,8 @@ int64_t __wrap_cluster_image_number(const struct cluster_image *image, const str
 int64_t __wrap_cluster_image_number(const struct cluster_image *image, const struct config *config,
                                     enum config_key key)
 {
-    bool is_replaced = state.rule == RETENTION_DISK && key == CONFIG_OTTLA_RETENTION_DISK_BYTES;
+    bool is_replaced =
+        state.rule == RETENTION_DISK && !state.is_done && key == CONFIG_OTTLA_RETENTION_DISK_BYTES;
     return is_replaced ? LIMIT_BYTES : __real_cluster_image_number(image, config, key);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
