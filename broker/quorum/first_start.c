@@ -13,6 +13,7 @@
 #include "broker/replica/startup.h"
 #include "broker/replica/status.h"
 #include "io/problems.h"
+#include "storage/checkpoint_store.h"
 #include "storage/log_dir.h"
 
 enum { WAIT_FOR_ALL_MS = 2000, WAIT_FOR_LEADER_MS = 5000 };
@@ -133,12 +134,23 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
     }
 }
 
+/* The journal drops a mark with its file, so only the checkpoint may show the entries. */
+static bool may_have_checkpoint(const struct broker *broker)
+{
+    struct checkpoint checkpoint;
+    enum status status =
+        checkpoint_store_read(log_dir_checkpoints(broker->log_dir), METADATA_GROUP_ID, &checkpoint);
+    bool may_have = status == STATUS_OK ? checkpoint.index > 0 : status != STATUS_NOT_FOUND;
+    checkpoint_free(&checkpoint);
+    return may_have;
+}
+
 void first_start_open(struct broker *broker)
 {
     const struct journal_boot *part = boot_find(broker->dirs[METADATA_DIR].boot, METADATA_GROUP_ID);
     assert(!atomic_load(&broker->keeps_metadata));
     /* A vote alone is nothing: nobody leads a group without entries. */
-    if ((part != NULL && (part->count > 0 || part->mark > 0)) ||
+    if ((part != NULL && (part->count > 0 || part->mark > 0 || may_have_checkpoint(broker))) ||
         broker->dirs[METADATA_DIR].has_lost_journal) {
         atomic_store(&broker->keeps_metadata, true);
     }
