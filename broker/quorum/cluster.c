@@ -198,6 +198,7 @@ enum status cluster_find_voters(struct broker *broker)
         broker->voter_count = now.count;
         broker->first_voters = first.voters;
         broker->first_voter_count = first.count;
+        broker->stored_voter_count = now.count;
     } else if (status != STATUS_NOT_FOUND) {
         log_error("cluster", "Cannot read the voters of the controller quorum from "
                   "%s/" QUORUM_FILE ": %s. Restore the file from a backup.", path,
@@ -244,7 +245,8 @@ void cluster_keep_voters(struct shard *shard, const struct cluster_image *before
     assert(shard->number == 0);
     if (broker->changes_voters && !are_same(list, list_in(broker, before))) {
         const struct writer_queue to = replicas_metadata_writer(shard->replicas);
-        quorum_file_submit(to.writer, to.logs, log_dir_path(broker->log_dir), first, list);
+        quorum_file_submit(to.writer, to.logs, log_dir_path(broker->log_dir), first, list,
+                           &shard->broker->stored_voter_count);
     }
 }
 

@@ -121,6 +121,8 @@ struct quorum_write {
     struct log_job job;
     char path[FILE_PATH_MAX];
     struct buffer bytes;
+    int count;
+    int *stored_count;
 };
 
 /* On the log writer's thread. */
@@ -136,18 +138,22 @@ static void written(struct log_job *job, enum status status)
     if (status != STATUS_OK) {
         log_warn("cluster", "Cannot write the voters of the controller quorum to %s: %s. Check the "
                  "disk.", write->path, status_text(status));
+    } else {
+        *write->stored_count = write->count;
     }
     buffer_free(&write->bytes);
     free(write);
 }
 
 void quorum_file_submit(struct log_writer *writer, struct log_shard *shard, const char *directory,
-                        struct quorum_list first, struct quorum_list now)
+                        struct quorum_list first, struct quorum_list now, int *stored_count)
 {
     struct quorum_write *write = memory_new_zero(1, sizeof *write);
     assert(writer != NULL && shard != NULL);
     file_path_format(write->path, "%s/" QUORUM_FILE, directory);
     add_lists(&write->bytes, first, now);
-    write->job = (struct log_job){.run = write_it, .done = written};
+    write->count = now.count;
+    write->stored_count = stored_count;
+    write->job = (struct log_job){.run = write_it, .done = written, .fatal = *stored_count == 1};
     log_writer_submit(writer, shard, &write->job);
 }

@@ -37,8 +37,9 @@ MUST_USE enum status quorum_file_write(const char *directory, struct quorum_list
                                        struct quorum_list now);
 
 /* The same, on the thread of the log writer, soon; what goes wrong is said in the log. The lists
- * are copied. From the thread of `shard`. */
+ * are copied. From the thread of `shard`. `*stored_count` becomes the number of voters once they
+ * are written. While it is 1, checkpoints wait for the file, so a failure stops the writer. */
 void quorum_file_submit(struct log_writer *writer, struct log_shard *shard, const char *directory,
-                        struct quorum_list first, struct quorum_list now);
+                        struct quorum_list first, struct quorum_list now, int *stored_count);
 
 #endif

@@ -44,14 +44,19 @@ struct group_loss {
     uint64_t term;               /* not below that of the leader that was confirmed; 0: none yet */
 };
 
-/* A single voter has nobody to make up for it. */
-static bool has_several_voters(const struct group *group, const struct group_start *start)
+static uint32_t count_voters(const struct group *group)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < group->members.count; i++) {
         count += (group->members.items[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
     }
-    assert(count <= group->members.count);
+    return count;
+}
+
+/* A single voter has nobody to make up for it. */
+static bool has_several_voters(const struct group *group, const struct group_start *start)
+{
+    uint32_t count = count_voters(group);
     /* The checkpoint may be from a time before the others had joined, or after they had left. */
     if (group->id == METADATA_GROUP_ID) {
         return count > 1 || (start->latest != NULL ? start->latest_count : start->member_count) > 1;
@@ -317,7 +322,9 @@ static void marked(void *context, enum status status)
 
 bool group_loss_lets_checkpoint(const struct group *group)
 {
-    return group->recovery.loss == NULL || group->recovery.loss->is_marked;
+    bool is_file_old = group->topic == NULL && group->shard->broker->stored_voter_count == 1 &&
+                       count_voters(group) > 1;
+    return (group->recovery.loss == NULL || group->recovery.loss->is_marked) && !is_file_old;
 }
 
 void group_loss_checkpointed(struct group *group)

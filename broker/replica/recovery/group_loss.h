@@ -72,7 +72,8 @@ void group_loss_begin(struct group *group, const struct group_start *start,
 void group_loss_record(struct group *group);
 
 /* Whether a checkpoint may be written: not before it is on the disk that what the journal had is
- * void, as that would not follow on it. */
+ * void, as that would not follow on it. Nor before the quorum file has a second voter: a node that
+ * lost that checkpoint would lead the metadata log alone. */
 bool group_loss_lets_checkpoint(const struct group *group);
 
 /* A checkpoint of the group is on the disk. */
