@@ -53,7 +53,9 @@ static bool is_stuck(const struct group *group)
         is_stuck = is_corrupt || (replica != NULL && group_is_online(replica) && !replica->leads);
         corrupt_count += is_corrupt;
     }
-    return is_stuck && copies_need_operator(group->id, corrupt_count);
+    /* An ordinary election may have passed the term of the last grant, which is then of no use. */
+    return is_stuck &&
+           (copies_need_operator(group->id, corrupt_count) || raft_is_superseded(group->raft));
 }
 
 static void ignore(void *, const void *)

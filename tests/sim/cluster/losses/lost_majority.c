@@ -49,6 +49,15 @@ static bool is_led(void)
            (leader != NULL && leader->broker != NULL);
 }
 
+static bool do_all_serve(void)
+{
+    bool do_serve = true;
+    for (int i = 0; i < cluster.count; i++) {
+        do_serve = do_serve && cluster.nodes[i].broker != NULL && cluster.nodes[i].broker->serving;
+    }
+    return do_serve;
+}
+
 void lost_majority_inject(void)
 {
     if (!limits_allow_lost_copy() || !choose_brokers()) {
@@ -77,4 +86,6 @@ void lost_majority_inject(void)
             node_start(node);
         }
     }
+    require_soon(do_all_serve, tell_whole, "a broker does not return from a lost majority");
+    run_for(CALL_TIMEOUT_MS); /* no late request may pass over a replica that later faults hit */
 }
