@@ -28,6 +28,7 @@ struct shard_part {
     uint64_t round; /* the last that it has ended */
     enum step step;
     struct metadata_barrier barrier;
+    struct metadata_barrier cut_barrier; /* a late node may take long for the first one */
 };
 
 struct disk_limit {
@@ -187,7 +188,8 @@ static void take_part(struct disk_limit *limit, struct shard *shard)
         atomic_load(&limit->planned) != round) {
         plan_cuts(limit, shard);
     }
-    if (part->step == STEP_CUT && atomic_load(&limit->planned) == round) {
+    if (part->step == STEP_CUT && atomic_load(&limit->planned) == round &&
+        metadata_barrier_pass(shard, &part->cut_barrier)) {
         cut(shard, survey);
         disk_cuts_count(shard->replicas);
         *part = (struct shard_part){round};

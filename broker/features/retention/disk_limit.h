@@ -2,7 +2,8 @@
  *
  * A topic spans the shards, so they work in rounds. When a directory's running sum exceeds its
  * limit, each shard passes the metadata barrier and surveys its logs. Shard 0 plans the cuts
- * (disk_plan.h), and each shard makes its own. Without a limit, nothing is allocated. */
+ * (disk_plan.h), and each shard makes its own behind a second barrier. So no record is cut that was
+ * written after its topic became kept. Without a limit, nothing is allocated. */
 #ifndef OTTLA_BROKER_FEATURES_RETENTION_DISK_LIMIT_H
 #define OTTLA_BROKER_FEATURES_RETENTION_DISK_LIMIT_H
 
