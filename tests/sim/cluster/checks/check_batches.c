@@ -262,7 +262,7 @@ static void note_new(const struct partition *partition, struct history *history,
         int64_t *end = &committed_ends[partition->number];
         *end = max_i64(*end, batch_last_offset(header) + 1);
         work_histories[partition->number] = history;
-        if (group->leads) {
+        if (header->leader_epoch > history->lost_epoch) {
             model_append(partition->number);
         }
         if (header->producer_id >= 0) {

@@ -8,7 +8,6 @@
 #include "tests/sim/cluster/dirs.h"
 #include "tests/sim/cluster/losses/copies.h"
 #include "tests/sim/cluster/losses/elector.h"
-#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/rollback.h"
 #include "tests/sim/cluster/rollback/scenario.h"
@@ -53,8 +52,7 @@ void check_histories(const struct sim_node *node)
         return;
     }
     world_require(
-        scenario.logs_may_differ || elector_has_acted() ||
-            (lost_records_count() > 0 && copies_lost_files()) ||
+        scenario.logs_may_differ || elector_has_acted() || copies_may_diverge() ||
             (atomic_load(&node->broker->diverged_groups) == 0 && !has_diverged_copy(node)),
         "node %d takes one of its replicas for diverged", node->id);
     for (int i = 0; i < cluster.count; i++) {

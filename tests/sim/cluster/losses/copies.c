@@ -10,6 +10,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/growing.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 
 /* Raft indexes of one replica. */
@@ -46,6 +47,7 @@ static struct copies *first_copies;
 
 static uint64_t metadata_commit;
 static bool has_lost_files;
+static bool has_lost_entries;
 
 static struct copies *copies_of(uint64_t id)
 {
@@ -70,7 +72,7 @@ void copies_forget(void)
     growing_forget(&groups);
     first_copies = NULL;
     metadata_commit = 0;
-    has_lost_files = false;
+    has_lost_files = has_lost_entries = false;
 }
 
 static uint64_t term_of(const struct group *group)
@@ -226,9 +228,9 @@ bool copies_is_given_up(const struct group *group)
     return copy->is_given_up && (group->raft == NULL || raft_is_superseded(group->raft));
 }
 
-bool copies_lost_files(void)
+bool copies_may_diverge(void)
 {
-    return has_lost_files;
+    return has_lost_files && (has_lost_entries || lost_records_count() > 0);
 }
 
 uint64_t copies_metadata_commit(void)
@@ -270,6 +272,8 @@ void copies_lead(const struct group *group)
     struct copies *copies = copies_of(group->id);
     for (int32_t id = 1; id <= cluster.count; id++) {
         struct copy *copy = &copies->on[id];
+        has_lost_entries = has_lost_entries || (copies->were_destroyed && id != node_current()->id &&
+                                                copy->held >= group->applied_index);
         copy->held = min_u64(copy->held, group->applied_index - (id != node_current()->id));
         if (passes_over(group, copy) && id != node_current()->id) {
             copy->is_given_up = copy->is_destroyed = true;

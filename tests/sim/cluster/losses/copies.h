@@ -40,8 +40,8 @@ void copies_bring_back(const struct sim_node *node);
 void copies_give_up(const struct sim_node *node);
 bool copies_is_given_up(const struct group *group);
 
-/* Whether a fault has destroyed more than page caches. */
-bool copies_lost_files(void);
+/* Whether committed entries are lost, and faults have destroyed more than page caches. */
+bool copies_may_diverge(void);
 
 /* The highest commit index of the metadata log. */
 uint64_t copies_metadata_commit(void);
