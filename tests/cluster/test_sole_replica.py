@@ -17,6 +17,7 @@ import toolchains
 import volumes
 from client import NONE, Client, batch, until, wait_for, wait_log
 from cluster import NO_LEADER, Cluster
+from faulty import Triggered
 from steering import text
 from volumes import run, write
 
@@ -192,7 +193,7 @@ def test_the_old_disk_returns_after_the_loss_was_accepted():
         check_continues(cluster, old, epoch)
 
 
-def return_from_a_copy(cluster, kept, starts):
+def return_from_a_copy(cluster, kept, starts, first=lambda: None):
     """Node 2 is copied while it is stopped, and starts so often before the copy replaces it."""
     volumes.snapshot(cluster, 2)
     cluster.start(2)
@@ -204,6 +205,7 @@ def return_from_a_copy(cluster, kept, starts):
     epoch = leader_epoch(cluster)
     cluster.stop(2)
     volumes.restore(cluster, 2)
+    first()
     cluster.start(2)
     check_continues(cluster, kept, epoch)
 
@@ -216,6 +218,20 @@ def test_an_older_copy_would_repeat_an_epoch():
 def test_an_older_copy_has_a_lower_epoch():
     with Cluster(3) as cluster:
         return_from_a_copy(cluster, create_topic(cluster), 3)
+
+
+def test_an_older_copy_is_unreadable_at_its_first_start():
+    def start_offline():
+        disk = Triggered()
+        disk.env = cluster[2].env
+        disk.preload(os.path.join(cluster[2].own_dir, "fault"), cluster[2].data_dir)
+        disk.fault("EMFILE open /t-0/0")
+        wait_log(cluster.start(2), "Cannot open the replica of t-0")
+        cluster.stop(2)
+        disk.heal()
+
+    with Cluster(3) as cluster:
+        return_from_a_copy(cluster, create_topic(cluster), 1, start_offline)
 
 
 def test_an_older_copy_has_an_epoch_ahead_of_the_clock():

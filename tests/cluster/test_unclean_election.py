@@ -12,7 +12,7 @@ import cases
 import delayed
 import log_dirs
 import tiering
-from client import until, wait_log
+from client import batch, until, wait_log
 from faulty import Triggered
 from kcat import kcat
 from tiering import metric, ottla
@@ -90,6 +90,38 @@ def test_a_former_replica_that_was_reassigned_keeps_its_records_aside():
         wait_equal(cluster, kept + write(cluster, b"new", 1), (4, 1))
         for node in (2, 3):
             wait_log(cluster.start(node), "t-0 was reassigned")
+        check_aside(cluster, lost)
+
+
+@cases.tag("ci")
+def test_a_former_replica_meets_a_leader_whose_copy_has_a_gap_at_the_election():
+    """Node 2 copies the compacted log, so it cannot tell where the new leader epoch began."""
+    compacts = {
+        "log.cleanup.policy": "compact",
+        "log.roll.ms": 200,
+        "log.cleaner.backoff.ms": 100,
+        "log.cleaner.min.cleanable.ratio": 0,
+        "min.insync.replicas": 1,
+    }
+    with new_cluster(compacts) as cluster:
+        kept, lost = lose_the_majority(cluster)
+        assert elect(cluster) == 0
+        for _ in lost:
+            cluster.produce("t", 0, batch([b"replaced"], key=b"key"))
+
+        def has_gap():
+            cluster.produce("t", 0, batch([b"latest"], key=b"key"))
+            data = stored(cluster[4].data_dir)
+            return b"latest" in data and b"replaced" not in data
+
+        until("a gap", has_gap)
+        cluster.restart(4)  # its Raft log has the batches no longer
+        cluster.start(2)
+        cluster.give_lead("t", 0, 2)
+        cluster.start(3)
+        until("three replicas in sync", lambda: len(cluster.partition(1, "t", 0)["isrNodes"]) == 3)
+        values = stored_values(cluster[3].data_dir)
+        assert values >= set(kept) and values.isdisjoint(lost), values
         check_aside(cluster, lost)
 
 

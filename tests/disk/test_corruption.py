@@ -9,6 +9,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import cases
+import volumes
 from account import log_says
 from client import NONE, Client, batch, wait_for
 from cluster import Cluster, log_bytes
@@ -313,6 +314,30 @@ def test_a_corrupt_journal_is_given_up_for_the_other_replicas():
     log_says(broker, "ERROR", "all partitions")
     data.wait_healed(1)
     assert log_bytes(broker.data_dir, "plain", 0) == data.whole_log
+
+
+@cases.tag("ci")
+def test_a_corrupt_journal_of_a_replica_whose_checkpoint_has_no_other_member():
+    with volumes.new_cluster({"checkpoint.interval.ms": 600000}) as cluster:
+        cluster.create_on("t", [2, 3, 4])
+        values = volumes.write(cluster, b"old", 3)
+        volumes.wait_equal(cluster, values)
+        for node in (3, 4):
+            cluster.kill(node)
+        wait_for("no leader", lambda: cluster.partition(2, "t", 0)["leaderId"] < 0)
+        volumes.elect_unclean(cluster, 2)
+        for node in (3, 4):
+            cluster.start(node)
+        volumes.wait_equal(cluster, values)
+        earlier = record_frames(cluster[2])[-1]
+        values += volumes.write(cluster, b"copied", 10)
+        volumes.wait_equal(cluster, values)
+        cluster.kill(2)
+        _, path, position = min(one for one in record_frames(cluster[2]) if one > earlier)
+        flip(path, position + FRAME.size + 8)
+        cluster.start(2, wait=False)
+        log_says(cluster[2], "WARN", "Other nodes have good copies of t-0")
+        volumes.wait_equal(cluster, values + volumes.write(cluster, b"repaired", 1))
 
 
 if __name__ == "__main__":
