@@ -13,6 +13,7 @@
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/waits.h"
 #include "tests/sim/cluster/world.h"
+#include "tests/sim/sim_file.h"
 
 enum { PLACE = LEDGER_FIRST_PLACE - 10, SETTLE_MS = 15000, OBSERVATIONS = 10, PACE_MS = 1500 };
 
@@ -118,6 +119,11 @@ void broken_link_check(void)
 {
     caller_start(&caller, PLACE, NULL);
     caller.is_patient = true;
+    for (int id = 1; id <= cluster.count; id++) { /* a power cut may still wait for a write */
+        node_enter_place(id);
+        sim_disk_crash_after(-1);
+        node_leave_place(id);
+    }
     run_for(world_random(4000)); /* partition groups may quiesce */
     broken_link_cut();
     run_for(SETTLE_MS);
