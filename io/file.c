@@ -622,19 +622,26 @@ static bool kernel_reports_syncfs_errors(void)
     return major > 5 || (major == 5 && *rest == '.' && strtol(rest + 1, NULL, 10) >= 17);
 }
 
-/* FUSE and network file systems do not pass syncfs on, and overlayfs drops its errors. */
-static bool has_reliable_syncfs(const struct statfs *info)
+/* FUSE and network file systems do not pass syncfs on, and overlayfs drops its errors. Any of them
+ * may lie on ZFS, whose size is a dataset's content plus the free space of the pool. */
+static bool is_known_type(const struct statfs *info)
 {
     uint32_t type = (uint32_t)info->f_type;
-    return (type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC
-            || type == TMPFS_MAGIC) && kernel_reports_syncfs_errors();
+    return type == EXT4_SUPER_MAGIC || type == XFS_SUPER_MAGIC || type == BTRFS_SUPER_MAGIC ||
+           type == TMPFS_MAGIC;
+}
+
+bool file_system_has_fixed_size(const char *path)
+{
+    struct statfs info;
+    return statfs(path, &info) == 0 && is_known_type(&info);
 }
 
 enum status file_open_file_system(const char *directory, struct file **file_system)
 {
     struct statfs info;
     *file_system = NULL;
-    if (statfs(directory, &info) != 0 || !has_reliable_syncfs(&info)) {
+    if (statfs(directory, &info) != 0 || !is_known_type(&info) || !kernel_reports_syncfs_errors()) {
         return STATUS_UNSUPPORTED;
     }
     return file_open(directory, FILE_READ, file_system);
@@ -643,7 +650,7 @@ enum status file_open_file_system(const char *directory, struct file **file_syst
 enum status file_sync_all(struct file *file_system)
 {
     if (!skips_syncs && WATCHED_SYNC(file_system->path, syncfs(file_system->descriptor)) != 0) {
-        return sync_failure("sync the file system of", file_system->path);
+        return errno == EROFS ? STATUS_READ_ONLY : STATUS_IO;
     }
     return STATUS_OK;
 }

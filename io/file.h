@@ -152,12 +152,16 @@ MUST_USE enum status file_remove(const char *path);
 /* Makes creations, renames and removals inside the directory durable. */
 MUST_USE enum status file_sync_directory(const char *path);
 
+/* Whether the total of file_space is known not to change with the data of other programs. */
+bool file_system_has_fixed_size(const char *path);
+
 /* Opens the file system that holds the directory, for file_sync_all. STATUS_UNSUPPORTED unless
  * syncfs is known to reach its disk and to report failed writebacks. */
 MUST_USE enum status file_open_file_system(const char *directory, struct file **file_system);
 
 /* Makes everything written so far on the file system durable (syncfs). It fails if any writeback
- * has failed since the handle was opened, so open it before the writes. */
+ * has failed since the handle was opened, so open it before the writes. The first call may also
+ * report an earlier failure, of any program. It logs nothing. */
 MUST_USE enum status file_sync_all(struct file *file_system);
 
 /* Opens (making it when needed) and locks the file for this process; the lock goes with the last

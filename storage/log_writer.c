@@ -122,7 +122,7 @@ struct log_writer *log_writer_new(const struct log_writer_settings *settings)
     own->group_max = settings->group_max == 0 ? DEFAULT_GROUP_MAX : settings->group_max;
     assert(own->group_max >= 1);
     assert(own->group_min > 0);
-    shared_sync_init(&writer->shared.sync);
+    shared_sync_init(&writer->shared.sync, settings->threaded);
     writer->deletions = pending_deletions_new();
     if (settings->threaded) {
         writer->readers = thread_pool_new(

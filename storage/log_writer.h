@@ -44,7 +44,7 @@ struct log_job {
     enum status (*sync)(struct log_job *job);
     const char *sync_path; /* the data directory, if the job writes a log; valid until done */
     bool grouped;          /* the writer's, during run: one sync of the file system follows, so
-                              that run and sync need not */
+                              run need not sync. If that is late, sync covers all that run wrote. */
     /* Runs on the shard. STATUS_CLOSED or the writer's failure when run was skipped. May free the
      * job. */
     void (*done)(struct log_job *job, enum status status);

@@ -215,19 +215,13 @@ static enum status write_small_files(struct log_write *write)
     return status;
 }
 
-static enum status sync_files(struct log_write *write)
+static enum status sync_names(const struct log_write *write)
 {
-    enum status status = planted(PLANT_LOG_SYNC_SKIPPED) ? STATUS_OK : file_sync(write->log_file);
-    if (status == STATUS_OK && write->sync_names) {
-        status = file_sync_directory(write->directory);
-    }
-    if (status == STATUS_OK && write->sync_names && write->is_nested) {
+    enum status status = file_sync_directory(write->directory);
+    if (status == STATUS_OK && write->is_nested) {
         status = file_sync_parent(write->directory);
     }
-    if (status == STATUS_OK && write->sync_names) {
-        status = file_sync_directory(write->data_path);
-    }
-    return status;
+    return status == STATUS_OK ? file_sync_directory(write->data_path) : status;
 }
 
 /* Finished jobs pile up while their shard is busy, as in recovery, so they take their file to the
@@ -240,11 +234,65 @@ static void close_file_if_short(struct log_write *write)
     }
 }
 
+/* A later job may have deleted the file, or its whole log. */
+static enum status unless_gone(enum status status)
+{
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status sync_path(const char *path)
+{
+    struct file *file;
+    enum status status = file_open(path, FILE_WRITE, &file);
+    if (status == STATUS_OK) {
+        status = file_sync(file);
+        file_unref(file);
+    }
+    return unless_gone(status);
+}
+
+/* Syncs the files that the job has left to a shared sync. */
+static enum status sync_left_files(const struct log_write *write)
+{
+    const bool is_written[] = {
+        [LOG_FILE_LOG] = true,
+        [LOG_FILE_INDEX] = write->offsets.length > 0 || write->finishes,
+        [LOG_FILE_TIME_INDEX] = write->times.length > 0 || write->finishes,
+        [LOG_FILE_TXN_INDEX] = write->sync_aborted,
+        [LOG_FILE_SNAPSHOT] = has_snapshot_file(write),
+    };
+    char path[FILE_PATH_MAX];
+    enum status status = STATUS_OK;
+    for (size_t kind = 0; kind < sizeof is_written && status == STATUS_OK; kind++) {
+        int64_t offset = kind == LOG_FILE_SNAPSHOT ? write->snapshot_offset : write->base_offset;
+        if (is_written[kind]) {
+            log_file_path(write->directory, offset, (enum log_file_kind)kind, path);
+            status = sync_path(path);
+        }
+    }
+    if (status == STATUS_OK && write->epochs.length > 0) {
+        file_path_format(path, "%s/leader-epoch-checkpoint", write->directory);
+        status = sync_path(path);
+    }
+    if (status == STATUS_OK && write->make_directory) {
+        file_path_format(path, "%s/partition.metadata", write->directory);
+        status = sync_path(path);
+    }
+    return status;
+}
+
 enum status log_write_job_sync(struct log_job *job)
 {
     struct log_write *write = container_of(job, struct log_write, job);
-    assert(!job->grouped && write->log_file != NULL);
-    enum status status = sync_files(write);
+    if (job->grouped) {
+        enum status status = sync_left_files(write);
+        bool has_new_names = write->sync_names || write->sync_aborted || write->epochs.length > 0 ||
+                             has_snapshot_file(write);
+        return status == STATUS_OK && has_new_names ? unless_gone(sync_names(write)) : status;
+    }
+    assert(write->log_file != NULL);
+    enum status status = planted(PLANT_LOG_SYNC_SKIPPED) ? STATUS_OK : file_sync(write->log_file);
+    status = status == STATUS_OK && write->sync_names ? sync_names(write) : status;
     close_file_if_short(write);
     return status;
 }

@@ -34,7 +34,6 @@ struct writer_lane {
     bool is_stopping;
 
     /* Only the lane's thread uses the rest. */
-    bool syncs_file_system; /* else jobs sync one by one */
     bool has_probed_file_system;
     uint8_t *pages; /* null until a job wants them */
     int turns;      /* of delayed jobs */
@@ -111,7 +110,7 @@ static bool is_worth_a_group(struct writer_lane *lane, const struct log_job *fir
     pthread_mutex_lock(&lane->lock);
     bool are_many = lane->syncing_jobs >= lane->context->settings.group_min;
     pthread_mutex_unlock(&lane->lock);
-    return are_many && first->sync != NULL && lane->syncs_file_system;
+    return are_many && first->sync != NULL && shared_sync_is_usable(&lane->context->sync);
 }
 
 /* With the lock. */
@@ -146,8 +145,10 @@ static void run_group(struct writer_lane *lane, struct log_job *job)
         }
         job = left > 1 ? take_for_group(lane) : NULL;
     }
-    enum status status = shared_sync_end(&lane->context->sync, !list_is_empty(&unsynced));
+    uint64_t number = shared_sync_end(&lane->context->sync, !list_is_empty(&unsynced));
     while ((job = job_of(list_pop_front(&unsynced))) != NULL) {
+        enum status status = shared_sync_result(&lane->context->sync, number);
+        status = status == STATUS_TIMEOUT ? job->sync(job) : status;
         note_failure(lane, job, status);
         lane->context->finish(job, status);
     }
@@ -174,7 +175,7 @@ static void probe_file_system(struct writer_lane *lane, const struct log_job *jo
 {
     if (job->sync_path != NULL && !lane->has_probed_file_system) {
         lane->has_probed_file_system = true;
-        lane->syncs_file_system = shared_sync_probe(&lane->context->sync, job->sync_path);
+        shared_sync_probe(&lane->context->sync, job->sync_path);
     }
 }
 

@@ -12,7 +12,8 @@
  * not return before the trigger changes; the file TRIGGER.held shows that one waits. "EMFILE open":
  * opening fails, with a third word as above. "SECTORS told" and "SECTORS untold": direct I/O needs
  * 16 KiB alignment, and statx does or does not report that. "EIO writeback": only sync_file_range
- * fails, with a third word as above. "EIO syncfs": only syncfs fails. "HOLD write" and "HOLD sync":
+ * fails, with a third word as above. "EIO syncfs", "STALL syncfs": only that call does.
+ * "HOLD write" and "HOLD sync":
  * writes or syncs of .log files wait like those reads. "KILL 7": the process is killed at its
  * seventh sync from now on. "HOLD history": the replacement of metadata.history waits.
  * "STALL on PART": only writes and syncs of paths with that part stall. "HOLD checkpoint": opening
@@ -111,7 +112,8 @@ static int fault_of(enum what what, const char *path)
         trace(kinds[what], path);
         return 0;
     }
-    int waits = what == WRITES || what == SYNCS;
+    int waits = strcmp(trigger.only, "syncfs") == 0 ? what == SYNCFS
+                                                    : what == WRITES || what == SYNCS;
     if (strcmp(trigger.name, "KILL") == 0) {
         static _Atomic int syncs;
         return what == SYNCS && ++syncs == atoi(trigger.only) ? raise(SIGKILL) : 0;

@@ -523,9 +523,14 @@ enum status file_open_file_system(const char *directory, struct file **file_syst
     return STATUS_OK;
 }
 
+bool sim_shared_syncs_are_late;
+
 enum status file_sync_all(struct file *file_system)
 {
     bool torn;
+    if (sim_shared_syncs_are_late) {
+        return STATUS_TIMEOUT;
+    }
     enum status status = is_dead(file_system) ? STATUS_IO : sim_disk_begin(&torn);
     if (status != STATUS_OK) {
         return status;
@@ -554,6 +559,11 @@ enum status file_lock(const char *path, struct file **file)
     (*file)->inode->is_locked = true;
     (*file)->locks = true;
     return STATUS_OK;
+}
+
+bool file_system_has_fixed_size(const char *)
+{
+    return true;
 }
 
 enum status file_space(const char *path, uint64_t *free_bytes, uint64_t *total_bytes)

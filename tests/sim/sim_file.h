@@ -20,6 +20,9 @@
 
 struct sim_disk;
 
+/* A neighbour has written so much to every disk that no file_sync_all ends in time. */
+extern bool sim_shared_syncs_are_late;
+
 /* A further disk, empty; the owner releases it when no handle of its files is left. */
 struct sim_disk *sim_disk_new(uint64_t seed);
 void sim_disk_free(struct sim_disk *disk);

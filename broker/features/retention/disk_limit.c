@@ -13,6 +13,7 @@
 #include "broker/net/shard.h"
 #include "broker/node.h"
 #include "broker/quorum/lag/metadata_barrier.h"
+#include "io/file.h"
 #include "io/problems.h"
 #include "storage/log_dir.h"
 
@@ -50,6 +51,28 @@ static int64_t setting(const struct shard *shard, enum config_key key)
     return cluster_image_number(shard->metadata->cluster, shard->broker->config, key);
 }
 
+#define UNSIZED_TEXT \
+    "ottla.retention.disk.percent cannot be used for %s, whose file system is not ext4, XFS, " \
+    "Btrfs or tmpfs. Its size may shrink with other data, which would then delete records."
+
+static bool is_sized(const struct data_dir *dir)
+{
+    return data_dir_is_stalled(dir) || file_system_has_fixed_size(dir->path);
+}
+
+enum status disk_limit_check(const struct broker *broker)
+{
+    bool has_percent = config_long(broker->config, CONFIG_OTTLA_RETENTION_DISK_PERCENT) > 0 &&
+                       config_has_role(broker->config, "broker");
+    for (const struct data_dir *dir = broker->dirs; dir < broker->dirs + broker->dir_count; dir++) {
+        if (has_percent && !data_dir_is_offline(dir) && !is_sized(dir)) {
+            log_error("config", UNSIZED_TEXT " Set ottla.retention.disk.bytes instead.", dir->path);
+            return STATUS_INVALID;
+        }
+    }
+    return STATUS_OK;
+}
+
 /* Returns whether there is a limit. A directory whose size cannot be read keeps its last one. */
 static bool update_limits(const struct shard *shard)
 {
@@ -59,7 +82,14 @@ static bool update_limits(const struct shard *shard)
         struct data_dir *dir = &shard->broker->dirs[i];
         uint64_t free_bytes;
         uint64_t size_bytes;
-        if (percent < 0 || data_dir_is_offline(dir)) {
+        bool is_unsized = percent > 0 && !data_dir_is_offline(dir) && !is_sized(dir);
+        if (is_unsized) {
+            problem_hold(PROBLEM_DISK_UNSIZED, ABOUT(dir, view_text(dir->path)), UNSIZED_TEXT,
+                         dir->path);
+        } else {
+            problem_clear(PROBLEM_DISK_UNSIZED, dir);
+        }
+        if (percent < 0 || is_unsized || data_dir_is_offline(dir)) {
             atomic_store(&dir->limit_bytes, data_dir_is_offline(dir) ? 0 : max_i64(bytes, 0));
         } else if (!data_dir_is_stalled(dir) &&
                    log_dir_space(dir->log_dir, &free_bytes, &size_bytes) == STATUS_OK &&

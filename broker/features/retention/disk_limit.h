@@ -9,8 +9,13 @@
 
 #include <stdint.h>
 
+#include "base/status.h"
+
 struct broker;
 struct shard;
+
+/* At the start, with the directories open: STATUS_INVALID if the configured limit cannot be kept. */
+MUST_USE enum status disk_limit_check(const struct broker *broker);
 
 /* On shard 0, once before clients come: with a limit, their first records already get small
  * segments. */

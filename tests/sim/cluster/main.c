@@ -301,6 +301,7 @@ static void start_cluster(void)
     operator_is_enabled = chosen(CHOICE_BALANCE);
     replication_factor = (int16_t)chosen(CHOICE_REPLICAS);
     caching_is_enabled = chosen(CHOICE_CACHING);
+    sim_shared_syncs_are_late = chosen(CHOICE_WRITING_NEIGHBOUR);
     check_start();
     sim_store_start();
     network_start(accept_from_brokers);
@@ -399,7 +400,7 @@ static struct outcome run(uint64_t seed, bool tell)
     network_end();
     world_end();
     check_end();
-    caching_is_enabled = false;
+    caching_is_enabled = sim_shared_syncs_are_late = false;
     return outcome;
 }
 

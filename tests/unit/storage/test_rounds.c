@@ -250,12 +250,14 @@ START_TEST(a_power_cut_in_a_round_loses_nothing)
     bool has_crashed = true;
     uint64_t round = 0;
     for (; has_crashed; round++) {
-        start(round, _i == 1);
+        start(round, _i > 0);
+        sim_shared_syncs_are_late = _i == 2;
         sim_disk_crash_after((int64_t)(round / SEEDS));
         play();
         has_crashed = sim_disk_crashed();
         check_recovery(round % SEEDS == 0);
     }
+    sim_shared_syncs_are_late = false;
     ck_assert_uint_gt(round / SEEDS, 100);
 }
 END_TEST
@@ -310,7 +312,7 @@ int main(void)
     Suite *suite = suite_create("rounds");
     TCase *tests = tcase_create("rounds");
     tcase_set_timeout(tests, 120);
-    tcase_add_loop_test(tests, a_power_cut_in_a_round_loses_nothing, 0, 2);
+    tcase_add_loop_test(tests, a_power_cut_in_a_round_loses_nothing, 0, 3);
     tcase_add_loop_test(tests, a_failed_call_in_a_round_loses_nothing, 0, 2);
     tcase_add_test(tests, recovery_reads_no_batch_for_what_is_unsaved);
     tcase_add_test(tests, a_log_saves_its_indexes_when_many_entries_wait);
