@@ -487,6 +487,9 @@ static void list_stored(struct sim_tree *tree, const char *directory, const stru
 
 void sim_disk_restart(void)
 {
+    for (size_t i = 0; i < sim_disk->seen.count; i++) {
+        sim_disk->seen.names[i].inode->has_unseen_error = false;
+    }
     size_t kept = sim_disk->change_count == 0 ? 0 : sim_disk_random(sim_disk->change_count + 1);
     log_debug("disk", "restart: %zu of %zu changes of names are kept", kept,
         sim_disk->change_count);

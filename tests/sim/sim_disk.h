@@ -34,6 +34,7 @@ struct sim_inode {
     struct sim_image stored;
     uint8_t *failed;         /* enum sim_page_state of the first `failed_count` pages */
     size_t failed_count;
+    bool has_unseen_error;   /* a sync of the file system has failed it; its next sync fails too */
 };
 
 /* After a failed writeback a page is cached and clean, so no sync writes it. */

@@ -315,6 +315,10 @@ enum status file_sync(struct file *file)
     if (status != STATUS_OK) {
         return status;
     }
+    if (file->inode->has_unseen_error) {
+        file->inode->has_unseen_error = false;
+        return STATUS_IO;
+    }
     if (sync_fails()) {
         sim_inode_fail(file->inode);
         return STATUS_IO;
@@ -540,7 +544,11 @@ enum status file_sync_all(struct file *file_system)
         sim_changes_store(NULL);
     }
     for (size_t i = 0; i < sim_disk->seen.count; i++) {
-        (fails ? sim_inode_fail : sim_inode_sync)(sim_disk->seen.names[i].inode);
+        struct sim_inode *inode = sim_disk->seen.names[i].inode;
+        (fails ? sim_inode_fail : sim_inode_sync)(inode);
+        for (size_t page = 0; fails && page < inode->failed_count; page++) {
+            inode->has_unseen_error |= inode->failed[page] != SIM_PAGE_NORMAL;
+        }
     }
     return fails ? STATUS_IO : STATUS_OK;
 }

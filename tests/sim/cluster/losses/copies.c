@@ -238,6 +238,17 @@ uint64_t copies_metadata_commit(void)
     return metadata_commit;
 }
 
+/* Such a replica keeps its data, but an unclean election cannot choose it. */
+static bool is_corrupt_on(const struct sim_node *node, const struct group *elected)
+{
+    const struct group *group =
+        node->broker != NULL
+            ? replicas_group(broker_shard_of(node->broker, elected->id)->replicas, elected->id)
+            : NULL;
+    return group != NULL && group_is_offline_for(group, OFFLINE_CORRUPT) &&
+           raft_unclean_term(elected->raft) == raft_term(elected->raft);
+}
+
 const char *copies_forbid_loss(const struct group *group, uint64_t first, uint64_t last)
 {
     static char reason[80];
@@ -258,7 +269,8 @@ const char *copies_forbid_loss(const struct group *group, uint64_t first, uint64
     for (int32_t id = 1; id <= cluster.count; id++) {
         bool is_replica = group_has_member(group, id) || id == node_current()->id ||
                           (place != NULL && partition_group_has(place, id));
-        if (is_replica && copies->on[id].held >= first && !passes_over(group, &copies->on[id])) {
+        if (is_replica && copies->on[id].held >= first && !passes_over(group, &copies->on[id]) &&
+            !is_corrupt_on(node_find(id), group)) {
             snprintf(reason, sizeof reason, "node %d has the entries up to %" PRIu64, id,
                      copies->on[id].held);
             return reason;
