@@ -134,7 +134,8 @@ static void judge(struct metadata_log *log, uint64_t now_ms)
     }
 }
 
-/* The journal drops a mark with its file, so only the checkpoint may show the entries. */
+/* Releases up to 0.7.0 dropped a mark with its journal file, so only the checkpoint may show the
+ * entries. */
 static bool may_have_checkpoint(const struct broker *broker)
 {
     struct checkpoint checkpoint;

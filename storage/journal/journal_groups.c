@@ -30,6 +30,7 @@ struct group {
     uint32_t vote_tag;
     int32_t voted_for;
     bool is_checkpointed;     /* by the latest vote */
+    bool is_damaged;          /* it may have lost records, which only the corrupt frame shows */
     uint32_t span_count;
     uint32_t span_capacity;
     struct span *spans;       /* by rising generation and index */
@@ -53,6 +54,8 @@ struct journal_groups {
     struct list marks;
     size_t vote_count;
     uint64_t carried_bytes; /* of all spans */
+    size_t damaged_count;
+    bool are_all_damaged; /* also the groups that the replay has yet to meet */
     bool is_replayed;
 };
 
@@ -105,6 +108,12 @@ static struct group *find(const struct journal_groups *groups, uint64_t id)
     return group;
 }
 
+static void set_damaged(struct journal_groups *groups, struct group *group, bool is_damaged)
+{
+    groups->damaged_count = groups->damaged_count + is_damaged - group->is_damaged;
+    group->is_damaged = is_damaged;
+}
+
 static struct group *find_or_add(struct journal_groups *groups, uint64_t id)
 {
     struct group *group = find(groups, id);
@@ -113,6 +122,7 @@ static struct group *find_or_add(struct journal_groups *groups, uint64_t id)
         group->id = id;
         group->voted_for = -1;
         HASH_ADD(hh, groups->by_id, id, sizeof group->id, group);
+        set_damaged(groups, group, groups->are_all_damaged && !groups->is_replayed);
     }
     return group;
 }
@@ -142,6 +152,7 @@ static void drop_vote(struct journal_groups *groups, struct group *group)
 static void remove_group(struct journal_groups *groups, struct group *group)
 {
     drop_front_spans(groups, group, group->span_count);
+    set_damaged(groups, group, false);
     drop_vote(groups, group);
     list_unlink(&group->unwritten_mark);
     HASH_DEL(groups->by_id, group);
@@ -235,6 +246,10 @@ static void note_vote(struct journal_groups *groups, struct group *group,
     group->vote_generation = generation;
     list_push_back(&groups->votes, &group->by_vote);
     groups->vote_count++;
+    /* So the mark outlasts its file as the vote does, and an older checkpoint always shows. */
+    if (groups->is_replayed && group->marked > 0) {
+        list_push_back_once(&groups->marks, &group->unwritten_mark);
+    }
 }
 
 void journal_groups_note(struct journal_groups *groups, const struct journal_record *record,
@@ -265,7 +280,9 @@ void journal_groups_note(struct journal_groups *groups, const struct journal_rec
         return;
     case JOURNAL_ANEW:
         journal_groups_forget(groups, record->group);
-        note_vote(groups, find_or_add(groups, record->group), record, generation);
+        group = find_or_add(groups, record->group);
+        set_damaged(groups, group, false);
+        note_vote(groups, group, record, generation);
         return;
     case JOURNAL_COPY:
         note_copy(groups, find_or_add(groups, record->group), record, generation);
@@ -273,6 +290,18 @@ void journal_groups_note(struct journal_groups *groups, const struct journal_rec
     case JOURNAL_COPIED:
         note_copied(groups, find_or_add(groups, record->group));
         return;
+    }
+}
+
+void journal_groups_damage(struct journal_groups *groups, const struct journal_damage *damage)
+{
+    if (damage->group_known) {
+        set_damaged(groups, find_or_add(groups, damage->group), true);
+        return;
+    }
+    groups->are_all_damaged = true;
+    for (struct group *group = groups->by_id; group != NULL; group = group->hh.next) {
+        set_damaged(groups, group, true);
     }
 }
 
@@ -290,6 +319,9 @@ void journal_groups_mark(struct journal_groups *groups, uint64_t id, uint64_t in
     bool record_it)
 {
     struct group *group = find(groups, id);
+    if (group != NULL && groups->is_replayed) {
+        set_damaged(groups, group, false);
+    }
     if (group == NULL || index <= group->marked) {
         return;
     }
@@ -299,8 +331,8 @@ void journal_groups_mark(struct journal_groups *groups, uint64_t id, uint64_t in
         done++;
     }
     drop_front_spans(groups, group, done);
-    if (record_it && !list_contains(&group->unwritten_mark)) {
-        list_push_back(&groups->marks, &group->unwritten_mark);
+    if (record_it) {
+        list_push_back_once(&groups->marks, &group->unwritten_mark);
     }
 }
 
@@ -315,6 +347,9 @@ void journal_groups_forget(struct journal_groups *groups, uint64_t id)
 uint64_t journal_groups_oldest_entry(struct journal_groups *groups)
 {
     assert(groups->spans.length == 0 || groups->spans.values[0] > 0);
+    if (groups->damaged_count > 0) {
+        return 1;
+    }
     return groups->spans.length == 0 ? UINT64_MAX : groups->spans.first;
 }
 
@@ -372,7 +407,8 @@ size_t journal_groups_holding(const struct journal_groups *groups, uint64_t gene
         if (count == capacity) {
             break;
         }
-        if (group->span_count > 0 && group->spans[0].generation <= generation) {
+        if (group->is_damaged ||
+            (group->span_count > 0 && group->spans[0].generation <= generation)) {
             ids[count++] = group->id;
         }
     }

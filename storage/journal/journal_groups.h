@@ -24,6 +24,10 @@ void journal_groups_free(struct journal_groups *groups);
 void journal_groups_note(struct journal_groups *groups, const struct journal_record *record,
     uint64_t generation);
 
+/* The replay has met a corrupt frame. A group that it may have hit holds every file until its next
+ * mark, or until it is forgotten: without that frame, the next start would trust its records. */
+void journal_groups_damage(struct journal_groups *groups, const struct journal_damage *damage);
+
 /* The records that are noted from now on are new writes. */
 void journal_groups_end_replay(struct journal_groups *groups);
 

@@ -132,6 +132,7 @@ static void report(const struct scan *scan, struct journal_damage *damage, const
               "bytes). %s.", what, damage->position, damage->file, damage->length_bytes,
               damage->group_known ? "One partition group lost a record"
                                   : "Any partition group may have lost records");
+    journal_groups_damage(scan->groups, damage);
     scan->handler->damage(scan->handler->context, damage);
 }
 

@@ -17,6 +17,9 @@ static void replay(void *context, const struct journal_record *record)
         f->index[record->group] = record->index;
         f->vote_kind[record->group] = record->entry_kind;
     }
+    if (record->kind == JOURNAL_MARK) {
+        f->mark[record->group] = record->index;
+    }
     if (record->kind == JOURNAL_ENTRY) {
         if (f->first_replayed[record->group] == 0) {
             f->first_replayed[record->group] = record->index;
@@ -68,6 +71,8 @@ enum status try_open(struct fixture *f)
     memset(f->first_replayed, 0, sizeof f->first_replayed);
     memset(f->last_replayed, 0, sizeof f->last_replayed);
     memset(f->vote, 0, sizeof f->vote);
+    memset(f->mark, 0, sizeof f->mark);
+    f->damages = 0;
     return journal_open(&settings, &handler, &f->journal);
 }
 

@@ -26,6 +26,7 @@ struct fixture {
     uint32_t tag[GROUPS + 1]; /* of the vote */
     uint64_t index[GROUPS + 1];
     uint8_t vote_kind[GROUPS + 1];
+    uint64_t mark[GROUPS + 1];
     unsigned damages;
     struct slice large; /* the last large payload that was replayed, with a reference */
 };

@@ -67,6 +67,7 @@ START_TEST(a_vote_that_moves_on_records_an_earlier_mark)
     ck_assert_uint_eq(f.last_replayed[2], 0);
     ck_assert_uint_eq(f.vote_kind[2], JOURNAL_VOTE_CHECKPOINTED);
     ck_assert_uint_eq(f.vote_kind[3], 0);
+    ck_assert_uint_eq(f.mark[2], 1);
     stop(&f);
 }
 END_TEST
@@ -508,6 +509,39 @@ static void flip_byte(struct file *file, uint64_t position)
     ck_assert_int_eq(file_write(file, position, &part, 1), STATUS_OK);
 }
 
+/* The corrupt frame had the only entry of group 2. */
+START_TEST(a_corrupt_frame_stays_until_its_group_is_marked)
+{
+    struct fixture f;
+    struct file *file;
+    start(&f);
+    for (uint64_t group = 2; group >= 1; group--) {
+        submit_entry(&f, group);
+        work(&f);
+    }
+    journal_close(f.journal);
+    ck_assert_int_eq(file_open("/journal/00000000.journal", FILE_WRITE, &file), STATUS_OK);
+    flip_byte(file, find_byte(file, JOURNAL_PAGE, 'x') + 100);
+    file_unref(file);
+    for (int is_marked = 0; is_marked <= 1; is_marked++) {
+        ck_assert_int_eq(try_open(&f), STATUS_OK);
+        ck_assert_uint_eq(f.damages, 1);
+        if (is_marked) {
+            journal_mark(f.journal, 2, UINT64_MAX);
+        }
+        for (unsigned i = 0; i < 25; i++) { /* more than a file */
+            submit_entry(&f, 1);
+            work(&f);
+            journal_mark(f.journal, 1, f.next_index[1] - 1);
+        }
+        journal_close(f.journal);
+    }
+    ck_assert_int_eq(try_open(&f), STATUS_OK);
+    ck_assert_uint_eq(f.damages, 0);
+    stop(&f);
+}
+END_TEST
+
 /* A payload in pages of its own is not copied: what is around it in its sectors is on the disk too,
  * without a meaning. */
 START_TEST(large_payload_is_written_from_where_it_lies)
@@ -590,6 +624,7 @@ int main(void)
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, files_are_used_again_and_votes_move_on);
     tcase_add_test(tests, a_vote_that_moves_on_records_an_earlier_mark);
+    tcase_add_test(tests, a_corrupt_frame_stays_until_its_group_is_marked);
     tcase_add_test(tests, full_ring_waits_for_marks_and_then_goes_on_in_order);
     tcase_add_test(tests, a_start_never_waits_for_room);
     tcase_add_test(tests, an_allowed_overflow_takes_one_file);
