@@ -13,6 +13,7 @@ wrapped = {
 foreach path : [
   'replica/test_claims', 'replica/test_leadership',
   'api/records/test_batch_rules', 'api/records/test_fetch_session', 'api/test_dispatch',
+  'api/test_survivor',
   'coordinator/test_offsets_group', 'coordinator/test_pattern',
   'net/test_client_memory',
   'net/test_client_activity', 'net/test_frame_budget', 'net/test_mailbox', 'net/test_shard_map',
