@@ -22,6 +22,7 @@
 #include "broker/server/storage_watch.h"
 #include "io/clock.h"
 #include "io/problems.h"
+#include "storage/dirs/journal_link.h"
 #include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check.h"
 #include "tests/sim/cluster/choices.h"
@@ -647,6 +648,12 @@ bool node_is_checkpoint(const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
     return strcmp(name, "checkpoint") == 0 || strcmp(name, CHECKPOINT_STORE_NAME) == 0;
+}
+
+bool node_needs_at_start(const char *path)
+{
+    const char *name = strrchr(path, '/') + 1;
+    return strcmp(name, JOURNAL_LOCATION_NAME) == 0 || strcmp(name, JOURNAL_IDENTITY_NAME) == 0;
 }
 
 void node_lose_checkpoint(struct sim_node *node, const char *path)

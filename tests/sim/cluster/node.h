@@ -158,6 +158,9 @@ bool node_is_checkpoint(const char *path);
 /* Tells the models that a fault has hit such a file. */
 void node_lose_checkpoint(struct sim_node *node, const char *path);
 
+/* Whether a node rejects its start if this file is old or corrupt. */
+bool node_needs_at_start(const char *path);
+
 /* A bit of one of its checkpoints flips; the node is down. */
 void node_rot_checkpoint(struct sim_node *node, bool may_hit_metadata);
 

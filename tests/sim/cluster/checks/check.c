@@ -572,6 +572,10 @@ static void compare_logs(const struct partition *a, const struct partition *b)
     if (strcmp(topic_log_name(a->group), TRIMMED_TOPIC) == 0) {
         return; /* likewise */
     }
+    if (partition_log_start(a->log) != partition_log_start(b->log) &&
+        copies_have_lost_entries(a->group->id)) {
+        return; /* one of them may have been a DeleteRecords request that a replica had applied */
+    }
     world_require(partition_log_start(a->log) == partition_log_start(b->log),
                   "%s-%d begins at %" PRId64 " and %" PRId64, topic_log_name(a->group), a->number,
                   partition_log_start(a->log), partition_log_start(b->log));

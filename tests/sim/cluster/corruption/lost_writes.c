@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "storage/dirs/dir_table.h"
 #include "tests/sim/cluster/faults.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -86,11 +87,11 @@ static void misdirect(const struct sim_node *node, const struct sim_write *write
     overwrite(target->inode, position, buffer_view(&write->after));
 }
 
-/* The journal takes its last write for a torn one, and a node does not start without a stamp. */
+/* The journal takes its last write for a torn one, and a node does not start with a corrupt table. */
 static bool is_exempt(const struct sim_write *write, const char *path)
 {
     return (strcmp(kind_of(path), ".journal") == 0 && !write->has_successor) ||
-           strcmp(kind_of(path), "/location") == 0;
+           node_needs_at_start(path) || strstr(path, "/" DIR_TABLE_NAME) != NULL;
 }
 
 void lost_writes_reveal(struct sim_node *node)

@@ -93,7 +93,7 @@ static bool is_candidate(const char *path, bool wants_checkpoint)
     if (wants_checkpoint) {
         return node_is_checkpoint(path);
     }
-    return strstr(name, ".journal") == NULL && strcmp(name, "location") != 0;
+    return strstr(name, ".journal") == NULL && !node_needs_at_start(path);
 }
 
 void older_files_inject(struct sim_node *node)

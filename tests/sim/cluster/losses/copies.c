@@ -39,6 +39,7 @@ struct copies {
     uint64_t latest_term;     /* with the unclean term in the upper half */
     int32_t latest_leader;
     size_t min_voters; /* since all copies were last whole; 0: unknown */
+    bool have_lost_entries;
     bool were_destroyed;
 };
 
@@ -233,6 +234,11 @@ bool copies_may_diverge(void)
     return has_lost_files && (has_lost_entries || lost_records_count() > 0);
 }
 
+bool copies_have_lost_entries(uint64_t group)
+{
+    return copies_of(group)->have_lost_entries;
+}
+
 uint64_t copies_metadata_commit(void)
 {
     return metadata_commit;
@@ -284,8 +290,10 @@ void copies_lead(const struct group *group)
     struct copies *copies = copies_of(group->id);
     for (int32_t id = 1; id <= cluster.count; id++) {
         struct copy *copy = &copies->on[id];
-        has_lost_entries = has_lost_entries || (copies->were_destroyed && id != node_current()->id &&
-                                                copy->held >= group->applied_index);
+        if (copies->were_destroyed && id != node_current()->id &&
+            copy->held >= group->applied_index) {
+            has_lost_entries = copies->have_lost_entries = true;
+        }
         copy->held = min_u64(copy->held, group->applied_index - (id != node_current()->id));
         if (passes_over(group, copy) && id != node_current()->id) {
             copy->is_given_up = copy->is_destroyed = true;

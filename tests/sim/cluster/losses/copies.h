@@ -43,6 +43,9 @@ bool copies_is_given_up(const struct group *group);
 /* Whether committed entries are lost, and faults have destroyed more than page caches. */
 bool copies_may_diverge(void);
 
+/* Whether this partition group has gone on without entries that a replica held. */
+bool copies_have_lost_entries(uint64_t group);
+
 /* The highest commit index of the metadata log. */
 uint64_t copies_metadata_commit(void);
 

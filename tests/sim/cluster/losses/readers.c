@@ -54,8 +54,8 @@ struct reader {
     char member_id[MEMBER_ID_BYTES];
     int32_t generation;
     struct commit next;
-    bool tracks_epochs;     /* until its next OffsetFetch; a member stands for another client then */
-    bool has_offset;        /* by its last OffsetFetch */
+    bool tracks_epochs; /* until its next OffsetFetch; a member stands for another client then */
+    bool has_offset;    /* by its last OffsetFetch */
     struct growing commits; /* struct commit */
     size_t reused_cuts;     /* when its OffsetFetch was sent */
     bool is_done;
@@ -110,7 +110,9 @@ static void found(void *owner, const void *message)
 {
     struct reader *reader = owner;
     const struct find_coordinator_response *response = message;
-    if (succeeds(reader, response != NULL ? response->error_code : KAFKA_REQUEST_TIMED_OUT)) {
+    if (response == NULL) {
+        succeeds(reader, KAFKA_REQUEST_TIMED_OUT);
+    } else if (succeeds(reader, response->error_code)) {
         reader->coordinator = response->node_id;
         later(reader, reader->step, 0);
     }
@@ -140,8 +142,8 @@ static void committed(void *owner, const void *message)
     *commit = reader->next;
     commit->is_doubtful = error != KAFKA_NONE;
     bool may_be_late = commit->is_doubtful || commit->cuts != model_cut_count(reader->partition);
-    commit->is_unprotected = may_be_late && commit->epoch < 0 &&
-                             (reader->kind != KIND_MEMBER || !reader->has_offset);
+    commit->is_unprotected =
+        may_be_late && commit->epoch < 0 && (reader->kind != KIND_MEMBER || !reader->has_offset);
     world_say("%s commits %" PRId64 " with epoch %d: error %d", reader->group, commit->offset,
               commit->epoch, error);
     if (succeeds(reader, error)) {
@@ -196,7 +198,8 @@ static bool explains(const struct reader *reader, const struct commit *commit, i
     bool may_repeat = is_overdue && reader->kind != KIND_EPOCHS;
     bool may_skip = allows_old || commit->is_unprotected;
     return (may_repeat || offset >= min_i64(commit->offset, cut)) &&
-           offset <= (may_skip ? commit->offset : first_unread(reader, commit, reader->reused_cuts));
+           offset <=
+               (may_skip ? commit->offset : first_unread(reader, commit, reader->reused_cuts));
 }
 
 static bool is_explained(const struct reader *reader, int64_t offset, bool allows_old)
@@ -228,8 +231,8 @@ static void fetched(void *owner, const void *message)
                   reader->partition, offset);
     reader->is_done = clients_are_stopping() && is_explained(reader, offset, false);
     reader->has_offset = offset >= 0;
-    reader->tracks_epochs = reader->kind == KIND_EPOCHS ||
-                            (reader->kind == KIND_MEMBER && world_chance(4));
+    reader->tracks_epochs =
+        reader->kind == KIND_EPOCHS || (reader->kind == KIND_MEMBER && world_chance(4));
     reader->next = (struct commit){max_i64(offset, 0), reader->reused_cuts, max_i64(offset, 0),
                                    response->topics[0].partitions[0].committed_leader_epoch};
     if (!reader->is_done) {
@@ -240,10 +243,10 @@ static void fetched(void *owner, const void *message)
 static void fetch_offset(struct reader *reader)
 {
     int32_t partition = reader->partition;
-    struct offset_fetch_request_offset_fetch_request_topic topic = {
-        .name = VIEW_LITERAL(WORK_TOPIC),
-        .partition_indexes = &partition,
-        .partition_indexes_count = 1};
+    struct offset_fetch_request_offset_fetch_request_topic topic = {.name =
+                                                                        VIEW_LITERAL(WORK_TOPIC),
+                                                                    .partition_indexes = &partition,
+                                                                    .partition_indexes_count = 1};
     struct offset_fetch_request request = offset_fetch_request_default;
     request.group_id = view_text(reader->group);
     request.topics = &topic;

@@ -141,7 +141,8 @@ void __wrap_local_tier_trim(struct partition_log *log, struct segment_limit rete
     const struct segment_list *list = &committed_of(log->identity)->list;
     int64_t start_before = log->start_offset;
     __real_local_tier_trim(log, retention, uploaded, now_ms);
-    bool has_own_history = node_current()->needs_repair && lost_records_in_id(log->identity.topic_id);
+    bool has_own_history =
+        node_current()->needs_repair && lost_records_in_id(log->identity.topic_id);
     world_require(has_own_history || log->start_offset <= segment_list_end(list, INT64_MAX) ||
                       log->start_offset <= list->start_offset || log->start_offset == start_before,
                   "%s-%d: local data below offset %" PRId64 " is deleted before its upload",
