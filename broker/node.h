@@ -59,10 +59,11 @@ struct broker {
     atomic_int groups_catching_up; /* recovering replicas */
     _Atomic int storage_failure;   /* enum status of the metadata directory */
     atomic_bool metadata_is_unread; /* that failure was a read of the metadata log */
-    int stored_voter_count; /* in the quorum file of a dynamic quorum; shard 0 uses it */
+    int stored_voter_count;         /* in the quorum file of a dynamic quorum; shard 0 uses it */
     uint64_t groups_before; /* partition groups below this id predate this process's registration */
     bool has_older_disk;    /* an earlier process of this broker ran with other data than these */
-    atomic_bool has_unchecked_replica; /* one did not open, so the next process must know that too */
+    atomic_bool
+        has_unchecked_replica; /* one did not open, so the next process must know that too */
 
     /* security/ */
     struct node_security *security;

@@ -79,8 +79,9 @@ static void *run_sync(void *context)
         sync->completed = sync->ended;
     } else if (status != STATUS_TIMEOUT && sync->ended == 1) {
         sync->is_given_up = true;
-        log_warn("storage", "A write to this file system has failed, perhaps one of another program "
-                            "or before this start. Each log is synced by itself until a restart.");
+        log_warn("storage",
+                 "A write to this file system has failed, perhaps one of another program "
+                 "or before this start. Each log is synced by itself until a restart.");
     } else if (status != STATUS_TIMEOUT && sync->status == STATUS_OK) {
         log_error("storage", "Cannot sync the file system of the logs: %s.", status_text(status));
         sync->status = status;
@@ -96,7 +97,8 @@ static void start_sync(struct shared_sync *sync)
     join_thread(sync);
     sync->started++;
     sync->deadline_ms = clock_monotonic_ms() + MAX_SYNC_WAIT_MS;
-    sync->has_thread = sync->is_threaded && thread_start(&sync->thread, STACK_BYTES, run_sync, sync);
+    sync->has_thread =
+        sync->is_threaded && thread_start(&sync->thread, STACK_BYTES, run_sync, sync);
     if (!sync->has_thread) {
         pthread_mutex_unlock(&sync->lock);
         run_sync(sync);

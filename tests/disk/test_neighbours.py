@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Other programs use the broker's file system. test_limited_disk.py has one that takes its space."""
+"""Other programs use the broker's file system. test_limited_disk.py has one that takes space."""
 
 import ctypes
 import os
@@ -96,10 +96,12 @@ def test_a_share_of_an_unknown_file_system_stops_the_start():
 def test_a_share_of_an_unknown_file_system_is_a_finding_while_it_is_set():
     with Mounted("ramfs", 0) as disk, Broker(data_dir=disk.data) as broker:
         server = ("--bootstrap-server", f"127.0.0.1:{broker.port}")
-        alter = ("kafka-configs", *server, "--alter", "--entity-type", "brokers", "--entity-default")
+        alter = ("kafka-configs", *server, "--alter", "--entity-type", "brokers")
+        alter += ("--entity-default",)
 
         def is_found():
-            return f"{PERCENT} cannot" in " ".join(run_ottla("doctor", *server, status=None).stdout.split())
+            report = run_ottla("doctor", *server, status=None).stdout
+            return f"{PERCENT} cannot" in " ".join(report.split())
 
         run_ottla(*alter, "--add-config", f"{PERCENT}=50")
         wait_for("the finding", is_found)

@@ -51,7 +51,7 @@ static int64_t setting(const struct shard *shard, enum config_key key)
     return cluster_image_number(shard->metadata->cluster, shard->broker->config, key);
 }
 
-#define UNSIZED_TEXT \
+#define UNSIZED_TEXT                                                                           \
     "ottla.retention.disk.percent cannot be used for %s, whose file system is not ext4, XFS, " \
     "Btrfs or tmpfs. Its size may shrink with other data, which would then delete records."
 

@@ -515,7 +515,7 @@ START_TEST(a_corrupt_frame_stays_until_its_group_is_marked)
     struct fixture f;
     struct file *file;
     start(&f);
-    for (uint64_t group = 2; group >= 1; group--) {
+    for (uint64_t group = 1; group <= 2; group++) { /* a page each */
         submit_entry(&f, group);
         work(&f);
     }
@@ -529,12 +529,15 @@ START_TEST(a_corrupt_frame_stays_until_its_group_is_marked)
         if (is_marked) {
             journal_mark(f.journal, 2, UINT64_MAX);
         }
-        for (unsigned i = 0; i < 25; i++) { /* more than a file */
+        journal_running(f.journal);
+        for (unsigned i = 0; i < 200 && f.stalls == 0; i++) { /* more than the ring */
+            journal_mark(f.journal, 1, f.next_index[1] - 1);
             submit_entry(&f, 1);
             work(&f);
-            journal_mark(f.journal, 1, f.next_index[1] - 1);
         }
-        journal_close(f.journal);
+        ck_assert_int_eq(f.stalls == 0, is_marked);
+        f.stalls = 0;
+        journal_abandon(f.journal);
     }
     ck_assert_int_eq(try_open(&f), STATUS_OK);
     ck_assert_uint_eq(f.damages, 0);
