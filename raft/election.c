@@ -142,6 +142,13 @@ static bool has_won(const struct raft *raft)
             raft_sees_all_tails(raft, said_intact_yes, has_no_better_log));
 }
 
+/* The holder of a grant that this log does not show may have committed entries alone. */
+static bool has_proved_all_commits(const struct raft *raft)
+{
+    return raft_sees_all_tails(raft, said_intact_yes, said_intact_yes) &&
+           raft_window_last_term(&raft->window) >= raft->grant.term;
+}
+
 static uint32_t count_voters(const struct raft *raft, uint8_t flags)
 {
     uint32_t voters = 0;
@@ -200,8 +207,8 @@ static void count_ballots(struct raft *raft)
         } else if (needs_recount(raft)) {
             recount(raft);
         } else {
-            raft->may_have_lost = !raft_sees_all_tails(raft, said_intact_yes, said_intact_yes) &&
-                                  has_flagged_vote(raft) && !raft->uses_grant;
+            raft->may_have_lost =
+                !has_proved_all_commits(raft) && has_flagged_vote(raft) && !raft->uses_grant;
             raft->may_have_lost |= raft->uses_grant && raft->tail_nonce != 0 &&
                                    raft->grant.term != raft->grant.unclean_term;
             raft->min_term = 0;
@@ -429,9 +436,19 @@ static void repeat_vote(struct raft *raft, const struct raft_message *request)
     }
 }
 
+static bool has_newer_log(const struct raft *raft, const struct raft_message *request)
+{
+    uint64_t last_term = raft_window_last_term(&raft->window);
+    return request->log_term != last_term ? request->log_term > last_term
+                                          : request->index > raft_window_last(&raft->window);
+}
+
 void raft_handle_vote_request(struct raft *raft, const struct raft_message *message)
 {
     bool ask_first = message->kind == RAFT_PRE_VOTE;
+    if (raft->listens && raft_is_sole_voter(raft) && has_newer_log(raft, message)) {
+        raft->elapsed = 0; /* this disk is an older copy, and the sender will ask again */
+    }
     if (!ask_first && message->round == REQUEST_RECOUNT) {
         repeat_vote(raft, message);
         return;

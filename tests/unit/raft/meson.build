@@ -1,5 +1,5 @@
 foreach name : ['follower', 'members', 'membership', 'raft', 'replication', 'snapshot', 'voters',
-                'window']
+                'window', 'older_disk']
   test('raft_' + name, executable('test_raft_' + name, 'test_' + name + '.c',
     dependencies: [raft_dep, check], include_directories: root), suite: ['unit', 'raft'],
     protocol: 'tap')
