@@ -255,11 +255,23 @@ static bool is_corrupt_on(const struct sim_node *node, const struct group *elect
            raft_unclean_term(elected->raft) == raft_term(elected->raft);
 }
 
+/* Only an unclean election asks a reassignment's target that does not vote yet. */
+static bool is_asked(const struct group *group, int32_t id)
+{
+    const struct partition_group *place = group_place(group);
+    bool is_newcomer = place != NULL && !partition_group_was_on(place, id) &&
+                       (group_member_flags(group, id) & (RAFT_VOTER | RAFT_OLD_VOTER)) == 0;
+    bool is_assigned = place != NULL && partition_group_has(place, id);
+    if (is_newcomer) {
+        return is_assigned && raft_unclean_term(group->raft) == raft_term(group->raft);
+    }
+    return is_assigned || group_has_member(group, id) || id == node_current()->id;
+}
+
 const char *copies_forbid_loss(const struct group *group, uint64_t first, uint64_t last)
 {
     static char reason[80];
     const struct copies *copies = copies_of(group->id);
-    const struct partition_group *place = group_place(group);
     bool is_destroyed = last <= copies->destroyed_index;
     for (int32_t id = 1; id <= cluster.count; id++) {
         is_destroyed = is_destroyed || passes_over(group, &copies->on[id]);
@@ -273,9 +285,7 @@ const char *copies_forbid_loss(const struct group *group, uint64_t first, uint64
         return "it has lost its disk, and no operator has accepted that";
     }
     for (int32_t id = 1; id <= cluster.count; id++) {
-        bool is_replica = group_has_member(group, id) || id == node_current()->id ||
-                          (place != NULL && partition_group_has(place, id));
-        if (is_replica && copies->on[id].held >= first && !passes_over(group, &copies->on[id]) &&
+        if (is_asked(group, id) && copies->on[id].held >= first && !passes_over(group, &copies->on[id]) &&
             !is_corrupt_on(node_find(id), group)) {
             snprintf(reason, sizeof reason, "node %d has the entries up to %" PRIu64, id,
                      copies->on[id].held);
