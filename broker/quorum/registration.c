@@ -68,7 +68,7 @@ static bool is_known(const struct broker *broker)
 static void retry(struct metadata_wait *wait, int16_t error)
 {
     struct registration *registration = container_of(wait, struct registration, wait);
-    (void)error;
+    (void)error; /* whatever has ended the wait, the broker must still register */
     if (!atomic_load(&registration->broker->stopping)) {
         ask(registration);
     }

@@ -14,7 +14,7 @@
 struct broker;
 struct shard;
 
-/* At the start, with the directories open: STATUS_INVALID if the configured limit cannot be kept. */
+/* At the start, with the directories open: STATUS_INVALID if the limit cannot be kept. */
 MUST_USE enum status disk_limit_check(const struct broker *broker);
 
 /* On shard 0, once before clients come: with a limit, their first records already get small

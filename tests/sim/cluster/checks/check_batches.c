@@ -23,6 +23,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/rollback/scenario.h"
 #include "tests/sim/cluster/world.h"
+#include "tests/sim/log_oracle.h"
 
 enum { ANY_SEQUENCE = -1 };
 
@@ -156,10 +157,37 @@ static void lose_from(const struct partition *partition, struct history *history
     lost_records_add(partition, first.base_offset);
 }
 
+static void note_batch(const struct partition *partition, struct view batch);
+
+/* An unclean election can find lost batches again, on a replica that no earlier election asked. */
+static void take_back(const struct partition *partition, struct history *history)
+{
+    size_t count = history->batches.count;
+    int64_t offset = count > 0 ? batch_at(history, count - 1)->last_offset + 1 : 0;
+    struct buffer bytes = {0};
+    offset = max_i64(offset, partition_log_start(partition->log));
+    history->awaits_event = false; /* they are no new records */
+    while (offset < partition_log_end(partition->log) &&
+           log_oracle_read(partition->log, offset, 1, &bytes) && bytes.length > 0) {
+        struct view rest = buffer_view(&bytes);
+        struct view batch;
+        struct batch_header header;
+        world_require(batch_next(&rest, &batch, &header) == STATUS_OK, "a batch has no header");
+        note_batch(partition, batch);
+        offset = batch_last_offset(&header) + 1;
+        bytes.length = 0;
+    }
+    history->awaits_event = true;
+    buffer_free(&bytes);
+}
+
 /* A sole replica that has lost its checkpoint renumbers its entries. */
 static void check_leader_log(const struct partition *partition)
 {
     struct history *history = history_of(partition);
+    if (partition->log != NULL && history->awaits_event) {
+        take_back(partition, history);
+    }
     size_t place =
         partition->log != NULL ? batch_place(history, partition_log_end(partition->log)) : 0;
     if (place < history->batches.count) {
@@ -284,6 +312,9 @@ static void note_batch(const struct partition *partition, struct view batch)
     struct batch_header header;
     world_require(batch_read_header(batch, &header) == STATUS_OK, "a batch has no header");
     struct history *history = history_of(partition);
+    if (history->awaits_event && raft_role(group->raft) == RAFT_LEADER) {
+        take_back(partition, history);
+    }
     size_t place = batch_place(history, header.base_offset);
     const struct committed own = {header.base_offset,
                                   batch_last_offset(&header),

@@ -1,4 +1,4 @@
-/* Without a rollback or lost files, each log has one history, and no node may conclude otherwise. */
+/* Without a rollback or lost files, each log has one history, and no node may doubt that. */
 #include <string.h>
 
 #include "broker/peer/histories.h"

@@ -78,7 +78,8 @@ static struct loss *loss_of(int32_t node, uint64_t group)
 static void note_loss(int32_t node, uint64_t group)
 {
     struct loss *loss = loss_of(node, group);
-    uint64_t earlier = loss == NULL ? 0 : loss->is_written ? loss->since_ns : loss->earlier_since_ns;
+    uint64_t earlier =
+        loss == NULL ? 0 : loss->is_written ? loss->since_ns : loss->earlier_since_ns;
     loss = loss == NULL ? growing_add(&losses) : loss;
     *loss = (struct loss){
         .group = group, .node = node, .since_ns = world.now_ns, .earlier_since_ns = earlier};

@@ -87,7 +87,7 @@ static void misdirect(const struct sim_node *node, const struct sim_write *write
     overwrite(target->inode, position, buffer_view(&write->after));
 }
 
-/* The journal takes its last write for a torn one, and a node does not start with a corrupt table. */
+/* The journal takes its last write for a torn one, and no node starts with a corrupt table. */
 static bool is_exempt(const struct sim_write *write, const char *path)
 {
     return (strcmp(kind_of(path), ".journal") == 0 && !write->has_successor) ||

@@ -285,8 +285,8 @@ const char *copies_forbid_loss(const struct group *group, uint64_t first, uint64
         return "it has lost its disk, and no operator has accepted that";
     }
     for (int32_t id = 1; id <= cluster.count; id++) {
-        if (is_asked(group, id) && copies->on[id].held >= first && !passes_over(group, &copies->on[id]) &&
-            !is_corrupt_on(node_find(id), group)) {
+        if (is_asked(group, id) && copies->on[id].held >= first &&
+            !passes_over(group, &copies->on[id]) && !is_corrupt_on(node_find(id), group)) {
             snprintf(reason, sizeof reason, "node %d has the entries up to %" PRIu64, id,
                      copies->on[id].held);
             return reason;

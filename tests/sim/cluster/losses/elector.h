@@ -11,7 +11,7 @@
 /* From now on it acts whenever no fault is injected. */
 void elector_start(void);
 
-/* Requests elections for all partitions, whichever nodes are back, unless a request is in flight. */
+/* Requests elections for all partitions, whichever nodes are back, unless one is in flight. */
 void elector_elect_all(void);
 
 /* Whether it has requested an election in this run. */
