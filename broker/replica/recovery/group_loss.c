@@ -53,7 +53,7 @@ static uint32_t count_voters(const struct group *group)
     return count;
 }
 
-/* A single voter has nobody to make up for it. */
+/* A single voter has no peer to make up for it. */
 static bool has_several_voters(const struct group *group, const struct group_start *start)
 {
     uint32_t count = count_voters(group);
