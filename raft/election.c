@@ -16,6 +16,9 @@
 /* The `round` of a VOTE and of a VOTE_REPLY. A repeated vote has 0. */
 enum { REQUEST_RECOUNT = 1, REPLY_FIRST_COUNT = 1 };
 
+/* The `round` of a PRE_VOTE that a sole voter sends to a learner. */
+enum { REQUEST_LEARNER = 2 };
+
 bool raft_in_lease(const struct raft *raft)
 {
     return raft->role == RAFT_LEADER ||
@@ -135,9 +138,19 @@ static bool has_flagged_vote(const struct raft *raft)
     return may_lack_tail;
 }
 
+static bool awaits_learner(const struct raft *raft)
+{
+    bool awaits = false;
+    for (uint32_t i = 0; i < raft->peer_count; i++) {
+        uint8_t ballot = raft->peers[i].ballot;
+        awaits = awaits || ballot == RAFT_BALLOT_OPEN || ballot == RAFT_BALLOT_NO;
+    }
+    return awaits && raft->role == RAFT_PRE_CANDIDATE && raft_asks_learners(raft);
+}
+
 static bool has_won(const struct raft *raft)
 {
-    return raft_has_quorum_with(raft, said_yes, said_forgetful_yes) &&
+    return raft_has_quorum_with(raft, said_yes, said_forgetful_yes) && !awaits_learner(raft) &&
            (!has_flagged_vote(raft) ||
             raft_sees_all_tails(raft, said_intact_yes, has_no_better_log));
 }
@@ -166,12 +179,16 @@ static void request_vote(struct raft *raft, enum raft_message_kind kind, uint64_
     message->log_term = raft_window_last_term(&raft->window);
     message->transfer = raft->by_order;
     message->round = raft->recounts ? REQUEST_RECOUNT : 0;
+    if (raft_asks_learners(raft)) {
+        message->round = REQUEST_LEARNER;
+    }
 }
 
 static void request_votes(struct raft *raft, enum raft_message_kind kind, uint64_t term)
 {
     for (uint32_t i = 0; i < raft->peer_count && !raft->uses_grant; i++) {
-        if ((raft->peers[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0) {
+        if ((raft->peers[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0 ||
+            (kind == RAFT_PRE_VOTE && raft_asks_learners(raft))) {
             request_vote(raft, kind, term, raft->peers[i].id);
         }
     }
@@ -352,6 +369,30 @@ void raft_handle_saved(struct raft *raft, uint64_t term, int32_t voted_for)
     raft_acknowledge(raft, true);
 }
 
+/* Above 0 if the candidate's log is newer than this one, and below 0 if it is older. */
+static int compare_log(const struct raft *raft, const struct raft_message *request)
+{
+    uint64_t last_term = raft_window_last_term(&raft->window);
+    uint64_t last = raft_window_last(&raft->window);
+    if (request->log_term != last_term) {
+        return request->log_term > last_term ? 1 : -1;
+    }
+    return (request->index > last) - (request->index < last);
+}
+
+/* A replica that is still a learner cannot lead, and may just have entries that the candidate has
+ * sent and never synced. So it objects only if it knows that they are committed. */
+static const char *objection_to_sole_voter(const struct raft *raft,
+                                           const struct raft_message *request)
+{
+    bool is_voter =
+        (raft_configuration_flags(&raft->active, raft->id) & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
+    bool has_more = compare_log(raft, request) < 0 && !raft->forgot && !raft_is_superseded(raft);
+    return has_more && (is_voter || raft->commit > request->index)
+               ? "the sole voter has lost entries"
+               : NULL;
+}
+
 static void refuse(struct raft *raft, const struct raft_message *request, const char *reason)
 {
     enum raft_message_kind kind =
@@ -436,17 +477,10 @@ static void repeat_vote(struct raft *raft, const struct raft_message *request)
     }
 }
 
-static bool has_newer_log(const struct raft *raft, const struct raft_message *request)
-{
-    uint64_t last_term = raft_window_last_term(&raft->window);
-    return request->log_term != last_term ? request->log_term > last_term
-                                          : request->index > raft_window_last(&raft->window);
-}
-
 void raft_handle_vote_request(struct raft *raft, const struct raft_message *message)
 {
     bool ask_first = message->kind == RAFT_PRE_VOTE;
-    if (raft->listens && raft_is_sole_voter(raft) && has_newer_log(raft, message)) {
+    if (raft->listens && raft_is_sole_voter(raft) && compare_log(raft, message) > 0) {
         raft->elapsed = 0; /* this disk is an older copy, and the sender will ask again */
     }
     if (!ask_first && message->round == REQUEST_RECOUNT) {
@@ -467,7 +501,9 @@ void raft_handle_vote_request(struct raft *raft, const struct raft_message *mess
     if (message->term > raft->term && !ask_first) {
         raft_become_follower(raft, message->term, RAFT_NO_NODE);
     }
-    const char *why_not = raft_grant_denies_vote(raft, message)
+    const char *why_not = ask_first && message->round == REQUEST_LEARNER
+                              ? objection_to_sole_voter(raft, message)
+                          : raft_grant_denies_vote(raft, message)
                               ? "the candidate's log ends before a grant"
                               : objection(raft, message);
     if (why_not != NULL) {

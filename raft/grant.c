@@ -133,6 +133,6 @@ void raft_handle_grant(struct raft *raft, struct raft_grant grant, bool may_use)
         raft_publish(raft, last + 1);
     } else if (raft->role == RAFT_FOLLOWER && raft_is_sole_voter(raft) && raft_may_lead(raft) &&
                !raft->listens) {
-        raft_campaign(raft, false);
+        raft_campaign(raft, raft_asks_learners(raft));
     }
 }

@@ -11,6 +11,12 @@ bool raft_may_lack_tail(const struct raft *raft)
     return raft->tail_nonce != 0;
 }
 
+/* The lost tail may have made them voters. */
+bool raft_asks_learners(const struct raft *raft)
+{
+    return raft->tail_nonce != 0 && raft->active.count > 1 && raft_is_sole_voter(raft);
+}
+
 bool raft_election_may_have_lost(const struct raft *raft)
 {
     return raft->role == RAFT_LEADER && raft->may_have_lost;

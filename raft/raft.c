@@ -101,12 +101,12 @@ static void start(struct raft *raft, bool hold)
         raft_become_follower(raft, raft->grant.term, RAFT_NO_NODE);
     }
     raft_emit_role(raft);
-    raft->listens = hold && raft_is_sole_voter(raft);
+    raft->listens = hold && raft_is_sole_voter(raft) && !raft_asks_learners(raft);
     if (raft->listens) {
         raft->timeout = LISTEN_TIMEOUTS * raft->limits->election_ticks;
     } else if (raft_is_sole_voter(raft) && raft_may_lead(raft)) {
         raft_reason(raft, "the only voter");
-        raft_campaign(raft, false);
+        raft_campaign(raft, raft_asks_learners(raft));
     }
 }
 
@@ -271,7 +271,7 @@ static enum raft_result campaign_now(struct raft *raft, bool hold)
         raft_wake(raft);
         raft_put_off_election(raft);
     } else if (!hold && raft->role != RAFT_LEADER && raft->role != RAFT_CANDIDATE) {
-        raft_campaign(raft, !raft_is_sole_voter(raft));
+        raft_campaign(raft, !raft_is_sole_voter(raft) || raft_asks_learners(raft));
     }
     return RAFT_OK;
 }
@@ -300,7 +300,7 @@ static void rejoin(struct raft *raft)
         raft_emit_save(raft);
     }
     if (raft_is_sole_voter(raft) && raft->role == RAFT_FOLLOWER && raft_may_lead(raft)) {
-        raft_campaign(raft, false);
+        raft_campaign(raft, raft_asks_learners(raft));
     } else {
         raft_acknowledge(raft, true); /* a leader may wait for this one */
     }

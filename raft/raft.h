@@ -458,6 +458,9 @@ uint32_t raft_log_unclean_term(const struct raft *raft, uint64_t term);
 /* The term of the latest unclean grant, or 0. The caller must drop messages between replicas that
  * differ in it: a superseded one could learn the new term before the grant, and lead the next. */
 uint64_t raft_unclean_term(const struct raft *raft);
+/* Whether it is a sole voter that needs a pre-vote response from each learner (lost_tail.c). */
+bool raft_asks_learners(const struct raft *raft);
+
 /* Whether it started with a tail_nonce, and has neither caught up nor led without doubt since. */
 bool raft_may_lack_tail(const struct raft *raft);
 /* Leader: whether too many of its voters may have lacked a tail, so that commits may be undone. */

@@ -573,6 +573,40 @@ def test_a_snapshot_of_the_only_voter_of_two_is_restored_after_a_crash():
     restore_the_only_voter_of_two(Cluster.kill)
 
 
+def restore_the_only_voter_without_its_partner(cluster):
+    """Returns the values of the snapshot, and those that only the stopped partner has."""
+    values = leave_behind(cluster, [2, 3])
+    snapshot(cluster, 2)
+    start(cluster, 2, 3)
+    later = write(cluster, b"on both", 3)
+    volumes.wait_equal(cluster, values + later, (2, 3))
+    for node in (2, 3):
+        cluster.kill(node)
+    restore(cluster, 2)
+    cluster.start(2)
+    wait_equal(
+        "the survivor", lambda: [r["survivor"] for r in run(cluster, "cluster", "recover")], [2]
+    )
+    return values, later
+
+
+@cases.tag("slow")
+def test_a_snapshot_of_the_only_voter_of_two_waits_for_its_partner():
+    with volumes.new_cluster() as cluster:
+        values, later = restore_the_only_voter_without_its_partner(cluster)
+        cluster.start(3)
+        volumes.wait_equal(cluster, values + later + write(cluster, b"new", 1), (2, 3))
+        assert not copies(cluster, 3)
+
+
+@cases.tag("slow")
+def test_a_snapshot_of_the_only_voter_of_two_leads_once_the_loss_is_accepted():
+    with volumes.new_cluster() as cluster:
+        values, _ = restore_the_only_voter_without_its_partner(cluster)
+        run(cluster, "cluster", "recover", "--accept-loss")
+        volumes.wait_equal(cluster, values + write(cluster, b"new", 1), (2,))
+
+
 @cases.tag("slow")
 def test_a_directory_fails_while_the_other_replica_is_corrupt():
     """The directory returns with the only good copy of one batch."""

@@ -43,6 +43,16 @@ static bool may_campaign(const struct surveyed_replica *replica)
     return is_voter && replica->state.can_vote;
 }
 
+/* A sole voter that may lack its tail needs its learners too. */
+static bool asks_learners(const struct peer_survey_response_replica *state)
+{
+    int32_t voters = 0;
+    for (int32_t i = 0; i < state->members_count; i++) {
+        voters += (state->members[i].flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
+    }
+    return state->lost_tail && voters == 1;
+}
+
 /* A replica with a newer log denies its vote, even if that log has made it a learner. */
 static bool has_majority(const struct surveyed_group *group,
                          const struct surveyed_replica *candidate, int8_t flag)
@@ -52,7 +62,7 @@ static bool has_majority(const struct surveyed_group *group,
     int32_t present = 0;
     int32_t intact = 0;
     for (int32_t i = 0; i < state->members_count; i++) {
-        bool is_voter = (state->members[i].flags & flag) != 0;
+        bool is_voter = (state->members[i].flags & flag) != 0 || asks_learners(state);
         voters += is_voter;
         for (int32_t k = 0; is_voter && k < group->place->replica_count; k++) {
             const struct surveyed_replica *replica = &group->replicas[k];

@@ -111,6 +111,26 @@ bool voters_may_be_outdated(const struct group *group)
     return false;
 }
 
+void voters_excuse_removed(struct group *group)
+{
+    struct raft *raft = group->raft;
+    const struct partition_group *place = group_place(group);
+    size_t count;
+    const struct raft_member *members = raft_members(raft, &count);
+    for (size_t i = 0; place != NULL && i < count && raft_role(raft) == RAFT_PRE_CANDIDATE &&
+                       raft_asks_learners(raft);
+         i++) {
+        if (!partition_group_has(place, members[i].id)) {
+            const struct raft_message request = {.kind = RAFT_PRE_VOTE,
+                                                 .from = raft_id(raft),
+                                                 .to = members[i].id,
+                                                 .term = raft_term(raft) + 1};
+            const struct raft_message reply = raft_abstention(&request);
+            group_step(group, &(struct raft_event){.kind = RAFT_EVENT_MESSAGE, .message = &reply});
+        }
+    }
+}
+
 void voters_demote_stopping(struct replicas *replicas)
 {
     bool has_stopping = false;

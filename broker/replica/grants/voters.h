@@ -22,4 +22,7 @@ void voters_demote_stopping(struct replicas *replicas);
  * only by an old copy of its disk, that member has the newer log, and must get its turn first. */
 bool voters_may_be_outdated(const struct group *group);
 
+/* At each tick: a sole voter does not wait for a learner that is no longer a replica. */
+void voters_excuse_removed(struct group *group);
+
 #endif

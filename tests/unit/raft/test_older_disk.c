@@ -76,6 +76,58 @@ START_TEST(a_sole_voter_waits_while_a_longer_log_asks_for_votes)
 }
 END_TEST
 
+static const struct {
+    uint8_t learner_flags; /* in its own log */
+    uint64_t learner_index;
+    uint64_t learner_commit;
+    bool may_lead;
+} learners[] = {
+    {RAFT_LEARNER, LAST_INDEX, LAST_INDEX, true},
+    {RAFT_VOTER, LAST_INDEX, LAST_INDEX, true},
+    {RAFT_LEARNER, LAST_INDEX + 1, LAST_INDEX, true},
+    {RAFT_LEARNER, LAST_INDEX + 1, LAST_INDEX + 1, false},
+    {RAFT_VOTER, LAST_INDEX + 1, LAST_INDEX, false},
+};
+
+static void start_learner(struct node *node, int row)
+{
+    const struct raft_member members[] = {{1, RAFT_VOTER}, {2, learners[row].learner_flags}};
+    struct raft_config config = config_of(members);
+    config.id = 2;
+    config.term = LAST_TERM;
+    config.start_index = learners[row].learner_commit;
+    node_open(node, &config);
+    if (learners[row].learner_index > config.start_index) {
+        const struct raft_entry entry = {
+            .index = learners[row].learner_index, .term = LAST_TERM, .kind = RAFT_ENTRY_NOOP};
+        ck_assert_int_eq(raft_restore_entry(node->raft, &entry), STATUS_OK);
+    }
+    node_start(node);
+}
+
+START_TEST(a_sole_voter_that_may_lack_its_tail_needs_its_learner)
+{
+    static const struct raft_member members[] = {{1, RAFT_VOTER}, {2, RAFT_LEARNER}};
+    struct raft_config config = config_of(members);
+    config.tail_nonce = NONCE;
+    struct node voter;
+    struct node learner;
+    node_open(&voter, &config);
+    node_start(&voter);
+    for (int tick = 0; tick < MANY_TICKS; tick++) {
+        node_tick(&voter);
+    }
+    node_step(&voter, (struct raft_event){.kind = RAFT_EVENT_CAMPAIGN});
+    ck_assert_int_eq(raft_role(voter.raft), RAFT_PRE_CANDIDATE);
+    start_learner(&learner, _i);
+    node_message(&learner, *node_sent(&voter, RAFT_PRE_VOTE, 2));
+    node_message(&voter, *node_sent(&learner, RAFT_PRE_VOTE_REPLY, 1));
+    ck_assert_int_eq(raft_role(voter.raft) == RAFT_CANDIDATE, learners[_i].may_lead);
+    node_close(&voter);
+    node_close(&learner);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("older_disk");
@@ -83,6 +135,8 @@ int main(void)
     tcase_add_loop_test(tests, the_holder_of_a_grant_may_have_lost_what_it_committed_alone, 0,
                         sizeof elections / sizeof *elections);
     tcase_add_loop_test(tests, a_sole_voter_waits_while_a_longer_log_asks_for_votes, 0, 2);
+    tcase_add_loop_test(tests, a_sole_voter_that_may_lack_its_tail_needs_its_learner, 0,
+                        sizeof learners / sizeof *learners);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }

@@ -56,6 +56,16 @@ START_TEST(only_an_unreachable_replica_is_passed_over)
 }
 END_TEST
 
+START_TEST(a_sole_voter_that_may_lack_its_tail_is_no_majority)
+{
+    struct surveyed_replica replicas[] = {replica(1, 5, one_voter), {.node = 2}};
+    replicas[1].state.error_code = KAFKA_REPLICA_NOT_AVAILABLE;
+    ck_assert(chosen(replicas).has_majority);
+    replicas[0].state.lost_tail = true;
+    ck_assert_ptr_eq(chosen(replicas).survivor, &replicas[0]);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("survivor");
@@ -63,6 +73,7 @@ int main(void)
     tcase_add_test(tests, a_majority_needs_no_unclean_election);
     tcase_add_test(tests, a_learner_with_the_newer_log_is_no_part_of_a_majority);
     tcase_add_test(tests, only_an_unreachable_replica_is_passed_over);
+    tcase_add_test(tests, a_sole_voter_that_may_lack_its_tail_is_no_majority);
     suite_add_tcase(suite, tests);
     return run_suite(suite);
 }
