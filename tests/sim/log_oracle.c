@@ -26,6 +26,11 @@ struct cell {
     int64_t marker_offset; /* of the transaction, in the history; INT64_MAX while it is open */
 };
 
+struct lost_key {
+    uint32_t key;
+    int64_t end_offset; /* of the log after the loss */
+};
+
 struct check {
     struct log_oracle *oracle;
     struct partition_log *log;
@@ -47,6 +52,7 @@ void log_oracle_add(struct log_oracle *oracle, struct view batch)
 void log_oracle_free(struct log_oracle *oracle)
 {
     buffer_free(&oracle->batches);
+    buffer_free(&oracle->lost_keys);
 }
 
 bool log_oracle_read(struct partition_log *log, int64_t offset, size_t max_bytes,
@@ -138,6 +144,42 @@ static void decode_history(struct check *check)
             }
         }
     }
+}
+
+void log_oracle_cut(struct log_oracle *oracle, int64_t offset)
+{
+    struct check check = {
+        .oracle = oracle,
+        .truth = memory_new_zero((size_t)oracle->end_offset + 1, sizeof(struct cell))};
+    decode_history(&check);
+    for (int64_t at = offset; at < oracle->end_offset; at++) {
+        if (check.truth[at].kind == CELL_VISIBLE && check.truth[at].has_key) {
+            const struct lost_key lost = {check.truth[at].key, offset};
+            buffer_append(&oracle->lost_keys, &lost, sizeof lost);
+        }
+    }
+    free(check.truth);
+    buffer_free(&check.scratch);
+    struct view rest = buffer_view(&oracle->batches);
+    struct view batch;
+    struct batch_header header;
+    oracle->batches.length = 0;
+    oracle->end_offset = 0;
+    while (batch_next(&rest, &batch, &header) == STATUS_OK && header.base_offset < offset) {
+        oracle->batches.length += batch.length;
+        oracle->end_offset = batch_last_offset(&header) + 1;
+    }
+}
+
+static bool has_lost_successor(const struct log_oracle *oracle, uint32_t key, int64_t offset)
+{
+    const struct lost_key *lost = (const void *)oracle->lost_keys.data;
+    for (size_t i = 0; i < oracle->lost_keys.length / sizeof *lost; i++) {
+        if (lost[i].key == key && offset < lost[i].end_offset) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool decode_log(struct check *check)
@@ -234,7 +276,8 @@ static bool check_latest(struct check *check, int64_t start, int64_t stable)
         if (i + 1 == count || cells[i + 1]->key != cells[i]->key) {
             is_good = cells[i]->is_tombstone
                           ? !has_value || fail(check, "a deleted key is back", at)
-                          : is_seen || fail(check, "the latest value is gone", at);
+                          : is_seen || has_lost_successor(check->oracle, cells[i]->key, at) ||
+                                fail(check, "the latest value is gone", at);
             has_value = false;
         }
     }

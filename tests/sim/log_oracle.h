@@ -15,6 +15,7 @@ struct partition_log;
 struct log_oracle {
     struct buffer batches;
     int64_t end_offset;
+    struct buffer lost_keys; /* log_oracle_cut */
     /* Of the last check: */
     size_t record_count; /* data records in the log */
     size_t tombstone_count;
@@ -24,6 +25,10 @@ struct log_oracle {
 
 /* Adds the next committed batch. */
 void log_oracle_add(struct log_oracle *oracle, struct view batch);
+
+/* The batches from this offset on are lost. So may be the values that their records superseded,
+ * if the cleaner has run before the loss. */
+void log_oracle_cut(struct log_oracle *oracle, int64_t offset);
 
 /* Null if the log is sound, else the first violation. In any log, records are unchanged, a reader
  * reaches the log end, no transaction is open beyond its marker, and none has another outcome. In a

@@ -52,20 +52,23 @@ static void read_records(struct client *client, struct view bytes)
     }
 }
 
-/* A stock consumer finds the end of the lost tail by its leader epoch. */
-static bool moves_back(struct client *client)
+/* A stock consumer finds the end of the lost tail by its leader epoch, and resets its offset if the
+ * remote records are lost. */
+static bool passes_loss(struct client *client)
 {
     int64_t offset = model_cut_offset(client->partition, client->seen_cuts);
     client->seen_cuts = model_cut_count(client->partition);
-    client->position = min_i64(client->position, offset);
-    return offset != INT64_MAX;
+    int64_t first = model_first_kept(client->partition);
+    bool is_below = client->position < first;
+    client->position = max_i64(min_i64(client->position, offset), first);
+    return offset != INT64_MAX || is_below;
 }
 
 static void came(void *owner, const void *message)
 {
     struct client *client = owner;
     const struct fetch_response *response = message;
-    if (moves_back(client) || response == NULL || response->responses_count == 0) {
+    if (passes_loss(client) || response == NULL || response->responses_count == 0) {
         client->knows = false;
         client_later(client, 50);
         return;

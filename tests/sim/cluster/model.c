@@ -23,6 +23,7 @@ struct cut {
 struct column {
     struct growing cuts; /* struct cut */
     size_t reused_cuts;
+    int64_t lost_below;
     struct cell *cells;
     int64_t count;
     int64_t capacity;
@@ -96,9 +97,20 @@ void model_cut(int partition, int64_t offset, uint64_t next_serial)
 {
     struct column *column = &columns[partition];
     *(struct cut *)growing_add(&column->cuts) = (struct cut){offset, next_serial};
+    column->lost_below = min_i64(column->lost_below, offset);
     while (column->count > offset) {
         column->cells[--column->count] = (struct cell){0};
     }
+}
+
+void model_lose_below(int partition, int64_t offset)
+{
+    columns[partition].lost_below = max_i64(columns[partition].lost_below, offset);
+}
+
+int64_t model_first_kept(int partition)
+{
+    return columns[partition].lost_below;
 }
 
 size_t model_cut_count(int partition)
@@ -163,7 +175,7 @@ void model_read(int partition, int64_t offset, uint64_t serial)
 void model_check_read(int partition, int64_t end_offset)
 {
     const struct column *column = &columns[partition];
-    for (int64_t i = 0; i < column->count; i++) {
+    for (int64_t i = column->lost_below; i < column->count; i++) {
         world_require(!column->cells[i].acked || (column->cells[i].read && i < end_offset),
                       "partition %d: record %" PRIu64 " at offset %" PRId64
                       " was acknowledged and cannot be read", partition, column->cells[i].serial,

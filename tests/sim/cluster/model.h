@@ -27,6 +27,10 @@ void model_read(int partition, int64_t offset, uint64_t serial);
  * `next_serial` may be reported there still, or be written again. */
 void model_cut(int partition, int64_t offset, uint64_t next_serial);
 
+/* The list of the remote segments is lost, and with it the records that are no longer local. */
+void model_lose_below(int partition, int64_t offset);
+int64_t model_first_kept(int partition);
+
 /* How often that has happened. */
 size_t model_cut_count(int partition);
 

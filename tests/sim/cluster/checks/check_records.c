@@ -63,16 +63,7 @@ void check_records_committed(const struct partition *partition, struct view batc
 void check_records_cut(const struct partition *partition, int64_t offset)
 {
     struct history *history = history_of(topic_log_id(partition->group), partition->number);
-    struct log_oracle *oracle = &history->oracle;
-    struct view rest = buffer_view(&oracle->batches);
-    struct view batch;
-    struct batch_header header;
-    oracle->batches.length = 0;
-    oracle->end_offset = 0;
-    while (batch_next(&rest, &batch, &header) == STATUS_OK && header.base_offset < offset) {
-        oracle->batches.length += batch.length;
-        oracle->end_offset = batch_last_offset(&header) + 1;
-    }
+    log_oracle_cut(&history->oracle, offset);
     struct growing *ends = &history->ends;
     while (ends->count > 0 &&
            ((struct committed_end *)growing_at(ends, ends->count - 1))->offset > offset) {

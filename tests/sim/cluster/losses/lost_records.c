@@ -17,6 +17,7 @@
 struct loss {
     struct uuid topic_id;
     char topic[ADMIN_NAME_BYTES];
+    bool is_tier_log;
 };
 
 static struct growing losses = {.item_bytes = sizeof(struct loss)};
@@ -31,8 +32,13 @@ void lost_records_add(const struct partition *log, int64_t offset)
     if (strcmp(loss->topic, WORK_TOPIC) == 0 && log->number < MODEL_PARTITIONS) {
         model_cut(log->number, offset, client_new_serial());
     }
-    if (log_role_of(log->number) == LOG_TIERS) {
+    loss->is_tier_log = log_role_of(log->number) == LOG_TIERS;
+    if (loss->is_tier_log) {
         check_remote_cut(log);
+    }
+    int32_t owner = log->number & 0xffffff;
+    if (loss->is_tier_log && strcmp(loss->topic, WORK_TOPIC) == 0 && owner < MODEL_PARTITIONS) {
+        model_lose_below(owner, partition_log_start(group_log(log->group, owner, false)->log));
     }
 }
 
@@ -50,6 +56,16 @@ bool lost_records_in_id(struct uuid topic_id)
 {
     for (size_t i = 0; i < losses.count; i++) {
         if (uuid_equal(((const struct loss *)growing_at(&losses, i))->topic_id, topic_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool lost_records_in_tiers(void)
+{
+    for (size_t i = 0; i < losses.count; i++) {
+        if (((const struct loss *)growing_at(&losses, i))->is_tier_log) {
             return true;
         }
     }

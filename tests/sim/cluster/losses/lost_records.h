@@ -19,6 +19,9 @@ void lost_records_add(const struct partition *log, int64_t offset);
 bool lost_records_in(const char *topic);
 bool lost_records_in_id(struct uuid topic_id);
 
+/* Whether a list of remote segments has lost changes, so that it may name removed objects. */
+bool lost_records_in_tiers(void);
+
 /* Whether committed offsets or the state of groups may be lost. */
 bool lost_records_in_groups(void);
 

@@ -254,7 +254,8 @@ static void count_backup(const struct sim_object *summary, int change)
     }
     world_require(partitions == 0 || partitions == LEDGER_PARTITIONS, "backup %s lacks a partition",
                   name.text);
-    last_backup_ns = change > 0 && !parsed.is_partial ? world.now_ns : last_backup_ns;
+    bool counts = change > 0 && (!parsed.is_partial || lost_records_in_tiers());
+    last_backup_ns = counts ? world.now_ns : last_backup_ns;
 }
 
 void check_remote_written(struct sim_object *object)
