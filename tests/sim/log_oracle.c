@@ -148,9 +148,9 @@ static void decode_history(struct check *check)
 
 void log_oracle_cut(struct log_oracle *oracle, int64_t offset)
 {
-    struct check check = {
-        .oracle = oracle,
-        .truth = memory_new_zero((size_t)oracle->end_offset + 1, sizeof(struct cell))};
+    struct check check = {.oracle = oracle,
+                          .truth =
+                              memory_new_zero((size_t)oracle->end_offset + 1, sizeof(struct cell))};
     decode_history(&check);
     for (int64_t at = offset; at < oracle->end_offset; at++) {
         if (check.truth[at].kind == CELL_VISIBLE && check.truth[at].has_key) {
