@@ -250,6 +250,7 @@ static void leave_shard(struct connection *connection)
     assert(list_contains(&connection->link));
     transport_detach(connection->transport);
     connection_stop_waiting(connection);
+    receipts_stop(&connection->receipts);
     list_remove(&connection->link);
     list_unlink(&connection->paused);
     assert(count_of(connection->shard) > 0);
@@ -676,6 +677,7 @@ static bool read_once(struct connection *connection)
     if (!has_read(connection, got, got < 0 ? errno : 0)) {
         return false;
     }
+    receipts_note(connection, (size_t)got);
     size_t into_frame = (size_t)got < direct ? (size_t)got : direct;
     if (into_frame > 0) {
         frame->have += into_frame;
@@ -765,6 +767,7 @@ static void moved_in(struct shard *shard, struct mail *mail)
     struct connection *connection = container_of(mail, struct connection, move);
     assert(!connection->closed && connection->shard != shard);
     enter_shard(connection, shard);
+    receipts_note(connection, 0);
     handler_of(connection)->arrived(connection);
     if (atomic_load(&shard->broker->closing)) {
         connection_close(connection, NULL);

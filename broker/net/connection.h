@@ -20,6 +20,7 @@
 #include "broker/net/clients/activity.h"
 #include "broker/net/clients/client_memory.h"
 #include "broker/net/frame_budget.h"
+#include "broker/net/receipts.h"
 #include "broker/net/response_budget.h"
 #include "broker/net/shard.h"
 #include "broker/net/unauthenticated.h"
@@ -90,6 +91,7 @@ struct connection {
     struct liveness_node *peer;  /* of the node that said hello here; null: a client */
     uint64_t peer_since_ms;      /* that node's since_ms at the PeerHello */
     uint64_t link_number;        /* its link_count then; 0: not from its shard 0 */
+    struct receipts receipts;
     struct peer_link *opener;    /* of a reversed one, while both exist */
     struct shard *works_for;     /* the shard that all its last requests went to, if another one */
     unsigned worked_for;         /* how many those are */

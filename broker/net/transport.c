@@ -9,13 +9,11 @@
 #include <event2/event.h>
 #include <event2/event_struct.h>
 #include <limits.h>
-#include <linux/sockios.h>
-#include <linux/tcp.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/memory.h"
@@ -365,21 +363,6 @@ int transport_write(struct transport *transport, struct evbuffer *out, bool has_
     /* libevent reports a sendfile that would block as 0, with errno as the kernel set it. */
     errno = 0;
     return evbuffer_write(out, transport->fd);
-}
-
-size_t transport_undelivered(const struct transport *transport)
-{
-    int bytes = 0;
-    return ioctl(transport->fd, SIOCOUTQ, &bytes) == 0 && bytes > 0 ? (size_t)bytes : 0;
-}
-
-unsigned transport_round_trip_ms(const struct transport *transport)
-{
-    struct tcp_info info = {0};
-    socklen_t length = sizeof info;
-    bool is_known = getsockopt(transport->fd, IPPROTO_TCP, TCP_INFO, &info, &length) == 0 &&
-                    info.tcpi_min_rtt != UINT32_MAX;
-    return is_known ? info.tcpi_min_rtt / 1000 : 0;
 }
 
 void transport_end_writing(struct transport *transport)

@@ -94,12 +94,6 @@ bool transport_is_closed_by_peer(const struct transport *transport);
  * that is short. */
 int transport_write(struct transport *transport, struct evbuffer *out, bool has_file_ranges);
 
-/* The written bytes that the other host has not acknowledged yet, with the overhead of TLS. */
-size_t transport_undelivered(const struct transport *transport);
-
-/* The shortest recent round trip to the other host; 0 if it is unknown. */
-unsigned transport_round_trip_ms(const struct transport *transport);
-
 /* Ends the outgoing direction after the bytes written so far. */
 void transport_end_writing(struct transport *transport);
 

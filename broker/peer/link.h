@@ -29,6 +29,7 @@ enum {
     LINK_BACKOFF_MAX_MS = 1000,
     LINK_HELLO_MS = 2000,          /* for the response to PeerHello */
     LINK_UNACKNOWLEDGED_MS = 2000, /* TCP_USER_TIMEOUT */
+    LINK_SILENT_MS = 5000,         /* without a receipt, or the failure timeout if that is longer */
 };
 
 enum link_state {
@@ -90,6 +91,7 @@ struct peer_link {
     bool is_pinned;              /* `addresses` is fixed: the host is not resolved */
     uint32_t backoff_ms;
     uint64_t changed_ms;         /* when it was made, came up or ceased to be up */
+    uint64_t hello_ms;           /* when it sent PeerHello */
     uint64_t down_ms;            /* when it ceased to be up; 0: never was */
     struct evbuffer *out;
     struct raft_outbox outbox;

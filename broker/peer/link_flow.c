@@ -1,14 +1,16 @@
-/* The kernel's count of unacknowledged bytes shows the progress, so the other node sends nothing
- * for it, and may be of any release. */
+/* Only the other node's receipts show the progress. Release 0.7.0 sends none, so on a link to it
+ * all that the socket has taken counts as delivered. */
 #include "broker/peer/link_flow.h"
 
 #include <uthash.h>
 
 #include "base/memory.h"
 #include "base/min_max.h"
+#include "broker/net/receipts.h"
 #include "broker/node.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/peer_table.h"
+#include "io/clock.h"
 #include "io/problems.h"
 
 enum {
@@ -16,7 +18,6 @@ enum {
     QUEUE_BYTES = 1024 * 1024,
     LATE_QUEUE_BYTES = 64 * 1024,
     MAX_ROUND_TRIP_MS = 250, /* heartbeats cannot wait longer, whatever the distance */
-    MEASURE_EVERY_MS = 1000,
     BURST_FACTOR = 4,
 };
 
@@ -39,6 +40,35 @@ void link_flow_reset(struct peer_link *link)
     link_flow_drained(link);
 }
 
+void link_flow_begin(struct peer_link *link, bool has_receipts)
+{
+    struct link_flow *flow = &link->flow;
+    uint64_t now_ms = clock_monotonic_ms();
+    *flow = (struct link_flow){.waiters = flow->waiters,
+                               .has_receipts = has_receipts,
+                               .round_trip_ms = (unsigned)(now_ms - link->hello_ms),
+                               .tick_ms = now_ms};
+}
+
+void link_flow_wrote(struct link_flow *flow, uint64_t bytes)
+{
+    flow->written_bytes += bytes;
+    if (flow->has_receipts && flow->timed_bytes == 0) {
+        flow->timed_bytes = flow->written_bytes;
+        flow->timed_ms = clock_monotonic_ms();
+    }
+}
+
+void link_flow_take_receipt(struct link_flow *flow, uint64_t read_bytes)
+{
+    flow->read_bytes = max_u64(flow->read_bytes, min_u64(read_bytes, flow->written_bytes));
+    if (flow->timed_bytes > 0 && flow->read_bytes >= flow->timed_bytes) {
+        flow->round_trip_ms =
+            (unsigned)min_u64(flow->round_trip_ms, clock_monotonic_ms() - flow->timed_ms);
+        flow->timed_bytes = 0;
+    }
+}
+
 void link_flow_free(struct peer_link *link)
 {
     while (link->flow.waiters != NULL) {
@@ -55,7 +85,7 @@ uint64_t link_flow_position(const struct peer_link *link)
 static void time_mark(struct peer_link *link, uint64_t now_ms)
 {
     struct link_flow *flow = &link->flow;
-    uint64_t usual_ms = min_u64(flow->round_trip_ms, MAX_ROUND_TRIP_MS);
+    uint64_t usual_ms = min_u64(flow->round_trip_ms, MAX_ROUND_TRIP_MS) + RECEIPT_DELAY_MS;
     if (flow->delivered_bytes < flow->mark) {
         flow->delay_ms = now_ms - flow->mark_ms;
         flow->is_late = flow->is_late || flow->delay_ms > usual_ms;
@@ -67,6 +97,27 @@ static void time_mark(struct peer_link *link, uint64_t now_ms)
     flow->delay_ms = 0;
 }
 
+/* A pause of this process counts as one tick. */
+static void time_silence(struct link_flow *flow, uint64_t now_ms)
+{
+    bool waits = flow->has_receipts && flow->read_bytes < flow->written_bytes;
+    uint64_t passed_ms = min_u64(now_ms - min_u64(flow->tick_ms, now_ms), SHARD_IDLE_MS);
+    flow->silent_ms = waits && !flow->has_received ? flow->silent_ms + passed_ms : 0;
+    flow->tick_ms = now_ms;
+}
+
+const char *link_flow_failure(const struct peer_link *link)
+{
+    const struct liveness *liveness = link->shard->broker->liveness;
+    const struct liveness_node *node = liveness_find(liveness, link->node);
+    if (link->state == LINK_UP && node != NULL && atomic_load(&node->since_ms) > link->changed_ms) {
+        return "a new process has its node.id";
+    }
+    return link->flow.silent_ms > max_u64(LINK_SILENT_MS, atomic_load(&liveness->timeout_ms))
+               ? "it has stopped responding"
+               : NULL;
+}
+
 void link_flow_tick(struct peer_link *link, uint64_t now_ms)
 {
     struct link_flow *flow = &link->flow;
@@ -74,19 +125,15 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms)
     if (link->state != LINK_UP) {
         return;
     }
-    if (before < flow->written_bytes) {
-        flow->delivered_bytes =
-            flow->written_bytes -
-            min_u64(transport_undelivered(link->transport), flow->written_bytes - before);
-    }
+    time_silence(flow, now_ms);
+    flow->delivered_bytes =
+        min_u64(flow->written_bytes,
+                flow->has_receipts ? flow->read_bytes + RECEIPT_SLACK_BYTES : UINT64_MAX);
     flow->tick_bytes = flow->delivered_bytes - before;
     bool has_delivered = flow->tick_bytes > 0;
-    if (has_delivered || flow->delivered_bytes >= flow->mark) {
+    /* A receipt may wait behind the response that is arriving. */
+    if (has_delivered || flow->has_received || flow->delivered_bytes >= flow->mark) {
         flow->progress_ms = now_ms;
-    }
-    if (has_delivered && now_ms >= flow->measure_ms) {
-        flow->round_trip_ms = transport_round_trip_ms(link->transport);
-        flow->measure_ms = now_ms + MEASURE_EVERY_MS;
     }
     flow->stalled_ms = now_ms - flow->progress_ms;
     time_mark(link, now_ms);

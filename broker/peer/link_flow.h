@@ -1,9 +1,9 @@
 /* Flow control of a link (docs/internals/replication.md).
  *
- * Each tick asks the socket how much it has delivered. A link whose bytes take longer than its
- * round trip is *late*, and small messages then take its express link (express.h). Timeouts of
- * calls count from the last progress. While the socket takes no more, entries stay in their Raft
- * logs, and the groups take turns of one message each.
+ * The other node's receipts say how much is delivered (broker/net/receipts.h). A link whose bytes
+ * take longer than its round trip is *late*, and small messages then take its express link
+ * (express.h). Timeouts of calls count from the last progress. While the socket takes no more,
+ * entries stay in their Raft logs, and the groups take turns of one message each.
  */
 #ifndef OTTLA_BROKER_PEER_LINK_FLOW_H
 #define OTTLA_BROKER_PEER_LINK_FLOW_H
@@ -14,18 +14,23 @@
 struct link_waiter;
 struct peer_link;
 
-/* Of one connection. Positions count the bytes of its stream. */
+/* Of one connection. Positions count the bytes of its stream since PeerHello. */
 struct link_flow {
     uint64_t written_bytes;
-    uint64_t delivered_bytes;
-    uint64_t tick_bytes;  /* delivered between the last two ticks */
-    uint64_t mark;        /* the position whose delivery is being timed */
-    uint64_t mark_ms;     /* when it was queued */
-    uint64_t delay_ms;    /* the age of a mark at the latest tick before its delivery */
-    uint64_t stalled_ms;  /* since the last delivery, while a mark is overdue */
-    uint64_t progress_ms; /* the time of that delivery */
-    unsigned round_trip_ms;
-    uint64_t measure_ms; /* when to ask the socket for that again */
+    uint64_t read_bytes;      /* by the latest receipt */
+    uint64_t delivered_bytes; /* at the last tick; with the bytes that need no prompt receipt */
+    uint64_t tick_ms;
+    uint64_t silent_ms;     /* for which it has awaited a receipt, and received nothing */
+    uint64_t tick_bytes;    /* delivered between the last two ticks */
+    uint64_t mark;          /* the position whose delivery is being timed */
+    uint64_t mark_ms;       /* when it was queued */
+    uint64_t delay_ms;      /* the age of a mark at the latest tick before its delivery */
+    uint64_t stalled_ms;    /* since the last delivery, while a mark is overdue */
+    uint64_t progress_ms;   /* the time of that delivery */
+    unsigned round_trip_ms; /* the shortest, of PeerHello or a receipt */
+    uint64_t timed_bytes;   /* the position whose receipt is being timed for that; 0: none */
+    uint64_t timed_ms;      /* when it was written */
+    bool has_receipts;
     bool is_late;
     bool is_blocked;             /* the socket has not taken all of the link's buffer */
     bool has_received;           /* since the last tick */
@@ -40,11 +45,23 @@ struct link_flow {
 /* Forgets the connection. Waiting groups get their turns at the end of the shard's turn. */
 void link_flow_reset(struct peer_link *link);
 
+/* PeerHello has its response. */
+void link_flow_begin(struct peer_link *link, bool has_receipts);
+
+/* The socket has taken so many bytes. */
+void link_flow_wrote(struct link_flow *flow, uint64_t bytes);
+
+/* The other node has read so many bytes in all. */
+void link_flow_take_receipt(struct link_flow *flow, uint64_t read_bytes);
+
 /* Forgets the waiting groups. They ask again at their peer's next reply. */
 void link_flow_free(struct peer_link *link);
 
 /* Measures the progress since the last tick. */
 void link_flow_tick(struct peer_link *link, uint64_t now_ms);
+
+/* Why the link no longer leads to its node, whatever its socket says; or null. */
+const char *link_flow_failure(const struct peer_link *link);
 
 /* The position behind all that the link has collected. */
 uint64_t link_flow_position(const struct peer_link *link);

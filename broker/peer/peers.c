@@ -504,10 +504,25 @@ bool peers_any(const struct broker *broker)
     return atomic_load_explicit(&broker->liveness->any, memory_order_relaxed);
 }
 
+/* A link that breaks may take others out of the list. */
+static bool break_one_failed(struct peers *peers)
+{
+    LIST_EACH(struct peer_link, link, &peers->links, link) {
+        const char *failure = link_flow_failure(link);
+        if (failure != NULL) {
+            link_break(link, failure);
+            return true;
+        }
+    }
+    return false;
+}
+
 void peers_tick(struct shard *shard, uint64_t now_ms)
 {
     LIST_EACH(struct peer_link, link, &shard->peers->links, link) {
         link_flow_tick(link, now_ms);
+    }
+    while (break_one_failed(shard->peers)) {
     }
     peer_calls_tick(shard->peers, now_ms);
     detours_tick(shard->peers, now_ms);

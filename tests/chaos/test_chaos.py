@@ -7,6 +7,7 @@ nothing that was promised is broken (history.py, register.py).
 Options: --seconds of faults with networks, --loopback-seconds without, --each how long each fault by
 itself is held, --only a,b kinds of faults, --rounds how often, each with a seed of its own.
 """
+import contextlib
 import os
 import shutil
 import sys
@@ -16,10 +17,11 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import network  # noqa: E402
+import sidecars  # noqa: E402
 import toolchains  # noqa: E402
 
 if __name__ == "__main__":
-    network.enter(toolchains.prepare)
+    network.enter(lambda: (toolchains.prepare(), sidecars.install()))
 
 import cases  # noqa: E402
 import register  # noqa: E402
@@ -62,13 +64,14 @@ def play_for(seconds):
     return "%g s of faults" % seconds, lambda chaos: run_faults(chaos, seconds, only())
 
 
-def in_networks(what, run, kind=Chaos):
+def in_networks(what, run, kind=Chaos, around=contextlib.nullcontext):
     try:
         net = ShapedNetwork(NODES)
     except network.Unavailable as why:
         raise cases.Skip("no network namespaces: %s" % why)
     try:
-        return play(net, what, run, kind)
+        with around(net):
+            return play(net, what, run, kind)
     finally:
         net.close()
 
@@ -88,6 +91,17 @@ def test_faults_in_networks():
     if OPTIONS.seconds == 0:
         raise cases.Skip("--seconds 0")
     return in_networks(*play_for(OPTIONS.seconds))
+
+
+def test_faults_behind_sidecars():
+    """No node learns of a cut or a dead process from its own socket."""
+    if OPTIONS.seconds == 0:
+        raise cases.Skip("--seconds 0")
+    try:
+        sidecars.programs()
+    except toolchains.Unavailable as why:
+        raise cases.Skip("no HAProxy: %s" % why)
+    return in_networks(*play_for(OPTIONS.seconds), around=sidecars.sidecars)
 
 
 def test_faults_on_loopback():

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Load alone causes no election, no fencing and no loss: brokers and librdkafka on narrow cards,
-over a distance, and on a path that drops large packets."""
+over a distance, behind proxies, and on a path that drops large packets."""
 
 import collections
 import contextlib
@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 import cases
 import network
+import sidecars
 import toolchains
 from certificates import Authority
 from client import DEADLINE_S, NONE, read_batches, until, wait_for
@@ -44,6 +45,7 @@ class Variant:
     megabytes: int = 30  # of the burst or the backlog
     shards: int = 2
     has_tls: bool = False  # between brokers
+    has_sidecars: bool = False
     controllers: int = 0  # separate ones
     settings: dict = field(default_factory=dict)
     max_wait_s: float = 3  # of a quiet write, a commit and a topic's creation
@@ -71,6 +73,8 @@ BURSTS = {
     "with_acks_1_beyond_the_send_buffers": Variant(mbit=100, megabytes=210, properties=ACKS_1),
     "with_two_replicas": Variant(replicas=2, megabytes=45),
     "with_tls": Variant(has_tls=True),
+    "with_sidecars": Variant(has_sidecars=True),
+    "with_sidecars_and_acks_1": Variant(has_sidecars=True, properties=ACKS_1),
     "with_1_shard": Variant(shards=1),
     "with_16_shards": Variant(shards=16),
     "with_separate_controllers": Variant(controllers=3),
@@ -82,6 +86,7 @@ CATCH_UPS = {
     "over_a_narrow_link": Variant(megabytes=72),
     "with_tls_and_1_shard": Variant(mbit=12, megabytes=48, shards=1, has_tls=True),
     "with_16_shards": Variant(megabytes=72, shards=16),
+    "with_sidecars": Variant(megabytes=72, has_sidecars=True),
     # Two reads are in flight.
     "at_a_distance": Variant(megabytes=48, partitions=2, round_trip_ms=80),
 }
@@ -94,6 +99,8 @@ class Run:
         self.stack, self.variant, self.producers = stack, variant, []
         self.net = ShapedNetwork(range(1, variant.controllers + 4))
         stack.callback(self.net.close)
+        if variant.has_sidecars:
+            stack.enter_context(sidecars.sidecars(self.net))
         settings = SETTINGS | {"ottla.shards": variant.shards} | variant.settings
         self.cluster = SeparateRoles(variant.controllers, 3, settings, place=self.net.place())
         self.brokers = self.cluster.broker_ids
@@ -381,6 +388,30 @@ def test_a_distant_replica_returns():
         return f"{seconds:.1f} s"
 
 
+@cases.tag("ci")
+def test_a_broker_returns_while_sidecars_keep_the_connections_to_its_dead_host():
+    """The sidecars would give up after a quarter of an hour."""
+    with started(Variant(has_sidecars=True)) as run:
+        cluster, partitions = run.cluster, 6
+        run.create("t", spread(partitions, run.brokers))
+        run.wait_settled()
+        producer = run.produce("t", partitions, 100, rate=24, properties=IDEMPOTENT)
+        until("some records", lambda: len(producer.acks) >= 2 * partitions)
+        sidecars.lose_connections(run.net, 3)
+        cluster.kill(3)
+        for partition in range(partitions):
+            cluster.wait_leader("t", partition, other_than=3, nodes=[1, 2], timeout_s=60)
+        acked = len(producer.acks)
+        until("records without it", lambda: len(producer.acks) >= acked + 2 * partitions)
+        ends, start = run.ends("t"), time.monotonic()
+        cluster.start(3)
+        until("node 3 has the records", lambda: run.has_reached(3, "t", ends))
+        seconds = time.monotonic() - start
+        run.stop_producers()
+        assert_none(run.record_faults())
+        return f"in sync after {seconds:.1f} s"
+
+
 @cases.tag("slow")
 def test_a_path_that_drops_large_packets_is_reported():
     with started(Variant()) as run:
@@ -419,12 +450,13 @@ def test_a_link_that_stays_full_is_a_finding_and_a_short_burst_is_none():
         run.net.heal()
 
 
-def install_client():
+def install_programs():
+    sidecars.install()
     with contextlib.suppress(toolchains.Unavailable):  # each case then says why
         toolchains.python()
 
 
 if __name__ == "__main__":
     if "--list" not in sys.argv:
-        network.enter(install_client)
+        network.enter(install_programs)
     cases.main("chaos", globals())

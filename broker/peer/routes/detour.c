@@ -143,6 +143,7 @@ static void probe_greeted(struct peer_link *probe, const struct peer_hello_respo
     link->addresses = probe->addresses;
     link->address = probe->address;
     link->announced_level = probe->announced_level;
+    link->hello_ms = probe->hello_ms;
     link_adopt(link, transport, hello);
 }
 

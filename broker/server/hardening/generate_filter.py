@@ -48,7 +48,7 @@ CLONE_THREAD = 0x10000
 INT = 0xFFFFFFFF
 FAMILIES: tuple[int, ...] = (socket.AF_UNIX, socket.AF_INET, socket.AF_INET6)
 IOCTLS = {"TCGETS": 0x5401, "FIONREAD": 0x541B, "FIONBIO": 0x5421, "SIOCGIFNAME": 0x8910,
-          "SIOCGIFINDEX": 0x8933, "SIOCOUTQ": 0x5411}  # fmt: skip
+          "SIOCGIFINDEX": 0x8933}  # fmt: skip
 PRCTLS = {"PR_SET_NAME": 15, "PR_GET_NAME": 16, "PR_SET_VMA": 0x53564D41}
 
 # A call and its conditions: (argument, mask, value). clone3 is not listed, because a filter cannot

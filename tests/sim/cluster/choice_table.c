@@ -37,6 +37,7 @@ const struct choice_row choice_rows[CHOICE_COUNT] = {
     [CHOICE_EAGER_RUNS] = {"eager-runs", ONE_IN(2)},
     [CHOICE_LARGE_ROUNDS] = {"large-rounds", MOSTLY(3)},
     [CHOICE_WRITING_NEIGHBOUR] = {"writing-neighbour", ONE_IN(4)},
+    [CHOICE_PROXIES] = {"proxies", ONE_IN(3)},
     [CHOICE_TIME_SLICES] = {"time-slices", ONE_IN(3)},
     [CHOICE_TIERS] = {"tiers", ONE_IN(8)},
     [CHOICE_REMOTE_GRACE] = {"remote-grace", ONE_IN(2), {CHOICE_TIERS, 1}},

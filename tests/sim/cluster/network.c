@@ -7,6 +7,7 @@
 
 #include "base/list.h"
 #include "base/memory.h"
+#include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/links/cards.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/world.h"
@@ -15,6 +16,7 @@ enum {
     LEAST_DELAY_US = 30,
     PROBES_MS = 4000,
     PATIENCE_MS = 2000,      /* then what is not delivered breaks the connection */
+    PROXY_BYTES = 2 * 1024 * 1024,
     ACCEPT = 1, BYTES = 2, CLOSE = 3
 };
 
@@ -45,6 +47,8 @@ struct wire {
     struct wire_end ends[2];
     bool attached[2];        /* the end may be called */
     struct pipe pipes[2];    /* by sender */
+    bool has_proxy;
+    bool is_void;            /* one host has vanished, and the proxy still takes bytes */
     bool dead;               /* freed when no event refers to it */
     unsigned events;
 };
@@ -186,7 +190,7 @@ static void deliver(struct wire *wire, int to_side, const struct piece *piece)
 static void wait_for_way(struct wire *wire, int side, struct piece *piece, bool is_cut)
 {
     wire->pipes[side].blocked = true;
-    if (!is_cut) {
+    if (!is_cut || wire->has_proxy) {
         return;
     }
     piece->since_ns = piece->since_ns == 0 ? world.now_ns : piece->since_ns;
@@ -291,6 +295,7 @@ struct wire *wire_open(const struct wire_end *opener, int to, unsigned port)
     wire->ends[0] = *opener;
     wire->ends[1].place = to;
     wire->attached[0] = true;
+    wire->has_proxy = opener->place <= NODES_MAX && chosen(CHOICE_PROXIES);
     for (int side = 0; side < 2; side++) {
         list_init(&wire->pipes[side].unsent);
         list_init(&wire->pipes[side].pieces);
@@ -304,7 +309,7 @@ void wire_send(struct wire *wire, int side, const uint8_t *bytes, size_t length)
 {
     assert(length > 0);
     size_t packet = cards_packet_bytes(wire->ends[side].place, wire->ends[1 - side].place);
-    while (length > 0 && wire->attached[side] && !wire->dead) {
+    while (length > 0 && wire->attached[side] && !wire->dead && !wire->is_void) {
         size_t part = length < packet ? length : packet;
         push(wire, side, BYTES, bytes, part);
         bytes += part;
@@ -312,25 +317,19 @@ void wire_send(struct wire *wire, int side, const uint8_t *bytes, size_t length)
     }
 }
 
-size_t wire_undelivered(const struct wire *wire, int side)
+size_t network_buffer_bytes(void)
 {
-    return wire->pipes[side].undelivered_bytes;
+    return network.socket_bytes + (chosen(CHOICE_PROXIES) ? PROXY_BYTES : 0);
 }
 
 size_t wire_room(const struct wire *wire, int side)
 {
-    size_t used = wire_undelivered(wire, side);
+    size_t used = wire->pipes[side].undelivered_bytes;
     if (network.socket_bytes == 0 || wire->ends[0].place > NODES_MAX) {
         return SIZE_MAX;
     }
-    return used < network.socket_bytes ? network.socket_bytes - used : 0;
-}
-
-unsigned wire_round_trip_ms(const struct wire *wire)
-{
-    int one = wire->ends[0].place;
-    int other = wire->ends[1].place;
-    return (network.delay_us[one][other] + network.delay_us[other][one]) / 1000;
+    size_t capacity = network_buffer_bytes();
+    return used < capacity ? capacity - used : 0;
 }
 
 void wire_close(struct wire *wire, int side)
@@ -376,7 +375,10 @@ void network_place_vanished(int place)
             if (wire->ends[side].place == place) {
                 wire->attached[side] = false;
                 free_pieces(&wire->pipes[side]);
-                if (wire->attached[1 - side]) {
+                if (wire->has_proxy) {
+                    wire->is_void = true;
+                    free_pieces(&wire->pipes[1 - side]);
+                } else if (wire->attached[1 - side]) {
                     wire->events++;
                     world_after((uint64_t)PROBES_MS * MS_NS, probes_failed, wire, 0);
                 }

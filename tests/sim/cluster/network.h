@@ -3,6 +3,9 @@
  *
  * As with TCP, what is sent on a connection arrives whole and in order, or the connection breaks.
  * Where a partition lies on the way it waits; after two seconds the connection breaks at both ends.
+ *
+ * With the choice `proxies`, each connection between nodes ends at a sidecar. That acknowledges
+ * and buffers what it gets, and never reports a partition or a dead host.
  */
 #ifndef OTTLA_TESTS_SIM_CLUSTER_NETWORK_H
 #define OTTLA_TESTS_SIM_CLUSTER_NETWORK_H
@@ -58,14 +61,11 @@ struct wire *wire_open(const struct wire_end *opener, int to, unsigned port);
 /* Sends a copy of the bytes from the opener's side (0) or the other (1). */
 void wire_send(struct wire *wire, int side, const uint8_t *bytes, size_t length);
 
-/* The bytes that this side has sent, and that have not arrived. */
-size_t wire_undelivered(const struct wire *wire, int side);
-
 /* The free space in this side's send buffer. */
 size_t wire_room(const struct wire *wire, int side);
 
-/* The delay there and back, without queues. */
-unsigned wire_round_trip_ms(const struct wire *wire);
+/* What one direction of a connection between nodes can hold. */
+size_t network_buffer_bytes(void);
 
 /* This side closes: its callbacks do not run any more; the other side hears of it. */
 void wire_close(struct wire *wire, int side);

@@ -266,16 +266,6 @@ int transport_write(struct transport *transport, struct evbuffer *out, bool has_
     return (int)length;
 }
 
-size_t transport_undelivered(const struct transport *transport)
-{
-    return transport->wire != NULL ? wire_undelivered(transport->wire, transport->side) : 0;
-}
-
-unsigned transport_round_trip_ms(const struct transport *transport)
-{
-    return transport->wire != NULL ? wire_round_trip_ms(transport->wire) : 0;
-}
-
 /* A wire has no segments, acknowledgements or probes to tune. */
 
 void transport_reset(struct transport *transport)

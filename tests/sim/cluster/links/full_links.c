@@ -137,7 +137,7 @@ static void check_backpressure(const struct writer *writer)
     const struct sim_node *leader = scenario_leader_of(writer->partition);
     const struct raft *raft = scenario_replica_on(leader, writer->partition)->group->raft;
     uint64_t bytes = raft_bytes_behind(raft, raft_commit_index(raft));
-    world_require(bytes <= network.socket_bytes + FRAME_BYTES + 4 * writer->batch_bytes + 65536,
+    world_require(bytes <= network_buffer_bytes() + FRAME_BYTES + 4 * writer->batch_bytes + 65536,
                   "partition %d has %" PRIu64 " uncommitted bytes", writer->partition, bytes);
 }
 

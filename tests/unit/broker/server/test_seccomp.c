@@ -36,7 +36,7 @@ START_TEST(calls_outside_the_list_fail_with_enosys)
     ck_assert(is_denied(syscall(SYS_unshare, -1)));
     ck_assert(is_denied(syscall(SYS_kill, getpid(), -1)));
     ck_assert(is_denied(syscall(SYS_ioctl, -1, 0)));
-    ck_assert(!is_denied(syscall(SYS_ioctl, -1, SIOCOUTQ))); /* transport_undelivered */
+    ck_assert(!is_denied(syscall(SYS_ioctl, -1, FIONREAD)));
     ck_assert(is_denied(socket(AF_PACKET, -1, 0)));
     ck_assert(HAS_LEAK_SANITIZER || is_denied(ptrace(PTRACE_CONT, 0, NULL, NULL)));
     ck_assert(HAS_LEAK_SANITIZER || is_denied(syscall(SYS_clone, CLONE_SIGHAND, 0, 0, 0, 0)));
