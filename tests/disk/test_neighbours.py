@@ -58,6 +58,23 @@ def test_checkpoints_do_not_wait_for_the_pages_of_a_neighbour():
         assert " ERROR " not in broker.log_tail(1000), broker.log_tail(5)
 
 
+@cases.tag("slow")
+def test_checkpoints_go_on_while_a_neighbour_writes_gigabytes():
+    """It writes one file again and again. The disk is in memory, so that other tests keep theirs."""
+    with (
+        Mounted("tmpfs", 720) as pool,
+        Mounted("ext4", 700, parent=pool.path) as disk,
+        Broker(ROUNDS, data_dir=disk.data) as broker,
+    ):
+        create_topic(broker)
+        dump = ["dd", "if=/dev/zero", f"of={disk.path}/dump", "bs=1M", "count=256", "status=none"]
+        for end_offset in range(1, 9):
+            with subprocess.Popen(dump) as neighbour:
+                write_round(broker, end_offset)
+            assert neighbour.returncode == 0
+        assert " ERROR " not in broker.log_tail(1000), broker.log_tail(5)
+
+
 def fail_a_write(pool, disk):
     """The program sees its error, and the thin volume then has room again."""
     path = Path(disk.path, "other")
