@@ -17,6 +17,7 @@ class Relay:
         self.is_cut = False
         self.drops_responses = False
         self.sockets = []
+        self.swallowed = set()
         self.lock = threading.Lock()
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -49,10 +50,13 @@ class Relay:
             while data := source.recv(65536):
                 if self.streams is not None:
                     stream += data
+                if source in self.swallowed:
+                    continue
                 if not (self.drops_responses and source.getsockname()[1] != self.port):
                     sink.sendall(data)
         with contextlib.suppress(OSError):
-            sink.shutdown(socket.SHUT_RDWR)
+            if source not in self.swallowed:
+                sink.shutdown(socket.SHUT_RDWR)
 
     def cut(self):
         """Breaks all connections, and closes new ones until mend()."""
@@ -61,6 +65,12 @@ class Relay:
             for one in self.sockets:
                 with contextlib.suppress(OSError):
                     one.shutdown(socket.SHUT_RDWR)
+
+    def swallow(self):
+        """The present connections stay open and carry nothing more, as behind a proxy whose other
+        host has died. New ones work."""
+        with self.lock:
+            self.swallowed.update(self.sockets)
 
     def mend(self):
         self.is_cut = False
