@@ -501,7 +501,7 @@ void raft_handle_vote_request(struct raft *raft, const struct raft_message *mess
     if (message->term > raft->term && !ask_first) {
         raft_become_follower(raft, message->term, RAFT_NO_NODE);
     }
-    const char *why_not = ask_first && message->round == REQUEST_LEARNER
+    const char *why_not = ask_first && message->round == REQUEST_LEARNER && !raft->withdrawn
                               ? objection_to_sole_voter(raft, message)
                           : raft_grant_denies_vote(raft, message)
                               ? "the candidate's log ends before a grant"
