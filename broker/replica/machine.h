@@ -62,6 +62,7 @@ struct group_start {
     struct shard_dir *dir;
     struct journal_boot *boot; /* its records in the journal; null: none */
     bool existed;              /* perhaps before this node's latest registration */
+    bool is_moved;             /* from another directory, where it lacked nothing */
 };
 
 /* The state that the group has for this machine. Null if it hosts another one, or has closed. */

@@ -271,7 +271,8 @@ void group_loss_begin(struct group *group, const struct group_start *start,
 {
     group->recovery.catch_up_to = UINT64_MAX;
     /* It may have acknowledged entries on another disk, so its vote proves nothing about those. */
-    bool is_older = start->existed && group->shard->broker->has_older_disk && group->topic != NULL;
+    bool is_older = start->existed && !start->is_moved && group->shard->broker->has_older_disk &&
+                    group->topic != NULL;
     if (boot != NULL && boot->loss != BOOT_NOTHING_LOST) {
         hold_again(group, boot, is_older);
         return;

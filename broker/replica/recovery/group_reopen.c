@@ -171,6 +171,7 @@ void group_reopen(struct group *group, struct reopening how)
                                 .topic = group->topic,
                                 .boot = how.moved,
                                 .existed = true,
+                                .is_moved = how.moved != NULL,
                                 .is_discarded = how.keeps != REOPEN_KEEP_ALL};
     assert(!group->leads);
     if (start.dir == group->dir && !group->dir->is_detached && group->topic != NULL &&
