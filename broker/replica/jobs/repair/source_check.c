@@ -177,9 +177,11 @@ static void batches_read(struct peer_read *read, int16_t error, struct view batc
            batch_last_offset(&header) < INT64_MAX) {
         offset = batch_last_offset(&header) + 1;
     }
-    if (offset == read->offset) {
+    /* Under steady writes, the last batches of a cached topic are always still in memory. */
+    bool caches_rest = error == KAFKA_OFFSET_NOT_AVAILABLE && !check->is_searching;
+    if (offset == read->offset && !caches_rest) {
         reject_voter(check);
-    } else if (offset < check->logs[check->log].end_offset) {
+    } else if (offset < check->logs[check->log].end_offset && !caches_rest) {
         read_at(check, offset);
     } else {
         check->log++;
