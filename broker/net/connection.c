@@ -54,33 +54,6 @@ static const struct connection_handler *handler_of(const struct connection *conn
     return connection->shard->broker->connection_handler;
 }
 
-void connections_init(struct connections *connections)
-{
-    *connections = (struct connections){0};
-    list_init(&connections->all);
-    list_init(&connections->paused);
-    list_init(&connections->responses.waiting);
-    list_init(&connections->shared_bodies);
-    list_init(&connections->over_limit);
-    unauthenticated_set_init(&connections->unauthenticated);
-    list_init(&connections->parked);
-    list_init(&connections->leaderless);
-    list_init(&connections->forwards);
-}
-
-void connections_free(struct connections *connections)
-{
-    assert(list_is_empty(&connections->all));
-    for (int pool = 0; pool < FRAME_POOL_COUNT; pool++) {
-        assert(connections->budget.used_bytes[pool] == 0);
-    }
-    assert(connections->responses.used_bytes == 0);
-    block_pool_free(connections->pool);
-    client_history_free(connections->history);
-    buffer_free(&connections->error_counts);
-    free(connections);
-}
-
 static void touch(struct connection *connection)
 {
     connection->active_ms = clock_monotonic_ms();

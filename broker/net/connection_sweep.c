@@ -1,8 +1,11 @@
-/* Passes over all connections of a shard: timeouts, draining at shutdown, and the final close. */
+/* All connections of a shard: their lists, timeouts, draining at shutdown, and the final close. */
 #include <assert.h>
+#include <stdlib.h>
 
+#include "base/block_pool.h"
 #include "base/list_each.h"
 #include "broker/net/acceptor.h"
+#include "broker/net/clients/history.h"
 #include "broker/net/connection.h"
 #include "broker/net/shared_body.h"
 #include "broker/net/transport.h"
@@ -18,6 +21,33 @@ enum {
     LOGGED_WAIT_MS = 2000,     /* for memory; shorter waits are ordinary backpressure */
     QUIET_MS = 100,            /* at shutdown, before an idle connection closes */
 };
+
+void connections_init(struct connections *connections)
+{
+    *connections = (struct connections){0};
+    list_init(&connections->all);
+    list_init(&connections->paused);
+    list_init(&connections->responses.waiting);
+    list_init(&connections->shared_bodies);
+    list_init(&connections->over_limit);
+    unauthenticated_set_init(&connections->unauthenticated);
+    list_init(&connections->parked);
+    list_init(&connections->leaderless);
+    list_init(&connections->forwards);
+}
+
+void connections_free(struct connections *connections)
+{
+    assert(list_is_empty(&connections->all));
+    for (int pool = 0; pool < FRAME_POOL_COUNT; pool++) {
+        assert(connections->budget.used_bytes[pool] == 0);
+    }
+    assert(connections->responses.used_bytes == 0);
+    block_pool_free(connections->pool);
+    client_history_free(connections->history);
+    buffer_free(&connections->error_counts);
+    free(connections);
+}
 
 /* The reason to close the connection, or null. */
 static const char *why_stale(const struct connection *connection, uint64_t now_ms,

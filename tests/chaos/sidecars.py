@@ -36,8 +36,10 @@ REDIRECTION = """table ip mesh {{ chain out {{
  ip daddr != {{ {own}, {hub}, 127.0.0.0/8 }} meta l4proto tcp redirect to :{port}
 }}; }}"""
 VOID = """table ip void {{
- chain in {{ type filter hook input priority 0; ip saddr . tcp sport . tcp dport {{ {flows} }} drop; }}
- chain out {{ type filter hook output priority 0; ip daddr . tcp dport . tcp sport {{ {flows} }} drop; }}
+ chain in {{ type filter hook input priority 0
+  ip saddr . tcp sport . tcp dport {{ {flows} }} drop; }}
+ chain out {{ type filter hook output priority 0
+  ip daddr . tcp dport . tcp sport {{ {flows} }} drop; }}
 }}"""
 
 

@@ -60,7 +60,7 @@ def test_checkpoints_do_not_wait_for_the_pages_of_a_neighbour():
 
 @cases.tag("slow")
 def test_checkpoints_go_on_while_a_neighbour_writes_gigabytes():
-    """It writes one file again and again. The disk is in memory, so that other tests keep theirs."""
+    """It writes one file again and again. The disk is in memory, to spare other tests."""
     with (
         Mounted("tmpfs", 720) as pool,
         Mounted("ext4", 700, parent=pool.path) as disk,
