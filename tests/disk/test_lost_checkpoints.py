@@ -46,10 +46,9 @@ def group_with(broker, records):
     return until("a checkpoint", groups)[0]
 
 
-def has_only_votes(broker, group):
+def kinds_in_journal(broker, group):
     frames = journal_dump.frames(broker.data_dir + "/journal")
-    kinds = {piece.kind for frame in frames for piece in frame.pieces if piece.group == group}
-    return not kinds & {journal_dump.ENTRY, journal_dump.MARK}
+    return {piece.kind for frame in frames for piece in frame.pieces if piece.group == group}
 
 
 def leave_4_behind(cluster):
@@ -68,14 +67,14 @@ def end_offset(cluster):
 
 
 def advance_journal(cluster, group):
-    """Another topic advances the journal of node 3 past the last mark of the group."""
+    """Another topic advances the journal of node 3 past the entries of the group. Its mark stays."""
     cluster.create_on("busy", [3])
 
     def advance():
         cluster.produce("busy", 0, batch([bytes(100_000)] * 6))
-        return has_only_votes(cluster[3], group)
+        return journal_dump.ENTRY not in kinds_in_journal(cluster[3], group)
 
-    until("a journal without the mark", advance)
+    until("a journal without the entries", advance)
 
 
 def stop_when_idle(cluster, values):
@@ -150,7 +149,8 @@ def test_both_files_are_deleted_after_a_catch_up():
         cluster[3].overrides["checkpoint.interval.ms"] = HOUR_MS
         cluster.start(3)
         volumes.wait_equal(cluster, values)
-        assert has_only_votes(cluster[3], group_with(cluster[3], len(values)))
+        kinds = kinds_in_journal(cluster[3], group_with(cluster[3], len(values)))
+        assert not kinds & {journal_dump.ENTRY, journal_dump.MARK}
         cluster.kill(3)
         for path in shared_files(cluster[3]):
             path.unlink()
@@ -160,7 +160,7 @@ def test_both_files_are_deleted_after_a_catch_up():
 
 
 def lose_checkpoint_of_sole_replica(cluster, count):
-    """The idle replica of node 3 starts with its log, but without a checkpoint or a mark."""
+    """The idle replica of node 3 starts with its log, but without a checkpoint or entries."""
     broker = cluster[3]
     group = group_with(broker, count)
     advance_journal(cluster, group)
