@@ -22,7 +22,8 @@ from commands import run_ottla
 from ottla import Broker, free_port
 from test_findings import LARGE, Member, is_of_this_machine, live, repeated, started
 
-TAGS = {"*": "slow"}
+# On a busy machine the small writes are slow, so the loader is rightly reported.
+TAGS = {"*": "slow", "sound_but_irregular_*": "realtime"}
 MINUTE_S = 60
 SOLE_OFFSETS = {"offsets.topic.replication.factor": 1}
 
