@@ -61,7 +61,10 @@ void link_flow_wrote(struct link_flow *flow, uint64_t bytes)
 
 void link_flow_take_receipt(struct link_flow *flow, uint64_t read_bytes)
 {
-    flow->read_bytes = max_u64(flow->read_bytes, min_u64(read_bytes, flow->written_bytes));
+    read_bytes = min_u64(read_bytes, flow->written_bytes);
+    /* A receipt for fewer bytes may be a second old. */
+    flow->has_moved = flow->has_moved || read_bytes >= flow->read_bytes + RECEIPT_SLACK_BYTES;
+    flow->read_bytes = max_u64(flow->read_bytes, read_bytes);
     if (flow->timed_bytes > 0 && flow->read_bytes >= flow->timed_bytes) {
         flow->round_trip_ms =
             (unsigned)min_u64(flow->round_trip_ms, clock_monotonic_ms() - flow->timed_ms);
@@ -131,15 +134,15 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms)
                 flow->has_receipts ? flow->read_bytes + RECEIPT_SLACK_BYTES : UINT64_MAX);
     flow->tick_bytes = flow->delivered_bytes - before;
     bool has_delivered = flow->tick_bytes > 0;
-    /* A receipt may wait behind the response that is arriving. */
-    if (has_delivered || flow->has_received || flow->delivered_bytes >= flow->mark) {
+    flow->is_receiving = link->answer.block != NULL;
+    bool receives = flow->is_receiving && flow->has_received; /* receipts wait behind that */
+    bool has_moved = flow->has_receipts ? flow->has_moved : has_delivered;
+    if (has_moved || receives || flow->delivered_bytes >= flow->mark) {
         flow->progress_ms = now_ms;
     }
     flow->stalled_ms = now_ms - flow->progress_ms;
     time_mark(link, now_ms);
-    flow->is_receiving = link->answer.block != NULL;
     bool sends = flow->is_late && has_delivered;
-    bool receives = flow->is_receiving && flow->has_received;
     if (sends && flow->delay_ms >= PROBLEM_LINK_FULL_LIMIT) {
         problem_note(PROBLEM_LINK_FULL, ABOUT(.subject = view_text(node_name_of(link->node).text)),
                      "The link to node %d is full: data waits over %d ms for its delivery.",
@@ -151,7 +154,7 @@ void link_flow_tick(struct peer_link *link, uint64_t now_ms)
     if (sends || receives) {
         peer_calls_extend(link, sends ? before : UINT64_MAX, receives, now_ms);
     }
-    flow->has_received = false;
+    flow->has_received = flow->has_moved = false;
     uint64_t undelivered = flow->payload_end - min_u64(flow->payload_end, flow->delivered_bytes);
     flow->payload_bytes = min_u64(flow->payload_bytes, undelivered);
 }

@@ -34,6 +34,7 @@ struct link_flow {
     bool is_late;
     bool is_blocked;             /* the socket has not taken all of the link's buffer */
     bool has_received;           /* since the last tick */
+    bool has_moved;              /* likewise, by a prompt receipt */
     bool is_receiving;           /* the last tick was in the middle of a response */
     uint64_t queued_bytes;       /* of entries, since the link's buffer was last empty */
     struct link_waiter *waiters; /* a hash table, in the order of arrival */
