@@ -67,7 +67,7 @@ def end_offset(cluster):
 
 
 def advance_journal(cluster, group):
-    """Another topic advances the journal of node 3 past the entries of the group. Its mark stays."""
+    """Another topic advances the journal of node 3 past the entries of the group, not its mark."""
     cluster.create_on("busy", [3])
 
     def advance():
