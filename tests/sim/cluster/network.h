@@ -64,7 +64,7 @@ void wire_send(struct wire *wire, int side, const uint8_t *bytes, size_t length)
 /* The free space in this side's send buffer. */
 size_t wire_room(const struct wire *wire, int side);
 
-/* What one direction of a connection between nodes can hold. */
+/* The buffer size of one direction of a connection between nodes. */
 size_t network_buffer_bytes(void);
 
 /* This side closes: its callbacks do not run any more; the other side hears of it. */
