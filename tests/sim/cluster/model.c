@@ -18,6 +18,7 @@ struct cell {
 struct cut {
     int64_t offset;
     uint64_t next_serial;
+    int64_t older_end; /* of the records of older epochs that have taken the place of lost ones */
 };
 
 struct column {
@@ -96,7 +97,7 @@ static struct cell *place(int partition, int64_t offset, uint64_t serial, const 
 void model_cut(int partition, int64_t offset, uint64_t next_serial)
 {
     struct column *column = &columns[partition];
-    *(struct cut *)growing_add(&column->cuts) = (struct cut){offset, next_serial};
+    *(struct cut *)growing_add(&column->cuts) = (struct cut){offset, next_serial, offset};
     column->lost_below = min_i64(column->lost_below, offset);
     while (column->count > offset) {
         column->cells[--column->count] = (struct cell){0};
@@ -128,19 +129,32 @@ size_t model_reused_cut_count(int partition)
     return columns[partition].reused_cuts;
 }
 
-int64_t model_lowest_cut(int partition, size_t from, size_t to)
+void model_append_older(int partition, int64_t end)
+{
+    const struct growing *cuts = &columns[partition].cuts;
+    if (cuts->count > 0) {
+        ((struct cut *)growing_at(cuts, cuts->count - 1))->older_end = end;
+    }
+}
+
+int64_t model_first_new(int partition, size_t from, size_t to)
 {
     int64_t offset = INT64_MAX;
     for (size_t i = from; i < to; i++) {
         const struct cut *cut = growing_at(&columns[partition].cuts, i);
-        offset = min_i64(offset, cut->offset);
+        offset = min_i64(offset, cut->older_end);
     }
     return offset;
 }
 
 int64_t model_cut_offset(int partition, size_t skipped)
 {
-    return model_lowest_cut(partition, skipped, model_cut_count(partition));
+    int64_t offset = INT64_MAX;
+    for (size_t i = skipped; i < model_cut_count(partition); i++) {
+        const struct cut *cut = growing_at(&columns[partition].cuts, i);
+        offset = min_i64(offset, cut->offset);
+    }
+    return offset;
 }
 
 static bool may_be_lost(int partition, int64_t offset, uint64_t serial)

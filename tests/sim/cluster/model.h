@@ -37,8 +37,11 @@ size_t model_cut_count(int partition);
 /* The lowest offset of the cuts after the first `skipped` ones; INT64_MAX if there is none. */
 int64_t model_cut_offset(int partition, size_t skipped);
 
-/* The same, of the cuts with the numbers from `from` to just below `to`. */
-int64_t model_lowest_cut(int partition, size_t from, size_t to);
+/* After the latest cut, a batch from before it has committed, and ends at this offset. */
+void model_append_older(int partition, int64_t end);
+
+/* The lowest offset of a new record after the cuts with the numbers from `from` to below `to`. */
+int64_t model_first_new(int partition, size_t from, size_t to);
 
 /* A new batch is committed, so the cuts so far have given an offset to a second record. */
 void model_append(int partition);

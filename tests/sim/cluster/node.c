@@ -659,10 +659,10 @@ bool node_needs_at_start(const char *path)
 void node_lose_checkpoint(struct sim_node *node, const char *path)
 {
     node->lost_disk = true;
-    if (strstr(path, CHECKPOINT_STORE_NAME) != NULL) {
-        copies_destroy(node, dirs_index_of(path), DESTROYED_CHECKPOINT);
-    } else {
+    if (strstr(path, "/groups/0/") != NULL) {
         node->lost_metadata = true;
+    } else { /* a replica that has just moved between directories has a file of its own */
+        copies_destroy(node, dirs_index_of(path), DESTROYED_CHECKPOINT);
     }
 }
 

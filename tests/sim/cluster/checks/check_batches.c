@@ -292,6 +292,8 @@ static void note_new(const struct partition *partition, struct history *history,
         work_histories[partition->number] = history;
         if (header->leader_epoch > history->lost_epoch) {
             model_append(partition->number);
+        } else {
+            model_append_older(partition->number, batch_last_offset(header) + 1);
         }
         if (header->producer_id >= 0) {
             note_sequence(history, header);

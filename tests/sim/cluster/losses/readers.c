@@ -187,7 +187,7 @@ static void read_to_end(struct reader *reader)
 /* The first record that the commit's group has not read, given the first `cuts` cuts. */
 static int64_t first_unread(const struct reader *reader, const struct commit *commit, size_t cuts)
 {
-    int64_t cut = model_lowest_cut(reader->partition, commit->cuts, cuts);
+    int64_t cut = model_first_new(reader->partition, commit->cuts, cuts);
     return cut < commit->read_end ? cut : commit->offset;
 }
 
