@@ -33,25 +33,41 @@ def has_no_room(broker):
     return last.generation - last.oldest + 1 == FILES and room < 16 * journal_dump.PAGE
 
 
-def outcome(broker):
-    """How a start of the release has ended; None if it has not."""
-    if "is full and has taken no write" in broker.log().rpartition("Starting Ottla")[2]:
-        return "no room" if has_no_room(broker) else "hung"
+def is_hung(broker):
+    return "is full and has taken no write" in broker.log().rpartition("Starting Ottla")[2]
+
+
+def has_started(broker):
     used = metrics.Scrape(broker).values("ottla_journal_used_bytes")
-    return "started" if used and 0 < used[0] <= SIZE / 2 else None
+    return bool(used) and 0 < used[0] <= SIZE / 2
 
 
-def use_up_the_spare_file(cluster, load):
-    """The release's votes race with its copies, so it may start some times before it hangs."""
+def outcome(brokers):
+    """How a start of the release has ended; None if it has not. A hung node can block the rest."""
+    if any(map(is_hung, brokers)):
+        return "hung"
+    return "started" if all(map(has_started, brokers)) else None
+
+
+def use_up_the_spare_file(cluster, load, release):
+    """The release's votes race with its copies, so it may also start, or hang with room left."""
+    brokers = [cluster[node] for node in cluster]
     for _ in range(MAX_STARTS):
         for node in cluster:
             cluster.start(node, wait=False)
-        ends = [until("its start", lambda n=node: outcome(cluster[n])) for node in cluster]
-        if set(ends) == {"started"}:
-            fill(cluster, load)
+        if until("its start", lambda: outcome(brokers)) == "hung":
+            end(cluster, signal.SIGKILL)
+            if any(map(has_no_room, brokers)):
+                return
+            for binary in None, release:  # the release alone would hang at the same place again
+                use(cluster, binary)
+                start(cluster)
+                until("free journals", lambda: all(map(has_started, brokers)))
+                wait_size(cluster)
+                if binary is None:
+                    end(cluster, signal.SIGKILL)
+        fill(cluster, load)
         end(cluster, signal.SIGKILL)
-        if "no room" in ends:
-            return
     raise AssertionError("the release has not used up its spare file")
 
 
@@ -63,7 +79,7 @@ def starts(count, has_hung, release):
         end(cluster, signal.SIGKILL)
         with load.without_commits():
             if has_hung:
-                use_up_the_spare_file(cluster, load)
+                use_up_the_spare_file(cluster, load, release)
             use(cluster, None)
             start(cluster)
         load.wait_progress()
