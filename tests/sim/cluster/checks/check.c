@@ -47,6 +47,7 @@ struct term_leader {
         uint64_t unclean_term; /* no message passes between replicas that differ in it */
     } key;
     int32_t node;
+    uint64_t life;               /* of that node */
     uint64_t commit;             /* when it was last seen, */
     uint64_t members_index;      /* and who were the members then */
     struct raft_member members[MEMBERS_MAX];
@@ -241,6 +242,7 @@ static struct term_leader *new_leader(const struct sim_node *node, const struct 
     leader->key.term = raft_term(group->raft);
     leader->key.unclean_term = raft_unclean_term(group->raft);
     leader->node = node->id;
+    leader->life = node->life;
     leader->commit = raft_commit_index(group->raft);
     note_members(group, leader);
     check_members_elected(group);
@@ -279,6 +281,12 @@ static struct term_leader *find_leader(const struct group *group)
 static void note_leader(const struct sim_node *node, const struct group *group)
 {
     struct term_leader *known = find_leader(group);
+    if (known != NULL && known->node == node->id && known->life != node->life &&
+        copies_were_destroyed(group->id) && raft_election_may_have_lost(group->raft)) {
+        HASH_DEL(leaders, known); /* the votes of its first election in this term are lost */
+        free(known);
+        known = NULL;
+    }
     if (known == NULL) {
         known = new_leader(node, group);
     }
