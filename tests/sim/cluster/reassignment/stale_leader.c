@@ -1,10 +1,10 @@
 /* Three controllers, six brokers and one partition. In each round:
  *
  * 1. The partition is reassigned, and a zone of brokers is cut off, before that or while it moves.
- * 2. The reassignment is cancelled, replaced or left to end.
+ * 2. The reassignment is cancelled, replaced, requested again or left to end.
  * 3. The controllers stop, and the links return. The zone now has stale metadata.
  * 4. Leaders are paused, or transfer their leadership to the zone, while the producer goes on.
- * 5. Brokers crash or lose a journal, and the controllers return.
+ * 5. Brokers crash or lose a journal, and the controllers return. Followers may hear them late.
  *
  * No acknowledged record may be lost, and the partition must end on the last target alone. One of
  * three clusters starts at format level 8, which has no reassignment epochs. */
@@ -29,6 +29,7 @@ static struct {
     struct contents acked;
     struct caller admin;
     bool is_in_zone[NODES + 1];
+    bool repeats;         /* a cancelled reassignment is requested again */
     bool lacks_epochs;    /* as reassignments that were stored below format level 9 */
     bool has_old_leaders; /* which promote without a controller, as in logs of release 0.5.0 */
 } state;
@@ -197,8 +198,16 @@ static void reassign_behind_zone(void)
         await_reassignment();
         cut_off_zone(replicas, target, true);
         produce_for(world_random(30));
-        draw_target(target, false);
-        reassign(world_chance(4) ? target : NULL);
+        if (state.repeats) {
+            reassign(NULL);
+            while (caller_waits(&state.admin)) {
+                produce_for(1);
+            }
+            reassign(target);
+        } else {
+            draw_target(target, false);
+            reassign(world_chance(4) ? target : NULL);
+        }
     }
     produce_for(world_chance(4) ? 2 : 50 + world_random(100));
 }
@@ -257,6 +266,16 @@ static void crash_brokers(void)
     }
 }
 
+/* The leader then learns of the second reassignment before its learners know of the first's end. */
+static void delay_followers(void)
+{
+    for (int i = CONTROLLERS; i < NODES; i++) {
+        if (state.is_in_zone[cluster.nodes[i].id] && &cluster.nodes[i] != scenario_leader_of(0)) {
+            lateness_begin(&cluster.nodes[i], LATE_ROUNDS, world_chance(2), world_random(5000));
+        }
+    }
+}
+
 /* The end of a round ------------------------------------------------------------------------ */
 
 static bool is_settled(void)
@@ -307,6 +326,9 @@ static void run_round(void)
     if (world_chance(3)) {
         crash_brokers();
     }
+    if (state.repeats) {
+        delay_followers();
+    }
     memset(state.is_in_zone, 0, sizeof state.is_in_zone);
     state.lacks_epochs = state.lacks_epochs && !world_chance(4);
     for (int i = 0; i < CONTROLLERS; i++) {
@@ -323,6 +345,7 @@ static void run_round(void)
 
 static void run_cluster(void)
 {
+    state.repeats = choices_chance(world.seed, "repeated reassignment", 4);
     state.lacks_epochs = world_chance(3);
     state.has_old_leaders = state.lacks_epochs && !world_chance(4);
     caller_start(&state.admin, NODES_MAX + 2, NULL);
