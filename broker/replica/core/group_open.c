@@ -46,9 +46,9 @@ static enum status open_partition(struct partition *partition, const struct chec
     enum status status = topic_log_open(partition, checkpoint, boot, comes_again, &damage);
     if (status == STATUS_OK && damage.file[0] == '\0') {
         partition->next_offset = partition_log_end(partition->log);
-        status = delay_store_recover(partition, checkpoint, comes_again);
+        status = delay_store_recover(partition, checkpoint, boot, comes_again);
         if (status == STATUS_OK) {
-            status = tier_log_recover(partition, checkpoint, comes_again);
+            status = tier_log_recover(partition, checkpoint, boot, comes_again);
         }
     } else if (status == STATUS_OK) {
         log_error("replica",

@@ -150,8 +150,9 @@ static bool is_batch_of(const struct journal_record *record, int32_t number,
     if (record->kind == JOURNAL_TRUNCATE || record->entry_kind != RAFT_ENTRY_DATA) {
         return false;
     }
-    struct view batch = payload_batch(slice_view(record->payload), LOG_RECORDS);
-    return batch.length > 0 && (int32_t)(load_be32(record->payload.data) & 0xffffff) == number &&
+    struct view batch = payload_batch(slice_view(record->payload), log_role_of(number));
+    return batch.length > 0 &&
+           (int32_t)(load_be32(record->payload.data) & 0xffffff) == log_owner_of(number) &&
            batch_read_header(batch, header) == STATUS_OK;
 }
 
@@ -234,15 +235,17 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
         .producers = known == NULL ? VIEW_EMPTY : buffer_view(&known->producers),
         .is_sole_replica = place != NULL && place->replica_count == 1 && group->members.count == 0,
     };
+    bool is_nested = identity.subdirectory != NULL;
+    /* A nested log has no placed batches. Without a checkpoint, the journal explains its holes. */
+    boot = is_nested && recovery.next_offset >= 0 ? NULL : boot;
     struct log_epochs epochs = journal_epochs(boot, partition->number, recovery.next_offset);
     recovery.journal_epochs = &epochs;
     if (recovery.next_offset < 0 && epochs.count > 0) {
         recovery.journal_end = journal_end(boot, partition->number);
     }
-    placed_boot_keep(group, boot, partition->number, &recovery);
+    placed_boot_keep(group, is_nested ? NULL : boot, partition->number, &recovery);
     *damage = (struct log_damage){.file = ""};
     struct log_shard *logs = group->dir->logs;
-    bool is_nested = identity.subdirectory != NULL;
     const struct log_settings *settings =
         !is_nested                 ? &group->log_settings
         : partition->tiers != NULL ? &partition->tiers->settings

@@ -60,11 +60,11 @@ void delay_store_free(struct partition *partition)
 }
 
 static enum status open_log(struct partition *log, const struct checkpoint *checkpoint,
-                            bool comes_again)
+                            const struct journal_boot *boot, bool comes_again)
 {
     assert(log->log == NULL && log_role_of(log->number) != LOG_RECORDS);
     struct log_damage damage;
-    enum status status = topic_log_open(log, checkpoint, NULL, comes_again, &damage);
+    enum status status = topic_log_open(log, checkpoint, boot, comes_again, &damage);
     if (status == STATUS_OK && damage.file[0] != '\0') {
         log_error("replica",
                   "The delayed records of %s-%d are corrupt in %s/%s at position %" PRIu64 ": %s.",
@@ -77,7 +77,7 @@ static enum status open_log(struct partition *log, const struct checkpoint *chec
 }
 
 static enum status open_store(struct partition *partition, const struct checkpoint *checkpoint,
-                              bool comes_again)
+                              const struct journal_boot *boot, bool comes_again)
 {
     assert(partition->delay == NULL && log_role_of(partition->number) == LOG_RECORDS);
     struct delay_store *store = memory_new_zero(1, sizeof *store);
@@ -92,7 +92,7 @@ static enum status open_store(struct partition *partition, const struct checkpoi
         store->logs[role] = log;
         log->next_log = store->logs[role - 1]->next_log;
         store->logs[role - 1]->next_log = log;
-        status = status == STATUS_OK ? open_log(log, checkpoint, comes_again) : status;
+        status = status == STATUS_OK ? open_log(log, checkpoint, boot, comes_again) : status;
     }
     if (status != STATUS_OK) {
         delay_store_free(partition);
@@ -103,7 +103,7 @@ static enum status open_store(struct partition *partition, const struct checkpoi
 }
 
 enum status delay_store_recover(struct partition *partition, const struct checkpoint *checkpoint,
-                                bool comes_again)
+                                const struct journal_boot *boot, bool comes_again)
 {
     assert(partition->log != NULL);
     bool exists;
@@ -111,7 +111,8 @@ enum status delay_store_recover(struct partition *partition, const struct checkp
     if (status == STATUS_OK && !exists) {
         status = topic_log_exists(partition, LOG_SCHEDULE, checkpoint, &exists);
     }
-    return status == STATUS_OK && exists ? open_store(partition, checkpoint, comes_again) : status;
+    return status == STATUS_OK && exists ? open_store(partition, checkpoint, boot, comes_again)
+                                         : status;
 }
 
 enum status delay_store_create(struct partition *partition)
@@ -123,7 +124,7 @@ enum status delay_store_create(struct partition *partition)
         return STATUS_INVALID;
     }
     const struct checkpoint none = {.group = partition->group->id};
-    return open_store(partition, &none, true);
+    return open_store(partition, &none, NULL, true);
 }
 
 struct partition *group_log(struct group *group, int32_t number, bool creates)

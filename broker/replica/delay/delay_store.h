@@ -39,7 +39,8 @@ const char *delay_log_name(int32_t number);
 /* At startup: opens the partition's store if the checkpoint or the disk has one. The arguments and
  * errors are those of topic_log_open; corruption is logged and is STATUS_CORRUPT. */
 MUST_USE enum status delay_store_recover(struct partition *partition,
-                                         const struct checkpoint *checkpoint, bool comes_again);
+                                         const struct checkpoint *checkpoint,
+                                         const struct journal_boot *boot, bool comes_again);
 
 /* Gives the partition an empty store, unless it has one. Errors are those of topic_log_open. */
 MUST_USE enum status delay_store_create(struct partition *partition);

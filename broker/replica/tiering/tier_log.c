@@ -85,7 +85,7 @@ void tier_log_free(struct partition *partition)
 }
 
 static enum status open_log(struct partition *partition, const struct checkpoint *checkpoint,
-                            bool comes_again)
+                            const struct journal_boot *boot, bool comes_again)
 {
     assert(partition->tiers == NULL && *end_of_chain(partition) == NULL);
     struct tier_log *tiers = memory_new(sizeof *tiers);
@@ -100,7 +100,7 @@ static enum status open_log(struct partition *partition, const struct checkpoint
     tiers->records->tiers = tiers;
     partition->tiers = tiers;
     *end_of_chain(partition) = tiers->records;
-    enum status status = topic_log_open(tiers->records, checkpoint, NULL, comes_again, &damage);
+    enum status status = topic_log_open(tiers->records, checkpoint, boot, comes_again, &damage);
     if (status == STATUS_OK) {
         tiers->records->next_offset = partition_log_end(tiers->records->log);
         status = damage.file[0] != '\0' ? STATUS_CORRUPT : replay_records(tiers, VIEW_NULL);
@@ -115,14 +115,14 @@ static enum status open_log(struct partition *partition, const struct checkpoint
 }
 
 enum status tier_log_recover(struct partition *partition, const struct checkpoint *checkpoint,
-                             bool comes_again)
+                             const struct journal_boot *boot, bool comes_again)
 {
     bool exists;
     enum status status = topic_log_exists(partition, LOG_TIERS, checkpoint, &exists);
     if (status != STATUS_OK || !exists) {
         return status;
     }
-    status = open_log(partition, checkpoint, comes_again);
+    status = open_log(partition, checkpoint, boot, comes_again);
     if (status == STATUS_OK) {
         partition->tiers->sweep = SWEEP_ALL; /* a crash may have interrupted an upload or a sweep */
     }
@@ -136,7 +136,7 @@ enum status tier_log_create(struct partition *partition)
         return STATUS_INVALID;
     }
     const struct checkpoint none = {.group = partition->group->id};
-    return partition->tiers != NULL ? STATUS_OK : open_log(partition, &none, true);
+    return partition->tiers != NULL ? STATUS_OK : open_log(partition, &none, NULL, true);
 }
 
 enum raft_result tier_log_propose(struct partition *partition, enum tier_record_type type,

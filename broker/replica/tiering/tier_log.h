@@ -9,6 +9,7 @@
 
 struct proposal;
 struct checkpoint;
+struct journal_boot;
 
 #define TIER_LOG_NAME "remote-segments"
 
@@ -27,7 +28,8 @@ struct tier_log {
 
 /* At startup: opens and replays the tier log, if there is one. As delay_store_recover. */
 MUST_USE enum status tier_log_recover(struct partition *partition,
-                                      const struct checkpoint *checkpoint, bool comes_again);
+                                      const struct checkpoint *checkpoint,
+                                      const struct journal_boot *boot, bool comes_again);
 
 /* Gives the partition an empty tier log, unless it has one. */
 MUST_USE enum status tier_log_create(struct partition *partition);
