@@ -55,13 +55,14 @@ static void ruin(const char *folder, bool is_missing)
 }
 
 /* Without a checkpoint, an empty journal looks like that of a new directory. */
-static bool has_checkpoint(const struct broker *broker, int dir)
+static bool has_checkpoint(const struct broker *broker, int dir, bool needs_topic)
 {
     bool has = false;
     for (int i = 0; i < broker->shard_count; i++) {
         const struct group *group = broker->shards[i].replicas->groups;
         for (; group != NULL; group = group->by_id.next) {
-            has = has || (group->dir->data->index == dir && group->checkpoint.marked_index > 0);
+            has = has || (group->dir->data->index == dir && group->checkpoint.marked_index > 0 &&
+                          (group->topic != NULL || !needs_topic));
         }
     }
     return has;
@@ -78,7 +79,7 @@ bool journals_lose(struct sim_node *node, bool of_metadata)
     for (int i = 0; i < broker->dir_count && i < MAX_DIRS && are_used(); i++) {
         const struct data_dir *dir = &broker->dirs[i];
         bool is_chosen = i == (of_metadata ? METADATA_DIR : broker->dir_count - 1);
-        bool is_known = has_checkpoint(broker, i);
+        bool is_known = has_checkpoint(broker, i, false);
         char id[UUID_TEXT_LENGTH + 1];
         if (!(is_chosen || world_chance(2)) || (dir->link == NULL && !is_known)) {
             if (is_chosen && of_metadata) {
@@ -93,7 +94,9 @@ bool journals_lose(struct sim_node *node, bool of_metadata)
                                  "%s%s", length > 0 ? "," : "", id);
         }
         is_missing[count] = dir->link != NULL && world_chance(2);
-        node->lost_dirs[i] = is_known || is_missing[count] ? dir->id : (struct uuid){0};
+        /* An incomplete directory without topics is still new, and recovers as such. */
+        bool is_noticed = has_checkpoint(broker, i, log_dir_is_incomplete(dir->log_dir));
+        node->lost_dirs[i] = is_noticed || is_missing[count] ? dir->id : (struct uuid){0};
         dirs[count] = i;
         snprintf(folders[count++], LINE, "%s", dir->journal_path);
     }
