@@ -420,6 +420,9 @@ static int restore(struct command *command)
     if (code != 0) {
         return code;
     }
+    if (options_has(options, "group-offsets") && options_has(options, "no-group-offsets")) {
+        return command_usage_error(command, "Give --group-offsets or --no-group-offsets.");
+    }
     const char *topic = options->words.items[0];
     struct interim interim = {command->client, command->arena, topic};
     bool is_running = false;
@@ -427,6 +430,8 @@ static int restore(struct command *command)
         (!interim_find(&interim) || !find_running(command, topic, &is_running))) {
         return people_error(command, "restore %s", topic);
     }
+    bool has_old_name =
+        !options_has(options, "as") || view_is(view_text(topic), options_value(options, "as"));
     bool may_replace = interim.state == INTERIM_PRESENT && !is_running;
     const struct start_backup_operation_request request = {
         .pause = view_text(may_replace ? interim.copy : NULL),
@@ -439,7 +444,8 @@ static int restore(struct command *command)
         .is_dry_run = options_has(options, "dry-run"),
         .accepts_loss = options_has(options, "accept-loss"),
         .to_last_upload = options_has(options, "last-upload"),
-        .wants_offsets = options_has(options, "group-offsets"),
+        .wants_offsets = options_has(options, "group-offsets") ||
+                         (!options_has(options, "no-group-offsets") && has_old_name),
         .folder = view_text(options_value(options, "folder"))};
     bool resumes = interim.state == INTERIM_REPLACED && !request.is_dry_run;
     const struct watched start = {request, .backup = "", .losses.arena = command->arena,
@@ -473,7 +479,8 @@ int people_restore_main(int count, char **words)
         {"as", "topic", "The name of the new topic; the default is the old name."},
         {"backup", "name", "The backup; the default is this cluster's newest that has the topic."},
         {"no-expiry", NULL, "Set retention.ms=-1, so that old records do not expire."},
-        {"group-offsets", NULL, "Also commit the offsets that groups had for the topic."},
+        {"group-offsets", NULL, "Restore the offsets of the groups also with --as."},
+        {"no-group-offsets", NULL, "Leave the groups without offsets, so they may skip records."},
         {"last-upload", NULL, "Restore a tiered topic beyond its backup, up to its last upload."},
         {"folder", "path", "The topic's folder in the store, if several topics had its name."},
         OPTION_DRY_RUN(NULL),

@@ -222,7 +222,8 @@ class Operator(ExitStack):
         old = backup.topics[name]
         logs = check_topic(self.live, name, old, report, new_name)
         offset = offset_of(self.live, new_name)
-        assert offset == (old.offset if has_offsets else -1), (offset, old.offset)
+        expected = old.offset if has_offsets or new_name == name else -1
+        assert offset == expected, (offset, old.offset)
         if new_name == name and "the delayed" not in report:
             self.add_topic(
                 name, Topic(old.origin, id_of(self.live, name), logs, "", offset, old.waiting)

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "client/admin/any_group.h"
+#include "client/admin/steering/forced_seek.h"
 #include "messages/offset_commit.h"
 
 enum { LAST_OFFSET_COMMIT_BY_NAME = 9, MAX_SHOWN = 32 };
@@ -15,6 +16,7 @@ struct offsets {
     const char *topic;
     const struct describe_backup_operations_response_offset *items;
     int32_t count;
+    bool removes_members;
 };
 
 static int by_group(const void *left, const void *right)
@@ -25,14 +27,19 @@ static int by_group(const void *left, const void *right)
                                       : view_compare(a->group, b->group);
 }
 
-static bool commit_share(struct client *client, struct arena *arena, struct offsets offsets)
+static struct reset_plan plan_of(struct arena *arena, struct offsets offsets)
 {
     struct reset_plan plan = {0};
     EACH(each, offsets) {
         *ARRAY_PUSH(arena, plan) =
             (struct reset_step){{offsets.topic, each->partition}, .offset = each->offset};
     }
-    return admin_alter_share_offsets(client, arena, offsets.group, plan);
+    return plan;
+}
+
+static bool commit_share(struct client *client, struct arena *arena, struct offsets offsets)
+{
+    return admin_alter_share_offsets(client, arena, offsets.group, plan_of(arena, offsets));
 }
 
 /* Unlike a reset, it keeps the metadata, in which Kafka Streams has its stream time. */
@@ -59,6 +66,9 @@ static bool commit(struct client *client, struct arena *arena, struct offsets of
         return false;
     }
     EACH_FIELD(result, response.topics->partitions) {
+        if (result->error_code == KAFKA_UNKNOWN_MEMBER_ID && offsets.removes_members) {
+            return admin_force_reset(client, arena, offsets.group, plan_of(arena, offsets));
+        }
         if (!client_check(client,
                           result->error_code == KAFKA_UNKNOWN_MEMBER_ID ? KAFKA_NON_EMPTY_GROUP
                                                                         : result->error_code,
@@ -69,9 +79,12 @@ static bool commit(struct client *client, struct arena *arena, struct offsets of
     return true;
 }
 
-static bool is_idle(struct client *client, struct arena *arena, struct offsets offsets)
+static bool is_ready(struct client *client, struct arena *arena, struct offsets offsets)
 {
     struct group_status status;
+    if (offsets.removes_members) {
+        return true;
+    }
     if (!admin_group_status(client, arena, offsets.group,
                             offsets.items->is_share ? GROUP_TYPE_SHARE : GROUP_TYPE_CONSUMER,
                             &status)) {
@@ -126,11 +139,14 @@ bool admin_restore_offsets(struct client *client, struct arena *arena,
     for (int32_t i = 0; i < response.offsets_count;) {
         struct offsets offsets = {text_of(arena, response.offsets[i].group),
                                   text_of(arena, restore->new_name), &response.offsets[i]};
+        /* Consumers that waited for the topic may already have started at its end. */
+        offsets.removes_members =
+            !offsets.items->is_share && view_equal(restore->topic, restore->new_name);
         for (; i < response.offsets_count && by_group(offsets.items, &response.offsets[i]) == 0;
              i++) {
             offsets.count++;
         }
-        if ((restore->is_dry_run ? is_idle : restore_group)(client, arena, offsets)) {
+        if ((restore->is_dry_run ? is_ready : restore_group)(client, arena, offsets)) {
             strings_add(arena, groups, offsets.group);
         } else {
             add_loss(client, arena, offsets, losses);
