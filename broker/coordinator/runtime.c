@@ -11,6 +11,7 @@
 #include "broker/coordinator/hosted.h"
 #include "broker/coordinator/known_tails.h"
 #include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/image.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/read.h"
 #include "broker/replica/status.h"
@@ -197,6 +198,21 @@ static void report_deletion(struct hosted *hosted, const void *topic)
 void coordinators_topic_deleted(struct shard *shard, const struct topic_image *topic)
 {
     each_ready(shard, report_deletion, topic);
+}
+
+static void report_growth(struct hosted *hosted, const void *context)
+{
+    const struct image_change *change = context;
+    if (hosted->type->topic_grown != NULL) {
+        hosted->type->topic_grown(hosted->machine, change->after, change->before->partition_count,
+                                  hosted_begin_event(hosted));
+        hosted_end_event(hosted);
+    }
+}
+
+void coordinators_topic_grown(struct shard *shard, const struct image_change *change)
+{
+    each_ready(shard, report_growth, change);
 }
 
 struct known_tails *coordinators_tails(const struct shard *shard)

@@ -23,6 +23,7 @@
 
 struct coordinator_call;
 struct hosted; /* one partition's place for a machine */
+struct image_change;
 struct topic_image;
 
 /* When a request needs proof that this node still leads (ReadIndex). */
@@ -66,6 +67,9 @@ struct coordinator_type {
     void (*clock_set)(void *machine, int64_t by_ms);
     /* May be null. */
     void (*topic_deleted)(void *machine, const struct topic_image *topic, int64_t now_ms);
+    /* May be null. */
+    void (*topic_grown)(void *machine, const struct topic_image *topic, int32_t old_count,
+                        int64_t now_ms);
     /* known_tails.h has new lost tails, or had some when the machine was loaded. May be null. */
     void (*tails_changed)(void *machine, int64_t now_ms);
 };
@@ -118,6 +122,9 @@ void coordinators_call(struct shard *shard, uint64_t group_id, int32_t partition
 /* The partition's machine if it is of this type, on this shard and loaded; else null. */
 void *coordinators_machine(struct shard *shard, const struct coordinator_type *type,
                            uint64_t group_id, int32_t partition);
+
+/* Notifies the shard's machines that a topic has more partitions. */
+void coordinators_topic_grown(struct shard *shard, const struct image_change *change);
 
 /* Tells the shard's machines that a topic was deleted. */
 void coordinators_topic_deleted(struct shard *shard, const struct topic_image *topic);

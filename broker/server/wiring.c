@@ -73,6 +73,7 @@ const struct replicas_listener server_replicas_listener = {
     .close = coordinators_close,
     .prepare = prepare_group,
     .topic_deleted = topic_deleted,
+    .topic_grown = coordinators_topic_grown,
     .tail_lost = rewinds_add,
     .groups_started = metadata_log_groups_started,
 };

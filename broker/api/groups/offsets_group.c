@@ -5,6 +5,7 @@
 
 #include "broker/api/groups/modern_host.h"
 #include "broker/api/groups/topic_names.h"
+#include "broker/api/groups/unread_offsets.h"
 #include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/known_tails.h"
@@ -41,6 +42,8 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
     found->id = topic->id;
     found->partition_count = topic->partition_count;
     found->needs_offset_ids = topic->needs_offset_ids;
+    const struct request *request = call->client;
+    found->may_be_stale = request != NULL && request->has_stale_names;
     if ((api == API_OFFSET_COMMIT || api == API_TXN_OFFSET_COMMIT || api == API_SEEK_GROUP) &&
         call->client != NULL && consumption_is_archived(topic)) {
         struct buffer client = {0};
@@ -75,6 +78,11 @@ static bool host_keeps_offsets(void *hosted, struct view group, struct view name
         }
     }
     return false;
+}
+
+static bool host_keeps_unread(void *hosted, const struct offset_move *place)
+{
+    return unread_offsets_keep(hosted_shard(hosted), place);
 }
 
 static struct lost_tail host_lost_tail(void *hosted, struct view name, struct uuid id,
@@ -120,11 +128,15 @@ static struct coordinator_config read_config(const struct config *config)
     out.offsets_retention_ms = config_long(config, CONFIG_OFFSETS_RETENTION_MINUTES) * 60000;
     out.offsets_retention_check_interval_ms =
         config_long(config, CONFIG_OFFSETS_RETENTION_CHECK_INTERVAL_MS);
+    out.reads_added_partitions = config_bool(config, CONFIG_OTTLA_GROUP_READ_ADDED_PARTITIONS);
     return out;
 }
 
 static void *create(struct hosted *hosted)
 {
+    const struct config *settings = hosted_shard(hosted)->broker->config;
+    bool has_default_retention =
+        config_origin(settings, CONFIG_OFFSETS_RETENTION_MINUTES) == CONFIG_ORIGIN_DEFAULT;
     const struct coordinator_host host = {
         .owner = hosted,
         .append = hosted_append,
@@ -136,11 +148,12 @@ static void *create(struct hosted *hosted)
         .modern = &modern_group_host,
         .offset_moved = host_offset_moved,
         .keeps_offsets = host_keeps_offsets,
+        .keeps_unread = has_default_retention ? host_keeps_unread : NULL,
         .passes_barrier = host_passes_barrier,
         .lost_tail = host_lost_tail,
         .rewound = host_rewound,
     };
-    struct coordinator_config config = read_config(hosted_shard(hosted)->broker->config);
+    struct coordinator_config config = read_config(settings);
     return coordinator_new(&config, &host);
 }
 
@@ -224,6 +237,13 @@ static void topic_deleted(void *machine, const struct topic_image *topic, int64_
     coordinator_topic_deleted(machine, topic->name, topic->id, now_ms);
 }
 
+static void topic_grown(void *machine, const struct topic_image *topic, int32_t old_count,
+                        int64_t now_ms)
+{
+    const struct coordinator_topic grown = {topic->name, topic->id, topic->partition_count};
+    coordinator_topic_grown(machine, &grown, old_count, now_ms);
+}
+
 static void tails_changed(void *machine, int64_t now_ms)
 {
     coordinator_tails_changed(machine, now_ms);
@@ -249,6 +269,7 @@ const struct coordinator_type group_coordinator_type = {
     .next_deadline_ms = next_deadline_ms,
     .clock_set = clock_set,
     .topic_deleted = topic_deleted,
+    .topic_grown = topic_grown,
     .tails_changed = tails_changed,
 };
 

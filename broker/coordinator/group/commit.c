@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stddef.h>
 
+#include "broker/coordinator/group/added_partitions.h"
 #include "broker/coordinator/group/answers.h"
 #include "base/planted.h"
 #include "broker/coordinator/group/machine.h"
@@ -57,6 +58,7 @@ struct found_topic {
     const struct IN_TOPIC *in;
     struct OUT_TOPIC *out;
     struct coordinator_topic topic;
+    int32_t first_partition_count;
     enum kafka_error error;
     bool has_error;
 };
@@ -331,6 +333,7 @@ static enum kafka_error commit_partition(const struct committing *committing,
         .leader_epoch = in->committed_leader_epoch < 0 ? -1 : in->committed_leader_epoch,
         .topic_id = found->topic.id,
         .metadata = in->committed_metadata.data == NULL ? VIEW_EMPTY : in->committed_metadata,
+        .first_partition_count = found->first_partition_count,
     };
     assert(batch != NULL && found->error == KAFKA_NONE);
     batch->origin = found->topic.origin.data != NULL ? found->topic.origin : batch->origin;
@@ -474,6 +477,13 @@ static struct batch *commit(const struct committing *committing)
     struct batch *batch = coordinator_batch_new(BATCH_OFFSETS, committing->group_id);
     batch->producer_id = committing->producer_id;
     batch->producer_epoch = committing->producer_epoch;
+    for (size_t i = 0; i < committing->topic_count; i++) {
+        struct found_topic *found = &committing->found[i];
+        if (found->error == KAFKA_NONE) {
+            found->first_partition_count =
+                added_partitions_first_count(coordinator, stored, &found->topic);
+        }
+    }
     fill_valid(committing, KAFKA_NONE, batch);
     if (batch->count > 0) {
         return coordinator_emit(coordinator, batch);

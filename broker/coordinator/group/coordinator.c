@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/coordinator/group/added_partitions.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/modern.h"
 #include "broker/coordinator/group/records.h"
@@ -326,6 +327,24 @@ void coordinator_topic_deleted(struct coordinator *coordinator, struct view name
     begin(coordinator, now_ms);
     if (coordinator->active && !coordinator->is_unavailable) {
         retention_add_deleted(coordinator, name, id);
+    }
+}
+
+void coordinator_topic_grown(struct coordinator *coordinator, const struct coordinator_topic *topic,
+                             int32_t old_count, int64_t now_ms)
+{
+    begin(coordinator, now_ms);
+    if (coordinator->active && !coordinator->is_unavailable) {
+        added_partitions_store(coordinator, topic, old_count);
+    }
+}
+
+void coordinator_check_offsets(struct coordinator *coordinator, int64_t now_ms)
+{
+    assert(coordinator->active);
+    begin(coordinator, now_ms);
+    if (!coordinator->is_unavailable) {
+        retention_check(coordinator);
     }
 }
 

@@ -49,6 +49,7 @@ struct coordinator_config {
     int32_t offset_metadata_max_bytes;        /* offset.metadata.max.bytes */
     int64_t offsets_retention_ms;             /* offsets.retention.minutes */
     int64_t offsets_retention_check_interval_ms; /* offsets.retention.check.interval.ms */
+    bool reads_added_partitions;              /* ottla.group.read.added.partitions */
 };
 
 /* Kafka's defaults. */
@@ -62,6 +63,7 @@ struct coordinator_topic {
     bool needs_offset_ids; /* as in struct topic_image */
     /* Optional, for a commit: comes back in struct offset_move. It lives as long as `name`. */
     struct view origin;
+    bool may_be_stale; /* the node has heard of partition groups that its metadata lacks */
 };
 
 /* A change of a committed offset. The views live during the call. */
@@ -110,6 +112,9 @@ struct coordinator_host {
 
     /* Whether the group's offsets in the topic never expire. May be null. */
     bool (*keeps_offsets)(void *owner, struct view group, struct view topic);
+
+    /* Whether this expired offset stays, because its next record exists or may exist. Null: no. */
+    bool (*keeps_unread)(void *owner, const struct offset_move *place);
 
     /* Whether this node's metadata is proven to be newer than the loaded state. If not, ask again
      * later. Needs `modern`. Null: the topic ids of offsets are not checked. */
@@ -192,6 +197,13 @@ void coordinator_failed(struct coordinator *coordinator, uint64_t batch_id, enum
  * No-op when not active. */
 void coordinator_topic_deleted(struct coordinator *coordinator, struct view name, struct uuid id,
                                int64_t now_ms);
+
+/* The topic has more than its `old_count` partitions. No-op when not active. */
+void coordinator_topic_grown(struct coordinator *coordinator, const struct coordinator_topic *topic,
+                             int32_t old_count, int64_t now_ms);
+
+/* Checks the offsets' expiry now, because keeps_unread has new results. The machine is active. */
+void coordinator_check_offsets(struct coordinator *coordinator, int64_t now_ms);
 
 /* The host's lost_tail has new results, or has had some before the load. The machine is active. */
 void coordinator_tails_changed(struct coordinator *coordinator, int64_t now_ms);

@@ -1,10 +1,11 @@
 /* OffsetFetch. Happy path: for each asked partition the committed offset, or -1 where there is
  * none: an unknown group, topic or partition is no error. A null topic list asks for all the group
  * has. With requireStable a partition that an open transaction holds answers
- * UNSTABLE_OFFSET_COMMIT. Only committed records are seen. */
+ * UNSTABLE_OFFSET_COMMIT. Only committed records are seen. An added partition has offset 0. */
 #include <assert.h>
 #include <stddef.h>
 
+#include "broker/coordinator/group/added_partitions.h"
 #include "broker/coordinator/group/answers.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/modern.h"
@@ -39,6 +40,7 @@ struct fetching {
     struct view group_id;
     const struct stored_group *stored; /* null: nothing is committed */
     bool require_stable;
+    bool awaits_added;
     bool *is_in_doubt; /* set if an offset may be of a deleted topic */
 };
 
@@ -66,10 +68,11 @@ static void fill_none(struct OUT_PARTITION *out, int32_t partition, enum kafka_e
     };
 }
 
-static void fill_partition(const struct fetching *fetching, struct view topic, int32_t partition,
-                           struct OUT_PARTITION *out)
+static void fill_partition(const struct fetching *fetching, const struct coordinator_topic *found,
+                           int32_t partition, struct OUT_PARTITION *out)
 {
     const struct coordinator *coordinator = fetching->request->coordinator;
+    const struct view topic = found->name;
     assert(topic.data != NULL);
     struct coordinator_offset stored;
     enum offset_topic state = OFFSET_TOPIC_DELETED;
@@ -82,6 +85,10 @@ static void fill_partition(const struct fetching *fetching, struct view topic, i
         fill_none(out, partition, KAFKA_UNSTABLE_OFFSET_COMMIT);
     } else if (state != OFFSET_TOPIC_EXISTS) {
         fill_none(out, partition, KAFKA_NONE);
+        *fetching->is_in_doubt |= fetching->awaits_added;
+        if (added_partitions_include(coordinator, fetching->group_id, found, partition)) {
+            out->committed_offset = 0;
+        }
     } else {
         const struct coordinator_offset valid = rewind_check(coordinator, topic, partition, stored);
         *out = (struct OUT_PARTITION){
@@ -112,26 +119,37 @@ static void fetch_topic(const struct fetching *fetching, struct view name, struc
         sizeof(*out->partitions), &out->partitions_count);
     for (int32_t i = 0; i < out->partitions_count; i++) {
         if (error == KAFKA_NONE) {
-            fill_partition(fetching, topic.name, partitions[i], &out->partitions[i]);
+            fill_partition(fetching, &topic, partitions[i], &out->partitions[i]);
         } else {
             fill_none(&out->partitions[i], partitions[i], error);
         }
     }
 }
 
-/* All the group has of one topic. */
+/* All the group has of one topic, merged with the added partitions. */
 static void fetch_whole_topic(const struct fetching *fetching, const struct stored_topic *stored,
-                              struct uuid id, struct OUT_TOPIC *out)
+                              const struct coordinator_topic *topic, struct OUT_TOPIC *out)
 {
     struct arena *arena = fetching->request->context->arena;
     bool by_id = fetching->request->context->version >= TOPIC_ID_VERSION;
     out->name = by_id ? VIEW_EMPTY : coordinator_answer_text(arena, stored->name);
-    out->topic_id = by_id ? id : (struct uuid){{0}};
+    out->topic_id = by_id ? topic->id : (struct uuid){{0}};
+    int32_t first =
+        added_partitions_first_count(fetching->request->coordinator, fetching->stored, topic);
+    int32_t added = first > 0 && first < topic->partition_count ? first : topic->partition_count;
+    size_t next = 0;
+    int32_t room;
     out->partitions = coordinator_answer_list(
-        arena, stored->count, &offset_fetch_response_offset_fetch_response_partitions_default,
-        sizeof(*out->partitions), &out->partitions_count);
-    for (int32_t i = 0; i < out->partitions_count; i++) {
-        fill_partition(fetching, stored->name, stored->offsets[i].partition, &out->partitions[i]);
+        arena, stored->count + (size_t)(topic->partition_count - added),
+        &offset_fetch_response_offset_fetch_response_partitions_default, sizeof(*out->partitions),
+        &room);
+    out->partitions_count = 0;
+    while (room > 0 && (next < stored->count || added < topic->partition_count)) {
+        int32_t committed = next < stored->count ? stored->offsets[next].partition : INT32_MAX;
+        int32_t partition = added < topic->partition_count && added < committed ? added : committed;
+        next += partition == committed ? 1 : 0;
+        added += partition == added ? 1 : 0;
+        fill_partition(fetching, topic, partition, &out->partitions[out->partitions_count++]);
     }
 }
 
@@ -153,7 +171,8 @@ static void fetch_all(const struct fetching *fetching, struct OUT_GROUP *out)
         struct uuid none = {{0}};
         enum kafka_error error = find_topic(fetching, stored->name, none, &topic);
         if (error != KAFKA_TOPIC_AUTHORIZATION_FAILED && (error == KAFKA_NONE || !by_id)) {
-            fetch_whole_topic(fetching, stored, topic.id, &out->topics[out->topics_count++]);
+            topic.name = stored->name;
+            fetch_whole_topic(fetching, stored, &topic, &out->topics[out->topics_count++]);
         }
     }
     assert(out->topics_count <= room);
@@ -167,6 +186,7 @@ static struct fetching start(const struct request_context *request, struct view 
         .group_id = group_id,
         .stored = offset_store_group(&request->coordinator->store, group_id),
         .require_stable = require_stable,
+        .awaits_added = added_partitions_are_pending(request->coordinator, group_id),
         .is_in_doubt = is_in_doubt,
     };
 }

@@ -110,12 +110,15 @@ struct coordinator_offset offset_store_value(const struct stored_topic *topic, s
     if (stored->whole != NULL) {
         return *stored->whole;
     }
-    return (struct coordinator_offset){.offset = stored->offset,
-                                       .commit_timestamp_ms = stored->commit_timestamp_ms,
-                                       .expire_timestamp_ms = -1,
-                                       .leader_epoch = stored->leader_epoch,
-                                       .topic_id = topic->id,
-                                       .metadata = VIEW_EMPTY};
+    bool is_counted = uuid_equal(topic->id, topic->counted_id);
+    return (struct coordinator_offset){
+        .offset = stored->offset,
+        .commit_timestamp_ms = stored->commit_timestamp_ms,
+        .expire_timestamp_ms = -1,
+        .leader_epoch = stored->leader_epoch,
+        .topic_id = topic->id,
+        .metadata = VIEW_EMPTY,
+        .first_partition_count = is_counted ? topic->first_partition_count : 0};
 }
 
 bool offset_store_find(const struct stored_group *group, struct view topic, int32_t partition,
@@ -206,6 +209,16 @@ static void apply_group(struct offset_store *store, struct view id, struct view 
     group_free_if_void(store, group);
 }
 
+static void note_partition_count(struct stored_topic *topic, const struct coordinator_offset *value)
+{
+    int32_t count = value->first_partition_count;
+    if (count > 0 && (topic->first_partition_count == 0 || count < topic->first_partition_count ||
+                      !uuid_equal(value->topic_id, topic->counted_id))) {
+        topic->counted_id = value->topic_id;
+        topic->first_partition_count = count;
+    }
+}
+
 static void set_offset(struct offset_store *store, const struct coordinator_key *key,
                        const struct coordinator_offset *value, uint64_t order)
 {
@@ -227,6 +240,7 @@ static void set_offset(struct offset_store *store, const struct coordinator_key 
     offset->commit_timestamp_ms = value->commit_timestamp_ms;
     offset->leader_epoch = value->leader_epoch;
     offset->whole = copy_if_unusual(topic, value);
+    note_partition_count(topic, value);
     assert(order > 0 && order <= store->order);
     offset->order = order;
     if (store->moved != NULL && move.previous != move.offset) {

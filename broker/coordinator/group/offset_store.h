@@ -30,6 +30,8 @@ struct stored_topic {
     struct stored_offset *offsets; /* by partition, ascending */
     size_t count;
     size_t capacity;
+    struct uuid counted_id;        /* of the latest offset with a first_partition_count, */
+    int32_t first_partition_count; /* and the lowest count of that topic */
 };
 
 /* Exists while it has a value or an offset. */

@@ -259,6 +259,8 @@ void coordinator_batch_committed(struct coordinator *coordinator, struct batch *
             (void)coordinator_group_revive(coordinator, batch->group);
         }
         modern_batch_done(coordinator->modern, batch, KAFKA_NONE);
+    } else if (batch->kind == BATCH_ADDED_PARTITIONS) {
+        coordinator_group_runs(coordinator, coordinator_group_revive(coordinator, batch->group));
     }
     give_answer(coordinator, batch);
     struct consumer_group *group =

@@ -1,7 +1,7 @@
 /* The bytes of __consumer_offsets records as Kafka 4.4 writes them: key = int16 type, body of
  * version 0; value = int16 version, body. Written are GroupMetadataValue version 3 and
  * OffsetCommitValue version 4 (1 when the commit carried its own expiry); every version is read.
- * After a lost tail an offset always has version 4, with tagged fields that Kafka ignores. */
+ * Version 4 has tagged fields that Kafka ignores, so an offset always has it after a lost tail. */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_RECORDS_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_RECORDS_H
 
@@ -23,6 +23,7 @@ struct coordinator_offset {
     int32_t lost_tail_epoch;     /* of the latest lost tail that it was checked against; 0: none */
     struct uuid topic_id;        /* zero: none */
     struct view metadata;
+    int32_t first_partition_count; /* see added_partitions.h; 0: unknown */
 };
 
 enum coordinator_key_kind { COORDINATOR_KEY_OTHER, COORDINATOR_KEY_OFFSET, COORDINATOR_KEY_GROUP };

@@ -15,6 +15,8 @@
  * turn. */
 enum { WORK_PER_STEP = 256, BATCH_WORK = 16, STEP_MS = 1, WAIT_MS = 10, REPEAT_MS = 100 };
 
+static const int64_t UNREAD_RETENTION_MS = 90LL * 24 * 3600 * 1000;
+
 struct deleted_topic {
     UT_hash_handle hh;
     struct view name;  /* owned */
@@ -39,8 +41,8 @@ static int64_t age_base_ms(const struct consumer_group *group, const struct mode
     return group->state == GROUP_STABLE && topics_known ? INT64_MIN : INT64_MAX;
 }
 
-static bool is_expired(const struct coordinator *coordinator, int64_t base_ms,
-                       const struct coordinator_offset *offset)
+static bool is_older(const struct coordinator *coordinator, int64_t base_ms,
+                     const struct coordinator_offset *offset, int64_t limit_ms)
 {
     if (offset->expire_timestamp_ms != -1) {
         return coordinator->now_ms >= offset->expire_timestamp_ms;
@@ -48,19 +50,46 @@ static bool is_expired(const struct coordinator *coordinator, int64_t base_ms,
     int64_t since_ms =
         base_ms > offset->commit_timestamp_ms ? base_ms : offset->commit_timestamp_ms;
     int64_t age_ms; /* overflows for a time that only a broken record has */
-    return __builtin_sub_overflow(coordinator->now_ms, since_ms, &age_ms) ||
-           age_ms >= coordinator->config.offsets_retention_ms;
+    return __builtin_sub_overflow(coordinator->now_ms, since_ms, &age_ms) || age_ms >= limit_ms;
+}
+
+/* A topic's offsets stay together: without one of them the group would skip what comes later in
+ * that partition. The host hears of all partitions, so that it can ask for them at once. */
+static int64_t retention_of(const struct coordinator *coordinator, struct view group,
+                            int64_t base_ms, const struct stored_topic *topic)
+{
+    int64_t limit_ms = coordinator->config.offsets_retention_ms;
+    bool is_kept = false;
+    if (coordinator->host.keeps_unread == NULL) {
+        return limit_ms;
+    }
+    for (size_t i = 0; i < topic->count; i++) {
+        const struct coordinator_offset value = offset_store_value(topic, i);
+        if (value.expire_timestamp_ms == -1 && !is_older(coordinator, base_ms, &value, limit_ms)) {
+            return UNREAD_RETENTION_MS;
+        }
+    }
+    for (size_t i = 0; i < topic->count; i++) {
+        const struct coordinator_offset value = offset_store_value(topic, i);
+        const struct offset_move place = {group, topic->name, topic->offsets[i].partition,
+                                          .offset = value.offset};
+        is_kept |= value.expire_timestamp_ms == -1 &&
+                   !is_older(coordinator, base_ms, &value, UNREAD_RETENTION_MS) &&
+                   coordinator->host.keeps_unread(coordinator->host.owner, &place);
+    }
+    return is_kept ? UNREAD_RETENTION_MS : limit_ms;
 }
 
 /* Adds tombstones for the topic's old offsets; whether none is left. */
 static bool expire_topic(struct coordinator *coordinator, const struct consumer_group *group,
                          int64_t base_ms, const struct stored_topic *topic, struct batch *batch)
 {
+    int64_t limit_ms = retention_of(coordinator, group->id, base_ms, topic);
     bool all = true;
     for (size_t i = 0; i < topic->count; i++) {
         const struct stored_offset *offset = &topic->offsets[i];
         const struct coordinator_offset value = offset_store_value(topic, i);
-        if (is_expired(coordinator, base_ms, &value) &&
+        if (is_older(coordinator, base_ms, &value, limit_ms) &&
             !offset_store_is_open(&coordinator->store, group->id, topic->name, offset->partition)) {
             coordinator_batch_drop_offset(batch, group->id, topic->name, offset->partition);
             coordinator->expired_offsets++;
@@ -167,8 +196,8 @@ static enum offset_topic topic_of(const struct coordinator *coordinator,
                                   const struct stored_topic *topic, size_t index)
 {
     struct uuid id = offset_store_value(topic, index).topic_id;
-    bool is_older = deleted != NULL && topic->offsets[index].order <= deleted->order;
-    if (uuid_is_zero(id) ? is_older || needs_id(coordinator, topic->name) : had_id(deleted, id)) {
+    bool is_earlier = deleted != NULL && topic->offsets[index].order <= deleted->order;
+    if (uuid_is_zero(id) ? is_earlier || needs_id(coordinator, topic->name) : had_id(deleted, id)) {
         return OFFSET_TOPIC_DELETED;
     }
     if (!is_unknown(coordinator, id)) {

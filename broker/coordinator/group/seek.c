@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "broker/config/value.h"
+#include "broker/coordinator/group/added_partitions.h"
 #include "broker/coordinator/group/modern/group.h"
 #include "broker/coordinator/group/subscriptions.h"
 #include "messages/join_group.h"
@@ -90,6 +91,8 @@ static bool put_topic(const struct request_context *request,
         if (offset.offset < 0) {
             return reject(response, KAFKA_INVALID_REQUEST, "An offset is negative.");
         }
+        offset.first_partition_count = added_partitions_first_count(
+            coordinator, offset_store_group(&coordinator->store, batch->group), &topic);
         rewind_check_commit(coordinator, batch->group, topic.name, index, &offset);
         coordinator_batch_put_offset(batch, batch->group, topic.name, index, &offset);
     }

@@ -81,6 +81,7 @@ void replica_describe_readers(const struct partition *partition,
                               struct describe_ages_response_age *age)
 {
     age->log_start_offset = partition_start_offset(partition);
+    age->log_end_offset = replica_end(partition, READ_UNCOMMITTED);
     age->readers_count = partition->readers != NULL ? partition->readers->count : 0;
     for (int32_t i = 0; i < age->readers_count; i++) {
         const struct reader *reader = &partition->readers->items[i];

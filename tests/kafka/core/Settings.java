@@ -32,8 +32,10 @@ final class Settings {
         });
         keys.putAll(Program.SMALL);
         keys.put("ottla.legacy.versions.enable", "false");
+        keys.put("ottla.group.read.added.partitions", "false");
         keys.putIfAbsent("default.replication.factor", "1"); // Kafka's defaults
         keys.putIfAbsent("log.retention.hours", "168");
+        keys.putIfAbsent("offsets.retention.minutes", "10080");
         if (!node.isBroker)
             keys.putAll(Map.of("ottla.shards", "1", "log.dirs", node.config.metadataLogDir()));
         setListeners(shared);

@@ -34,6 +34,7 @@ struct partition_model {
 struct topic_model {
     int32_t partition_count;
     int32_t replica_count;
+    bool has_commit;
     struct partition_model partitions[MAX_PARTITIONS];
 };
 
@@ -122,7 +123,9 @@ static void check_offsets(int t, int32_t p)
 {
     const struct partition_model *model = &state.topics[t].partitions[p];
     int64_t offset = late_fetch_offset(names[t], p);
-    world_require(offset == model->committed_offset,
+    /* A late coordinator may have taken the first commit with too low a partition count. */
+    bool may_count_as_added = model->committed_offset == -1 && p > 0 && state.topics[t].has_commit;
+    world_require(offset == model->committed_offset || (may_count_as_added && offset == 0),
                   "the group has offset %" PRId64 " in %s-%d, and has committed %" PRId64, offset,
                   names[t], p, model->committed_offset);
     offset = late_describe_queue(names[t], p);
@@ -145,6 +148,7 @@ static void use_partition(int t, int32_t p)
     if (world_chance(2)) {
         late_commit_offset(names[t], p, offset + 1);
         model->committed_offset = offset + 1;
+        state.topics[t].has_commit = true;
     }
     if (world_chance(2)) {
         late_set_queue(names[t], p, offset);
@@ -158,12 +162,13 @@ static void add_partition(int t, bool recreates)
     int32_t replicas[BROKERS];
     if (recreates) {
         topic->partition_count = 0;
+        topic->has_commit = false;
         topic->replica_count = world_chance(3) ? 1 : 3;
     }
     draw_replicas(replicas, topic->replica_count);
     (recreates ? late_recreate : late_grow)(names[t], replicas, topic->replica_count);
-    topic->partitions[topic->partition_count] =
-        (struct partition_model){.committed_offset = -1, .queue_offset = -1};
+    topic->partitions[topic->partition_count] = (struct partition_model){
+        .committed_offset = topic->has_commit ? 0 : -1, .queue_offset = -1};
     use_partition(t, topic->partition_count++);
 }
 

@@ -1,0 +1,21 @@
+/* Decides for a shard's group coordinators which offsets outlive offsets.retention.minutes: those
+ * whose next record exists, unless the groups' memory is full.
+ *
+ * The leaders are asked for the ranges of their logs. Until a range is known the offset stays, and
+ * the coordinators check again when the responses have come. */
+#ifndef OTTLA_BROKER_API_GROUPS_UNREAD_OFFSETS_H
+#define OTTLA_BROKER_API_GROUPS_UNREAD_OFFSETS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct offset_move;
+struct shard;
+
+/* coordinator_host.keeps_unread */
+bool unread_offsets_keep(struct shard *shard, const struct offset_move *place);
+
+void unread_offsets_tick(struct shard *shard, uint64_t now_ms);
+void unread_offsets_close(struct shard *shard);
+
+#endif
