@@ -125,8 +125,8 @@ void check_members(const struct group *group)
         return; /* it has started from its assignment, or from entries that are lost since */
     }
     const struct change *change = change_at(history_of(group->id), group->applied_index);
-    if (change != NULL && change->index < group->members.index &&
-        copies_have_lost_entries(group->id)) {
+    if (change != NULL && copies_have_lost_entries(group->id) &&
+        (change->index < group->members.index || raft_term(group->raft) < change->term)) {
         return; /* it has applied a change that is lost since, and has yet to meet the leader */
     }
     world_require(change == NULL || change->members == checksum(group),
