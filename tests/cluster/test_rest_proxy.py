@@ -169,7 +169,7 @@ def test_commits_and_seeks_follow_the_delivered_records():
         assert reader.post("/offsets") == [] and committed(broker, "g") == 3
         reader.post("/offsets", offsets=[T0 | {"offset": 6, "metadata": "m"}, T0 | {"offset": 4}])
         found = proxy.call(
-            "GET", reader.path + "/offsets", {"partitions": [T0, T0 | {"partition": 1}]}
+            "GET", reader.path + "/offsets", {"partitions": [T0, T0 | {"topic": "other"}]}
         )
         assert found == {"offsets": [T0 | {"offset": 7, "metadata": "m"}]}
         reader.post("/positions", offsets=[T0 | {"offset": 8}])

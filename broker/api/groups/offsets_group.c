@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "broker/api/groups/group_watch.h"
 #include "broker/api/groups/modern_host.h"
 #include "broker/api/groups/topic_names.h"
 #include "broker/api/groups/unread_offsets.h"
@@ -288,4 +289,16 @@ struct coordinator *offsets_coordinator_of_group(struct shard *shard, struct vie
     }
     int32_t partition = coordinator_partition_of_group(shard, group, topic->partition_count);
     return offsets_group_coordinator(shard, topic_image_group(topic, partition)->id, partition);
+}
+
+void offsets_group_tick(struct shard *shard, uint64_t now_ms)
+{
+    group_watch_tick(shard, now_ms);
+    unread_offsets_tick(shard, now_ms);
+}
+
+void offsets_group_close(struct shard *shard)
+{
+    group_watch_close(shard);
+    unread_offsets_close(shard);
 }

@@ -18,4 +18,10 @@ struct coordinator *offsets_group_coordinator(struct shard *shard, uint64_t grou
 /* The same for the partition of a consumer group. */
 struct coordinator *offsets_coordinator_of_group(struct shard *shard, struct view group);
 
+/* The periodic work beside the shard's coordinators: findings, and the ranges of logs. */
+void offsets_group_tick(struct shard *shard, uint64_t now_ms);
+
+/* After the shard's loop and its calls have ended. */
+void offsets_group_close(struct shard *shard);
+
 #endif

@@ -15,7 +15,10 @@ struct shard;
 /* coordinator_host.keeps_unread */
 bool unread_offsets_keep(struct shard *shard, const struct offset_move *place);
 
+/* Asks for the ranges that are wanted, and starts an eviction after a rejection. */
 void unread_offsets_tick(struct shard *shard, uint64_t now_ms);
+
+/* After the shard's loop and its calls have ended. */
 void unread_offsets_close(struct shard *shard);
 
 #endif
