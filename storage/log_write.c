@@ -103,15 +103,16 @@ static void note_segment_written(struct partition_log *log, struct log_segment *
 }
 
 /* A sync reaches up to where the segment's successor starts: after an open, batches of later
- * segments count as written, but were not synced. */
+ * segments count as written, but were not synced. The segment may also lie below the synced offset,
+ * if the open has read it again. */
 static void note_synced(struct log_content *content, const struct log_segment *segment)
 {
-    content->synced_offset = content->written_offset;
+    int64_t synced = content->written_offset;
     size_t next = log_segment_at(content, segment->base_offset) + 1;
-    if (next < content->segment_count
-        && content->segments[next]->base_offset < content->synced_offset) {
-        content->synced_offset = content->segments[next]->base_offset;
+    if (next < content->segment_count) {
+        synced = min_i64(synced, content->segments[next]->base_offset);
     }
+    content->synced_offset = max_i64(content->synced_offset, synced);
     content->records_unsynced = 0;
     content->unsynced_since_ms = content->synced_offset == content->log->next_offset
         ? -1 : content->dirty_since_ms;

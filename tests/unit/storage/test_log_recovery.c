@@ -332,6 +332,26 @@ START_TEST(missing_epochs_are_read_from_the_batches)
 }
 END_TEST
 
+/* A checkpoint stores the synced offset, and the next open cuts the log there. */
+START_TEST(segments_that_were_read_again_keep_the_synced_offset)
+{
+    struct fixture f;
+    start(&f, 10000);
+    ck_assert_int_eq(file_remove(support_path(f.directory, "t-0/leader-epoch-checkpoint")),
+        STATUS_OK);
+    open_at(&f, END);
+    append(&f, END, 2);
+    log_shard_tick(f.support.shard, f.support.now_ms += 60000);
+    int jobs = 0;
+    for (; log_writer_run_once(f.support.writer, f.support.now_ms); jobs++) {
+        log_shard_drain(f.support.shard);
+        ck_assert_int_ge(partition_log_synced(f.log), END);
+    }
+    ck_assert_int_gt(jobs, 1);
+    stop(&f);
+}
+END_TEST
+
 static enum producer_verdict judge(struct fixture *f, int32_t sequence)
 {
     struct producer_batch batch = {.producer_id = 9, .base_sequence = sequence,
@@ -414,6 +434,7 @@ int main(void)
     tcase_add_loop_test(tests, flipped_index_entries_do_not_mislead_readers, 0, 2);
     tcase_add_test(tests, epochs_behind_a_cut_are_forgotten);
     tcase_add_test(tests, missing_epochs_are_read_from_the_batches);
+    tcase_add_test(tests, segments_that_were_read_again_keep_the_synced_offset);
     tcase_add_test(tests, producers_are_known_again_from_snapshot_or_log);
     tcase_add_test(tests, leftovers_of_a_crash_are_removed);
     tcase_add_test(tests, gaps_of_a_copied_compacted_log_are_no_damage);
