@@ -25,6 +25,7 @@ struct history {
     struct change *changes;      /* by rising index */
     size_t count;
     size_t capacity;
+    bool has_lost_changes;
 };
 
 static struct history *histories; /* by check_slot_of */
@@ -111,6 +112,7 @@ void check_members_elected(const struct group *group)
     while (may_lack && history->count > 0 &&
            !has_entry(group->raft, &history->changes[history->count - 1])) {
         history->count--;
+        history->has_lost_changes = true;
     }
 }
 
@@ -124,8 +126,9 @@ void check_members(const struct group *group)
          group->applied_index < raft_start_index(group->raft))) {
         return; /* it has started from its assignment, or from entries that are lost since */
     }
-    const struct change *change = change_at(history_of(group->id), group->applied_index);
-    if (change != NULL && copies_have_lost_entries(group->id) &&
+    const struct history *history = history_of(group->id);
+    const struct change *change = change_at(history, group->applied_index);
+    if (change != NULL && (history->has_lost_changes || copies_have_lost_entries(group->id)) &&
         (change->index < group->members.index || raft_term(group->raft) < change->term)) {
         return; /* it has applied a change that is lost since, and has yet to meet the leader */
     }
