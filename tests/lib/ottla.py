@@ -45,7 +45,8 @@ SHARDS = os.environ.get("OTTLA_TEST_SHARDS")  # unless a test sets them
 REFERENCE = os.environ.get("OTTLA_TEST_REFERENCE") == "kafka"
 # Of all test processes of this user, wherever their data is.
 PORT_LOCKS = os.path.join(tempfile.gettempdir(), "ottla-ports-%d" % os.getuid())
-PORTS = (12000, 32000)
+# A long case holds thousands of single ports, which would leave no row of free ones among them.
+SINGLE_PORTS, PORT_ROWS = (12000, 28000), (28000, 32000)
 _held_ports = []  # lock files of the ports this process has taken; closed when it ends
 
 
@@ -79,8 +80,9 @@ def free_port():
 def free_ports(count, step):
     """The first of so many ports in a row, a multiple of `step`; likewise."""
     os.makedirs(PORT_LOCKS, exist_ok=True)
+    low, high = SINGLE_PORTS if count == 1 else PORT_ROWS
     for _ in range(1000):
-        first = random.SystemRandom().randrange(PORTS[0], PORTS[1] - count) // step * step
+        first = random.SystemRandom().randrange(low, high - count) // step * step
         locks = [hold_port(port) for port in range(first, first + count)]
         if None not in locks:
             _held_ports.extend(locks)

@@ -26,7 +26,7 @@ def scenarios():
 
 
 def main(version, *names):
-    ottla.PORTS = PORTS
+    ottla.SINGLE_PORTS = ottla.PORT_ROWS = PORTS
     for kind in list(scenarios()):
         for release, end in archives.archives_of(kind):
             path = archives.path_of(kind, release, end)
