@@ -156,7 +156,8 @@ static const char *compare(const struct journal_stamp *own, const struct journal
     return matches || found->time_ms == 0 ? NULL : "is older than the data directory";
 }
 
-/* The first finding other than a missing folder is the one to report. */
+/* The first finding other than a missing folder is the one to report. But a folder that could not
+ * be read for lack of file descriptors may have the journal. */
 struct search {
     enum status status;
     const char *problem;
@@ -173,7 +174,8 @@ static bool look_in(struct journal_link *link, char *path, struct search *search
         free(link->path);
         link->path = path;
         link->identity_ms = found.time_ms;
-    } else if (status != STATUS_NOT_FOUND && search->path == NULL) {
+    } else if (status != STATUS_NOT_FOUND && (search->path == NULL || status == STATUS_NO_FILES)) {
+        free(search->path);
         *search = (struct search){status == STATUS_OK ? STATUS_CORRUPT : status, problem, path};
     } else {
         free(path);
