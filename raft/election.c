@@ -416,7 +416,12 @@ static const char *objection(const struct raft *raft, const struct raft_message 
         return "the vote of this term is given";
     }
     /* Whatever a forgetful node acknowledged since, enough others have too: it must not keep them
-     * from electing one of themselves, as it cannot lead. */
+     * from electing one of themselves, as it cannot lead. But if the candidate lacks an entry that
+     * it knows to be committed, the others have lost entries too. */
+    if (raft->forgot && raft->commit > request->index && compare_log(raft, request) < 0 &&
+        !raft_is_superseded(raft)) {
+        return "the candidate lacks committed entries";
+    }
     if (raft->forgot) {
         return NULL;
     }
