@@ -31,6 +31,7 @@ struct history_guard {
     int64_t next_offset;        /* behind the last batch that was added */
     int64_t read_end;           /* the log end offset at the last read, also if that failed */
     int64_t opened_end;         /* see history_guard_is_news */
+    int32_t opened_epoch; /* of the last uncommitted batch then; 0: there was none */
     struct history_mark stored; /* in the file */
     uint64_t retry_ms;          /* after a failed write; monotonic */
     struct log_job job;
@@ -171,6 +172,7 @@ static void read_raft_log(struct history_guard *guard, const struct raft *raft)
         add_batch(guard, &previous);
         previous = header;
         guard->opened_end = max_i64(guard->opened_end, batch_last_offset(&header) + 1);
+        guard->opened_epoch = header.leader_epoch;
     }
 }
 
@@ -212,6 +214,14 @@ void history_guard_open(struct history_guard *guard, struct group *group)
             group_loss_store_unchecked(group, guard->opened_end);
         }
         histories_set_loaded(guard->broker->histories);
+    }
+}
+
+void history_guard_note_batch(struct history_guard *guard, const struct batch_header *header)
+{
+    if (guard != NULL && guard->opened_epoch > 0 && header->leader_epoch > guard->opened_epoch &&
+        guard->opened_end != INT64_MAX) {
+        guard->opened_end = min_i64(guard->opened_end, header->base_offset);
     }
 }
 

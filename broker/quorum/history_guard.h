@@ -10,6 +10,7 @@
 /* The file has the first batch's timestamp and CRC, and a CRC-32C of both; all big endian. */
 #define HISTORY_FILE "metadata.history"
 
+struct batch_header;
 struct broker;
 struct group;
 struct history_guard;
@@ -27,6 +28,9 @@ void history_guard_open(struct history_guard *guard, struct group *group);
 /* Whether the log and the Raft log ended before this offset when they opened. If they had to be
  * recovered, they prove no offset. False with an empty journal, which has promised nothing. */
 bool history_guard_is_news(const struct history_guard *guard, int64_t offset);
+
+/* A batch of a later epoch may have replaced uncommitted ones of the disk, and is news too. */
+void history_guard_note_batch(struct history_guard *guard, const struct batch_header *header);
 
 /* Takes the batches that were committed since the last call, and a change of leadership. */
 void history_guard_update(struct history_guard *guard, struct group *group);

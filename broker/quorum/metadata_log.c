@@ -107,6 +107,9 @@ static void apply_record(void *context, const struct batch_header *header,
     if (!log->ready && is_history && log->broker->groups_before == UINT64_MAX) {
         note_registration(log);
     }
+    if (!log->ready && !is_snapshot) {
+        history_guard_note_batch(log->history, header);
+    }
     if (!log->ready && !log->broker->has_older_disk) {
         note_older_disk(log, is_snapshot);
     }
