@@ -127,6 +127,15 @@ void check_log_against(struct log_oracle *oracle, const struct partition *partit
                   partition->number, node_current()->id, why);
 }
 
+/* A deleted batch whose base offset has flipped may look like the log's first one. */
+static bool overlaps_next(struct view rest, const struct batch_header *header)
+{
+    struct view batch;
+    struct batch_header next;
+    return batch_next(&rest, &batch, &next) == STATUS_OK &&
+           next.base_offset <= batch_last_offset(header);
+}
+
 /* Corruption below the log start offset is not repaired, so the check starts at the first valid
  * batch that reaches it. */
 static struct view skip_deleted(struct view bytes, const struct partition_log *log)
@@ -139,7 +148,7 @@ static struct view skip_deleted(struct view bytes, const struct partition_log *l
         if (batch_next(&rest, &batch, &header) == STATUS_OK &&
             batch_last_offset(&header) >= start_offset &&
             header.base_offset < (log_may_have_gaps(log) ? log->next_offset : start_offset + 1) &&
-            batch_validate(batch, &header) == STATUS_OK) {
+            batch_validate(batch, &header) == STATUS_OK && !overlaps_next(rest, &header)) {
             break;
         }
     }

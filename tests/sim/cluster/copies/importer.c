@@ -1,5 +1,6 @@
 /* The source log and the copiers. Each node copies while it believes that it leads, so a deposed
  * leader's imports race with those of its successor. */
+#include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/copies/importer.h"
 
 #include <inttypes.h>
@@ -16,6 +17,7 @@
 #include "tests/sim/cluster/checks/check_records.h"
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
+#include "tests/sim/cluster/losses/lost_records.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/remote/sim_store.h"
 #include "tests/sim/cluster/transactions/ledger.h"
@@ -35,6 +37,7 @@ static struct {
     bool is_used;
     bool has_topic;
     bool is_done;
+    uint64_t earlier_losses; /* while it was not done */
     struct caller caller;
     struct uuid topic_id;
     struct log_oracle source;
@@ -199,6 +202,7 @@ static void next(void *context, uint64_t tag)
     if (importer.is_done) {
         return;
     }
+    importer.earlier_losses = lost_records_count();
     world_after(world_random(clients_are_stopping() ? PACE_MS / 8 : PACE_MS) * MS_NS, next, context,
                 tag);
     if (!importer.has_topic && !caller_waits(&importer.caller)) {
@@ -252,9 +256,12 @@ static void check_replica(const struct partition *partition)
     check_log_against(committed_log(importer.topic_id, 0), partition);
 }
 
+/* With write caching, a power cut after the end of the import may still take its tail. */
 void importer_check(void)
 {
-    if (!importer.is_used) {
+    bool may_be_lost = caching_is_enabled && lost_records_in(IMPORT_TOPIC) &&
+                       lost_records_count() > importer.earlier_losses;
+    if (!importer.is_used || may_be_lost) {
         return;
     }
     struct view source = buffer_view(&importer.source.batches);

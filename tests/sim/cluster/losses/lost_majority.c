@@ -28,7 +28,8 @@ static bool choose_brokers(void)
     int spare_voters = 0;
     for (struct sim_node *node = cluster.nodes; node < cluster.nodes + cluster.count; node++) {
         node->is_away = place != NULL && node != survivor && partition_group_has(place, node->id);
-        spare_voters += !settings_may_vote(node->id) ? 0 : node->is_away ? -1 : 1;
+        bool is_absent = node->is_away || node->lost_metadata;
+        spare_voters += !settings_may_vote(node->id) ? 0 : is_absent ? -1 : 1;
     }
     for (struct sim_node *node = cluster.nodes; node < cluster.nodes + cluster.count; node++) {
         node->is_away = node->is_away && spare_voters > 0;
