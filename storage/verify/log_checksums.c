@@ -105,7 +105,7 @@ bool log_checksums_have_batch(const struct partition_log *log, const struct batc
                (epoch <= header->leader_epoch &&
                 (is_in_last_gap || header->leader_epoch <= partition_log_latest_epoch(log)));
     }
-    /* The epochs may already begin at a later log start, whose entry has yet to be applied again. */
+    /* The epochs may begin at a later log start, whose entry has yet to be applied again. */
     bool is_below_epochs =
         content->epochs.count > 0 && last < content->epochs.entries[0].start_offset;
     return (content->has_unordered_epochs || is_below_epochs || epoch == header->leader_epoch) &&

@@ -1,6 +1,5 @@
 /* The source log and the copiers. Each node copies while it believes that it leads, so a deposed
  * leader's imports race with those of its successor. */
-#include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/copies/importer.h"
 
 #include <inttypes.h>
@@ -14,6 +13,7 @@
 #include "messages/errors.h"
 #include "protocol/control.h"
 #include "protocol/records.h"
+#include "tests/sim/cluster/caching/caching.h"
 #include "tests/sim/cluster/checks/check_records.h"
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
