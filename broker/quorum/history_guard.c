@@ -31,7 +31,7 @@ struct history_guard {
     int64_t next_offset;        /* behind the last batch that was added */
     int64_t read_end;           /* the log end offset at the last read, also if that failed */
     int64_t opened_end;         /* see history_guard_is_news */
-    int32_t opened_epoch; /* of the last uncommitted batch then; 0: there was none */
+    int32_t opened_epoch;       /* of the last uncommitted batch then; 0: there was none */
     struct history_mark stored; /* in the file */
     uint64_t retry_ms;          /* after a failed write; monotonic */
     struct log_job job;
