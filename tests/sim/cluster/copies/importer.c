@@ -261,7 +261,7 @@ void importer_check(void)
 {
     bool may_be_lost = caching_is_enabled && lost_records_in(IMPORT_TOPIC) &&
                        lost_records_count() > importer.earlier_losses;
-    if (!importer.is_used || may_be_lost) {
+    if (!importer.is_used) {
         return;
     }
     struct view source = buffer_view(&importer.source.batches);
@@ -269,6 +269,9 @@ void importer_check(void)
     while (source.length + copy.length > 0) {
         struct view wanted = take_batch_from(&source, importer.start_offset);
         struct view found = take_batch_from(&copy, importer.start_offset);
+        if (may_be_lost && found.length == 0) {
+            return;
+        }
         world_require(wanted.length + found.length == 0 || is_equal_but_for_epoch(wanted, found),
                       "the imported log differs from its source");
     }
