@@ -17,6 +17,11 @@ static uint64_t pack(int32_t leader, int32_t epoch)
     return (uint64_t)(uint32_t)leader << 32 | (uint32_t)epoch;
 }
 
+static struct group_leader unpack(uint64_t packed)
+{
+    return (struct group_leader){(int32_t)(packed >> 32), (int32_t)packed};
+}
+
 static struct directory_table *table_of(const struct directory *directory, uint64_t group_id)
 {
     return group_id >= PARTITION_GROUP_ID_END
@@ -70,7 +75,7 @@ void directory_add(struct directory *directory, uint64_t group_id)
     for (int i = 0; i < DIRECTORY_PAGE_GROUPS; i++) {
         atomic_init(&page->entries[i].leadership, pack(-1, -1));
         atomic_init(&page->entries[i].lag, 0);
-        atomic_init(&page->announced_epochs[i], -1);
+        atomic_init(&page->last_led[i], pack(-1, -1));
     }
     /* First, so that a thread that sees the page also sees the new end. */
     raise_to(&directory->group_end, (group_id / DIRECTORY_PAGE_GROUPS + 1) * DIRECTORY_PAGE_GROUPS);
@@ -81,12 +86,30 @@ void directory_add(struct directory *directory, uint64_t group_id)
     }
 }
 
+/* The group must have a page. */
+static _Atomic uint64_t *last_led(const struct directory *directory, uint64_t group_id)
+{
+    return &page_of(directory, group_id)->last_led[group_id % DIRECTORY_PAGE_GROUPS];
+}
+
 void directory_set(struct directory *directory, uint64_t group_id, int32_t leader, int32_t epoch)
 {
     struct directory_page *page = page_of(directory, group_id);
     assert(page != NULL);
     struct directory_entry *entry = &page->entries[group_id % DIRECTORY_PAGE_GROUPS];
     atomic_store_explicit(&entry->leadership, pack(leader, epoch), memory_order_release);
+    if (leader >= 0 && epoch > unpack(atomic_load(last_led(directory, group_id))).epoch) {
+        atomic_store(last_led(directory, group_id), pack(-1, epoch));
+    }
+}
+
+void directory_forget_own_term(struct directory *directory, uint64_t group_id)
+{
+    const struct group_leader known = directory_get(directory, group_id);
+    if (known.leader < 0 && known.epoch >= 0) {
+        const struct group_leader led = unpack(atomic_load(last_led(directory, group_id)));
+        directory_set(directory, group_id, led.leader, led.epoch);
+    }
 }
 
 void directory_set_lag(struct directory *directory, uint64_t group_id, uint64_t lag)
@@ -97,17 +120,11 @@ void directory_set_lag(struct directory *directory, uint64_t group_id, uint64_t 
     atomic_store_explicit(&entry->lag, lag, memory_order_relaxed);
 }
 
-/* The group must have a page. */
-static _Atomic int32_t *announced_epoch(const struct directory *directory, uint64_t group_id)
-{
-    return &page_of(directory, group_id)->announced_epochs[group_id % DIRECTORY_PAGE_GROUPS];
-}
-
 int32_t directory_announced_leader(const struct directory *directory, uint64_t group_id)
 {
     const struct group_leader known = directory_get(directory, group_id);
-    bool is_announced =
-        known.leader >= 0 && atomic_load(announced_epoch(directory, group_id)) == known.epoch;
+    bool is_announced = known.leader >= 0 && atomic_load(last_led(directory, group_id)) ==
+                                                 pack(known.leader, known.epoch);
     return is_announced ? known.leader : -1;
 }
 
@@ -117,10 +134,12 @@ void directory_set_told(struct directory *directory, uint64_t group_id, int32_t 
     assert(leader >= 0 && epoch >= 0);
     directory_add(directory, group_id);
     raise_to(&directory->max_announced_id, group_id);
-    if (epoch >= directory_get(directory, group_id).epoch) {
+    if (epoch >= unpack(atomic_load(last_led(directory, group_id))).epoch) {
         directory_set_lag(directory, group_id, lag);
+        atomic_store(last_led(directory, group_id), pack(leader, epoch));
+    }
+    if (epoch >= directory_get(directory, group_id).epoch) {
         directory_set(directory, group_id, leader, epoch);
-        atomic_store(announced_epoch(directory, group_id), epoch);
     }
 }
 
@@ -132,8 +151,12 @@ void directory_set_ended(struct directory *directory, uint64_t group_id, int32_t
     if (known.leader == leader && known.epoch == epoch) {
         directory_set(directory, group_id, -1, epoch);
     }
-    if (known.epoch >= 0 && known.epoch <= epoch && (known.leader == leader || known.leader < 0)) {
-        atomic_store(announced_epoch(directory, group_id), -1);
+    if (known.epoch < 0) {
+        return;
+    }
+    const struct group_leader led = unpack(atomic_load(last_led(directory, group_id)));
+    if (led.leader == leader && led.epoch <= epoch) {
+        atomic_store(last_led(directory, group_id), pack(-1, led.epoch));
     }
 }
 
@@ -144,8 +167,7 @@ struct group_leader directory_get(const struct directory *directory, uint64_t gr
         return (struct group_leader){-1, -1};
     }
     struct directory_entry *entry = &page->entries[group_id % DIRECTORY_PAGE_GROUPS];
-    uint64_t packed = atomic_load_explicit(&entry->leadership, memory_order_acquire);
-    return (struct group_leader){(int32_t)(packed >> 32), (int32_t)packed};
+    return unpack(atomic_load_explicit(&entry->leadership, memory_order_acquire));
 }
 
 uint64_t directory_next_led(const struct directory *directory, uint64_t from, unsigned shard,

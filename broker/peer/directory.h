@@ -29,7 +29,8 @@ struct directory_entry {
 
 struct directory_page {
     struct directory_entry entries[DIRECTORY_PAGE_GROUPS];
-    _Atomic int32_t announced_epochs[DIRECTORY_PAGE_GROUPS]; /* -1: none, or it has ended */
+    /* The last epoch that had a leader, and that leader if it has announced itself and no end. */
+    _Atomic uint64_t last_led[DIRECTORY_PAGE_GROUPS];
 };
 
 struct directory_table {
@@ -53,6 +54,10 @@ void directory_add(struct directory *directory, uint64_t group_id);
 
 /* Tells who leads. Only the group's own shard. */
 void directory_set(struct directory *directory, uint64_t group_id, int32_t leader, int32_t epoch);
+
+/* This node's replica is removed. Its term may be above every leader's, and would hide them all, so
+ * the last epoch that had a leader counts again. Only the group's own shard. */
+void directory_forget_own_term(struct directory *directory, uint64_t group_id);
 
 /* This node, which leads, tells which replicas lag. Only the group's own shard. */
 void directory_set_lag(struct directory *directory, uint64_t group_id, uint64_t lag);

@@ -47,6 +47,28 @@ START_TEST(what_another_node_says_holds_unless_it_is_old)
 }
 END_TEST
 
+START_TEST(the_term_of_a_removed_replica_hides_no_leader)
+{
+    struct directory *directory = calloc(1, sizeof *directory);
+    directory_forget_own_term(directory, 2000); /* a group that is not known */
+    directory_set_told(directory, 2000, 2, 5, 0);
+    directory_set(directory, 2000, -1, 100000018);
+    directory_set_told(directory, 2000, 3, 6, 0);
+    ck_assert_int_eq(directory_get(directory, 2000).leader, -1);
+    directory_forget_own_term(directory, 2000);
+    ck_assert_int_eq(directory_announced_leader(directory, 2000), 3);
+    ck_assert_int_eq(directory_get(directory, 2000).epoch, 6);
+
+    directory_set(directory, 2000, 1, 7); /* this node leads, and then leaves */
+    directory_set(directory, 2000, -1, 9);
+    directory_forget_own_term(directory, 2000);
+    ck_assert_int_eq(directory_get(directory, 2000).leader, -1);
+    ck_assert_int_eq(directory_get(directory, 2000).epoch, 7);
+    directory_free(directory);
+    free(directory);
+}
+END_TEST
+
 START_TEST(who_leads_no_more_says_so_of_one_epoch)
 {
     struct directory *directory = calloc(1, sizeof *directory);
@@ -98,6 +120,7 @@ int main(void)
     TCase *tests = tcase_create("directory");
     tcase_add_test(tests, leaders_are_as_last_told);
     tcase_add_test(tests, what_another_node_says_holds_unless_it_is_old);
+    tcase_add_test(tests, the_term_of_a_removed_replica_hides_no_leader);
     tcase_add_test(tests, who_leads_no_more_says_so_of_one_epoch);
     tcase_add_test(tests, what_a_node_leads_is_found);
     suite_add_tcase(suite, tests);
