@@ -159,13 +159,15 @@ static void lose_from(const struct partition *partition, struct history *history
 
 static void note_batch(const struct partition *partition, struct view batch);
 
-/* An unclean election can find lost batches again, on a replica that no earlier election asked. */
+/* An unclean election can find lost batches again, on a replica that no earlier election asked. And
+ * a sole replica without its journal cannot tell that a placed batch was not committed. */
 static void take_back(const struct partition *partition, struct history *history)
 {
     size_t count = history->batches.count;
     int64_t offset = count > 0 ? batch_at(history, count - 1)->last_offset + 1 : 0;
     struct buffer bytes = {0};
     offset = max_i64(offset, partition_log_start(partition->log));
+    bool awaits_event = history->awaits_event;
     history->awaits_event = false; /* they are no new records */
     while (offset < partition_log_end(partition->log) &&
            log_oracle_read(partition->log, offset, 1, &bytes) && bytes.length > 0) {
@@ -177,7 +179,7 @@ static void take_back(const struct partition *partition, struct history *history
         offset = batch_last_offset(&header) + 1;
         bytes.length = 0;
     }
-    history->awaits_event = true;
+    history->awaits_event = awaits_event;
     buffer_free(&bytes);
 }
 
@@ -185,7 +187,9 @@ static void take_back(const struct partition *partition, struct history *history
 static void check_leader_log(const struct partition *partition)
 {
     struct history *history = history_of(partition);
-    if (partition->log != NULL && history->awaits_event) {
+    const struct group *group = partition->group;
+    bool may_have_more = group->lost_tail.has_lost_votes && !group_is_replicated(group);
+    if (partition->log != NULL && (history->awaits_event || may_have_more)) {
         take_back(partition, history);
     }
     size_t place =
@@ -193,7 +197,7 @@ static void check_leader_log(const struct partition *partition)
     if (place < history->batches.count) {
         lose_from(partition, history, place, "lacks");
     }
-    uint64_t index = partition->group->applied_index;
+    uint64_t index = group->applied_index;
     for (; place > 0 && batch_at(history, place - 1)->index > index; place--) {
         batch_at(history, place - 1)->index = index;
     }

@@ -7,6 +7,9 @@
 #include <string.h>
 
 #include "broker/config/topic_name.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/lost_tails.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/replica/delay/delay_store.h"
 #include "io/clock.h"
 #include "protocol/control.h"
@@ -55,6 +58,21 @@ bool delay_model_trims(void)
 bool delay_model_is_void(void)
 {
     return lost_records_in(DELAY_TOPIC) || lost_records_in(TOPIC_TRANSACTION_STATE);
+}
+
+bool delay_model_has_lost_tail(void)
+{
+    for (int i = 0; i < cluster.count; i++) {
+        const struct broker *broker = cluster.nodes[i].broker;
+        const struct metadata_cache *metadata = broker != NULL ? broker->shards[0].metadata : NULL;
+        const struct topic_image *topic =
+            metadata != NULL ? metadata_topic(metadata, VIEW_LITERAL(DELAY_TOPIC)) : NULL;
+        if (topic != NULL &&
+            lost_tails_find(metadata->cluster->lost_tails, topic->id, 0, 0).epoch > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 int64_t delay_model_time_ms(void)

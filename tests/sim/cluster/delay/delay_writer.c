@@ -143,9 +143,10 @@ static bool succeeded(struct writer *writer, const void *response, int16_t error
     }
     bool is_fenced = error == KAFKA_PRODUCER_FENCED || error == KAFKA_INVALID_PRODUCER_EPOCH;
     world_require((is_fenced && writer->is_transactional) || delay_model_is_void() ||
-                      (error == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER && delay_model_trims()),
-                  "the writer of delayed records with producer id %" PRId64 " gets %s",
-                  writer->producer_id, kafka_error_name(error));
+                      (error == KAFKA_OUT_OF_ORDER_SEQUENCE_NUMBER &&
+                       (delay_model_trims() || delay_model_has_lost_tail())),
+                  "writer %d of delayed records gets %s for batch %d of its window",
+                  (int)(writer - writers), kafka_error_name(error), writer->next_response);
     take_identity(writer, -1, -1);
     return false;
 }

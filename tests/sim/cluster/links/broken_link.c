@@ -1,8 +1,6 @@
 /* The checks use what a client sees: Metadata responses, and the leaders' acknowledgements. */
 #include "tests/sim/cluster/links/broken_link.h"
 
-#include <string.h>
-
 #include "broker/peer/liveness.h"
 #include "messages/errors.h"
 #include "messages/metadata.h"
@@ -97,8 +95,13 @@ static void observe(const struct client_view *expected)
         const struct client_view view = view_of(node);
         world_require(view.broker_count == cluster_broker_count(), "node %d lists %d brokers", node,
                       view.broker_count);
-        world_require(memcmp(&view, expected, sizeof view) == 0,
-                      "node %d names other leaders or epochs", node);
+        for (int i = 0; i < MODEL_PARTITIONS; i++) {
+            world_require(view.leaders[i] == expected->leaders[i] &&
+                              view.epochs[i] == expected->epochs[i],
+                          "node %d names leader %d in epoch %d for partition %d, not %d in %d",
+                          node, view.leaders[i], view.epochs[i], i, expected->leaders[i],
+                          expected->epochs[i]);
+        }
     }
     for (int i = 0; i < MODEL_PARTITIONS; i++) {
         world_require(expected->leaders[i] > 0, "partition %d has no leader", i);
