@@ -80,8 +80,11 @@ static int16_t channel_version(const struct channel *channel, const struct chann
     assert(api != NULL);
     if (api_is_private(api->key)) {
         /* Not advertised, and Kafka would log an error. */
-        bool is_known =
-            api_is_for_peers(api->key) || cluster_origin_of(&channel->versions).is_ottla;
+        enum { GAPS_LEVEL = 11 };
+        const struct cluster_origin origin = cluster_origin_of(&channel->versions);
+        bool is_of_gaps = api->key == API_DESCRIBE_GAPS || api->key == API_REPLAY_SHARE_RECORDS;
+        bool is_known = api_is_for_peers(api->key) ||
+                        (origin.is_ottla && (!is_of_gaps || origin.max_level >= GAPS_LEVEL));
         return (int16_t)(is_known ? api->first_version : -1);
     }
     EACH_FIELD(range, channel->versions.api_keys) {

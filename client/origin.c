@@ -10,7 +10,10 @@ struct cluster_origin cluster_origin_of(const struct api_versions_response *vers
     const struct view mark = versions->cluster_origin;
     struct cluster_origin origin = {.is_met = true, .mark = mark.length > 0 ? crc32c(mark) : 0};
     EACH_FIELD(feature, versions->supported_features) {
-        origin.is_ottla |= view_is(feature->name, API_FORMAT_LEVEL_FEATURE);
+        if (view_is(feature->name, API_FORMAT_LEVEL_FEATURE)) {
+            origin.is_ottla = true;
+            origin.max_level = feature->max_version;
+        }
     }
     return origin;
 }

@@ -9,7 +9,8 @@
 struct cluster_origin {
     bool is_met;
     bool is_ottla;
-    uint32_t mark; /* a hash; 0: not known */
+    int16_t max_level; /* the highest format level that the node reads */
+    uint32_t mark;     /* a hash; 0: not known */
 };
 
 /* Of the node that has sent this response. */

@@ -219,13 +219,15 @@ __attribute__((format(printf, 4, 0))) static void report(enum problem_kind kind,
     const struct problem_row *row = &problem_rows[kind];
     char cause[CAUSE_BYTES];
     (void)vsnprintf(cause, sizeof cause, format, arguments);
+    struct problem problem = {row, *about, view_text(cause)};
+    const char *remedy = problem.about.remedy = about->remedy != NULL ? about->remedy : row->remedy;
     pthread_mutex_lock(&lock);
-    bool is_logged = record(&table[kind], mode, (struct problem){row, *about, view_text(cause)});
+    bool is_logged = record(&table[kind], mode, problem);
     pthread_mutex_unlock(&lock);
     if (is_logged && row->part != NULL) {
-        log_at(row->log_level, row->part, "%s %s", cause, row->remedy);
+        log_at(row->log_level, row->part, "%s %s", cause, remedy);
     } else if (is_logged) {
-        log_warn("doctor", "New or lasting finding (%s): %s %s", row->check, cause, row->remedy);
+        log_warn("doctor", "New or lasting finding (%s): %s %s", row->check, cause, remedy);
     }
 }
 
@@ -243,6 +245,24 @@ void problem_note(enum problem_kind kind, struct problem_about about, const char
     va_start(arguments, format);
     report(kind, MODE_NOTE, &about, format, arguments);
     va_end(arguments);
+}
+
+bool problem_end_note(enum problem_kind kind, struct problem_about about)
+{
+    bool has_others = false;
+    pthread_mutex_lock(&lock);
+    uint64_t now_ms = clock_monotonic_ms();
+    for (struct entry *entry = table[kind].entries; entry != NULL; entry = entry->next) {
+        if (entry->mode != MODE_NOTE || !view_equal(entry->problem.about.subject, about.subject)) {
+            continue;
+        }
+        if (entry->problem.about.number == about.number) {
+            set_end(&table[kind], entry, 0);
+        }
+        has_others |= entry->end_ms > now_ms;
+    }
+    pthread_mutex_unlock(&lock);
+    return has_others;
 }
 
 void problem_find(enum problem_kind kind, struct problem_about about, const char *format, ...)

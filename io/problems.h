@@ -25,7 +25,8 @@ struct problem_about {
     struct view group;
     struct view transactional_id;
     int64_t number;
-    int64_t lasted_ms; /* before its first report */
+    int64_t lasted_ms;  /* before its first report */
+    const char *remedy; /* a constant for this cause; null: that of the kind */
 };
 
 #define ABOUT(...) ((struct problem_about){__VA_ARGS__})
@@ -39,6 +40,9 @@ void problem_hold(enum problem_kind kind, struct problem_about about, const char
 /* An event that may repeat, such as a rejected connection. It ends after the kind's quiet time. */
 void problem_note(enum problem_kind kind, struct problem_about about, const char *format,
                   ...) PROBLEM_FORMAT;
+
+/* Ends such an event before its time. Returns whether its subject has others of this kind. */
+bool problem_end_note(enum problem_kind kind, struct problem_about about);
 
 /* A state that its owner looks for in passes. The first report of a pass counts. */
 void problem_find(enum problem_kind kind, struct problem_about about, const char *format,

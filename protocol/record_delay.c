@@ -2,16 +2,21 @@
 #include "protocol/record_delay.h"
 
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 
+#include "base/memory.h"
+
+#define AT_KEY "ottla-deliver-at"
+#define RELATIVE_KEY "ottla-delay-ms"
 #define SATURATED_MS ((int64_t)1 << 56)
 
 enum delay_header delay_header_of(struct view key)
 {
-    if (view_equal(key, VIEW_LITERAL("ottla-deliver-at"))) {
+    if (view_equal(key, VIEW_LITERAL(AT_KEY))) {
         return DELAY_HEADER_AT;
     }
-    return view_equal(key, VIEW_LITERAL("ottla-delay-ms")) ? DELAY_HEADER_RELATIVE
-                                                           : DELAY_HEADER_NONE;
+    return view_equal(key, VIEW_LITERAL(RELATIVE_KEY)) ? DELAY_HEADER_RELATIVE : DELAY_HEADER_NONE;
 }
 
 static int64_t saturate(int64_t time_ms)
@@ -68,6 +73,41 @@ bool record_delay_is_too_long(const struct record_delay *delay, int64_t arrival_
     assert(delay->at_ms >= 0 && delay->delay_ms >= 0);
     return delay->delay_ms > RECORD_DELAY_MAX_MS ||
            delay->at_ms > saturate(arrival_ms) + RECORD_DELAY_MAX_MS;
+}
+
+void record_delay_deliver(struct batch_builder *builder, struct view body, int64_t due_ms,
+                          int64_t now_ms)
+{
+    struct batch_builder alone;
+    struct record record;
+    batch_builder_start(&alone);
+    batch_builder_add_body(&alone, 0, 0, body);
+    struct record_iterator records =
+        record_iterator_start(&alone.header, buffer_view(&alone.records));
+    if (record_next(&records, &record) != STATUS_OK || !record_delay_of(&record).is_relative) {
+        batch_builder_add_body(builder, builder->header.record_count, now_ms, body);
+        buffer_free(&alone.records);
+        return;
+    }
+    char due[sizeof "-9223372036854775808"];
+    (void)snprintf(due, sizeof due, "%" PRId64, due_ms);
+    struct record_header *headers = memory_new_zero((size_t)record.header_count, sizeof *headers);
+    int32_t count = 0;
+    bool has_time = false;
+    for (int32_t i = 0; i < record.header_count &&
+                        record_next_header(&record.headers, &headers[count]) == STATUS_OK;
+         i++) {
+        if (delay_header_of(headers[count].key) == DELAY_HEADER_NONE) {
+            count++;
+        } else if (!has_time) {
+            headers[count++] = (struct record_header){VIEW_LITERAL(AT_KEY), view_text(due)};
+            has_time = true;
+        }
+    }
+    batch_builder_add_at(builder, builder->header.record_count, now_ms, record.key, record.value,
+                         headers, count);
+    memory_free(headers);
+    buffer_free(&alone.records);
 }
 
 int64_t record_delay_due_ms(const struct record_delay *delay, int64_t arrival_ms)

@@ -36,6 +36,17 @@ struct record_delay record_delay_of(const struct record *record);
 /* Whether the time is more than RECORD_DELAY_MAX_MS after the record's arrival. */
 bool record_delay_is_too_long(const struct record_delay *delay, int64_t arrival_ms);
 
+/* Whether the record must wait, or has a malformed header. A time in the past delays nothing. */
+static inline bool record_delay_waits(const struct record_delay *delay, int64_t arrival_ms)
+{
+    return delay->is_malformed || delay->is_relative || delay->at_ms > arrival_ms;
+}
+
+/* Adds a record that is due to a batch, by its valid body. A relative delay becomes
+ * ottla-deliver-at, so that a copy of the record does not wait again. */
+void record_delay_deliver(struct batch_builder *builder, struct view body, int64_t due_ms,
+                          int64_t now_ms);
+
 /* The due time, which is never before the arrival. */
 int64_t record_delay_due_ms(const struct record_delay *delay, int64_t arrival_ms);
 

@@ -53,6 +53,7 @@ static json_t *partition_json(const struct checkpoint_partition *partition)
     add_bytes(json, "index_end", &partition->index_end);
     add_bytes(json, "producers", &partition->producers);
     add_bytes(json, "arrivals", &partition->arrivals);
+    add_bytes(json, "deletions", &partition->deletions);
     return json;
 }
 
@@ -183,6 +184,7 @@ static bool read_partition(const json_t *json, struct checkpoint_partition *part
         && read_bytes(json, "past_producers", &partition->past_producers)
         && read_bytes(json, "index_end", &partition->index_end)
         && read_bytes(json, "arrivals", &partition->arrivals)
+        && read_bytes(json, "deletions", &partition->deletions)
         && read_bytes(json, "producers", &partition->producers);
 }
 
@@ -336,6 +338,7 @@ void checkpoint_free(struct checkpoint *checkpoint)
         buffer_free(&checkpoint->partitions[i].index_end);
         buffer_free(&checkpoint->partitions[i].producers);
         buffer_free(&checkpoint->partitions[i].arrivals);
+        buffer_free(&checkpoint->partitions[i].deletions);
     }
     buffer_free(&checkpoint->lost_tail);
     free(checkpoint->partitions);

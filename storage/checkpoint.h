@@ -29,6 +29,7 @@ struct checkpoint_partition {
     struct buffer index_end;      /* this and the next are of storage/flush/unsaved.h; likewise */
     struct buffer producers;
     struct buffer arrivals; /* of storage/arrivals.h; likewise */
+    struct buffer deletions; /* opaque; likewise */
 };
 
 /* A member of the group; ids and flags are the caller's business. */

@@ -399,6 +399,11 @@ void topic_settings_resolve(const struct config *config, const struct topic_over
     settings->caches_writes = view_is(text_of(&from, TOPIC_CONFIG_WRITE_CACHING), "true");
     settings->delays_delivery =
         view_is(text_of(&from, TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE), "true");
+    settings->expects_delays =
+        settings->delays_delivery &&
+        (topic_override_find(overrides, count, TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE) !=
+             NULL ||
+         config_origin(config, CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE) != CONFIG_ORIGIN_DEFAULT);
     settings->subject_strategies[0] =
         strategy_of(text_of(&from, TOPIC_CONFIG_CONFLUENT_KEY_SCHEMA_VALIDATION),
                     text_of(&from, TOPIC_CONFIG_CONFLUENT_KEY_SUBJECT_NAME_STRATEGY));

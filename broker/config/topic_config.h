@@ -89,6 +89,7 @@ struct topic_settings {
     bool has_default_retention;       /* nobody has set retention.ms */
     bool caches_writes;               /* write.caching */
     bool delays_delivery;             /* ottla.delayed.delivery.enable */
+    bool expects_delays;              /* and somebody has set that */
     uint8_t subject_strategies[2];    /* enum subject_strategy, of keys and of values */
 };
 

@@ -465,6 +465,11 @@ void hosted_answer(void *owner, void *token, enum api_key api, const void *respo
     }
 }
 
+void *hosted_machine(const struct hosted *hosted)
+{
+    return hosted->machine;
+}
+
 struct shard *hosted_shard(const struct hosted *hosted)
 {
     return hosted->shard;

@@ -143,6 +143,9 @@ void hosted_answer(void *owner, void *token, enum api_key api, const void *respo
 /* The shard that the machine runs on. */
 struct shard *hosted_shard(const struct hosted *hosted);
 
+/* The machine itself, once `create` has returned. */
+void *hosted_machine(const struct hosted *hosted);
+
 /* The coordinator epoch, which is the partition's leader epoch. */
 int32_t hosted_epoch(const struct hosted *hosted);
 

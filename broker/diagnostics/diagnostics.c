@@ -81,6 +81,7 @@ void diagnostics_free(struct diagnostics *diagnostics)
 void diagnostics_read_shard(const struct shard *shard, struct load_reading *reading)
 {
     reading->records_in += (int64_t)shard->counters.traffic.records_in;
+    reading->appended_bytes += (int64_t)shard->counters.appended_bytes;
     reading->bytes_in += (int64_t)shard->counters.traffic.bytes_in;
     reading->bytes_out += (int64_t)shard->counters.traffic.bytes_out;
     for (int i = 0; i <= HISTOGRAM_BOUNDS; i++) {

@@ -19,7 +19,8 @@ struct load_reading {
     int64_t disk_size_bytes;
     int64_t syncs; /* of the journals */
     int64_t sync_us;
-    int64_t sync_busy_us; /* in which responses waited for the busiest journal */
+    int64_t sync_busy_us;   /* in which responses waited for the busiest journal */
+    int64_t appended_bytes; /* to the logs of all replicas */
 };
 
 /* A zeroed ring is empty. */

@@ -64,7 +64,13 @@ static void check_trend(const struct broker *broker)
     diagnostics_history_ends(broker->diagnostics, &first, &last);
     double full_ms = load_ms_until_full(&first, &last);
     if (full_ms >= 0 && full_ms < DAY_MS && !is_limited(broker, last.disk_free_bytes)) {
-        problem_find(PROBLEM_DISK_FILLING, ABOUT(broker, VIEW_LITERAL("free space")),
+        bool is_by_others = last.appended_bytes - first.appended_bytes <
+                            (first.disk_free_bytes - last.disk_free_bytes) / 4;
+        problem_find(PROBLEM_DISK_FILLING,
+                     ABOUT(broker, VIEW_LITERAL("free space"),
+                           .remedy = is_by_others ? "Most of that is not from the logs. Find the "
+                                                    "program that fills the file system."
+                                                  : NULL),
                      "At the rate of the last %s, a disk is full in %s.",
                      time_span_of((double)(last.time_ms - first.time_ms)).text,
                      time_span_of(full_ms).text);
@@ -140,8 +146,8 @@ static void check_application(const struct broker *broker, const struct applicat
     }
     if (is_throttled) {
         problem_find(PROBLEM_THROTTLE_APPLICATION, about,
-                     "%.*s is throttled: its connections wait for %.0f ms in each second.",
-                     VIEW_PRINT(who), rate[CLIENT_MUTED_MS]);
+                     "%.*s is throttled: on average, %.1f of its connections wait.",
+                     VIEW_PRINT(who), rate[CLIENT_MUTED_MS] / 1000);
     }
 }
 

@@ -70,6 +70,7 @@ struct shard {
     struct retention_poll *retention; /* broker/features/retention/group_poll.h; null until used */
     struct group_watch *group_watch; /* broker/api/groups/group_watch.h; null until used */
     struct unread_offsets *unread_offsets; /* likewise, of unread_offsets.h there */
+    struct gap_watch *gap_watch;           /* likewise, of gap_watch.h there */
     struct metadata_update *update;  /* broker/quorum/metadata_rounds.c: the round in progress */
     bool requests_grants;            /* a PeerGrant of this shard is in flight */
     struct acl_cache *acl_cache;     /* broker/authorizer/acl_cache.h */

@@ -8,6 +8,7 @@
 #include "base/histogram.h"
 #include "broker/quota/quota.h"
 #include "broker/security/acl.h"
+#include "protocol/gaps.h"
 
 enum { COUNTED_API_KEYS = 128 }; /* Kafka's API keys are below this, and the peers' are above */
 
@@ -33,6 +34,7 @@ struct shard_counters {
     struct histogram requests[COUNTED_API_KEYS]; /* from the complete frame to the response */
     uint64_t phase_us[COUNTED_API_KEYS][TIME_PHASES];
     uint64_t messages;          /* taken from the mailbox */
+    uint64_t appended_bytes;    /* to partition logs */
     uint64_t elections_won;     /* by partition groups */
     uint64_t unclean_elections; /* in partitions */
     uint64_t isr_shrinks;       /* in partitions */
@@ -42,6 +44,7 @@ struct shard_counters {
     uint64_t consumption_events;
     uint64_t consumption_written;
     uint64_t consumption_dropped;
+    uint64_t missed_records[GAP_CAUSES];
     uint64_t denials[ACL_RESOURCE_END]; /* by the authorizer */
     struct histogram delay_lateness;    /* of delivered records, from their due time */
     struct client_traffic traffic;

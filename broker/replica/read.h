@@ -14,6 +14,7 @@
 #include "base/buffer.h"
 #include "base/list.h"
 #include "broker/replica/replicas.h"
+#include "protocol/gaps.h"
 #include "protocol/record_cursor.h"
 #include "storage/log_prefetch.h"
 #include "storage/partition_log.h"
@@ -243,6 +244,7 @@ struct describe_ages_response_age;
 
 struct fetch_note {
     int64_t reader;      /* reader_id of protocol/steering.h */
+    uint64_t connection; /* tells the consumers apart that have one id */
     uint64_t started_ns; /* of the request, which may read several times */
     int64_t offset;
     int64_t next_offset; /* behind the records that it got */
@@ -251,7 +253,10 @@ struct fetch_note {
 /* Keeps a consumer's position. Beyond AGES_MAX_READERS, the least recent one is forgotten. */
 void replica_note_fetch(struct partition *partition, struct fetch_note note);
 
-/* Fills `age->readers`, which has room for AGES_MAX_READERS, and the log start offset. */
+/* Why the log starts where it does. */
+struct deletions replica_deletions(const struct partition *partition);
+
+/* Fills the log's range, and `age->readers` and `age->deletions`, which have room for their max. */
 void replica_describe_readers(const struct partition *partition,
                               struct describe_ages_response_age *age);
 

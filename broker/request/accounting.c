@@ -1,6 +1,8 @@
 /* Only Kafka's APIs have metrics. A request in steady state takes no lock and allocates nothing. */
 #include "broker/request/accounting.h"
 
+#include <string.h>
+
 #include "broker/diagnostics/address_hints.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -53,6 +55,46 @@ static bool reports_failures(const struct request *request)
             key == API_INIT_PRODUCER_ID);
 }
 
+/* The request's text field of this name, or null. */
+static struct view field_of(const struct request *request, const char *name)
+{
+    const struct message_struct *body = request->api->request->body;
+    struct view text = VIEW_NULL;
+    for (unsigned i = 0; i < body->field_count && request->message != NULL; i++) {
+        if (strcmp(body->fields[i].name, name) == 0) {
+            memcpy(&text, (const char *)request->message + body->fields[i].offset, sizeof text);
+        }
+    }
+    return text.length > 0 ? text : VIEW_NULL;
+}
+
+/* A producer whose topic does not exist sends only Metadata, and always allows its creation. */
+static struct view missing_topic(const struct request *request, int16_t code)
+{
+    const struct metadata_request *message = request->message;
+    if (request->api_key != API_METADATA || code != KAFKA_UNKNOWN_TOPIC_OR_PARTITION ||
+        message == NULL || !message->allow_auto_topic_creation) {
+        return VIEW_NULL;
+    }
+    for (int32_t i = 0; i < message->topics_count; i++) {
+        struct view name = message->topics[i].name;
+        if (name.length > 0 && metadata_topic(request->home->metadata, name) == NULL) {
+            return name;
+        }
+    }
+    return VIEW_NULL;
+}
+
+static void report_failure(const struct request *request, int16_t code)
+{
+    const struct view topic = missing_topic(request, code);
+    client_failed_request(request->connection,
+                          &(struct client_failure){request->client_id, request->api->name, code,
+                                                   .is_of_write = topic.data != NULL, topic,
+                                                   field_of(request, "groupId"),
+                                                   field_of(request, "transactionalId")});
+}
+
 static void count_errors(const struct request *request, struct client_activity *activity)
 {
     const int16_t *codes = (const void *)request->error_codes.data;
@@ -71,8 +113,7 @@ static void count_errors(const struct request *request, struct client_activity *
             activity->last_error_ms = clock_wall_ms();
         }
         if (reports_failures(request)) {
-            client_failed_request(request->connection, request->client_id, request->api->name,
-                                  codes[start], VIEW_NULL);
+            report_failure(request, codes[start]);
         }
     }
 }

@@ -48,6 +48,14 @@ static void list_records(struct review *review, const struct topic_review *topic
     }
 }
 
+/* Whether a topic key that Kafka lacks has no effect with this value. */
+static bool acts_as_kafka(enum config_key key, const char *value)
+{
+    bool is_delay = key == TOPIC_CONFIG_OTTLA_DELAYED_DELIVERY_ENABLE;
+    return view_equal(view_text(value),
+                      view_text(is_delay ? "false" : config_keys[key].default_text));
+}
+
 /* With Ottla, acks=all means a majority whatever the key says. */
 static void require_majority(struct review *review, const struct topic_review *topic,
                              struct props *configs)
@@ -101,9 +109,7 @@ struct props review_topic(struct review *review, const struct topic_review *topi
                        topic->name);
         } else if (fate == FATE_CARRIED || fate == FATE_TRANSLATED) {
             props_set(arena, &configs, one->key, one->value);
-        } else if (fate == FATE_NONE ||
-                   (is_known &&
-                    view_equal(view_text(one->value), view_text(config_keys[key].default_text)))) {
+        } else if (fate == FATE_NONE || (is_known && acts_as_kafka(key, one->value))) {
             continue;
         } else if (key == TOPIC_CONFIG_OTTLA_DELETION_PROTECTION_ENABLE &&
                    strcmp(topic->name, "_schemas") == 0) {

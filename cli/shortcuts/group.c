@@ -8,6 +8,7 @@
 #include "cli/shortcuts/position_offsets.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/steering/ages.h"
+#include "client/admin/steering/gaps.h"
 #include "client/admin/steering/open_transactions.h"
 #include "client/admin/steering/queue.h"
 #include "io/clock.h"
@@ -107,6 +108,46 @@ static void add_holders(struct command *command, json_t *rows, const int64_t *pr
     }
 }
 
+/* A table has readable times. */
+static void add_gaps(struct command *command, const char *id, const struct group_status *status,
+                     json_t *report)
+{
+    admin_add_gaps(command->client, command->arena, id, status, report);
+    json_t *rows = json_object_get(report, "gaps");
+    if (json_is_null(rows)) {
+        command_error("WARN The group's gaps are unknown: %s",
+                      client_failure(command->client).message);
+    }
+    if (options_has(command->options, "json")) {
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        json_object_set_new(row, "time",
+                            report_time(json_integer_value(json_object_get(row, "time_ms"))));
+        json_object_del(row, "time_ms");
+    }
+    if (json_array_size(rows) == 0) {
+        json_object_del(report, "gaps");
+    }
+}
+
+/* The gaps of a group outlast its expiry. */
+static int describe_missing(struct command *command, const char *id)
+{
+    bool is_missing = client_failure(command->client).code == KAFKA_GROUP_ID_NOT_FOUND;
+    int code = people_error(command, "describe group %s", id);
+    json_t *report = json_pack("{soss}", "group", json_of_string(id), "state", "Dead");
+    if (is_missing) {
+        add_gaps(command, id, NULL, report);
+    }
+    if (json_array_size(json_object_get(report, "gaps")) > 0) {
+        report_print(command, json_incref(report), "");
+    }
+    json_decref(report);
+    return code;
+}
+
 static int describe(struct command *command)
 {
     struct group_status status;
@@ -116,7 +157,7 @@ static int describe(struct command *command)
     }
     if (!admin_group_status(command->client, command->arena, command->options->words.items[0],
                             GROUP_TYPE_CONSUMER, &status)) {
-        return people_error(command, "describe group %s", command->options->words.items[0]);
+        return describe_missing(command, command->options->words.items[0]);
     }
     json_t *rows = json_array();
     EACH(lag, status.lags) {
@@ -149,6 +190,7 @@ static int describe(struct command *command)
     json_object_set_new(report, "lag_seconds", json_of_number(ages.max_seconds));
     admin_add_outcomes(command->client, command->arena, &status, report);
     admin_add_waits(command->arena, ages, report);
+    add_gaps(command, group->id, &status, report);
     return report_print(command, report, "");
 }
 
@@ -308,7 +350,7 @@ int people_group_main(int count, char **words)
 {
     static const struct subcommand subcommands[] = {
         {"list", "List the groups with their lag.", list},
-        {"describe", "Show a group's members, offsets and lag.", describe},
+        {"describe", "Show a group's members, offsets, lag and gaps.", describe},
         {"seek", "Choose where a group continues.", seek},
         {"skip", "Drop one record of a share group, also while it runs.", skip},
         {"delete", "Delete groups that have no members.", delete_groups},

@@ -7,6 +7,7 @@
 
 #include "cli/shortcuts/people.h"
 #include "cli/shortcuts/report.h"
+#include "client/admin/steering/gaps.h"
 #include "client/util/interrupt.h"
 
 enum { PROGRESS_RECORDS = 1000, MAX_WARNINGS = 20 };
@@ -18,7 +19,12 @@ static const struct option_spec options[] = {
     {"target|t", "topic", "Produce to this topic instead of each record's source topic."},
     {"group|g", "id", "Replay only the dead letters of this group."},
     {"record", "partition:offset", "Replay only this dead letter, and leave the progress alone."},
-    {"again", NULL, "Also replay the dead letters that earlier runs have replayed or skipped."},
+    {"queue|q", "group",
+     "Have this share group deliver again the records that it has given up without a dead letter. "
+     "The topic is then optional."},
+    {"again", NULL,
+     "Also replay the dead letters that earlier runs have replayed or skipped, or a queue's merged "
+     "gaps."},
     {"dry-run", NULL, "Only count the records, and list their sources and reasons."},
     OPTION_JSON,
     OPTIONS_PEOPLE,
@@ -141,8 +147,47 @@ static const char *read_settings(struct command *command, struct producer_settin
     return error == NULL && settings->acks == 0 ? "acks=0 could lose records." : error;
 }
 
+static int replay_queue(struct command *command)
+{
+    static const char *const others[] = {"source", "target", "group", "record"};
+    EACH_OF(name, others, (int)(sizeof others / sizeof *others)) {
+        if (options_has(command->options, *name)) {
+            return command_usage_error(command, "--%s is for dead letters, and not for --queue.",
+                                       *name);
+        }
+    }
+    int code = people_begin(command, 0, 1, "topic");
+    if (code != 0) {
+        return code;
+    }
+    const struct strings words = command->options->words;
+    struct queue_replay replay = {
+        options_value(command->options, "queue"), words.count > 0 ? words.items[0] : NULL,
+        options_has(command->options, "again"), options_has(command->options, "dry-run")};
+    if (!admin_replay_queue(command->client, command->arena, &replay)) {
+        code = people_error(command, "replay queue %s", replay.group);
+    }
+    if (replay.merged > 0) {
+        code = command_error("%" PRId64 " records lie in merged gaps, among complete ones. --again "
+                             "replays them, and repeats those.",
+                             replay.merged);
+    }
+    if (code == 0 || replay.replayed > 0) {
+        report_done(command, queue_replay_json(&replay),
+                    text_format(command->arena,
+                                "%s %" PRId64 " record%s. Complete ones among them: %" PRId64
+                                ". No longer in the log: %" PRId64 ".",
+                                replay.is_dry_run ? "Would replay" : "Replayed", replay.replayed,
+                                replay.replayed == 1 ? "" : "s", replay.repeated, replay.deleted));
+    }
+    return code;
+}
+
 static int run(struct command *command)
 {
+    if (options_has(command->options, "queue")) {
+        return replay_queue(command);
+    }
     struct watch watch = {0};
     struct replay_request request = {.group = options_value(command->options, "group"),
                                      .source = options_value(command->options, "source"),
@@ -189,7 +234,8 @@ int people_replay_main(int count, char **words)
     static const struct command_spec spec = {
         .name = "ottla replay",
         .description = "Produces the records of a dead-letter topic to their source topic again.\n"
-                       "It continues where the last run stopped.",
+                       "It continues where the last run stopped. For a queue without one, see "
+                       "--queue.",
         .options = options,
         .run = run,
         .words = "<dead-letter topic>",

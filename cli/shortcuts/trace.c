@@ -17,6 +17,10 @@ static json_t *row_of(struct arena *arena, const json_t *event)
     for (size_t i = 0; i < sizeof copied / sizeof copied[0]; i++) {
         json_object_set(row, copied[i], json_object_get(event, copied[i]));
     }
+    const char *cause = json_string_value(json_object_get(event, "cause"));
+    if (cause != NULL) {
+        json_object_set_new(row, "action", json_sprintf("missed (%s)", cause));
+    }
     json_object_set_new(
         row, "offsets",
         json_sprintf(

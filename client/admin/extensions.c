@@ -103,8 +103,10 @@ bool admin_list_delayed(struct client *client, struct arena *arena, struct delay
             TO_NODE(node->id), {API_LIST_DELAYED, &list_delayed_request_default}, &response, arena};
         if (node->is_fenced || !admin_call_broker(client, &call, end)) {
             topics->is_complete = false;
+            topics->is_in_doubt |= !node->is_fenced;
             continue;
         }
+        topics->is_in_doubt |= response.is_loading;
         EACH_FIELD(topic, response.topics) {
             *ARRAY_PUSH(arena, *topics) =
                 (struct delayed_topic){text_of(arena, topic->name), topic->waiting};

@@ -26,6 +26,7 @@ struct delayed_topics {
     struct delayed_topic *items;
     int32_t count;
     bool is_complete; /* every registered broker responded */
+    bool is_in_doubt; /* one that is not fenced did not, or has not loaded all its partitions */
 };
 
 struct group_rebalance {

@@ -198,10 +198,17 @@ bool admin_plan_reset(struct client *client, struct arena *arena,
 bool admin_execute_reset(struct client *client, struct arena *arena, const char *group,
                          struct reset_plan plan)
 {
+    return admin_commit_offsets(client, arena, group, plan, true);
+}
+
+bool admin_commit_offsets(struct client *client, struct arena *arena, const char *group,
+                          struct reset_plan plan, bool is_reset)
+{
     assert(group != NULL);
     struct offset_commit_request request = offset_commit_request_default;
     struct offset_commit_response response = {0};
     request.group_id = view_text(group);
+    request.is_reset = is_reset;
     EACH(step, plan) {
         struct offset_commit_request_offset_commit_request_topic *topic =
             REQUEST_TOPIC(arena, request.topics, name, step->key.topic);

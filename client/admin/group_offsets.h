@@ -58,6 +58,10 @@ MUST_USE bool admin_plan_reset(struct client *client, struct arena *arena,
 MUST_USE bool admin_execute_reset(struct client *client, struct arena *arena, const char *group,
                                   struct reset_plan plan);
 
+/* The same. Without `is_reset` the offsets are a reader's progress, so the group gets no gap. */
+MUST_USE bool admin_commit_offsets(struct client *client, struct arena *arena, const char *group,
+                                   struct reset_plan plan, bool is_reset);
+
 /* Deletes the committed offsets of the sorted partitions (KIP-496). */
 MUST_USE bool admin_delete_offsets(struct client *client, struct arena *arena, const char *group,
                                    struct topic_partitions partitions,

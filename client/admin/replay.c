@@ -45,7 +45,7 @@ static bool commit(struct replay *replay, struct reset_plan progress)
     struct arena arena;
     array_arena_init(&arena);
     bool is_done = replay->request->is_dry_run || group == NULL ||
-                   admin_execute_reset(replay->client, &arena, group, progress);
+                   admin_commit_offsets(replay->client, &arena, group, progress, false);
     arena_free(&arena);
     return is_done;
 }

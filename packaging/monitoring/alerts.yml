@@ -357,8 +357,15 @@ groups:
           summary: "A certificate of listener {{ $labels.subject }} on {{ $labels.instance }} expires soon. Run ottla doctor."
           remedy: "Run `ottla doctor`, which prints the cause and its remedy. So does the log."
           runbook: "docs/reference/findings.md#certificate"
+      - alert: OttlaGroupMissedRecords
+        expr: ottla_finding_start_timestamp_seconds{kind=~"group.gap"}
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.subject }} has missed records. Run ottla doctor."
+          remedy: "Run `ottla group describe` for all its gaps."
+          runbook: "docs/reference/findings.md#group"
       - alert: OttlaFinding
-        expr: ottla_finding_start_timestamp_seconds{kind!~"disk.failed|disk.saving|disk.offline|disk.stalled|disk.blocked|disk.full|disk.nearly-full|disk.filling|sync.slow|sync.transfers|corrupt.replica|corrupt.scrub|offline.replicas|diverged.replicas|diverged.unmoved|diverged.copies|journal.full|memory.share|memory.wait|memory.evicted|mirror.problem|certificate.expired|certificate.expiring"}
+        expr: ottla_finding_start_timestamp_seconds{kind!~"disk.failed|disk.saving|disk.offline|disk.stalled|disk.blocked|disk.full|disk.nearly-full|disk.filling|sync.slow|sync.transfers|corrupt.replica|corrupt.scrub|offline.replicas|diverged.replicas|diverged.unmoved|diverged.copies|journal.full|memory.share|memory.wait|memory.evicted|mirror.problem|group.gap|certificate.expired|certificate.expiring"}
         for: 30s
         labels: {severity: warning}
         annotations:

@@ -4,6 +4,7 @@
 
 #include "client/admin/any_group.h"
 #include "client/admin/steering/ages.h"
+#include "client/admin/steering/gaps.h"
 #include "client/admin/steering/open_transactions.h"
 #include "client/admin/steering/queue.h"
 #include "client/admin/topics.h"
@@ -233,6 +234,7 @@ json_t *api_get_group(struct exchange *exchange)
         "members", members_of(group), "offsets", offsets, "complete", !group->lacks_partitions);
     admin_add_outcomes(exchange->client, exchange->arena, &status, result);
     admin_add_waits(exchange->arena, ages, result);
+    admin_add_gaps(exchange->client, exchange->arena, group->id, &status, result);
     return result;
 }
 
@@ -312,6 +314,16 @@ json_t *api_skip_record(struct exchange *exchange)
     return api_ready(exchange) &&
                    admin_skip_record(exchange->client, exchange->arena, exchange->name, key, offset)
                ? json_object()
+               : NULL;
+}
+
+json_t *api_replay_queue(struct exchange *exchange)
+{
+    struct queue_replay replay = {
+        exchange->name, api_text(exchange, exchange->body, "topic", false),
+        api_flag(exchange, exchange->body, "again"), api_flag(exchange, exchange->body, "dry_run")};
+    return api_ready(exchange) && admin_replay_queue(exchange->client, exchange->arena, &replay)
+               ? queue_replay_json(&replay)
                : NULL;
 }
 

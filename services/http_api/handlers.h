@@ -30,7 +30,7 @@ api_handler api_read_records, api_produce_records;
 
 /* groups.c */
 api_handler api_list_groups, api_list_topic_groups, api_get_group, api_delete_group,
-    api_reset_group, api_skip_record, api_delete_offsets;
+    api_reset_group, api_replay_queue, api_skip_record, api_delete_offsets;
 
 /* insight/ */
 api_handler api_get_doctor, api_get_held, api_get_history, api_list_clients, api_list_client_errors,

@@ -44,6 +44,16 @@ def group_paths() -> Json:
         at_limit=about(FLAG, "It is available, but such a limit holds it back too."),
     )
     outcomes = dict.fromkeys("accepted filtered rejected given_up skipped deleted".split(), INT)
+    causes = "deleted retention disk_limit delete_records reset client_reset"
+    gap = members(
+        **PARTITION,
+        first_offset=INT,
+        last_offset=INT,
+        missed=about(INT, "Fewer than the offsets between them, if gaps were merged."),
+        time_ms=about(INT, "When the gap was found."),
+        cause=one_of(causes + " expired_offset evicted_offset given_up skipped"),
+        by=about(nullable(TEXT), "The sender of a reset."),
+    )
     group = members(
         **summary,
         assignor=nullable(TEXT),
@@ -56,6 +66,8 @@ def group_paths() -> Json:
         matched_=about(INT, "With `filter`: the records that were delivered and are complete."),
         filtered_=INT,
         waits_for_=about(array(wait), "Open records of an ordered or filtered share group."),
+        gaps_=about(nullable(array(gap)), "The newest 100 ranges that it missed; null if unknown."),
+        gaps_omitted_=INT,
         complete=about(FLAG, "False if members have more partitions than are shown."),
     )
     reset = body(
@@ -103,6 +115,23 @@ def group_paths() -> Json:
                 "Resets the offsets of a group. Without `force`, it must have no members.",
                 items(step),
                 takes=reset,
+            )
+        },
+        "/groups/{group}/replay": {
+            "post": operation(
+                "Delivers again what a share group has given up without a dead letter.",
+                members(
+                    replayed=INT,
+                    repeated=about(INT, "Of those, the records that were complete."),
+                    merged=about(INT, "Not replayed, because they lie in merged gaps."),
+                    deleted=about(INT, "Not replayed, because the log no longer has them."),
+                    dry_run=FLAG,
+                ),
+                takes=body(
+                    topic_=TEXT,
+                    again_=about(FLAG, "Also merged gaps, with the complete records in them."),
+                    dry_run_=FLAG,
+                ),
             )
         },
         "/groups/{group}/skip": {

@@ -167,7 +167,8 @@ def trace_record() -> Json:
     """The operation that reads the consumption archive."""
     event = members(
         timestamp=INT,
-        action=one_of("committed rewound accepted released rejected"),
+        action=one_of("committed rewound accepted released rejected missed"),
+        cause_=about(TEXT, "Of `missed`, as in the group's gaps."),
         first_offset=about(nullable(INT), "Null for a group's first commit."),
         last_offset=INT,
         sequence=about(INT, "Tells apart equal events of one millisecond."),

@@ -57,6 +57,7 @@ const struct route api_routes[] = {
     {"/groups/*/offsets", "DELETE", {{api_delete_offsets}}},
     {"/groups/*/rebalance", "GET", {{api_get_rebalance}}},
     {"/groups/*/reset", "POST", {{api_reset_group, BODY_DESCRIBE_GROUP}}},
+    {"/groups/*/replay", "POST", {{api_replay_queue, BODY_DESCRIBE_GROUP}}},
     {"/groups/*/skip", "POST", {{api_skip_record, BODY_DESCRIBE_GROUP}}},
     {"/transactions", "GET", {{api_list_transactions}}},
     {"/transactions/*", "GET", {{api_get_transaction}}},

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "io/problems.h"
 #include "services/schema_registry/candidate.h"
 #include "services/schema_registry/contracts.h"
 #include "services/schema_registry/imports.h"
@@ -18,7 +19,11 @@ static void require_compatible(const struct candidate *candidate)
     EACH_IN(const struct doc, message, candidate_check(candidate, NULL)->items) {
         sink_format(&details, "%s%.2000s", details.length > 0 ? ", " : "", message->text);
     }
-    if (details.length > 0) { /* programs match the start of this message */
+    if (details.length > 0) { /* programs match the start of the response */
+        problem_note(PROBLEM_CLIENT_SCHEMA, ABOUT(.subject = view_text(query->subject)),
+                     "A new schema of subject %.255s is incompatible with an earlier one, and was "
+                     "rejected: %.400s.",
+                     query->subject, sink_string(&details));
         task_fail(query->task, HTTP_CONFLICT,
                   "Schema being registered is incompatible with an earlier schema for subject "
                   "\"%s\", details: [%s]",

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "protocol/record_delay.h"
 #include "protocol/records.h"
 #include "storage/delay/intake_reader.h"
 #include "storage/delay/run_reader.h"
@@ -200,7 +201,7 @@ static void deliver(struct stepper *stepper)
                 (int16_t)((keeps ? record->compression : input->compression) |
                           (input->uses_append_time ? BATCH_LOG_APPEND_TIME : 0));
         }
-        batch_builder_add_body(&builder, builder.header.record_count, input->now_ms, record->body);
+        record_delay_deliver(&builder, record->body, record->key.due_ms, input->now_ms);
         buffer_append(&stepper->step->due_times, &record->key.due_ms, sizeof(int64_t));
         run_reader_pop(&stepper->reader);
     }

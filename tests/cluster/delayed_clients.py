@@ -20,15 +20,15 @@ def now_ms():
     return time.time_ns() // 1000000
 
 
-def records(name, delayed_share):
-    """(value, headers, due time)"""
+def records(name, delayed_share, all_wait=False):
+    """(value, headers, due time). A fixed time may have passed when its record arrives."""
     generator = random.Random(name)
     for number in range(100):
-        delay_ms, headers = generator.randrange(800), []
+        delay_ms, headers = generator.randrange(1, 800), []
         due_ms = now_ms() + delay_ms
         if generator.random() >= delayed_share:
             due_ms = 0
-        elif number % 2:
+        elif all_wait or number % 2:
             headers = [("ottla-delay-ms", b"%d" % delay_ms)]
         else:
             headers = [("ottla-deliver-at", b"%d" % due_ms)]
@@ -41,7 +41,7 @@ def write_confluent(bootstrap, topic, codec, sent):
     producer.init_transactions(60)
     for turn, (commits, delayed_share) in enumerate([(False, 1), (True, 1), (True, 0.5)]):
         producer.begin_transaction()
-        for value, headers, due_ms in records(f"{codec}-{turn}", delayed_share):
+        for value, headers, due_ms in records(f"{codec}-{turn}", delayed_share, not commits):
             producer.produce(topic, value=value, headers=headers)
             if commits:
                 sent[value] = due_ms

@@ -84,6 +84,7 @@ def port_of(address):
 
 def test_clients_that_keep_failing_are_named_to_those_who_may_see_them():
     settings = {
+        "auto.create.topics.enable": "false",
         "sasl.enabled.mechanisms": "PLAIN",
         "listener.name.login.plain.sasl.jaas.config": sasl.plain_users("bob"),
     }
@@ -100,6 +101,7 @@ def test_clients_that_keep_failing_are_named_to_those_who_may_see_them():
 
         admin, uploader, spy = client("admin"), client("uploader-7"), client("spy", "eve")
         early, tool, alice = client("early"), client("tool"), client("monitor", "alice")
+        lost = client("lost")
         admin.create_topic("images", **{"max.message.bytes": 100})
         acls.grant(admin, acls.acl("alice", acls.DESCRIBE, acls.CLUSTER))
 
@@ -107,7 +109,9 @@ def test_clients_that_keep_failing_are_named_to_those_who_may_see_them():
             uploader.produce("images", 0, batch([bytes(200)]))
             spy.metadata(["images"])
             sasl.login_error(port_of(address["LOGIN"]), "bob", "hunter2")
-            early.produce("images", 9, batch([b"x"]))  # retriable
+            early.produce("images", 9, batch([b"x"]))  # retriable, and it also writes
+            early.produce("images", 0, batch([b"x"]))
+            lost.call("Metadata", 5, topics=[{"name": "imgaes"}], allowAutoTopicCreation=True)
             early.fetch("images", 0, 99)
             tool.create_topics([("images", 1, {})])
             socket.create_connection(("127.0.0.1", port_of(address["PROBED"]))).close()
@@ -121,6 +125,7 @@ def test_clients_that_keep_failing_are_named_to_those_who_may_see_them():
             spied = ("client", "spy (eve)")
             expected = {
                 ("client", "uploader (ANONYMOUS)"): "TOO_LARGE in Produce, for topic images",
+                ("client", "lost (ANONYMOUS)"): "imgaes: the topic or partition does not exist",
                 spied: 'Client "spy" of user "eve" at 127.0.0.1 keeps getting TOPIC_AUTHORIZATION',
                 ("client", "127.0.0.1 (LOGIN)"): 'listener LOGIN as user "bob"',
                 ("client", "127.0.0.1 (SSL)"): "TLS failed",
@@ -249,13 +254,13 @@ def test_groups_that_lose_records_or_retry_one_are_named_and_their_neighbour_is_
             sound.read_on()
             back.read_on()
 
-        lost = "has lost unread records: offsets 0 to 5 of clicks-0"
+        lost = "has missed offsets 0 to 5 of clicks-0"
         with repeated(act, 0.3), steering.coordinator(cluster) as coordinator:
-            expected = {("retention", "back"): lost, ("retention", "idle"): lost}
+            expected = {("group", "back"): lost}
             expected["group", "idle"] = expected["group", "retrying"] = "is stuck at offset 0"
             expect_only(coordinator, expected)
-        (first, *_) = (one for one in live(cluster) if one["check"] == "retention")
-        assert (first["group"], first["topic"]) == ("back", "clicks")
+        (found,) = (one for one in live(cluster) if lost in one["problem"])
+        assert (found["group"], found["topic"]) == ("back", "clicks")
         assert any("WARN groups: Group back " + lost in cluster[n].log() for n in cluster)
 
 

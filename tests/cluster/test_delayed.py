@@ -41,7 +41,7 @@ def started(**configs):
 
 def test_kcat_produces_and_consumes():
     with started() as cluster:
-        cluster.create_topic("plain")
+        cluster.create_topic("plain", **dict.fromkeys(ENABLED, "false"))
         due_ms = now_ms() + 1000
         for topic in ("t", "plain"):
             for value, header in (("far", f"{DELAY}={HOUR_MS}"), ("soon", f"{AT}={due_ms}")):
@@ -137,11 +137,26 @@ def test_order_offsets_and_timestamps():
         assert (records[1]["key"], records[1]["headers"]) == (b"key", mixed[2][1])
         delayed.assert_none_early(records)
         sent_ms = now_ms()
-        assert producer.send([(b"past", at(1)), (None, after(0)), (b"last", after(300))]) == -1
+        assert producer.send([(b"past", at(1)), (None, after(0)), (b"last", after(300))]) == 8
         records = delayed.wait_value(cluster, "t", b"last", 8)
         assert [one["value"] for one in records] == [b"past", None, b"last"]
-        assert records[0]["time"] >= sent_ms and records[2]["time"] >= sent_ms + 300
+        assert [one["offset"] for one in records] == [8, 9, 11]
+        assert records[2]["time"] >= sent_ms + 300
         delayed.wait_waiting(cluster, "t", 1)
+
+
+def test_a_delay_counts_by_default_and_a_forwarded_copy_does_not_wait_again():
+    with Cluster(1, SETTINGS) as cluster:
+        for topic in "first", "second":
+            cluster.create_topic(topic)
+        sent_ms, headers = now_ms(), [("a", b"1"), *after(300), ("z", None)]
+        assert delayed.Producer(cluster, "first").send([(b"job", headers)]) == -1
+        (record,) = delayed.wait_value(cluster, "first", b"job")
+        first, (name, due_ms), last = record["headers"]
+        assert (first, name, last) == (headers[0], AT, headers[2])
+        assert sent_ms + 300 <= int(due_ms) <= record["time"]
+        assert delayed.Producer(cluster, "second").send([(b"job", record["headers"])]) == 0
+        assert [one["headers"] for one in delayed.read(cluster, "second")] == [record["headers"]]
 
 
 def test_invalid_records_are_rejected_with_a_reason():

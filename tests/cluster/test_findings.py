@@ -221,7 +221,8 @@ def test_three_groups_stuck_crashing_and_rebalancing():
         crashing.leave()
         with repeated(crashing.restart, 0.3):
             expect(cluster, "group", "crash keep restarting at offset 0", STUCK_S)
-        steering.commit(cluster, "crash", 1, "orders")
+        crashing.join()
+        crashing.commit(1)
         expect_none(cluster)
 
         with repeated(restless.join, 0.1):

@@ -185,6 +185,7 @@ def test_groups_start_over_after_a_deletion_of_the_offsets():
         assert client.delete_topics([OFFSETS]) == {OFFSETS: NONE}
         state.join(client)
         assert client.committed("g", [("t", 0)]) == {("t", 0): (-1, NONE)}
+        share.configure(cluster, state.queue.group, {"share.isolation.level": "read_uncommitted"})
         with state.queue.member() as worker:
             assert 3 in share.offsets_of(worker.take())
         State(cluster, "anew").check()

@@ -270,8 +270,9 @@ def test_auto_offset_reset():
 
 
 def test_read_committed_skips_aborted_records_and_markers():
-    queue = Queue.create(broker(), "txn", configs={"share.isolation.level": "read_committed"})
+    queue = Queue.create(broker(), "txn")
     everything = Queue(queue.cluster, "txn", "uncommitted")
+    configure(queue.cluster, everything.group, {"share.isolation.level": "read_uncommitted"})
     everything.initialize(0)
     with queue.cluster.connect() as client, queue.member() as member:
         good, bad = TransactionalProducer(client, "good"), TransactionalProducer(client, "bad")

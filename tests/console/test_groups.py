@@ -176,6 +176,24 @@ def test_an_ordered_queue_shows_what_it_waits_for(tab):
             tab.screenshot("group-waits-phone")
 
 
+@flow(OPEN)
+def test_gaps_are_listed_and_a_job_that_was_given_up_is_replayed(tab):
+    cluster, topic = tab.cluster, "flaky"
+    workload.fill(cluster, topic, 1, 1)
+    twice = {"share.delivery.count.limit": 2, "ottla.share.retry.backoff.ms": 0}
+    with workload.share_member(cluster, "menders", topic, twice) as worker:
+        (job, _) = workload.acknowledge(worker, 2, AcknowledgeType.RELEASE)
+        page = tab.open(route("menders"))
+        table = page.get_by_role("table", name="Gaps")
+        expect_column(table, 3, ["0 to 0"])
+        expect_column(table, 5, ["Given up"])
+        tab.screenshot("group-gaps")
+        tab.button("Replay").click()
+        tab.submit("Replay")
+        assert workload.acknowledge(worker, 1) == [job]
+        expect(table).to_have_count(0)
+
+
 @flow(OPEN, LOGIN)
 def test_dead_letters_are_listed_and_replayed(tab):
     cluster, topic, group = tab.cluster, "jobs", "workers " + MARKUP

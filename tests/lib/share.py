@@ -14,6 +14,7 @@ SETTINGS = {
     "offsets.topic.num.partitions": 1,
     "group.share.min.record.lock.duration.ms": 1000,
     "auto.leader.rebalance.enable": "false",
+    "ottla.share.retry.backoff.ms": 0,
 }
 GROUP_RESOURCE = 32
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)

@@ -54,7 +54,11 @@ SETTINGS = {"num.partitions": 2, "group.initial.rebalance.delay.ms": 0, "node.id
             "max.incremental.fetch.session.cache.slots": 100000,
             "log.retention.ms": 9000000000000}  # records of 1970 stay
 SHARDS = {"ottla.shards": 3}  # a limit on a response must hold across shards
-KAFKA_4 = {"ottla.legacy.versions.enable": "false"}  # the reference has no legacy versions
+KAFKA_4 = {  # the values that restore Kafka's defaults
+    "ottla.legacy.versions.enable": "false",
+    "ottla.share.isolation.level": "read_uncommitted",
+    "ottla.share.retry.backoff.ms": 0,
+}
 # Scenes in their order, and how often each is played.
 SCENES = {
     records.every_batch: 1, records.produce: 60, records.unanswered: 40, records.idempotent: 40,

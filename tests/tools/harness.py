@@ -197,6 +197,8 @@ def broker():
     if ottla.REFERENCE:
         settings["offsets.topic.num.partitions"] = 2
         settings["share.coordinator.state.topic.num.partitions"] = 2
+    else:
+        settings["ottla.share.retry.backoff.ms"] = 0
     started = ottla.new_broker(overrides=settings, port=port).start()
     atexit.register(started.__exit__, None, None, None)
     return started

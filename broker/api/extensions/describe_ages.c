@@ -155,6 +155,8 @@ void describe_ages_handle(struct request *request)
         if (has_readers) {
             part->out->readers =
                 request_take(request, AGES_MAX_READERS, sizeof *part->out->readers);
+            part->out->deletions =
+                request_take(request, DELETIONS_MAX, sizeof *part->out->deletions);
         }
         if (has_group) {
             part->waits = request_take(request, 1, sizeof *part->waits);

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "base/sorted.h"
+#include "broker/api/groups/gap_watch.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/group/offset_store.h"
@@ -27,7 +28,14 @@ enum {
     CALL_TIMEOUT_MS = 2000,
     MAX_ITEMS = 20000, /* of a shard */
     CURRENT_TOPIC_MS = 3600 * 1000,
-    RECENT_LOSS_MS = 3 * MAX_INTERVAL_MS,
+};
+
+/* A group's place in a partition at an earlier time. */
+struct lag_sample {
+    uint64_t time_ms; /* 0: none */
+    int64_t end_offset;
+    int64_t lag;
+    uint64_t behind_ms; /* since when it falls behind; 0: it does not */
 };
 
 /* The state that outlasts a pass: of an offset, or of a group's run of rebalances. */
@@ -39,6 +47,7 @@ struct mark {
     int64_t holder_id;
     int64_t offset;
     uint64_t excused_ms;      /* when the group last was empty, or read on without a commit */
+    struct lag_sample sample; /* it outlasts the offset */
     uint32_t last_rebalances; /* of a group, like the next */
     uint64_t rebalanced_ms;
 };
@@ -47,11 +56,11 @@ struct watched_offset {
     size_t mark; /* its index */
     struct view group;
     struct describe_ages_request_offset place;
-    int64_t last_offset; /* in the last pass, or 0 */
-    int64_t *readers;    /* of the members, sorted */
+    int64_t *readers; /* of the members, sorted */
     size_t members;
     uint32_t rebalances;
     int32_t leader;
+    bool has_died;
 };
 
 struct group_watch {
@@ -170,25 +179,47 @@ static void add_topic(struct group_watch *watch, struct watched_offset watched,
         watched.mark = mark_count(watch);
         bool is_known = add_mark(watch, (struct mark){view_hash(topic_key, number)});
         struct mark *mark = mark_at(watch, watched.mark);
-        watched.last_offset = mark->offset;
         watched.place.partition = commit->partition;
         watched.place.offset = commit->offset;
         watched.place.skips_age = !is_known || mark->offset != commit->offset;
         if (watched.place.skips_age) {
-            *mark = (struct mark){mark->key, .offset = commit->offset};
+            *mark = (struct mark){mark->key, .offset = commit->offset, .sample = mark->sample};
         }
         watched.leader = node_call_leader(watch->shard, topic, commit->partition);
         buffer_append(&watch->offsets, &watched, sizeof watched);
     }
 }
 
-/* An empty group has no subscription, so its latest commits tell which topics it reads. */
+/* The partitions in which a group that keeps restarting has never committed. Their offset is -1. */
+static void add_uncommitted(struct group_watch *watch, struct watched_offset watched,
+                            const struct stored_group *stored)
+{
+    const struct topic_image *topic;
+    uint32_t cursor = 0;
+    while ((topic = topic_index_next(&watch->shard->metadata->topics_by_name, &cursor)) != NULL) {
+        if (!coordinator_is_subscribed(watch->coordinator, watched.group, topic->name)) {
+            continue;
+        }
+        const struct view name = arena_copy(&watch->arena, topic->name);
+        for (int32_t p = 0; p < topic->partition_count && mark_count(watch) < MAX_ITEMS; p++) {
+            if (!offset_store_find(stored, name, p, NULL)) {
+                watched.mark = mark_count(watch);
+                watched.place = (struct describe_ages_request_offset){name, p, -1, true};
+                watched.leader = node_call_leader(watch->shard, topic, p);
+                add_mark(watch, (struct mark){0});
+                buffer_append(&watch->offsets, &watched, sizeof watched);
+            }
+        }
+    }
+}
+
+/* Without a whole subscription, a group's latest commits tell which topics it reads. */
 static void add_group(void *context, struct view id, bool is_running)
 {
     struct group_watch *watch = context;
     const struct group_activity activity =
         coordinator_group_activity(watch->coordinator, id, clock_wall_ms());
-    if (!is_running || (activity.members == 0 && !activity.restarts) ||
+    if (!is_running || (activity.members == 0 && !activity.restarts && !activity.has_died) ||
         mark_count(watch) >= MAX_ITEMS) {
         return;
     }
@@ -200,67 +231,100 @@ static void add_group(void *context, struct view id, bool is_running)
         .group = arena_copy(&watch->arena, id),
         .readers = arena_require(&watch->arena, members + 1, sizeof *watched.readers),
         .members = members,
-        .rebalances = activity.rebalances};
+        .rebalances = activity.rebalances,
+        .has_died = activity.has_died};
     coordinator_group_readers(watch->coordinator, id, watched.readers);
     qsort(watched.readers, members, sizeof *watched.readers, by_value);
+    bool is_stable = members > 0 && !activity.is_rebalancing;
     int64_t last_ms = 0;
-    for (const struct stored_topic *at = topics; at != NULL && members == 0; at = at->hh.next) {
+    for (const struct stored_topic *at = topics; at != NULL && !is_stable; at = at->hh.next) {
         last_ms = max_i64(last_ms, last_commit_ms(at));
     }
     for (const struct stored_topic *at = topics; at != NULL; at = at->hh.next) {
-        if (members > 0 ? coordinator_is_subscribed(watch->coordinator, id, at->name)
-                        : last_commit_ms(at) > last_ms - CURRENT_TOPIC_MS) {
+        if (is_stable ? coordinator_is_subscribed(watch->coordinator, id, at->name)
+                      : last_commit_ms(at) > last_ms - CURRENT_TOPIC_MS) {
             add_topic(watch, watched, at);
         }
     }
+    if (is_stable && activity.restarts) {
+        add_uncommitted(watch, watched, stored);
+    }
 }
 
-static void report_loss(const struct watched_offset *watched, int64_t first, int64_t end)
+/* Excuses members that read on and only commit seldom. Without any commit, it reports those that
+ * keep fetching one offset; the finding outlasts the times in which the group is empty. */
+static void check_readers(const struct group_watch *watch, const struct watched_offset *watched,
+                          const struct describe_ages_response_age *age)
 {
-    problem_note(
-        PROBLEM_RETENTION_UNREAD,
-        ABOUT(.subject = watched->group, .topic = watched->place.topic, .group = watched->group),
-        "Group %.*s has lost unread records: offsets %" PRId64 " to %" PRId64
-        " of %.*s-%d were deleted before it fetched them.",
-        VIEW_PRINT(watched->group), first, end - 1, VIEW_PRINT(watched->place.topic),
-        watched->place.partition);
-}
-
-/* Another group's consumer may have the same id as a member, but its loss lies below this group's
- * offset. Returns how far the members have fetched. */
-static int64_t check_readers(const struct group_watch *watch, const struct watched_offset *watched,
-                             const struct describe_ages_response_age *age)
-{
-    int64_t position = watched->place.offset;
     for (int32_t i = 0; i < age->readers_count; i++) {
         const struct describe_ages_response_reader *reader = &age->readers[i];
         if (bsearch(&reader->id, watched->readers, watched->members, sizeof reader->id, by_value) ==
             NULL) {
             continue;
         }
-        position = max_i64(position, reader->position);
-        if (reader->lost_ms < RECENT_LOSS_MS && reader->lost_offset >= watched->last_offset) {
-            report_loss(watched, reader->lost_offset, reader->lost_end);
-        }
-        if (reader->position > watched->place.offset &&
-            (uint64_t)reader->stopped_ms < watch->stuck_ms / 5 + MIN_INTERVAL_MS &&
-            (uint64_t)reader->repeated_ms > watch->stuck_ms / 2) {
+        bool repeats = (uint64_t)reader->repeated_ms <= watch->stuck_ms / 2;
+        if (reader->position > watched->place.offset && !repeats &&
+            (uint64_t)reader->stopped_ms < watch->stuck_ms / 5 + MIN_INTERVAL_MS) {
             mark_at(watch, watched->mark)->excused_ms = clock_monotonic_ms();
         }
+        if (watched->place.offset < 0 && reader->repeated_ms < reader->back_ms &&
+            (uint64_t)reader->repeated_ms < 2 * watch->stuck_ms &&
+            (uint64_t)reader->back_ms >= watch->stuck_ms) {
+            problem_note(PROBLEM_GROUP_STUCK,
+                         ABOUT(NULL, watched->group, watched->place.topic, watched->group,
+                               .lasted_ms = reader->back_ms,
+                               .remedy = "Read the consumer's log. If a record takes longer than "
+                                         "max.poll.interval.ms, raise that."),
+                         "The consumers of group %.*s keep restarting at offset %" PRId64
+                         " of %.*s-%d, and have never committed there.",
+                         VIEW_PRINT(watched->group), reader->back_offset,
+                         VIEW_PRINT(watched->place.topic), watched->place.partition);
+        }
     }
-    return position;
+}
+
+/* The lag is compared only after commits, so seldom ones do not make it seem to grow. */
+static void check_lag(struct group_watch *watch, const struct watched_offset *watched, int64_t end)
+{
+    struct lag_sample *then = &mark_at(watch, watched->mark)->sample;
+    uint64_t now_ms = clock_monotonic_ms();
+    int64_t lag = end - watched->place.offset;
+    bool has_reached = watched->place.offset >= then->end_offset;
+    if (watched->place.skips_age && end >= 0 &&
+        (has_reached || now_ms >= then->time_ms + watch->stuck_ms)) {
+        bool grows = !has_reached && lag >= then->lag + PROBLEM_GROUP_BEHIND_LIMIT;
+        uint64_t behind_ms = then->behind_ms != 0 ? then->behind_ms : then->time_ms;
+        *then = (struct lag_sample){now_ms, end, lag, grows ? behind_ms : 0};
+    }
+    if (then->behind_ms != 0 && watched->members > 0) {
+        problem_find(PROBLEM_GROUP_BEHIND,
+                     ABOUT(watch, watched->group, watched->place.topic, watched->group,
+                           .lasted_ms = (int64_t)(now_ms - then->behind_ms)),
+                     "Group %.*s falls ever further behind: its lag in %.*s-%d has grown to "
+                     "%" PRId64 ".",
+                     VIEW_PRINT(watched->group), VIEW_PRINT(watched->place.topic),
+                     watched->place.partition, then->lag);
+    }
 }
 
 static void check_offset(struct group_watch *watch, const struct watched_offset *watched,
                          const struct describe_ages_response_age *age)
 {
     struct mark *mark = mark_at(watch, watched->mark);
-    int64_t position = check_readers(watch, watched, age);
     uint64_t now_ms = clock_monotonic_ms();
+    check_readers(watch, watched, age);
+    if (watched->place.offset < 0) {
+        return;
+    }
+    check_lag(watch, watched, age->log_end_offset);
+    struct coordinator *coordinator = offsets_coordinator_of_group(watch->shard, watched->group);
+    if (watched->place.offset < age->log_start_offset && coordinator != NULL) {
+        (void)gap_watch_check(watch->shard, coordinator, watched->group, true);
+    }
     uint32_t rebalances =
         watched->rebalances - (uint32_t)min_u64(watched->rebalances, mark->rebalances);
     bool restarts = rebalances >= GROUP_RESTART_REBALANCES && !mark->is_held;
-    if (watched->members == 0) {
+    if (watched->members == 0 && !watched->has_died) {
         mark->excused_ms = now_ms;
         /* The next run of a finished job gets the whole time for its first commit. */
         mark->since_ms = rebalances == 0 && mark->since_ms != 0 ? now_ms : mark->since_ms;
@@ -274,9 +338,6 @@ static void check_offset(struct group_watch *watch, const struct watched_offset 
     const struct view place =
         arena_format(&watch->arena, "offset %" PRId64 " of %.*s-%d", watched->place.offset,
                      VIEW_PRINT(watched->place.topic), watched->place.partition);
-    if (position < age->log_start_offset - 1) {
-        report_loss(watched, position, age->log_start_offset);
-    }
     if (mark->is_held) {
         about.number = mark->holder_id;
         problem_find(PROBLEM_TRANSACTION_OPEN, about,
@@ -284,7 +345,13 @@ static void check_offset(struct group_watch *watch, const struct watched_offset 
                      VIEW_PRINT(watched->group), VIEW_PRINT(place), mark->holder_id);
         return;
     }
-    if (restarts) {
+    if (watched->has_died && !restarts) {
+        about.remedy = "Start it again, and read its log for the cause of its end.";
+        problem_find(
+            PROBLEM_GROUP_STUCK, about,
+            "The Kafka Streams application %.*s has no members, though records wait at %.*s.",
+            VIEW_PRINT(watched->group), VIEW_PRINT(place));
+    } else if (restarts) {
         problem_find(PROBLEM_GROUP_STUCK, about,
                      "The consumers of group %.*s keep restarting at %.*s: %" PRIu32
                      " rebalances without progress.",

@@ -7,12 +7,14 @@
 
 #include "base/memory.h"
 #include "broker/api/groups/offsets_group.h"
+#include "broker/features/consumption/gap_report.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/features/share/state_call.h"
 #include "broker/metadata/group_config.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/request/authorize.h"
+#include "messages/initialize_share_group_state.h"
 #include "protocol/api_table.h"
 
 enum { SHARE_STATE_TIMEOUT_MS = 10000 };
@@ -139,6 +141,20 @@ static void call_controller(struct remote *remote, const struct modern_remote_ca
     controller_call(remote->shard, &remote->controller);
 }
 
+static void name_actor(struct remote *remote,
+                       const struct initialize_share_group_state_request *reset,
+                       const struct request *request)
+{
+    struct buffer text = {0};
+    gap_describe_actor(request, &text);
+    const struct view actor = buffer_move_to_arena(&text, &remote->arena);
+    for (int32_t t = 0; t < reset->topics_count; t++) {
+        for (int32_t p = 0; p < reset->topics[t].partitions_count; p++) {
+            reset->topics[t].partitions[p].actor = actor;
+        }
+    }
+}
+
 static void call_remote(void *owner, const struct modern_remote_call *call)
 {
     struct shard *shard = hosted_shard(owner);
@@ -163,6 +179,9 @@ static void call_remote(void *owner, const struct modern_remote_call *call)
                                               &remote->arena,   SHARE_STATE_TIMEOUT_MS,
                                               share_state_done, is_coordinator};
     assert(remote->share.request != NULL);
+    if (call->api == API_INITIALIZE_SHARE_GROUP_STATE && call->token != NULL) {
+        name_actor(remote, remote->share.request, request_of(call->token));
+    }
     share_state_call(shard, &remote->share);
 }
 

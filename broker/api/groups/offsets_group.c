@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "broker/api/groups/gap_watch.h"
 #include "broker/api/groups/group_watch.h"
 #include "broker/api/groups/modern_host.h"
 #include "broker/api/groups/topic_names.h"
@@ -11,6 +12,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/known_tails.h"
 #include "broker/features/consumption/events.h"
+#include "broker/features/consumption/gap_report.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
@@ -46,9 +48,12 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
     const struct request *request = call->client;
     found->may_be_stale = request != NULL && request->has_stale_names;
     if ((api == API_OFFSET_COMMIT || api == API_TXN_OFFSET_COMMIT || api == API_SEEK_GROUP) &&
-        call->client != NULL && consumption_is_archived(topic)) {
+        call->client != NULL) {
         struct buffer client = {0};
-        consumption_describe_client(call->client, &client);
+        gap_watch_describe_client(call->client, &client);
+        if (consumption_is_archived(topic)) {
+            consumption_describe_client(call->client, &client);
+        }
         found->origin = buffer_move_to_arena(&client, call->arena);
     }
     return KAFKA_NONE;
@@ -58,11 +63,28 @@ static void host_offset_moved(void *hosted, const struct offset_move *move)
 {
     struct shard *shard = hosted_shard(hosted);
     const struct topic_image *topic = metadata_topic(shard->metadata, move->topic);
-    if (consumption_is_archived(topic)) {
+    const struct view client = gap_watch_moved(shard, hosted_machine(hosted), move);
+    if (move->removal == OFFSET_STAYS && consumption_is_archived(topic)) {
         const struct consumption_source source = {shard, topic, move->partition, move->group,
-                                                  move->origin};
+                                                  client};
         consumption_committed(&source, move->previous, move->offset);
     }
+}
+
+static void host_gap_found(void *hosted, const struct gap_key *key, const struct GAP *gap,
+                           int64_t added, bool is_idle)
+{
+    gap_report(hosted_shard(hosted), key, gap, added, is_idle);
+}
+
+static bool host_stores_gaps(void *hosted)
+{
+    return gaps_are_stored(hosted_shard(hosted));
+}
+
+static bool host_checks_gaps(void *hosted, struct view group, bool starts)
+{
+    return gap_watch_check(hosted_shard(hosted), hosted_machine(hosted), group, starts);
 }
 
 static bool host_keeps_offsets(void *hosted, struct view group, struct view name)
@@ -148,6 +170,9 @@ static void *create(struct hosted *hosted)
         .max_batch_bytes = hosted_max_batch_bytes,
         .modern = &modern_group_host,
         .offset_moved = host_offset_moved,
+        .gap_found = host_gap_found,
+        .stores_gaps = host_stores_gaps,
+        .checks_gaps = host_checks_gaps,
         .keeps_offsets = host_keeps_offsets,
         .keeps_unread = has_default_retention ? host_keeps_unread : NULL,
         .passes_barrier = host_passes_barrier,
@@ -293,12 +318,14 @@ struct coordinator *offsets_coordinator_of_group(struct shard *shard, struct vie
 
 void offsets_group_tick(struct shard *shard, uint64_t now_ms)
 {
+    gap_watch_tick(shard, now_ms);
     group_watch_tick(shard, now_ms);
     unread_offsets_tick(shard, now_ms);
 }
 
 void offsets_group_close(struct shard *shard)
 {
+    gap_watch_close(shard);
     group_watch_close(shard);
     unread_offsets_close(shard);
 }

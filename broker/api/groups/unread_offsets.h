@@ -15,6 +15,9 @@ struct shard;
 /* coordinator_host.keeps_unread */
 bool unread_offsets_keep(struct shard *shard, const struct offset_move *place);
 
+/* Whether the offsets that expire now do so for lack of memory. */
+bool unread_offsets_are_evicted(const struct shard *shard);
+
 /* Asks for the ranges that are wanted, and starts an eviction after a rejection. */
 void unread_offsets_tick(struct shard *shard, uint64_t now_ms);
 

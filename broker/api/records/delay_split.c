@@ -34,7 +34,9 @@ void delay_split(struct batch_check *check)
     struct record_iterator records = record_iterator_start(&check->header, bytes);
     struct record record;
     for (int32_t i = 0; record_next(&records, &record) == STATUS_OK; i++) {
-        struct batch_builder *part = record_delay_of(&record).is_delayed ? &delayed : &ordinary;
+        const struct record_delay delay = record_delay_of(&record);
+        struct batch_builder *part =
+            record_delay_waits(&delay, check->now_ms) ? &delayed : &ordinary;
         batch_builder_add_body(part, i, record.timestamp, record.body);
     }
     buffer_free(&unpacked);

@@ -156,8 +156,9 @@ static void note_reader(const struct fetch_part *part, struct partition *partiti
     int64_t offset = part->asked.fetch_offset;
     int64_t next_offset = batches->total_bytes > 0 ? batches->next_offset : offset;
     const struct fetch *fetch = part->fetch;
-    replica_note_fetch(partition, (struct fetch_note){fetch->reader, fetch->request->started_ns,
-                                                      offset, next_offset});
+    replica_note_fetch(partition, (struct fetch_note){fetch->reader, fetch->connection,
+                                                      fetch->request->started_ns, offset,
+                                                      next_offset});
 }
 
 /* Reads the partition into `part`. False if that is pending and has to be repeated. */
@@ -682,6 +683,7 @@ void fetch_handle(struct request *request)
     fetch->reads_committed = message->isolation_level == READ_COMMITTED;
     fetch->reader =
         reader_id(request->client_id, address_host(view_text(request->connection->address)));
+    fetch->connection = view_hash(0, view_text(request->connection->address));
     fetch->wake.run = wake_deferred;
     fetch->early.read = request_take(request, 1, sizeof *fetch->early.read);
     request->state = fetch;

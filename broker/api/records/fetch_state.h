@@ -60,6 +60,7 @@ struct fetch {
     size_t max_bytes;              /* of the response: the request's limit or the broker's */
     size_t room_bytes;             /* response_budget_room, at the start of the read round */
     int64_t reader;                /* reader_id of the client */
+    uint64_t connection;           /* a hash of its address and port */
     bool any_replica;              /* a follower may serve it (fetch_replica.h) */
     bool nearer;                   /* it wants a replica in its own rack */
     bool reads_committed;          /* the isolation level */

@@ -15,6 +15,10 @@ void share_acknowledge_handle(struct request *request);
 /* PeerShareWakeup. */
 void peer_share_wakeup_handle(struct request *request);
 
+/* DescribeGaps and ReplayShareRecords. */
+void describe_gaps_handle(struct request *request);
+void replay_share_records_handle(struct request *request);
+
 /* SkipShareRecord. */
 void skip_share_record_handle(struct request *request);
 

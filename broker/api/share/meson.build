@@ -1,3 +1,3 @@
 share_sources = files('acquire.c', 'examine.c', 'fetch.c', 'fetch_request.c', 'fetch_response.c',
-  'skip_record.c', 'state_requests.c', 'wakeup.c')
+  'gaps.c', 'skip_record.c', 'state_requests.c', 'wakeup.c')
 share_deps = [share_dep]

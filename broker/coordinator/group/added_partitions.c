@@ -52,6 +52,24 @@ bool added_partitions_include(const struct coordinator *coordinator, struct view
     return count > 0 && partition >= count;
 }
 
+int32_t added_partitions_next(const struct coordinator *coordinator, struct view group,
+                              const struct stored_topic *stored, int32_t from)
+{
+    struct coordinator_topic topic;
+    if (!coordinator->config.reads_added_partitions || stored->first_partition_count == 0 ||
+        !modern_topic_by_id(coordinator->modern, stored->counted_id, &topic) ||
+        topic.partition_count <= stored->first_partition_count ||
+        !coordinator_has_had_members(coordinator, group)) {
+        return -1;
+    }
+    int32_t partition = from > stored->first_partition_count ? from : stored->first_partition_count;
+    for (size_t i = offset_store_index(stored, partition);
+         i < stored->count && stored->offsets[i].partition == partition; i++) {
+        partition++;
+    }
+    return partition < topic.partition_count ? partition : -1;
+}
+
 bool added_partitions_are_pending(const struct coordinator *coordinator, struct view group)
 {
     for (struct list_link *link = list_first(&coordinator->batches); link != NULL;

@@ -9,6 +9,8 @@
 
 #include "broker/coordinator/group/coordinator.h"
 
+struct stored_topic;
+
 /* The first_partition_count for a new offset of the group. `stored` may be null. */
 int32_t added_partitions_first_count(const struct coordinator *coordinator,
                                      const struct stored_group *stored,
@@ -17,6 +19,11 @@ int32_t added_partitions_first_count(const struct coordinator *coordinator,
 /* Whether the group starts at offset 0 in this partition, in which it has no offset. */
 bool added_partitions_include(const struct coordinator *coordinator, struct view group,
                               const struct coordinator_topic *topic, int32_t partition);
+
+/* The first such partition from `from` on, of a group that has had members; -1: none. A consumer
+ * that assigns its partitions itself may never read it. */
+int32_t added_partitions_next(const struct coordinator *coordinator, struct view group,
+                              const struct stored_topic *stored, int32_t from);
 
 /* Whether that may be about to change, because the group's first offset is in flight. */
 bool added_partitions_are_pending(const struct coordinator *coordinator, struct view group);

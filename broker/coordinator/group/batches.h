@@ -21,6 +21,7 @@ enum batch_kind {
     BATCH_STATIC_MEMBER, /* a static member came back under a new id */
     BATCH_OFFSETS,       /* committed offsets */
     BATCH_ADDED_PARTITIONS,
+    BATCH_GAPS,
     BATCH_DELETE_OFFSETS,
     BATCH_DELETE_GROUPS,
     BATCH_MODERN,        /* the changes of a consumer, share or streams group */

@@ -11,7 +11,7 @@
 #include "broker/coordinator/group/streams/streams.h"
 #include "protocol/steering.h"
 
-enum { COMMITTING_MS = 5 * 60 * 1000, RESTARTING_MS = 10 * 60 * 1000 };
+enum { COMMITTING_MS = 5 * 60 * 1000, RESTARTING_MS = 10 * 60 * 1000, DEAD_MS = 60 * 60 * 1000 };
 
 static struct consumer_group *group_at(struct list_link *link)
 {
@@ -36,6 +36,13 @@ static size_t member_count(const struct coordinator *coordinator, struct view id
     return classic != NULL ? classic->member_count : 0;
 }
 
+bool coordinator_has_had_members(const struct coordinator *coordinator, struct view id)
+{
+    const struct consumer_group *classic = coordinator_group(coordinator, id);
+    return modern_find(coordinator->modern, id) != NULL ||
+           (classic != NULL && classic->generation > 0);
+}
+
 static const struct last_rebalance *last_rebalance_of(const struct coordinator *coordinator,
                                                       const struct consumer_group *group)
 {
@@ -48,6 +55,14 @@ static bool restarts(const struct last_rebalance *last, int64_t now_ms)
     return last->count >= GROUP_RESTART_REBALANCES && now_ms - last->time_ms < RESTARTING_MS;
 }
 
+/* Other groups may be jobs that end on purpose. */
+static bool has_died(const struct coordinator *coordinator, const struct consumer_group *group,
+                     int64_t now_ms)
+{
+    return group->is_streams && member_count(coordinator, group->id) == 0 &&
+           now_ms - last_rebalance_of(coordinator, group)->time_ms < DEAD_MS;
+}
+
 struct group_activity coordinator_group_activity(const struct coordinator *coordinator,
                                                  struct view id, int64_t now_ms)
 {
@@ -56,8 +71,12 @@ struct group_activity coordinator_group_activity(const struct coordinator *coord
         return (struct group_activity){0};
     }
     const struct last_rebalance *last = last_rebalance_of(coordinator, group);
-    return (struct group_activity){member_count(coordinator, id), last->count, last->reason,
-                                   restarts(last, now_ms)};
+    return (struct group_activity){member_count(coordinator, id),
+                                   last->count,
+                                   last->reason,
+                                   restarts(last, now_ms),
+                                   group->state != GROUP_STABLE && group->state != GROUP_EMPTY,
+                                   has_died(coordinator, group, now_ms)};
 }
 
 /* A member's host begins with a slash. */
@@ -98,6 +117,11 @@ bool coordinator_is_subscribed(const struct coordinator *coordinator, struct vie
     return classic != NULL && consumer_group_is_subscribed(classic, topic);
 }
 
+const struct stored_group *coordinator_first_stored_group(const struct coordinator *coordinator)
+{
+    return coordinator->is_unavailable ? NULL : coordinator->store.groups;
+}
+
 size_t coordinator_stored_count(const struct coordinator *coordinator)
 {
     return HASH_COUNT(coordinator->store.groups);
@@ -111,10 +135,15 @@ size_t coordinator_pick_groups(struct coordinator *coordinator, size_t max_idle,
     struct list_link *next;
     assert(!coordinator->in_host);
     for (struct list_link *at = list_first(&coordinator->running); at != NULL; at = next) {
-        const struct consumer_group *group = group_at(at);
+        struct consumer_group *group = group_at(at);
+        const struct modern_group *modern = modern_find(coordinator->modern, group->id);
         next = list_next(&coordinator->running, at);
+        if (modern != NULL || group->state == GROUP_STABLE) {
+            group->is_streams =
+                modern != NULL ? modern->streams != NULL : view_is(group->protocol_name, "stream");
+        }
         if (group->state != GROUP_EMPTY || now_ms - group->recommitted_ms < COMMITTING_MS ||
-            member_count(coordinator, group->id) > 0 ||
+            member_count(coordinator, group->id) > 0 || has_died(coordinator, group, now_ms) ||
             restarts(last_rebalance_of(coordinator, group), now_ms)) {
             visit(context, group->id, true);
             left--;

@@ -85,6 +85,7 @@ struct consumer_group {
     UT_hash_handle hh;
     struct list_link by_use; /* in the coordinator's `running` or `idle` */
     int64_t recommitted_ms;  /* of its last commit, unless that was its first */
+    int64_t assigned_reader; /* the reader_id of that commit, if no member has made it; else 0 */
     struct view id;          /* owned */
     enum consumer_group_state state;
     enum consumer_group_state previous; /* before `state` */
@@ -104,6 +105,7 @@ struct consumer_group {
     struct subscribed_topic *subscribed; /* hash by name; see subscribed_known */
     bool subscribed_known;              /* false: the subscriptions cannot be read */
     bool new_member_added;              /* during the initial delay */
+    bool is_streams;                    /* it was, when census.c last saw members */
     bool unsaved;                       /* the last record about it failed */
     int32_t seek_fence_ms;              /* from state_timestamp_ms on (seek.h); 0: none */
     struct last_seek {                  /* unlike the fence, it outlasts the next rebalance */

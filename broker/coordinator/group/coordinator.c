@@ -41,6 +41,7 @@ struct coordinator *coordinator_new(const struct coordinator_config *config,
     list_init(&coordinator->batches);
     list_init(&coordinator->running);
     list_init(&coordinator->idle);
+    list_init(&coordinator->gaps.dirty);
     coordinator->modern = modern_groups_new(coordinator);
     coordinator_configure(coordinator, config);
     return coordinator;
@@ -54,6 +55,7 @@ void coordinator_free(struct coordinator *coordinator)
     assert(!coordinator->active && coordinator->groups == NULL);
     modern_groups_free(coordinator->modern);
     offset_store_free(&coordinator->store);
+    gaps_free_accounts(&coordinator->gaps);
     coordinator_timers_free(&coordinator->timers);
     free(coordinator);
 }
@@ -108,6 +110,9 @@ static void check_readable(struct coordinator *coordinator, struct view key, str
 void coordinator_replay(struct coordinator *coordinator, struct view key, struct view value)
 {
     assert(!coordinator->active);
+    if (gaps_replay(coordinator, key, value)) {
+        return;
+    }
     enum modern_replay result = modern_replay(coordinator->modern, key, value);
     if (result == REPLAY_FOREIGN) {
         check_readable(coordinator, key, value);
@@ -233,6 +238,8 @@ static request_handler *handler_of(enum api_key api)
         return coordinator_handle_describe;
     case API_DESCRIBE_REBALANCE:
         return coordinator_handle_describe_rebalance;
+    case API_DESCRIBE_GAPS:
+        return gaps_handle_describe;
     case API_SEEK_GROUP:
         return coordinator_handle_seek;
     case API_PEER_REWIND:
@@ -327,6 +334,7 @@ void coordinator_topic_deleted(struct coordinator *coordinator, struct view name
     begin(coordinator, now_ms);
     if (coordinator->active && !coordinator->is_unavailable) {
         retention_add_deleted(coordinator, name, id);
+        gaps_delete_unused(coordinator, &id);
     }
 }
 

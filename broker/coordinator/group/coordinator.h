@@ -36,6 +36,7 @@
 #include "broker/metadata/lost_tails.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
+#include "protocol/gaps.h"
 
 struct coordinator;
 struct modern_host;
@@ -66,6 +67,8 @@ struct coordinator_topic {
     bool may_be_stale; /* the node has heard of partition groups that its metadata lacks */
 };
 
+enum offset_removal { OFFSET_STAYS, OFFSET_EXPIRED, OFFSET_DELETED };
+
 /* A change of a committed offset. The views live during the call. */
 struct offset_move {
     struct view group;
@@ -74,7 +77,9 @@ struct offset_move {
     int64_t previous; /* -1: none */
     int64_t offset;
     struct view origin; /* null if an earlier coordinator took the request */
-    struct uuid topic_id; /* only for `rewound`; may be zero */
+    struct uuid topic_id; /* may be zero */
+    enum offset_removal removal; /* then `offset` is -1 */
+    bool is_added;               /* the group starts this partition at 0 (added_partitions.h) */
 };
 
 /* What the machine needs from its surroundings. None of these may call back into the machine. */
@@ -107,8 +112,15 @@ struct coordinator_host {
     const struct modern_host *modern;
 
     /* A commit has taken effect while the machine is active: it is durable, and its transaction, if
-     * any, has committed. May be null. */
+     * any, has committed. Or an offset is removed. May be null. */
     void (*offset_moved)(void *owner, const struct offset_move *move);
+
+    /* For gaps.h, and null without it: `added` offsets of the gap are new; the format level has
+     * its records; and as gap_watch_check. */
+    void (*gap_found)(void *owner, const struct gap_key *key, const struct GAP *gap, int64_t added,
+                      bool is_idle);
+    bool (*stores_gaps)(void *owner);
+    bool (*checks_gaps)(void *owner, struct view group, bool starts);
 
     /* Whether the group's offsets in the topic never expire. May be null. */
     bool (*keeps_offsets)(void *owner, struct view group, struct view topic);
@@ -169,7 +181,7 @@ bool coordinator_is_active(const struct coordinator *coordinator);
 
 /* Whether this API is answered here: JoinGroup, SyncGroup, Heartbeat, LeaveGroup, OffsetCommit,
  * TxnOffsetCommit, OffsetFetch, OffsetDelete, ListGroups, DescribeGroups, DeleteGroups,
- * DescribeRebalance, SeekGroup, PeerRewind, and those of modern_serves. */
+ * DescribeRebalance, DescribeGaps, SeekGroup, PeerRewind, and those of modern_serves. */
 bool coordinator_serves(enum api_key api);
 
 /* One request; `request` is the decoded struct of `api` in context->version and is not needed
@@ -233,6 +245,9 @@ void coordinator_count(const struct coordinator *coordinator, struct coordinator
 
 struct stored_group;
 
+/* The first of the groups that have a record or an offset, until the next event; or null. */
+const struct stored_group *coordinator_first_stored_group(const struct coordinator *coordinator);
+
 /* The number of groups that have a record or an offset. */
 size_t coordinator_stored_count(const struct coordinator *coordinator);
 
@@ -251,6 +266,8 @@ struct group_activity {
     uint32_t rebalances; /* since the load */
     struct view reason;  /* of the last one, or null; valid until the next event */
     bool restarts;       /* it has had GROUP_RESTART_REBALANCES, the last within 10 minutes */
+    bool is_rebalancing; /* so its subscription may be incomplete */
+    bool has_died;       /* a Kafka Streams application that lost its members within an hour */
 };
 
 /* Of a group that coordinator_pick_groups has visited. */

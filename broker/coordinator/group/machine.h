@@ -11,6 +11,7 @@
 #include "broker/coordinator/group/batches.h"
 #include "broker/coordinator/group/consumer_group.h"
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/coordinator/group/gaps.h"
 #include "broker/coordinator/group/offset_store.h"
 #include "broker/coordinator/group/retention.h"
 #include "broker/coordinator/group/rewind.h"
@@ -29,6 +30,7 @@ struct coordinator {
     struct coordinator_timers timers;
     struct retention retention;
     struct rewind rewind;
+    struct gap_accounts gaps;
     struct list batches;              /* emitted, in order, fate unknown */
     uint64_t batch_id;                /* of the batch emitted last */
     int64_t now_ms;                   /* of the event in work; never goes back */
@@ -71,6 +73,9 @@ void coordinator_group_load(struct coordinator *coordinator, const struct stored
 
 /* census.c: notes that the group has a member, or has committed again. Null is allowed. */
 void coordinator_group_runs(struct coordinator *coordinator, struct consumer_group *group);
+
+/* census.c: false for a group that has only stored offsets. */
+bool coordinator_has_had_members(const struct coordinator *coordinator, struct view id);
 
 /* emit.c: records out, answers out */
 

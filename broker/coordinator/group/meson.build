@@ -1,6 +1,6 @@
 # The group coordinator of one __consumer_offsets partition: a pure step machine.
 coordinator_lib = static_library('coordinator',
-  'added_partitions.c',
+  'added_partitions.c', 'gaps.c',
   'admin.c', 'answers.c', 'batches.c', 'census.c', 'commit.c', 'consumer_group.c', 'coordinator.c',
   'delete_offsets.c', 'dump.c', 'emit.c', 'fetch.c', 'join.c', 'last_rebalance.c', 'live.c',
   'membership.c', 'offset_store.c', 'outcomes.c', 'parked.c', 'rebalance.c', 'records.c', 'refuse.c',

@@ -226,13 +226,18 @@ static void set_offset(struct offset_store *store, const struct coordinator_key 
     size_t index = offset_store_index(topic, key->partition);
     struct stored_offset *offset;
     struct offset_move move = {key->group, key->topic, key->partition, -1, value->offset,
-                               store->origin};
+                               store->origin, value->topic_id};
     if (offset_is_at(topic, index, key->partition)) {
         offset = &topic->offsets[index];
-        move.previous = offset->offset;
+        const struct uuid id = offset_store_value(topic, index).topic_id;
+        bool is_of_other_topic =
+            !uuid_is_zero(id) && !uuid_is_zero(value->topic_id) && !uuid_equal(id, value->topic_id);
+        move.previous = is_of_other_topic ? -1 : offset->offset;
         state_free(offset->whole);
     } else {
         topic->id = topic->count == 0 ? value->topic_id : topic->id;
+        move.is_added =
+            value->first_partition_count > 0 && key->partition >= value->first_partition_count;
         offset = offset_insert(topic, index, key->partition);
         store->offset_count++;
     }
@@ -257,6 +262,12 @@ static void remove_offset(struct offset_store *store, const struct coordinator_k
         return;
     }
     struct stored_offset *at = &topic->offsets[index];
+    if (store->moved != NULL) {
+        store->moved(store->owner,
+                     &(struct offset_move){key->group, key->topic, key->partition, at->offset, -1,
+                                           .topic_id = offset_store_value(topic, index).topic_id,
+                                           store->is_expiring ? OFFSET_EXPIRED : OFFSET_DELETED});
+    }
     state_free(at->whole);
     assert(topic->count > 0 && store->offset_count > 0);
     topic->count--;

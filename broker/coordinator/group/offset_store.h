@@ -56,6 +56,7 @@ struct offset_store {
     void (*moved)(void *owner, const struct offset_move *move); /* may be null */
     void *owner;
     struct view origin; /* of the records that are being applied; borrowed */
+    bool is_expiring;   /* their tombstones come from retention */
 };
 
 /* Releases everything; the store is empty and may be used again. */

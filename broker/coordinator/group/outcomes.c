@@ -26,6 +26,7 @@ static void apply_records(struct coordinator *coordinator, const struct batch *b
     if (batch->kind == BATCH_MODERN) {
         coordinator->store.origin = seek_modern_origin(coordinator, batch->group);
     }
+    coordinator->store.is_expiring = batch->kind == BATCH_EXPIRY;
     for (size_t i = 0; i < batch->count; i++) {
         const struct coordinator_record *record = &batch->views[i];
         if (batch->producer_id >= 0) {

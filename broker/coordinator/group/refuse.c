@@ -182,6 +182,10 @@ static void refuse_plain(enum api_key api, int16_t error, void *response)
     case API_PEER_REWIND:
         *(struct peer_rewind_response *)response = (struct peer_rewind_response){error};
         break;
+    case API_DESCRIBE_GAPS:
+        *(struct describe_gaps_response *)response =
+            (struct describe_gaps_response){.error_code = error};
+        break;
     case API_DESCRIBE_REBALANCE:
         *(struct describe_rebalance_response *)response = describe_rebalance_response_default;
         ((struct describe_rebalance_response *)response)->error_code = error;

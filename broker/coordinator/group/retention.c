@@ -7,6 +7,7 @@
 
 #include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/group/added_partitions.h"
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/group.h"
 #include "broker/coordinator/group/share/state.h"
@@ -77,6 +78,13 @@ static int64_t retention_of(const struct coordinator *coordinator, struct view g
                    !is_older(coordinator, base_ms, &value, UNREAD_RETENTION_MS) &&
                    coordinator->host.keeps_unread(coordinator->host.owner, &place);
     }
+    const struct coordinator_offset first = offset_store_value(topic, 0);
+    for (int32_t p = added_partitions_next(coordinator, group, topic, 0);
+         p >= 0 && !is_older(coordinator, base_ms, &first, UNREAD_RETENTION_MS);
+         p = added_partitions_next(coordinator, group, topic, p + 1)) {
+        is_kept |= coordinator->host.keeps_unread(coordinator->host.owner,
+                                                  &(struct offset_move){group, topic->name, p});
+    }
     return is_kept ? UNREAD_RETENTION_MS : limit_ms;
 }
 
@@ -96,6 +104,15 @@ static bool expire_topic(struct coordinator *coordinator, const struct consumer_
         } else {
             all = false;
         }
+    }
+    /* With the last offset, the group loses its start in the added partitions. */
+    for (int32_t p = all ? added_partitions_next(coordinator, group->id, topic, 0) : -1;
+         p >= 0 && coordinator->host.offset_moved != NULL;
+         p = added_partitions_next(coordinator, group->id, topic, p + 1)) {
+        coordinator->host.offset_moved(
+            coordinator->host.owner, &(struct offset_move){group->id, topic->name, p, 0, -1,
+                                                           .topic_id = topic->counted_id,
+                                                           OFFSET_EXPIRED});
     }
     return all;
 }
@@ -368,6 +385,9 @@ void retention_check(struct coordinator *coordinator)
 {
     struct retention *retention = &coordinator->retention;
     retention->is_check_due = true;
+    if (!retention->doubts_metadata) {
+        gaps_delete_unused(coordinator, NULL);
+    }
     coordinator_timer_start(&coordinator->timers, &retention->check, TIMER_RETENTION,
                             coordinator->now_ms +
                                 coordinator->config.offsets_retention_check_interval_ms);

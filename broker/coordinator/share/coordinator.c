@@ -10,6 +10,7 @@
 #include "base/min_max.h"
 #include "broker/coordinator/common/state_memory.h"
 #include "broker/coordinator/common/texts.h"
+#include "broker/coordinator/share/gaps.h"
 #include "protocol/records.h"
 
 struct entry {
@@ -19,7 +20,9 @@ struct entry {
     int32_t partition;
     struct share_snapshot_value value;
     size_t batch_bytes; /* as counted */
-    bool is_deleted;    /* until its tombstone is appended */
+    struct view gaps;   /* encoded, and owned; they have a record of their own */
+    bool has_new_gaps;  /* that record is to be appended */
+    bool is_deleted;    /* until its tombstone is appended; in a load, until its state is read */
     struct list_link dirty;
 };
 
@@ -62,6 +65,7 @@ static struct entry *add(struct share_coordinator *coordinator, struct view key,
     entry->topic_id = topic_id;
     entry->partition = partition;
     entry->value.snapshot_epoch = -1;
+    entry->value.start_offset = -1;
     HASH_ADD_KEYPTR(hh, coordinator->entries, entry->key.data, entry->key.length, entry);
     return entry;
 }
@@ -78,6 +82,7 @@ static void drop(struct share_coordinator *coordinator, struct entry *entry)
     }
     HASH_DEL(coordinator->entries, entry);
     coordinator_text_free(&entry->key);
+    coordinator_text_free(&entry->gaps);
     memory_free(entry->value.state_batches);
     state_recount(STATE_GROUPS, &entry->batch_bytes, 0);
     state_free(entry);
@@ -107,13 +112,35 @@ static void count_batches(struct entry *entry)
                   (size_t)entry->value.state_batches_count * sizeof *entry->value.state_batches);
 }
 
+/* After a compaction, the gaps may precede their state. */
+static void replay_gaps(struct share_coordinator *coordinator, const struct gap_key *key,
+                        struct view value)
+{
+    coordinator->scratch.length = 0;
+    share_key_write(&coordinator->scratch, key->group_id, key->topic_id, key->partition);
+    struct entry *entry = find(coordinator, buffer_view(&coordinator->scratch));
+    if (entry == NULL) {
+        entry = add(coordinator, buffer_view(&coordinator->scratch), key->topic_id, key->partition);
+        entry->is_deleted = true;
+    }
+    coordinator_text_free(&entry->gaps);
+    entry->gaps = coordinator_text_copy(value);
+    if (entry->is_deleted && value.data == NULL) {
+        drop(coordinator, entry);
+    }
+}
+
 void share_coordinator_replay(struct share_coordinator *coordinator, struct view key,
                               struct view value)
 {
     assert(coordinator->appended_id == 0 && list_is_empty(&coordinator->dirty));
     struct share_snapshot_key fields;
     struct share_snapshot_value state;
+    struct gap_key gap_key;
     if (!share_key_read(key, &fields)) {
+        if (gap_key_read(key, &gap_key)) {
+            replay_gaps(coordinator, &gap_key, value);
+        }
         return;
     }
     struct entry *entry = find(coordinator, key);
@@ -123,6 +150,7 @@ void share_coordinator_replay(struct share_coordinator *coordinator, struct view
         entry = entry != NULL ? entry : add(coordinator, key, fields.topic_id, fields.partition);
         memory_free(entry->value.state_batches);
         entry->value = state;
+        entry->is_deleted = false;
         count_batches(entry);
     }
 }
@@ -179,11 +207,71 @@ static void check(const struct share_coordinator *coordinator, const struct entr
     }
 }
 
-static void initialize(struct entry *entry, const struct share_operation *operation)
+static struct gap_key gap_key_of(const struct entry *entry)
+{
+    struct share_snapshot_key key;
+    bool is_read = share_key_read(entry->key, &key);
+    assert(is_read);
+    (void)is_read;
+    return (struct gap_key){key.group_id, key.topic_id, key.partition};
+}
+
+/* Takes the account. Its actors may be views of the entry's former bytes. */
+static void set_gaps(struct entry *entry, struct gaps *account)
+{
+    struct buffer bytes = {0};
+    gaps_limit(account, SHARE_MAX_GAPS);
+    gaps_write(&bytes, account);
+    gaps_free(account);
+    if (!view_equal(buffer_view(&bytes), entry->gaps.length > 0 ? entry->gaps : VIEW_EMPTY)) {
+        coordinator_text_free(&entry->gaps);
+        entry->gaps = coordinator_text_copy(bytes.length > 0 ? buffer_view(&bytes) : VIEW_NULL);
+        entry->has_new_gaps = true;
+    }
+    buffer_free(&bytes);
+}
+
+/* Takes the new gaps. A repeated write adds nothing. */
+static void add_gaps(const struct share_coordinator *coordinator, struct entry *entry,
+                     struct gaps *found)
+{
+    const struct share_host *host = &coordinator->host;
+    struct gaps account = {0};
+    if (found->count > 0 && host->gap_found != NULL && gaps_read(entry->gaps, &account)) {
+        const struct gap_key key = gap_key_of(entry);
+        for (struct GAP *gap = found->items; gap < found->items + found->count; gap++) {
+            gap->others = 0;
+            int64_t added = gaps_add(&account, *gap);
+            if (added > 0) {
+                host->gap_found(host->owner, &key, gap, added);
+            }
+        }
+        set_gaps(entry, &account);
+    }
+    gaps_free(found);
+}
+
+static void remove_gaps(struct entry *entry, unsigned causes, int64_t first)
+{
+    struct gaps account = {0};
+    if (entry->gaps.length > 0 && gaps_read(entry->gaps, &account)) {
+        gaps_remove(&account, causes, first, INT64_MAX);
+        set_gaps(entry, &account);
+    }
+}
+
+static void initialize(const struct share_coordinator *coordinator, struct entry *entry,
+                       const struct share_operation *operation, int64_t now_ms)
 {
     struct share_snapshot_value *value = &entry->value;
     if (entry->is_deleted) {
         memset(&value->outcomes, 0, sizeof value->outcomes);
+        remove_gaps(entry, GAPS_ALL, 0);
+    } else if (operation->start_offset >= 0) {
+        struct gaps found = {0};
+        share_gaps_of_reset(value, operation->start_offset, operation->actor, now_ms, &found);
+        remove_gaps(entry, GAPS_ALL & ~GAPS_OF_DELETIONS, operation->start_offset);
+        add_gaps(coordinator, entry, &found);
     }
     entry->is_deleted = false;
     value->state_epoch = operation->state_epoch;
@@ -234,6 +322,16 @@ static void read_state(const struct entry *entry, struct share_operation *operat
     operation->delivery_complete_count = value->delivery_complete_count;
     SHARE_OUTCOMES_COPY(operation->outcomes, value->outcomes);
     operation->batch_count = 0;
+    operation->gaps = VIEW_NULL;
+    if (operation->includes_gaps && entry != NULL && entry->gaps.length > 0) {
+        uint8_t *copy = arena_take(operation->arena, entry->gaps.length, 1);
+        if (copy == NULL) {
+            fail(operation, KAFKA_INVALID_REQUEST, "The gaps are too many; read fewer partitions.");
+            return;
+        }
+        operation->gaps =
+            (struct view){memcpy(copy, entry->gaps.data, entry->gaps.length), entry->gaps.length};
+    }
     if (operation->api == API_READ_SHARE_GROUP_STATE && value->state_batches_count > 0) {
         size_t count = (size_t)value->state_batches_count;
         operation->batches = arena_take(operation->arena, count, sizeof *operation->batches);
@@ -292,6 +390,7 @@ static void check_lost_tails(struct share_coordinator *coordinator, struct entry
     struct share_snapshot_key key;
     if (end > tail.end_offset && share_key_read(entry->key, &key)) {
         truncate_state(value, tail.end_offset);
+        remove_gaps(entry, GAPS_ALL, tail.end_offset);
         coordinator->host.rewound(coordinator->host.owner, &key, end, tail.end_offset);
     }
     value->lost_tail_epoch = tail.epoch;
@@ -316,6 +415,21 @@ void share_coordinator_rewind(struct share_coordinator *coordinator, int64_t now
                          lost_tail_of(coordinator, coordinator->next_rewound), now_ms);
         coordinator->next_rewound = coordinator->next_rewound->hh.next;
     }
+}
+
+/* The leader loads the state again, as after a lost tail. */
+static void replay_records(struct share_coordinator *coordinator, struct entry *entry,
+                           const struct share_operation *operation, int64_t now_ms)
+{
+    struct gaps account = {0};
+    if (gaps_read(entry->gaps, &account) &&
+        share_gaps_replay(&entry->value, &account, operation->replay_first,
+                          operation->replay_end)) {
+        truncate_state(&entry->value, INT64_MAX);
+        set_gaps(entry, &account);
+        stamp(coordinator, entry, now_ms);
+    }
+    gaps_free(&account);
 }
 
 static void run(struct share_coordinator *coordinator, struct share_operation *operation,
@@ -343,10 +457,13 @@ static void run(struct share_coordinator *coordinator, struct share_operation *o
     if (operation->api == API_INITIALIZE_SHARE_GROUP_STATE) {
         entry = known != NULL ? known
                               : add(coordinator, key, operation->topic_id, operation->partition);
-        initialize(entry, operation);
+        initialize(coordinator, entry, operation, now_ms);
         entry->value.lost_tail_epoch = lost_tail_of(coordinator, entry).epoch;
         stamp(coordinator, entry, now_ms);
     } else if (operation->api == API_READ_SHARE_GROUP_STATE_SUMMARY) {
+        if (entry != NULL && operation->replay_first < operation->replay_end) {
+            replay_records(coordinator, entry, operation, now_ms);
+        }
         read_state(entry, operation);
     } else if (entry == NULL) {
         assert(operation->api == API_DELETE_SHARE_GROUP_STATE);
@@ -355,7 +472,11 @@ static void run(struct share_coordinator *coordinator, struct share_operation *o
         mark_dirty(coordinator, entry);
     } else if (operation->api == API_WRITE_SHARE_GROUP_STATE) {
         write_state(&entry->value, operation);
+        struct gaps found = {0};
         if (operation->error == KAFKA_NONE) {
+            if (gaps_read(operation->gaps, &found)) {
+                add_gaps(coordinator, entry, &found);
+            }
             stamp(coordinator, entry, now_ms);
         }
     } else {
@@ -387,31 +508,61 @@ void share_coordinator_request(struct share_coordinator *coordinator,
     }
 }
 
+/* Ends a record whose key and value were appended to `bytes` from `key_at` and `value_at` on. */
+static void add_lengths(struct buffer *list, const struct buffer *bytes, size_t key_at,
+                        size_t value_at)
+{
+    const struct coordinator_record lengths = {.key.length = value_at - key_at,
+                                               .value.length = bytes->length - value_at};
+    buffer_append(list, &lengths, sizeof lengths);
+}
+
+/* A state and its gaps change in one batch. Returns whether the gaps have a record. */
+static bool encode_entry(struct share_coordinator *coordinator, const struct entry *entry,
+                         struct buffer *list)
+{
+    struct buffer *bytes = &coordinator->scratch;
+    size_t key_at = bytes->length;
+    buffer_append(bytes, entry->key.data, entry->key.length);
+    if (!entry->is_deleted) {
+        share_value_write(bytes, &entry->value);
+    }
+    add_lengths(list, bytes, key_at, key_at + entry->key.length);
+    if (!(entry->has_new_gaps || (entry->is_deleted && entry->gaps.length > 0)) ||
+        !coordinator->host.stores_gaps(coordinator->host.owner)) {
+        return false;
+    }
+    const struct gap_key key = gap_key_of(entry);
+    key_at = bytes->length;
+    gap_key_write(bytes, &key);
+    size_t value_at = bytes->length;
+    if (!entry->is_deleted && entry->gaps.length > 0) {
+        buffer_append(bytes, entry->gaps.data, entry->gaps.length);
+    }
+    add_lengths(list, bytes, key_at, value_at);
+    return true;
+}
+
 /* Appends one batch with as many dirty entries as fit, and at least one. */
 static void append_batch(struct share_coordinator *coordinator)
 {
     assert(!list_is_empty(&coordinator->dirty));
     size_t limit = coordinator->host.max_batch_bytes(coordinator->host.owner);
-    size_t size = BATCH_HEADER_BYTES;
     struct buffer *bytes = &coordinator->scratch;
     struct buffer list = {0};
     struct list_link *link;
     bytes->length = 0;
     while ((link = list_first(&coordinator->dirty)) != NULL) {
         struct entry *entry = container_of(link, struct entry, dirty);
-        size_t before = bytes->length;
-        buffer_append(bytes, entry->key.data, entry->key.length);
-        if (!entry->is_deleted) {
-            share_value_write(bytes, &entry->value);
-        }
-        size += bytes->length - before + COORDINATOR_RECORD_OVERHEAD_BYTES;
-        if (size > limit && list.length > 0) {
+        size_t listed = list.length;
+        bool has_stored_gaps = encode_entry(coordinator, entry, &list);
+        size_t overhead =
+            list.length / sizeof(struct coordinator_record) * COORDINATOR_RECORD_OVERHEAD_BYTES;
+        if (BATCH_HEADER_BYTES + bytes->length + overhead > limit && listed > 0) {
+            list.length = listed;
             break;
         }
-        const struct coordinator_record lengths = {.key.length = entry->key.length,
-                                                   .value.length =
-                                                       bytes->length - before - entry->key.length};
-        buffer_append(&list, &lengths, sizeof lengths);
+        entry->has_new_gaps &= !has_stored_gaps;
         list_remove(link);
         if (entry->is_deleted) {
             drop(coordinator, entry);

@@ -12,6 +12,7 @@
 #include "broker/metadata/lost_tails.h"
 #include "messages/api_keys.h"
 #include "messages/errors.h"
+#include "protocol/gaps.h"
 
 struct share_coordinator;
 
@@ -26,6 +27,11 @@ struct share_operation {
     int64_t start_offset;
     int32_t delivery_complete_count;
     struct share_outcomes outcomes;
+    struct view gaps;   /* encoded: the new ones of a write, or all in a summary */
+    struct view actor;  /* of an initialization that is a reset */
+    bool includes_gaps; /* of a summary, like the next two */
+    int64_t replay_first;
+    int64_t replay_end;
     struct SHARE_STATE_BATCH *batches;
     int32_t batch_count;
     struct lost_tail *tails; /* of a read: those that the leader knows, oldest first */
@@ -63,6 +69,10 @@ struct share_host {
                                   int32_t valid_epoch);
     /* A lost tail has moved a share partition back. */
     void (*rewound)(void *owner, const struct share_snapshot_key *key, int64_t from, int64_t to);
+    /* `added` offsets of the gap are new. Null: no gaps are kept. */
+    void (*gap_found)(void *owner, const struct gap_key *key, const struct GAP *gap, int64_t added);
+    /* Whether the format level has the records of gaps. Until then they are only in memory. */
+    bool (*stores_gaps)(void *owner);
 };
 
 /* A coordinator without any state. */

@@ -162,6 +162,13 @@ static void set_state(struct share_partition *partition, struct share_run *run,
     }
 }
 
+static void add_gap(struct share_partition *partition, const struct share_run *run,
+                    enum gap_cause cause)
+{
+    const struct share_gap gap = {run->first, run->last + 1, run->version, cause};
+    buffer_append(&partition->gaps, &gap, sizeof gap);
+}
+
 /* Every record ends here, once. Offsets without a record do not. */
 static void finish(struct share_partition *partition, struct share_run *run,
                    enum share_outcome outcome)
@@ -177,6 +184,12 @@ static void finish(struct share_partition *partition, struct share_run *run,
     } else {
         set_state(partition, run, SHARE_ARCHIVED);
         run->is_skipped = outcome == SHARE_OUTCOME_SKIPPED;
+        if (outcome != SHARE_OUTCOME_REJECTED) {
+            add_gap(partition, run,
+                    has_failed        ? GAP_GIVEN_UP
+                    : run->is_skipped ? GAP_SKIPPED
+                                      : GAP_DELETED);
+        }
     }
 }
 
@@ -251,6 +264,7 @@ void share_partition_free(struct share_partition *partition)
     partition->counters->locked -= (uint64_t)partition->locked_count;
     share_partition_configure(partition, SHARE_ORDER_NONE, false);
     free(partition->runs);
+    buffer_free(&partition->gaps);
     *partition = (struct share_partition){.counters = partition->counters};
 }
 
@@ -508,6 +522,20 @@ void share_partition_archive(struct share_partition *partition, int64_t first, i
     settle(partition);
 }
 
+void share_partition_drop_letters(struct share_partition *partition)
+{
+    for (struct share_run *run = partition->runs; run->last < ENDLESS; run++) {
+        bool is_given_up = run->state == SHARE_ARCHIVING && !run->is_rejected;
+        if (run->state == SHARE_ARCHIVING) {
+            set_state(partition, run, SHARE_ARCHIVED);
+        }
+        if (is_given_up) {
+            add_gap(partition, run, GAP_GIVEN_UP);
+        }
+    }
+    settle(partition);
+}
+
 /* The state of one acquisition. */
 struct taking {
     struct share_acquisition *acquisition;
@@ -753,6 +781,13 @@ void share_partition_written(struct share_partition *partition, uint64_t version
 {
     assert(version > partition->durable_version && version <= partition->version);
     partition->durable_version = version;
+    struct share_gap *gaps = (void *)partition->gaps.data;
+    size_t kept = 0;
+    for (size_t i = 0; i < partition->gaps.length / sizeof *gaps; i++) {
+        gaps[kept] = gaps[i];
+        kept += gaps[i].version > version;
+    }
+    partition->gaps.length = kept * sizeof *gaps;
     if (partition->window != NULL) {
         share_window_refresh(partition->window, version);
     }

@@ -12,6 +12,7 @@
 #include "messages/errors.h"
 #include "messages/share_acknowledge.h"
 #include "messages/share_fetch.h"
+#include "protocol/gaps.h"
 
 #define SHARE_ACKNOWLEDGEMENT share_acknowledge_request_acknowledgement_batch
 #define SHARE_ACQUIRED_RANGE share_fetch_response_acquired_records
@@ -58,11 +59,20 @@ struct share_run {
     bool is_skipped;   /* SHARE_ARCHIVED: by an operator, so a member may still acknowledge it */
 };
 
+/* Records that ended without their work being done, and without a dead letter. */
+struct share_gap {
+    int64_t first;
+    int64_t end;
+    uint64_t version;     /* that stores it */
+    enum gap_cause cause; /* GAP_DELETED stands for each kind of deletion */
+};
+
 /* The host may read all fields, and may change `settings` between calls. */
 struct share_partition {
     struct share_settings settings;
     struct share_counters *counters;
     struct share_outcomes outcomes; /* they are stored with each write */
+    struct buffer gaps;             /* struct share_gap: those that are not durable yet */
     struct share_window *window;    /* null without an order or a filter */
     /* From the start offset on, without holes. The last run is available and has no end. */
     struct share_run *runs;
@@ -205,6 +215,9 @@ const struct share_run *share_partition_dead_letters(const struct share_partitio
 
 /* The dead letters of the offsets [first, last] are written. */
 void share_partition_archive(struct share_partition *partition, int64_t first, int64_t last);
+
+/* The group no longer wants dead letters, so the records that wait for one are dropped. */
+void share_partition_drop_letters(struct share_partition *partition);
 
 /* The start offset: all records below it are complete. */
 static inline int64_t share_partition_start_offset(const struct share_partition *partition)

@@ -118,6 +118,18 @@ void consumption_committed(const struct consumption_source *source, int64_t prev
     finish(source, &event);
 }
 
+void consumption_missed(const struct consumption_source *source, const struct GAP *gap)
+{
+    struct consumption_source with_cause = *source;
+    struct buffer cause = {0};
+    struct buffer event = {0};
+    add_string(&cause, ",\"cause\":", view_text(gap_cause_name(gap->cause)));
+    with_cause.client = buffer_view(&cause);
+    add_range(&with_cause, &event, (struct range){"missed", gap->first, gap->end - 1});
+    finish(source, &event);
+    buffer_free(&cause);
+}
+
 void consumption_acknowledged(const struct consumption_source *source, int64_t start_offset,
                               const struct SHARE_ACKNOWLEDGEMENT *batches, int32_t count)
 {

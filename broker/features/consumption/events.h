@@ -5,6 +5,7 @@
 
 #include "broker/coordinator/share/partition.h"
 #include "broker/request/request.h"
+#include "protocol/gaps.h"
 
 struct topic_image;
 
@@ -25,6 +26,9 @@ void consumption_describe_client(const struct request *request, struct buffer *o
 /* The committed offset has changed. `previous` is negative if the group had none. */
 void consumption_committed(const struct consumption_source *source, int64_t previous,
                            int64_t offset);
+
+/* The group has missed the records of this gap. */
+void consumption_missed(const struct consumption_source *source, const struct GAP *gap);
 
 /* A share partition with that start offset has applied these valid batches. */
 void consumption_acknowledged(const struct consumption_source *source, int64_t start_offset,

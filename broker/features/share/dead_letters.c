@@ -370,7 +370,7 @@ static void attempt(struct dead_letters *job)
     /* The group no longer wants dead letters, or an earlier leader had newer metadata. */
     if (topic_name(leader).length == 0) {
         if (metadata_barrier_pass(leader->shard, &job->barrier)) {
-            share_partition_archive(&leader->machine, 0, INT64_MAX);
+            share_partition_drop_letters(&leader->machine);
             finish(job);
         } else {
             job->retry.run = attempt_due;

@@ -260,6 +260,27 @@ static void call_done(struct share_state_call *call, const void *response)
     share_leader_changed(leader);
 }
 
+/* The gaps that are not durable yet, with the causes of their deletions. */
+static struct view encode_gaps(struct share_leader *leader)
+{
+    const struct share_gap *pending = (void *)leader->machine.gaps.data;
+    struct gaps gaps = {0};
+    struct buffer bytes = {0};
+    for (size_t i = 0; i < leader->machine.gaps.length / sizeof *pending; i++) {
+        const struct share_gap *gap = &pending[i];
+        if (gap->cause == GAP_DELETED) {
+            const struct deletions deletions = replica_deletions(share_leader_partition(leader));
+            gaps_add_deleted(&gaps, &deletions, gap->first, gap->end, clock_wall_ms());
+        } else {
+            gaps_add(&gaps,
+                     (struct GAP){gap->first, gap->end, clock_wall_ms(), (int8_t)gap->cause});
+        }
+    }
+    gaps_write(&bytes, &gaps);
+    gaps_free(&gaps);
+    return buffer_move_to_arena(&bytes, &leader->arena);
+}
+
 static void start_call(struct share_leader *leader, enum api_key api)
 {
     assert(!leader->is_calling && leader->state != SHARE_LEADER_CLOSED);
@@ -286,6 +307,7 @@ static void start_call(struct share_leader *leader, enum api_key api)
         operation.batch_count = (int32_t)(batches.length / sizeof *operation.batches);
         operation.start_offset = share_partition_start_offset(machine);
         operation.outcomes = machine->outcomes;
+        operation.gaps = machine->gaps.length > 0 ? encode_gaps(leader) : VIEW_NULL;
         operation.delivery_complete_count =
             machine->complete_count < INT32_MAX ? (int32_t)machine->complete_count : INT32_MAX;
         buffer_free(&batches);

@@ -47,6 +47,11 @@ static const struct binding bindings[] = {
     BIND("startOffset", start_offset, sizeof(int64_t), false),
     BIND("deliveryCompleteCount", delivery_complete_count, sizeof(int32_t), false),
     BIND("outcomes", outcomes, sizeof(struct share_outcomes), false),
+    BIND("gaps", gaps, sizeof(struct view), false),
+    BIND("actor", actor, sizeof(struct view), false),
+    BIND("includesGaps", includes_gaps, sizeof(bool), false),
+    BIND("replayFirst", replay_first, sizeof(int64_t), false),
+    BIND("replayEnd", replay_end, sizeof(int64_t), false),
     BIND("stateBatches", batches, ARRAY_BYTES, false),
     BIND("lostTails", tails, ARRAY_BYTES, false),
 };

@@ -1,7 +1,24 @@
-/* Metrics of the consumption archive. */
+/* Metrics of the consumption archive, and of the records that groups have missed. */
 #include "broker/http/metrics/render.h"
 
 #include <assert.h>
+
+static void render_gaps(struct exposition *out, const struct snapshot *snapshot)
+{
+    struct buffer labels = {0};
+    metric_family(out, "ottla_group_missed_records_total", METRIC_COUNTER,
+                  "Offsets that this node's coordinators have added to the gaps of groups.");
+    for (int cause = 0; cause < GAP_CAUSES; cause++) {
+        uint64_t count = 0;
+        for (int i = 0; i < snapshot->shard_count; i++) {
+            count += snapshot->shards[i].counters.missed_records[cause];
+        }
+        labels.length = 0;
+        metric_label(&labels, "cause", view_text(gap_cause_name(cause)));
+        metric_sample(out, buffer_view(&labels), (int64_t)count);
+    }
+    buffer_free(&labels);
+}
 
 void render_consumption(struct exposition *out, const struct snapshot *snapshot)
 {
@@ -20,4 +37,5 @@ void render_consumption(struct exposition *out, const struct snapshot *snapshot)
                    "Events that were dropped because their queue was full.");
     metric_gauge(out, "ottla_consumption_events_pending", (double)(events - written - dropped),
                  "Events that wait to be written.");
+    render_gaps(out, snapshot);
 }

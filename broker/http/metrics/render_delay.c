@@ -10,7 +10,7 @@ static void render_waiting(struct exposition *out, const struct topic_sample *to
         waiting += topic->partitions[p].delayed_records;
     }
     assert(waiting >= 0);
-    if (waiting > 0 || topic_image_settings(topic->image)->delays_delivery) {
+    if (waiting > 0 || topic_image_settings(topic->image)->expects_delays) {
         metric_sample(out, topic->label, waiting);
     }
 }

@@ -47,6 +47,7 @@ struct client_activity {
     uint64_t reset_ms;                 /* monotonic: of that commit */
     bool uses_legacy;
     bool has_produced;
+    bool is_blocked; /* a retried error of a write may be noted for it (failures.h) */
     bool is_past_bootstrap;
 };
 

@@ -138,9 +138,11 @@ static void keep(struct connection *connection)
     }
 }
 
+/* One that has yet to log in is counted later, for its user. */
 static void count_rates(struct connection *connection)
 {
-    if (is_listed(connection) && connection->activity.requests > 0) {
+    bool awaits_login = !connection->closed && list_contains(&connection->unauthenticated.link);
+    if (is_listed(connection) && connection->activity.requests > 0 && !awaits_login) {
         const struct client_entry entry = entry_of(connection);
         client_rates_add(connection->shard->broker->client_rates, &entry,
                          connection->activity.counted);

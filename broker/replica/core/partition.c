@@ -24,6 +24,7 @@
 #include "broker/replica/producers/past_producers.h"
 #include "broker/replica/producers/switched.h"
 #include "broker/replica/core/proposals.h"
+#include "broker/replica/read/deletions.h"
 #include "broker/replica/space/full_disk.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
@@ -94,6 +95,7 @@ void partition_free(struct partition *partition)
     id_ranges_free(&partition->past_producers);
     free(partition->ages);
     free(partition->readers);
+    buffer_free(&partition->deletions);
     free(partition->hold);
     free(partition);
 }
@@ -581,6 +583,7 @@ static enum status append_to_log(struct partition *partition, struct slice batch
                                                      group->machine != NULL);
     enum status status = partition_log_append(partition->log, batch, now_ms);
     partition->group->written_bytes += batch.length;
+    group->shard->counters.appended_bytes += batch.length;
     written_add(partition, batch.length);
     if (status != STATUS_OK) {
         return status;
@@ -658,6 +661,9 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
     if (header.base_sequence >= 0) {
         past_producers_add(partition, header.producer_id);
     }
+    if (batch_has(&header, BATCH_CONTROL)) {
+        deletions_note_marker(partition);
+    }
     bool is_there = header.base_offset < partition_log_end(partition->log);
     if (is_there && !planted(PLANT_APPLIED_TWICE)) {
         return skip_batch(partition, &header, now_ms);
@@ -702,6 +708,7 @@ enum status partition_apply(struct partition *partition, enum payload_kind kind,
         if (planted(PLANT_DELETION_NOT_FOLLOWED) && !partition->group->leads) {
             return STATUS_OK;
         }
+        deletions_note(partition, offset, GAP_DELETE_RECORDS);
         enum status status = partition_log_delete_records(partition->log, offset);
         partition_wake(partition);
         /* After a restart the log may end below a start that its checkpoint does not know yet. */

@@ -36,6 +36,7 @@ struct partition {
     struct tier_log *tiers;      /* tiering/tier_log.h; null as a rule */
     struct age_cache *ages;      /* read/record_age.c; null until a group lags */
     struct readers *readers;     /* read/readers.c; null before the first Fetch */
+    struct buffer deletions;     /* read/deletions.h; empty as a rule */
     struct retention_hold *hold; /* retention/hold.h; null as a rule */
     struct partition *next_log;  /* the next log of the delay store, the tier log, or null */
     uint64_t recent_bytes;       /* appended since replicas_take_written */

@@ -14,6 +14,7 @@
 #include "broker/replica/dirs/dir_names.h"
 #include "broker/replica/jobs/jobs.h"
 #include "broker/replica/producers/past_producers.h"
+#include "broker/replica/read/deletions.h"
 #include "broker/replica/tiering/tier_log.h"
 #include "io/clock.h"
 #include "protocol/records.h"
@@ -278,6 +279,7 @@ enum status topic_log_open(struct partition *partition, const struct checkpoint 
     log_epochs_free(&epochs);
     if (status == STATUS_OK && partition->log != NULL) {
         past_producers_open(partition, known, unlisted == 0);
+        deletions_open(partition, known);
         if (known != NULL) {
             arrivals_adopt(partition->log, buffer_view(&known->arrivals));
         } else if (unlisted != 0) {
@@ -327,6 +329,8 @@ static struct checkpoint_partition checkpoint_of(const struct partition *partiti
     id_ranges_encode(&partition->past_producers, &made.past_producers);
     struct view arrivals = arrivals_of(partition->log);
     buffer_append(&made.arrivals, arrivals.data, arrivals.length);
+    buffer_append(&made.deletions, buffer_view(&partition->deletions).data,
+                  partition->deletions.length);
     return made;
 }
 

@@ -32,7 +32,8 @@ struct producer_answer switched_check_producer(struct partition *partition,
     copy.producer_id += MIRROR_PRODUCER_ID_BASE;
     struct producer_answer copied = producer_state_check(state, &copy);
     /* Delayed records take sequences too, and are copied without them. */
-    bool continues_copy = !topic_image_settings(partition->group->topic)->delays_delivery &&
+    bool continues_copy = !topic_image_settings(partition->group->topic)->expects_delays &&
+                          partition->delay == NULL &&
                           producer_state_position(state, batch->producer_id).epoch < 0 &&
                           producer_state_position(state, copy.producer_id).epoch >= 0;
     return copied.verdict == PRODUCER_DUPLICATE || continues_copy ? copied : own;

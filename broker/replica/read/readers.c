@@ -4,8 +4,10 @@
  * Consumers with the same client id and host share an entry, so its position may jump back and
  * forth. Only a consumer that retries a record returns to the same offset again and again. */
 #include "base/memory.h"
+#include "broker/metadata/topic_image.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/read.h"
+#include "broker/replica/status.h"
 #include "io/clock.h"
 #include "messages/steering.h"
 #include "protocol/steering.h"
@@ -13,12 +15,19 @@
 /* Times are the starts of requests, and 0 is never. */
 struct reader {
     int64_t id;
+    uint64_t connection;       /* of its last fetch */
+    uint64_t other_connection; /* the one before that */
+    uint64_t lost_connection;  /* until it has gone on */
+    bool is_shared;            /* these two fetch in turn */
+    int64_t first_offset;      /* it has fetched everything from here to its position */
     int64_t position;
     int64_t back_offset; /* of its last fetch below its position */
     int64_t lost_offset;
     int64_t lost_end;
+    int64_t resumed_offset; /* -1: it has not gone on yet */
     uint64_t fetched_ns;
     uint64_t moved_ns;
+    uint64_t back_ns;
     uint64_t repeated_ns;
     uint64_t lost_ns;
 };
@@ -53,15 +62,29 @@ void replica_note_fetch(struct partition *partition, struct fetch_note note)
 {
     struct reader *reader = find_or_add(partition, note.reader);
     int64_t start = partition_start_offset(partition);
-    /* A single offset may be that of a transaction's marker, behind a commit. */
-    if (note.offset >= 0 && note.offset < start - 1) {
+    if (note.connection != reader->connection) {
+        reader->is_shared = note.connection == reader->other_connection;
+        reader->other_connection = reader->connection;
+        reader->connection = note.connection;
+    }
+    if (note.offset >= 0 && note.offset < start) {
         reader->lost_offset = note.offset;
         reader->lost_end = start;
         reader->lost_ns = note.started_ns;
+        reader->lost_connection = note.connection;
+        reader->resumed_offset = -1;
+    } else if (note.offset >= 0 && note.connection == reader->lost_connection) {
+        reader->resumed_offset = note.offset;
+        reader->lost_connection = 0;
+    }
+    if (note.offset > reader->position || note.offset < reader->first_offset) {
+        reader->first_offset = note.offset;
     }
     if (note.offset < reader->position && note.started_ns != reader->fetched_ns) {
         if (note.offset == reader->back_offset) {
             reader->repeated_ns = note.started_ns;
+        } else {
+            reader->back_ns = note.started_ns;
         }
         reader->back_offset = note.offset;
     }
@@ -82,6 +105,14 @@ void replica_describe_readers(const struct partition *partition,
 {
     age->log_start_offset = partition_start_offset(partition);
     age->log_end_offset = replica_end(partition, READ_UNCOMMITTED);
+    age->topic_id = partition_place(partition).topic->id;
+    const struct deletions deletions = replica_deletions(partition);
+    age->has_markers = deletions.has_markers;
+    age->deletions_count = deletions.count;
+    for (int32_t i = 0; i < deletions.count; i++) {
+        age->deletions[i] = (struct describe_ages_response_deletion){deletions.items[i].end,
+                                                                     deletions.items[i].cause};
+    }
     age->readers_count = partition->readers != NULL ? partition->readers->count : 0;
     for (int32_t i = 0; i < age->readers_count; i++) {
         const struct reader *reader = &partition->readers->items[i];
@@ -93,6 +124,11 @@ void replica_describe_readers(const struct partition *partition,
             .repeated_ms = ms_since(reader->repeated_ns),
             .lost_ms = ms_since(reader->lost_ns),
             .lost_offset = reader->lost_offset,
-            .lost_end = reader->lost_end};
+            .lost_end = reader->lost_end,
+            .fetched_ms = ms_since(reader->fetched_ns),
+            .first_offset = reader->is_shared ? -1 : reader->first_offset,
+            .resumed_offset = reader->resumed_offset,
+            .back_offset = reader->back_offset,
+            .back_ms = ms_since(reader->back_ns)};
     }
 }

@@ -17,6 +17,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/core/group_journal.h"
+#include "broker/replica/read/deletions.h"
 #include "broker/replica/recovery/group_reopen.h"
 #include "broker/replica/recovery/group_loss.h"
 #include "broker/replica/core/group_members.h"
@@ -470,6 +471,7 @@ static void advance(struct install *install)
             return;
         }
         arrivals_adopt(partition->log, wanted->arrivals);
+        deletions_note_unknown(partition, wanted->log_start);
         if (partition_log_end(partition->log) < wanted->end_offset) {
             read_more(install, partition);
             return;

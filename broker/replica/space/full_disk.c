@@ -10,6 +10,7 @@
 #include "broker/peer/peers.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/core/partition.h"
+#include "broker/replica/read/deletions.h"
 #include "messages/errors.h"
 #include "storage/space/disk_space.h"
 
@@ -189,6 +190,7 @@ bool full_disk_stops_catch_up(struct group *group, const struct install_order *o
         struct partition *partition = group_log(group, wanted->number, false);
         if (partition != NULL && partition->log != NULL && !partition->damaged) {
             int64_t end = partition_log_end(partition->log);
+            deletions_note_unknown(partition, wanted->log_start);
             enum status status = partition_log_delete_records(
                 partition->log, wanted->log_start < end ? wanted->log_start : end);
             assert(status == STATUS_OK);

@@ -8,6 +8,7 @@
 
 #include "base/min_max.h"
 #include "client/admin/configs.h"
+#include "client/admin/extensions.h"
 #include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 #include "client/admin/backups/key_placement.h"
@@ -302,6 +303,21 @@ static bool create_copy(struct interim *interim, int32_t partition_count)
     return admin_create_topic(interim->client, interim->arena, &copy);
 }
 
+/* They would go with the topic, and no copy can take them along. */
+static bool has_no_delayed_records(struct interim *interim)
+{
+    struct delayed_topics topics;
+    if (!admin_list_delayed(interim->client, interim->arena, &topics)) {
+        return false;
+    }
+    const struct delayed_topic *found = ARRAY_FIND(topics, interim->topic);
+    return (!topics.is_in_doubt && (found == NULL || found->waiting == 0)) ||
+           failure_set(client_last_failure(interim->client), FAILURE_ARGUMENT,
+                       "Topic %s %s delayed records that are not due yet. Restore under another "
+                       "name, or try again when they are delivered.",
+                       interim->topic, found != NULL ? "has" : "may have");
+}
+
 bool interim_save(struct interim *interim)
 {
     struct topic_infos topics;
@@ -318,7 +334,8 @@ bool interim_save(struct interim *interim)
     struct topic_partitions partitions = admin_partitions_of(interim->arena, topics);
     struct copier copier = {interim, .partition_count = partitions.count};
     interim->is_saved = create_copy(interim, partitions.count) &&
-                        await_ends(interim, partitions, &ends) &&
+                        await_ends(interim, partitions, &ends) && has_no_delayed_records(interim) &&
+                        await_ends(interim, partitions, &ends) && /* one may just have been due */
                         copy_records(&copier, ends, interim->copy);
     return interim->is_saved;
 }

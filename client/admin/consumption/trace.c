@@ -131,12 +131,13 @@ static bool read_event(struct scan *scan, const struct record *record)
         if (is_valid && json_integer_value(first) <= scan->trace->offset &&
             scan->trace->offset <= last) {
             add_item(scan->trace,
-                     json_pack("{sIsOsssOsIsOsOsOsOsI}", "timestamp",
+                     json_pack("{sIsOsssOsIsOsOsOsOsO*sI}", "timestamp",
                                json_integer_value(json_object_get(event, "timestamp")), "group",
                                text_in(event, "group"), "action", action, "first_offset", first,
                                "last_offset", last, "client_id", text_in(event, "client_id"),
                                "user", text_in(event, "user"), "address", text_in(event, "address"),
-                               "member_id", text_in(event, "member_id"), "sequence",
+                               "member_id", text_in(event, "member_id"), "cause",
+                               json_object_get(event, "cause"), "sequence",
                                json_integer_value(json_object_get(event, "sequence"))));
         }
     }

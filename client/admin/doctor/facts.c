@@ -46,7 +46,14 @@ static void ask_broker(struct client *client, struct arena *arena, struct broker
         bool has_dirs = admin_describe_logs(client, arena, broker->node.id, &none, &broker->dirs);
         const char *no_dirs = has_dirs ? NULL : last_failure(client, arena);
         const char *no_load = read_load(client, arena, broker);
+        const char *id = text_number(arena, broker->node.id);
+        struct resource_configs configs;
         broker->unknown = no_load != NULL ? no_load : no_dirs;
+        if (admin_describe_configs(client, arena, ADMIN_BROKER, (struct strings){&id, 1}, false,
+                                   &configs) &&
+            configs.count == 1) {
+            broker->configs = configs.items[0];
+        }
     }
 }
 
@@ -80,6 +87,24 @@ static void ask_for_quorum(struct client *client, struct arena *arena, struct cl
     int code = client_failure(client).code;
     facts->lacks_controller =
         has_time && code != KAFKA_UNSUPPORTED_VERSION && code != KAFKA_CLUSTER_AUTHORIZATION_FAILED;
+}
+
+static void ask_for_shrunk(struct client *client, struct arena *arena, struct cluster_facts *facts)
+{
+    struct strings names = {0};
+    EACH(topic, facts->topics) {
+        bool is_shrunk = false;
+        EACH(partition, topic->partitions) {
+            is_shrunk |= partition->isr.count < partition->replicas.count;
+        }
+        if (is_shrunk) {
+            strings_add(arena, &names, topic->name);
+        }
+    }
+    if (names.count > 0 &&
+        !admin_describe_configs(client, arena, ADMIN_TOPIC, names, false, &facts->shrunk)) {
+        facts->shrunk.count = 0;
+    }
 }
 
 static void ask_for_holders(struct client *client, struct arena *arena, struct cluster_facts *facts)
@@ -140,6 +165,7 @@ bool doctor_gather(struct client *client, struct arena *arena, int32_t wait_ms,
         has_dirs |= broker->dirs.count > 0;
     }
     ask_for_holders(client, arena, facts);
+    ask_for_shrunk(client, arena, facts);
     if (has_dirs && cluster.nodes.count > 1) {
         ask_for_quorum(client, arena, facts);
     }

@@ -2,6 +2,7 @@
 #ifndef OTTLA_CLIENT_ADMIN_DOCTOR_FACTS_H
 #define OTTLA_CLIENT_ADMIN_DOCTOR_FACTS_H
 
+#include "client/admin/configs.h"
 #include "client/admin/log_dirs.h"
 #include "client/admin/mirrors/mirrors.h"
 #include "client/admin/steering/open_transactions.h"
@@ -14,7 +15,8 @@ struct broker_facts {
     bool leads_elsewhere;               /* its address is that of another cluster */
     struct log_dir_infos dirs;          /* without their logs; none if they are unknown */
     struct describe_load_response load; /* with history and setup, if it has_sections */
-    const char *unknown;                /* null, or why some of these two is missing */
+    struct resource_config configs;     /* empty if they are unknown */
+    const char *unknown;                /* null, or why its directories or its load are missing */
 };
 
 struct cluster_facts {
@@ -34,6 +36,7 @@ struct cluster_facts {
     bool is_backup_partial;           /* that one */
     struct holders holders;           /* of the live findings about transactions */
     struct topic_uses waiting_topics; /* those with ottla.retention.groups */
+    struct resource_configs shrunk;   /* of the topics with replicas that are not in sync */
 };
 
 /* Fails only if the brokers or the topics cannot be listed. Each further request gets `wait_ms`. */

@@ -306,6 +306,35 @@ static void check_topics(struct exam *exam, partition_test *applies, struct find
     }
 }
 
+static void check_min_isr(struct exam *exam)
+{
+    struct strings names = {0};
+    EACH(config, exam->facts->shrunk) {
+        const struct topic_info *topic = ARRAY_FIND(exam->facts->topics, config->name);
+        const char *text = admin_config_value(config, "min.insync.replicas");
+        int32_t min_isr = 0;
+        bool is_below = false;
+        if (topic == NULL || text == NULL || !text_to_int32(text, &min_isr)) {
+            continue;
+        }
+        EACH(partition, topic->partitions) {
+            is_below |=
+                is_under_replicated(exam->facts, partition) && partition->isr.count < min_isr;
+        }
+        if (is_below && names.count < NAMED_TOPICS) {
+            strings_add(exam->arena, &names, topic->name);
+        }
+    }
+    if (names.count > 0) {
+        report(exam, SEVERITY_ERROR, "partitions",
+               text_format(exam->arena,
+                           "Topics that reject acks=all, because fewer replicas than "
+                           "min.insync.replicas are in sync, such as: %s.",
+                           strings_join(exam->arena, names, ", ")),
+               "Start the missing brokers, or lower the topic's min.insync.replicas.");
+    }
+}
+
 static void check_replication(struct exam *exam)
 {
     const struct cluster_facts *facts = exam->facts;
@@ -318,6 +347,7 @@ static void check_replication(struct exam *exam)
                                   "Start the brokers of their replicas; a majority must run. To "
                                   "see them, run: ottla topic describe TOPIC. If they are lost for "
                                   "good, run: ottla cluster recover"});
+    check_min_isr(exam);
     check_topics(exam, is_under_replicated,
                  (struct finding){SEVERITY_WARNING, "partitions",
                                   "Topics with replicas that are not in sync",
@@ -509,6 +539,57 @@ static void check_group_rules(struct exam *exam)
     exam->broker = NULL;
 }
 
+static void check_setting(struct exam *exam, const char *key)
+{
+    struct strings values = {0};
+    const char *first = NULL;
+    bool differs = false;
+    EACH(broker, exam->facts->brokers) {
+        if (ARRAY_FIND(broker->configs.entries, key) == NULL) {
+            continue;
+        }
+        const char *value = admin_config_value(&broker->configs, key);
+        value = value != NULL && value[0] != '\0' ? value : "none";
+        first = first != NULL ? first : value;
+        differs |= strcmp(value, first) != 0;
+        strings_add(exam->arena, &values,
+                    text_format(exam->arena, "%.100s on broker %d", value, broker->node.id));
+    }
+    if (differs) {
+        report(exam, SEVERITY_WARNING, "settings",
+               text_format(exam->arena, "The brokers differ in %s: %s.", key,
+                           strings_join(exam->arena, values, ", ")),
+               "Give all brokers the same value. Until then, the rule depends on the broker.");
+    }
+}
+
+/* The keys that decide which records are kept, and who may use them. */
+static void check_settings(struct exam *exam)
+{
+    static const char *const keys[] = {"allow.everyone.if.no.acl.found",
+                                       "authorizer.class.name",
+                                       "auto.create.topics.enable",
+                                       "default.replication.factor",
+                                       "delete.topic.enable",
+                                       "log.cleaner.delete.retention.ms",
+                                       "log.cleanup.policy",
+                                       "log.message.timestamp.type",
+                                       "log.retention.bytes",
+                                       "log.retention.hours",
+                                       "log.retention.minutes",
+                                       "log.retention.ms",
+                                       "message.max.bytes",
+                                       "min.insync.replicas",
+                                       "num.partitions",
+                                       "offsets.retention.minutes",
+                                       "ottla.delayed.delivery.enable",
+                                       "ottla.write.caching",
+                                       "unclean.leader.election.enable"};
+    EACH_OF(key, keys, (int)(sizeof keys / sizeof *keys)) {
+        check_setting(exam, *key);
+    }
+}
+
 struct findings doctor_examine(struct arena *arena, const struct cluster_facts *facts)
 {
     struct exam exam = {arena, facts};
@@ -536,6 +617,7 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
     check_retention(&exam);
     check_format_level(&exam);
     check_group_rules(&exam);
+    check_settings(&exam);
     if (facts->brokers.count > 1) {
         check_racks(&exam);
     }

@@ -33,6 +33,8 @@ final class Settings {
         keys.putAll(Program.SMALL);
         keys.put("ottla.legacy.versions.enable", "false");
         keys.put("ottla.group.read.added.partitions", "false");
+        keys.put("ottla.share.isolation.level", "read_uncommitted");
+        keys.put("ottla.share.retry.backoff.ms", "0");
         keys.putIfAbsent("default.replication.factor", "1"); // Kafka's defaults
         keys.putIfAbsent("log.retention.hours", "168");
         keys.putIfAbsent("offsets.retention.minutes", "10080");

@@ -93,6 +93,7 @@ void coordinator_flush(struct coordinator *coordinator)
             append(group);
         }
     }
+    gaps_flush(coordinator);
 }
 
 static void send_response(struct modern_call *call)

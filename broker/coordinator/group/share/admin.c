@@ -210,7 +210,7 @@ void share_alter_offsets(struct modern_call *call)
     }
     if (is_committed(call, group)) {
         group->share->remote_api = API_INITIALIZE_SHARE_GROUP_STATE;
-        modern_call_remote(group, API_INITIALIZE_SHARE_GROUP_STATE, &remote, NULL);
+        modern_call_remote(group, API_INITIALIZE_SHARE_GROUP_STATE, &remote, call->context.token);
         await_remote(call, group);
     }
 }

@@ -10,6 +10,7 @@
 #include "broker/replica/core/topic_logs.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/jobs/tiering/tier_retention.h"
+#include "broker/replica/read/deletions.h"
 #include "storage/arrivals.h"
 #include "storage/space/log_space.h"
 
@@ -127,8 +128,11 @@ bool disk_cuts_apply(struct replicas *replicas, const struct disk_log *log, int6
     if (partition == NULL || partition->log == NULL || must_wait(partition) ||
         partition->group->dir->data->index != log->dir || class_of(partition) != log->class ||
         offset > max_start(partition, log->class) ||
-        offset <= partition_log_start(partition->log) ||
-        partition_log_delete_records(partition->log, offset) != STATUS_OK) {
+        offset <= partition_log_start(partition->log)) {
+        return false;
+    }
+    deletions_note(partition, offset, GAP_DISK_LIMIT);
+    if (partition_log_delete_records(partition->log, offset) != STATUS_OK) {
         return false;
     }
     group_mark_dirty(partition->group); /* the checksum of its epochs has changed */

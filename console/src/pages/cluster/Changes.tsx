@@ -11,6 +11,7 @@ const ACTS: Record<string, string | undefined> = {
   OffsetCommit: "Offset reset",
   SeekGroup: "Offset reset",
   SkipShareRecord: "Record skip",
+  ReplayShareRecords: "Queue replay",
   InitProducerId: "Transaction abort",
   FindCoordinator: "Automatic topic creation",
   Metadata: "Automatic topic creation",

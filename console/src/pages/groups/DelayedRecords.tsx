@@ -32,8 +32,8 @@ export function DelayedRecords() {
       }
       empty={
         <Empty title="No delayed records are waiting">
-          To delay a record, set <code>ottla.delayed.delivery.enable</code> on its topic and produce
-          it with the header <code>ottla-delay-ms</code> or <code>ottla-deliver-at</code>.
+          To delay a record, produce it with the header <code>ottla-delay-ms</code> or{" "}
+          <code>ottla-deliver-at</code>.
         </Empty>
       }
     />

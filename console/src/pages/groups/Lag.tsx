@@ -20,6 +20,7 @@ import {
 } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href, useQueryState } from "../../lib/router";
+import { Gaps } from "./Gaps";
 import { type Sample, seriesOf } from "./lagHistory";
 import { Outcomes } from "./Outcomes";
 import { ResetDialog } from "./ResetDialog";
@@ -195,6 +196,7 @@ export function Lag({ group, samples }: { group: Group; samples: Sample[] }) {
       <HeldNotices offsets={group.offsets} />
       <Partitions group={group} />
       {group.waits_for && <Waits groupId={group.id} waits={group.waits_for} />}
+      <Gaps group={group} />
       <Outcomes group={group} />
       {samples.length > 1 && (
         <Card title="Lag over time" description="Sampled while this page is open." padded>

@@ -60,6 +60,18 @@ export interface Outcome {
   deleted: number;
 }
 
+/** A range of offsets that a group has missed. */
+export interface Gap {
+  topic: string;
+  partition: number;
+  first_offset: number;
+  last_offset: number;
+  missed: number;
+  time_ms: number;
+  cause: string;
+  by: string | null;
+}
+
 export interface Group {
   id: string;
   type: GroupType;
@@ -75,6 +87,9 @@ export interface Group {
   matched?: number;
   filtered?: number;
   waits_for?: Wait[];
+  /** Null if they are unknown. */
+  gaps?: Gap[] | null;
+  gaps_omitted?: number;
   /** False if members have more partitions than are shown. */
   complete: boolean;
 }

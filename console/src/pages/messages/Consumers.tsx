@@ -12,6 +12,7 @@ interface Consumption {
   timestamp: number;
   group: string | null;
   action: string;
+  cause?: string;
   first_offset: number | null;
   client_id: string | null;
   user: string | null;
@@ -57,7 +58,7 @@ function Item({ event }: { event: Consumption }) {
       {group !== null && <a href={href(path`/groups/${group}`)}>{group}</a>} {action} at{" "}
       {formatTime(timestamp)}
       <div class="muted">
-        {[client_id, user, address].filter(Boolean).join(", ") || "unknown client"}
+        {[event.cause, client_id, user, address].filter(Boolean).join(", ") || "unknown client"}
         {event.first_offset === null &&
           ". This is the group's first commit, so it may have started after this record."}
       </div>

@@ -13,6 +13,7 @@
 #include "broker/replica/delay/delay_store.h"
 #include "io/clock.h"
 #include "protocol/control.h"
+#include "protocol/record_delay.h"
 #include "protocol/records.h"
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/losses/lost_records.h"
@@ -30,6 +31,7 @@ struct model_record {
     int copies;
     bool is_delayed;
     bool is_relative;
+    bool is_overdue; /* its time had passed when it arrived, so it was appended as usual */
 };
 
 struct copy {
@@ -103,12 +105,13 @@ void delay_model_acknowledged(uint32_t first_serial, uint32_t count, int64_t bas
         const struct model_record *record = &records[first_serial + i];
         world_require(record->copies > 0, "record %u is acknowledged but not committed",
                       first_serial + i);
+        bool waits = record->is_delayed && !record->is_overdue;
         world_require(record->is_delayed || record->offset == base_offset + i ||
                           delay_model_trims(),
                       "record %u is at offset %" PRId64 ", but its batch is said to start at "
                       "%" PRId64,
                       first_serial + i, record->offset, base_offset);
-        is_all_delayed = is_all_delayed && record->is_delayed;
+        is_all_delayed = is_all_delayed && waits;
     }
     world_require(!is_all_delayed || base_offset == -1, "delayed records get an offset");
 }
@@ -134,6 +137,8 @@ static void each_record(struct view batch, void (*each)(const struct batch_heade
         world_require(serial < record_count &&
                           record.header_count == (records[serial].is_delayed ? 1 : 0),
                       "record %u has changed", serial);
+        world_require(header.producer_id >= 0 || !record_delay_of(&record).is_relative,
+                      "record %u is delivered with its relative delay", serial);
         each(&header, serial, record.offset);
     }
     buffer_free(&scratch);
@@ -157,6 +162,11 @@ static void check_time(const struct batch_header *header, uint32_t serial, int64
 {
     const struct copy *copy = waiting_copy(serial);
     (void)offset;
+    if (records[serial].is_delayed && header->producer_id >= 0) {
+        world_require(!records[serial].is_relative && records[serial].time_ms <= clock_wall_ms(),
+                      "record %u is appended before its time", serial);
+        return;
+    }
     world_require(!records[serial].is_delayed || header->max_timestamp == clock_wall_ms(),
                   "record %u does not have the time of its delivery", serial);
     world_require(copy == NULL || copy->due_ms <= clock_wall_ms() || delay_model_trims(),
@@ -191,7 +201,8 @@ static void accepted(const struct batch_header *header, uint32_t serial, int64_t
 
 static void appeared(const struct batch_header *header, uint32_t serial, int64_t offset)
 {
-    if (!records[serial].is_delayed) {
+    if (!records[serial].is_delayed || header->producer_id >= 0) {
+        records[serial].is_overdue = records[serial].is_delayed;
         count_copy(serial);
         records[serial].offset = offset;
         return;

@@ -21,8 +21,8 @@ bool delay_model_trims(void);
 /* Whether lost records have ended the model, so that it requires nothing more. */
 bool delay_model_is_void(void);
 
-/* Whether the brokers have announced that the topic may have lost its tail. Of two batches that were
- * not committed, one of its logs may then have the second, while another lacks the first. */
+/* Whether the brokers have announced that the topic may have lost its tail. Of two batches that
+ * were not committed, one of its logs may then have the second, while another lacks the first. */
 bool delay_model_has_lost_tail(void);
 
 /* The wall clock of a node that has had no clock fault. */

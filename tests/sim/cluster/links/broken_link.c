@@ -96,11 +96,10 @@ static void observe(const struct client_view *expected)
         world_require(view.broker_count == cluster_broker_count(), "node %d lists %d brokers", node,
                       view.broker_count);
         for (int i = 0; i < MODEL_PARTITIONS; i++) {
-            world_require(view.leaders[i] == expected->leaders[i] &&
-                              view.epochs[i] == expected->epochs[i],
-                          "node %d names leader %d in epoch %d for partition %d, not %d in %d",
-                          node, view.leaders[i], view.epochs[i], i, expected->leaders[i],
-                          expected->epochs[i]);
+            world_require(
+                view.leaders[i] == expected->leaders[i] && view.epochs[i] == expected->epochs[i],
+                "node %d names leader %d in epoch %d for partition %d, not %d in %d", node,
+                view.leaders[i], view.epochs[i], i, expected->leaders[i], expected->epochs[i]);
         }
     }
     for (int i = 0; i < MODEL_PARTITIONS; i++) {

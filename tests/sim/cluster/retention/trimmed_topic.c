@@ -9,6 +9,7 @@
 #include "broker/metadata/cluster_image.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/disk_cuts.h"
 #include "broker/replica/read.h"
 #include "messages/create_topics.h"
 #include "messages/errors.h"
@@ -20,6 +21,7 @@
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/clients.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/retention/missed_records.h"
 #include "tests/sim/cluster/transactions/ledger.h"
 #include "tests/sim/cluster/world.h"
 
@@ -36,6 +38,7 @@ static struct {
     int64_t end_offset; /* the highest of any replica so far */
     int64_t last_end;   /* that a leader had; less after a loss */
     int64_t max_start;
+    int64_t max_cut;
     int64_t sent[GROUPS];
     int group;           /* of the commit in flight */
     uint64_t keep_ns;    /* when the topic is to become kept; 0: it is not */
@@ -48,6 +51,17 @@ int64_t __real_cluster_image_number(const struct cluster_image *image, const str
                                     enum config_key key);
 int64_t __wrap_cluster_image_number(const struct cluster_image *image, const struct config *config,
                                     enum config_key key);
+
+bool __real_disk_cuts_apply(struct replicas *replicas, const struct disk_log *log, int64_t offset);
+bool __wrap_disk_cuts_apply(struct replicas *replicas, const struct disk_log *log, int64_t offset);
+
+/* A node may fail before the next look at its log. */
+bool __wrap_disk_cuts_apply(struct replicas *replicas, const struct disk_log *log, int64_t offset)
+{
+    bool is_cut = __real_disk_cuts_apply(replicas, log, offset);
+    state.max_cut = is_cut ? max_i64(state.max_cut, offset) : state.max_cut;
+    return is_cut;
+}
 
 /* The key's minimum is far above what a simulated cluster writes. */
 int64_t __wrap_cluster_image_number(const struct cluster_image *image, const struct config *config,
@@ -232,13 +246,19 @@ void trimmed_topic_start(void)
         later(NULL, NULL);
         watch(NULL, 0);
     }
+    missed_records_start();
 }
 
 bool trimmed_topic_is_done(void)
 {
     state.is_done = state.rule == RETENTION_NONE ||
                     (state.rule == RETENTION_GROUPS ? state.is_empty : state.max_start > 0);
-    return state.is_done;
+    return state.is_done && missed_records_are_done();
+}
+
+int64_t trimmed_topic_max_start(void)
+{
+    return max_i64(state.max_start, state.max_cut);
 }
 
 void trimmed_topic_tell(void)

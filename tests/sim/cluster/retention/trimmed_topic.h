@@ -9,6 +9,7 @@
 #define OTTLA_TESTS_SIM_CLUSTER_RETENTION_TRIMMED_TOPIC_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #define TRIMMED_TOPIC "trimmed"
 
@@ -18,6 +19,9 @@ void trimmed_topic_start(void);
 /* After the clients have stopped: whether retention has deleted what it must. Its client
  * then stops too. */
 bool trimmed_topic_is_done(void);
+
+/* The highest log start offset that any replica has had. */
+int64_t trimmed_topic_max_start(void);
 
 /* Prints what is left. */
 void trimmed_topic_tell(void);

@@ -112,7 +112,8 @@ static void override(const char *name, const char *value)
 /* Keys whose default is Ottla's own. */
 static bool is_own_default(const char *name)
 {
-    return strcmp(name, "log.dir") == 0 || strcmp(name, "metric.reporters") == 0;
+    return strcmp(name, "log.dir") == 0 || strcmp(name, "metric.reporters") == 0 ||
+           strcmp(name, "share.isolation.level") == 0;
 }
 
 /* Keys of which Kafka can change some at run time, and Ottla none. */
