@@ -121,8 +121,7 @@ class Transactions:
         self.first_offset = producer.send(self.topic, 0, [value])
         assert producer.add(self.held, 0) == NONE
         identity = (producer.id, producer.epoch, index)
-        due = delayed.at(delayed.now_ms())
-        records = delayed.batch([(value, due)], identity, delayed.TRANSACTIONAL)
+        records = delayed.batch([(value, delayed.after(1))], identity, delayed.TRANSACTIONAL)
         sent = delayed.produce(self.cluster, self.held, records, transactionalId=self.topic)
         assert sent["errorCode"] == NONE, sent
         fields = {

@@ -17,7 +17,7 @@ import journal_dump
 import metrics
 import releases
 from client import until
-from clusters import use
+from clusters import HELD, use
 from full_journal import SMALL, Load, end, fill, new_cluster, start, wait_size
 
 SIZE = SMALL["journal.size.bytes"]
@@ -72,7 +72,7 @@ def use_up_the_spare_file(cluster, load, release):
 
 
 def starts(count, has_hung, release):
-    cluster = new_cluster(count, SETTINGS)
+    cluster = new_cluster(count, SETTINGS | HELD)
     use(cluster, release)
     with cluster, Load(cluster) as load:
         fill(cluster, load)

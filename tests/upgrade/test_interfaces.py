@@ -48,6 +48,11 @@ def keys(release):
     # These changes have a step in the changelog.
     del old["broker", "flush.policy"]
     old["broker", "default.replication.factor"]["default"] = "3"
+    for scope in "broker", "topic":
+        old[scope, "ottla.delayed.delivery.enable"]["default"] = "true"
+    for name, default in ("retry.backoff.ms", "1000"), ("isolation.level", "read_committed"):
+        row = old.get(("group", "share." + name)) or old["group", "ottla.share." + name]
+        row |= {"default": default, "broker_synonyms": "ottla.share." + name}
     assert len(old) > 400 and not old.keys() - new.keys(), old.keys() - new.keys()
     changes = [one for key in old for one in key_changes(old[key], new[key])]
     assert not changes, changes
