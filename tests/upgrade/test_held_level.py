@@ -12,6 +12,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import archives
 import cases
 import releases
+import steering
 import wire
 from client import NONE, until, wait_log
 from cluster import Cluster
@@ -159,6 +160,33 @@ class RecordedHoldOfOneNode(RecordedHold):
     NODES, ENDS = 1, ["killed"]
 
 
+def gaps_wait_for_the_level(release):
+    def gaps():
+        words = ("group", "describe", "g", "--json", "-b", cluster.bootstrap)
+        found = json.loads(run_ottla(*words).stdout)["gaps"]
+        return sorted((one["first_offset"], one["last_offset"]) for one in found)
+
+    def seek(offset):
+        run_ottla("group", "seek", "g", "--to", str(offset), "-b", cluster.bootstrap)
+
+    with use(SingleNode(HELD | steering.SETTINGS), release) as cluster:
+        cluster.create_topic("t")
+        Log(cluster, "t").fill(10)
+        with cluster.connect() as client:
+            client.wait_commit("g", {("t", 0): 0})
+        restart_all(cluster, Cluster.stop, None)
+        seek(2)
+        expect(gaps(), [(0, 1)])
+        restart_all(cluster, Cluster.kill, release)
+        restart_all(cluster, Cluster.stop, None)
+        seek(5)
+        upgrade_command(cluster[1], "--finalize")
+        expect_level(cluster, FORMAT_LEVEL)
+        expect(gaps(), [(2, 4)])
+        restart_all(cluster, Cluster.kill, None)
+        expect(gaps(), [(2, 4)])
+
+
 def test_a_single_node_stores_the_floor_in_spite_of_the_key():
     with archives.unpack(OneNode, releases.BY_VERSION["0.6.0"], "killed") as archive:
         archive.cluster[1].overrides |= HELD
@@ -180,4 +208,5 @@ if __name__ == "__main__":
     chosen = globals() | archives.cases_for(SCENARIOS)
     if releases.LAST.level < FORMAT_LEVEL:  # otherwise there is nothing to finalize
         chosen |= releases.for_last(finalize=finalize, single_node=single_node)
+        chosen |= releases.for_last(gaps_wait_for_the_level=gaps_wait_for_the_level)
     cases.main("upgrade", chosen)
