@@ -43,6 +43,11 @@ static void list_records(struct review *review, const struct topic_review *topic
     if (topic->is_mirrored) {
         losses_add(losses, "%s: its mirror is not promoted, and copies nothing more.", topic->name);
     }
+    if (strcmp(topic->name, TOPIC_SHARE_GROUP_STATE) == 0 && topic->has_records) {
+        losses_add(&review->changes,
+                   "Brokers: queues get Kafka's defaults. They retry at once, and deliver aborted "
+                   "records unless the group sets share.isolation.level.");
+    }
     if (strcmp(topic->name, TOPIC_MQTT_STATE) == 0 && topic->has_records) {
         losses_add(losses, "MQTT: the sessions, subscriptions and retained messages.");
     }

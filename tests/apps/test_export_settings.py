@@ -16,6 +16,7 @@ import cases
 import sasl
 from client import NONE, Client, batch, wait_equal, wait_for, wait_log
 from cluster import new_cluster_id
+from commands import run_ottla
 from exported_kafka import Exported, running
 from exporting import BROKER, GROUP, TOPIC, Brokers, export_node
 from mirroring import Mirror
@@ -162,6 +163,9 @@ def judge_configs(is_edge):
         with Client(ottla.port) as client:
             resources = set_every_key(client, is_edge)
             ours = effective(client, resources)
+            client.create_topic("jobs")
+        seek = ("group", "seek", "queue", "--share", "-t", "jobs", "--to", "first")
+        run_ottla(*seek, "-b", ottla.bootstrap)
         ottla.stop()
         output = export_node(ottla, "--accept-loss")
         static = named_keys(output, "server.properties") - {key["name"] for key in dynamic_keys()}

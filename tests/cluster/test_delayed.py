@@ -42,7 +42,7 @@ def started(**configs):
 def test_kcat_produces_and_consumes():
     with started() as cluster:
         cluster.create_topic("plain", **dict.fromkeys(ENABLED, "false"))
-        due_ms = now_ms() + 1000
+        due_ms = now_ms() + 3000
         for topic in ("t", "plain"):
             for value, header in (("far", f"{DELAY}={HOUR_MS}"), ("soon", f"{AT}={due_ms}")):
                 kcat(cluster.bootstrap, "-P", "-t", topic, "-H", header, lines=[value])
@@ -122,7 +122,7 @@ def test_a_share_group_gets_delivered_records_and_passes_unused_offsets():
 def test_order_offsets_and_timestamps():
     with started() as cluster:
         producer = delayed.Producer(cluster, "t")
-        due_ms = now_ms() + 500
+        due_ms = now_ms() + 2000
         mixed = [
             (b"third", [*at(due_ms + 1), *after(1)]),
             (b"plain", [("other", b"1")]),

@@ -19,7 +19,7 @@ import metrics
 import wire
 from client import NONE, TRANSACTION_KEY, until, wait_for
 from cluster import Cluster
-from delayed import ENABLED, HOUR_MS, after, at, now_ms
+from delayed import HOUR_MS, STAMPED, after, at, now_ms
 
 STATE = "__transaction_state"
 SETTINGS = {"transaction.state.log.num.partitions": 1, "auto.leader.rebalance.enable": "false"}
@@ -29,7 +29,7 @@ SETTINGS = {"transaction.state.log.num.partitions": 1, "auto.leader.rebalance.en
 def started(count=3):
     each = {node: metrics.listener() for node in range(1, count + 1)}
     with Cluster(count, SETTINGS, each) as cluster:
-        cluster.create_topic("t", **ENABLED)
+        cluster.create_topic("t", **STAMPED)
         yield cluster
 
 
@@ -81,10 +81,10 @@ def test_kcat_reads_each_record_once_across_a_failover():
         with subprocess.Popen([*command, "-c", "2001", "-f", "%T %s\n"], stdout=output) as consumer:
             try:
                 words = ["-P", "-t", "t", "-X", "enable.idempotence=true", "-z", "lz4"]
-                words += ["-H", f"{delayed.AT}={due_ms}"]
+                words += ["-H", f"{delayed.AT}={due_ms}", "-H", f"{delayed.DELAY}=1"]
                 kcat.kcat(cluster.bootstrap, *words, lines=lines)
                 cluster.kill(cluster.wait_leader("t"))
-                delayed.Producer(cluster, "t").send([(b"end", at(due_ms))])
+                delayed.Producer(cluster, "t").send([(b"end", at(due_ms) + after(1))])
                 assert consumer.wait(90) == 0
             finally:
                 consumer.kill()

@@ -228,7 +228,7 @@ def test_delayed_records_keep_their_content_time_and_order():
 def test_steady_deliveries_during_a_promotion_arrive_once():
     with pair() as (source, target):
         mirror = Mirror(target).create(source)
-        records = [(b"%d" % i, delayed.at(delayed.now_ms() + 50 * i)) for i in range(2000)]
+        records = [(b"%d" % i, delayed.after(1 + 50 * i)) for i in range(2000)]
         delayed.Producer(source, "t").send(records)
         mirror.run("promote")
         found = delayed.wait_value(target, "t", b"%d" % len(delayed.read(target, "t")), 10)

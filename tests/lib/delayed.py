@@ -9,6 +9,7 @@ from client import NONE, produce_one, wait_for
 
 ENABLE = "ottla.delayed.delivery.enable"
 ENABLED = {ENABLE: "true"}
+STAMPED = {"message.timestamp.type": "LogAppendTime"}
 AT, DELAY = "ottla-deliver-at", "ottla-delay-ms"
 HOUR_MS = 3600 * 1000
 TOPIC_RESOURCE = 2
@@ -105,7 +106,8 @@ def wait_value(cluster, topic, value, offset=0):
 
 
 def assert_none_early(records):
-    """A delivered record's timestamp is the time of its delivery."""
+    """A delivered record's timestamp is the time of its delivery. One that may arrive after its
+    time needs a topic with STAMPED."""
     for record in records:
         for name, value in record["headers"]:
             assert name != AT or record["time"] >= int(value), record

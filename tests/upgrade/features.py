@@ -207,7 +207,7 @@ class DelayedRecords:
 
     def __init__(self, cluster, number):
         self.cluster, self.topic = cluster, f"delayed{number}"
-        cluster.create_topic(self.topic, **delayed.ENABLED)
+        cluster.create_topic(self.topic, **delayed.ENABLED | delayed.STAMPED)
         producer, now = delayed.Producer(cluster, self.topic), delayed.now_ms()
         with in_the_future(cluster) as ahead_ms:
             producer.send([(b"late", delayed.at(now + ahead_ms + delayed.HOUR_MS))] * 2)

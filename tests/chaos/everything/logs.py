@@ -220,7 +220,7 @@ class Compaction(Records):
 class Delays(Records):
     """Each delayed record is delivered once, and not before its time."""
 
-    CONFIGS = Records.CONFIGS | DELAYED
+    CONFIGS = Records.CONFIGS | DELAYED | delayed.STAMPED
 
     def record(self, partition, number):
         due = delayed.at(delayed.now_ms() + random.randrange(8000))
