@@ -119,10 +119,10 @@ def test_deletions_skips_and_resets_are_gaps_but_dead_letters_are_not():
 
 def test_by_default_a_queue_backs_off_and_reads_committed_records():
     keys = ["ottla.share.retry.backoff.ms", "share.isolation.level"]
-    with share.Cluster(1) as cluster:
+    with share.Cluster(1, {"share.coordinator.state.topic.num.partitions": 1}) as cluster:
         found = cluster.configs(share.GROUP_RESOURCE, "any", keys)
         assert [found[key] for key in keys] == ["1000", "read_committed"]
-        queue = share.Queue.create(cluster, "t")
+        queue = known_queue(cluster, {LIMIT: 2})
         queue.produce(1)
         with queue.member() as member:
             assert take(member) == [0]
