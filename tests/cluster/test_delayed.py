@@ -140,7 +140,7 @@ def test_order_offsets_and_timestamps():
         assert producer.send([(b"past", at(1)), (None, after(0)), (b"last", after(300))]) == 8
         records = delayed.wait_value(cluster, "t", b"last", 8)
         assert [one["value"] for one in records] == [b"past", None, b"last"]
-        assert [one["offset"] for one in records] == [8, 9, 11]
+        assert [one["offset"] for one in records] == [8, 11, 12]
         assert records[2]["time"] >= sent_ms + 300
         delayed.wait_waiting(cluster, "t", 1)
 

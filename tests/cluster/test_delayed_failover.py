@@ -19,7 +19,7 @@ import metrics
 import wire
 from client import NONE, TRANSACTION_KEY, until, wait_for
 from cluster import Cluster
-from delayed import HOUR_MS, STAMPED, after, at, now_ms
+from delayed import ENABLED, HOUR_MS, STAMPED, after, at, now_ms
 
 STATE = "__transaction_state"
 SETTINGS = {"transaction.state.log.num.partitions": 1, "auto.leader.rebalance.enable": "false"}
@@ -29,7 +29,7 @@ SETTINGS = {"transaction.state.log.num.partitions": 1, "auto.leader.rebalance.en
 def started(count=3):
     each = {node: metrics.listener() for node in range(1, count + 1)}
     with Cluster(count, SETTINGS, each) as cluster:
-        cluster.create_topic("t", **STAMPED)
+        cluster.create_topic("t", **ENABLED, **STAMPED)
         yield cluster
 
 

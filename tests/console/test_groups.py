@@ -179,7 +179,7 @@ def test_an_ordered_queue_shows_what_it_waits_for(tab):
 @flow(OPEN)
 def test_gaps_are_listed_and_a_job_that_was_given_up_is_replayed(tab):
     cluster, topic = tab.cluster, "flaky"
-    workload.fill(cluster, topic, 1, 1)
+    workload.fill(cluster, topic, 1)
     twice = {"share.delivery.count.limit": 2, "ottla.share.retry.backoff.ms": 0}
     with workload.share_member(cluster, "menders", topic, twice) as worker:
         (job, _) = workload.acknowledge(worker, 2, AcknowledgeType.RELEASE)

@@ -13,7 +13,7 @@ STAMPED = {"message.timestamp.type": "LogAppendTime"}
 AT, DELAY = "ottla-deliver-at", "ottla-delay-ms"
 HOUR_MS = 3600 * 1000
 TOPIC_RESOURCE = 2
-GZIP, TRANSACTIONAL, CONTROL = 1, 0x10, 0x20
+GZIP, APPEND_TIME, TRANSACTIONAL, CONTROL = 1, 8, 0x10, 0x20
 RETRIABLE = {3, 6, 7, 14, 15, 16, 19, 20, 51}
 WAITING = "ottla_delayed_records_waiting"
 
@@ -85,7 +85,8 @@ def read(cluster, topic, offset=0):
         for one in wire.read_batches(found["records"]):
             assert one["crc_ok"] and one["count"] > 0, one
             if not one["attributes"] & CONTROL:
-                records += [record for record in one["records"] if record["offset"] >= offset]
+                stamp = {"time": one["max_time"]} if one["attributes"] & APPEND_TIME else {}
+                records += [each | stamp for each in one["records"] if each["offset"] >= offset]
             offset = one["base_offset"] + one["last_delta"] + 1
         if offset >= found["highWatermark"]:
             return records

@@ -220,10 +220,10 @@ class Compaction(Records):
 class Delays(Records):
     """Each delayed record is delivered once, and not before its time."""
 
-    CONFIGS = Records.CONFIGS | DELAYED | delayed.STAMPED
+    CONFIGS = Records.CONFIGS | DELAYED
 
     def record(self, partition, number):
-        due = delayed.at(delayed.now_ms() + random.randrange(8000))
+        due = delayed.at(delayed.now_ms() + random.randrange(8000)) + delayed.after(1)
         return {"value": self.value(partition, number), "headers": due if number % 5 else []}
 
     def take(self, message):
