@@ -113,9 +113,9 @@ export function sumOf(values: Maybe[]): number | null {
   );
 }
 
-/** "Preparing rebalance" for PreparingRebalance. */
+/** "Preparing rebalance" for PreparingRebalance or preparing_rebalance. */
 export function formatWords(name: string): string {
-  const words = name.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase();
+  const words = name.replace(/(?<=[a-z])(?=[A-Z])|_/g, " ").toLowerCase();
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 

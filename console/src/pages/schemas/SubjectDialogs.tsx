@@ -41,7 +41,7 @@ export function LevelDialog(props: DialogProps & { level: string; onDone: () => 
   const [level, choose] = useState(props.level);
   const options = Object.keys(LEVELS).map((value) => ({
     value,
-    label: formatWords(value.replace("_", " ")),
+    label: formatWords(value),
   }));
   const save = () => setLevel(props.shown.subject, level).then(props.onDone);
   return (
