@@ -15,7 +15,7 @@ from ottla import free_port
 
 MAX_BROKERS, MAX_PEERS = 256, 320
 BROKER_REGISTRATION = 62
-POLICY_VIOLATION = 44
+POLICY_VIOLATION, DUPLICATE_REGISTRATION = 44, 101
 
 
 def connect(cluster):
@@ -54,6 +54,19 @@ def run(check):
         cluster.close(failed=True)
         raise
     cluster.close()
+
+
+def test_a_late_registration_does_not_replace_a_running_broker():
+    def check(cluster):
+        with connect(cluster) as link:
+            assert hello(link, cluster, 1000)["errorCode"] == NONE
+            for node in 1, 2:
+                assert register(link, cluster, node, free_port()) == DUPLICATE_REGISTRATION
+        cluster.restart(2)
+        cluster.start(3)
+        cluster.wait_brokers(3)
+
+    run(check)
 
 
 def test_new_ids_replace_those_of_departed_nodes():
