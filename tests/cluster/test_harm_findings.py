@@ -51,8 +51,9 @@ def test_groups_that_fall_behind_never_commit_or_have_died_are_named():
             slow.commit(slow.position)
 
         def crash():
-            words = "-X enable.auto.offset.store=false -X auto.offset.reset=smallest -G crashing bad"
-            command = ["timeout", "2", "kcat", "-b", cluster.bootstrap, *words.split()]
+            command = ["timeout", "2", "kcat", "-b", cluster.bootstrap]
+            command += ["-X", "enable.auto.offset.store=false", "-X", "auto.offset.reset=smallest"]
+            command += ["-G", "crashing", "bad"]
             subprocess.run(command, capture_output=True, check=False)
 
         with repeated(act, 0.3), repeated(crash), steering.coordinator(cluster) as coordinator:
