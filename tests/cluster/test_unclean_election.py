@@ -94,6 +94,31 @@ def test_a_former_replica_that_was_reassigned_keeps_its_records_aside():
 
 
 @cases.tag("ci")
+def test_a_corrupt_former_replica_keeps_its_records_aside_and_rejoins():
+    """The new leader of node 2 has other records at the lost offsets; that of node 3 has none."""
+    with new_cluster() as cluster:
+        cluster.create_on("t", [2, 3, 4])
+        kept = write(cluster, b"kept", 3)
+        wait_equal(cluster, kept)
+        cluster.stop(4)
+        lost = write(cluster, b"lost", 3)
+        wait_equal(cluster, lost, (2, 3))
+        for node in (2, 3):
+            cluster.stop(node)
+            log = f"{cluster[node].data_dir}/t-0/{0:020}.log"
+            os.truncate(log, os.path.getsize(log) - 1)
+        cluster.start(4)
+        until("a survivor", lambda: survivors(cluster) == [4])
+        assert elect(cluster) == 0
+        cluster.start(3)
+        until("a copy on node 3", lambda: copies(cluster, 3))
+        wait_equal(cluster, kept, (3, 4))
+        kept += write(cluster, b"new", 5)
+        cluster.start(2)
+        wait_equal(cluster, kept)
+        check_aside(cluster, lost[:2])
+
+
 def test_a_former_replica_meets_a_leader_whose_copy_has_a_gap_at_the_election():
     """Node 2 copies the compacted log, so it cannot tell where the new leader epoch began."""
     compacts = {

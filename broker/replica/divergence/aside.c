@@ -160,7 +160,8 @@ static void flushed(void *context, enum status status, int64_t synced_offset)
 {
     struct aside *aside = context;
     (void)synced_offset;
-    aside->status = status == STATUS_OK ? aside->status : status;
+    /* A corrupt log takes no write, and moves as it is. */
+    aside->status = status == STATUS_OK || status == STATUS_CORRUPT ? aside->status : status;
     if (--aside->flushes > 0) {
         return;
     }

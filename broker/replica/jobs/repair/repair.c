@@ -9,6 +9,7 @@
 #include "broker/metadata/topic_image.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
+#include "broker/replica/grants/superseded.h"
 #include "broker/replica/recovery/group_reopen.h"
 #include "broker/replica/jobs/repair/patch.h"
 #include "broker/replica/jobs/repair/source_check.h"
@@ -157,7 +158,10 @@ static void checked(void *context, bool has_sources)
     struct repair *repair = context;
     struct group *group = repair->group;
     uint64_t now_ms = clock_monotonic_ms();
-    if (!has_sources) {
+    /* After an unclean election the leader may lack its records, or have others in their place. */
+    bool may_be_only_copy =
+        group->topic != NULL && !group_is_online(group) && (!has_sources || !keeps_logs(group));
+    if ((may_be_only_copy && superseded_keep(group)) || !has_sources) {
         repair->next_check_ms = now_ms + (now_ms - repair->check_started_ms) * CHECK_PAUSE_FACTOR;
         back_off(repair);
         return;

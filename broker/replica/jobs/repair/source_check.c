@@ -48,11 +48,19 @@ static bool is_voter(const struct raft_member *member)
     return (member->flags & (RAFT_VOTER | RAFT_OLD_VOTER)) != 0;
 }
 
-/* An offline replica applies no entry, so its own members may be from before a reassignment. */
+/* An offline replica applies no entry, so its own members may be from before a reassignment or a
+ * change of the controller quorum. */
 static size_t list_voters(const struct group *group, int32_t voters[RAFT_MEMBERS_MAX])
 {
     const struct partition_group *place = group_place(group);
+    const struct broker *broker = group->shard->broker;
     size_t count = 0;
+    if (group->topic == NULL && !group_is_online(group)) {
+        for (; count < (size_t)broker->voter_count && count < RAFT_MEMBERS_MAX; count++) {
+            voters[count] = broker->voters[count].node_id;
+        }
+        return count;
+    }
     if (place != NULL && !group_is_online(group)) {
         int32_t replica_count;
         const int32_t *replicas = partition_group_original(place, &replica_count);
