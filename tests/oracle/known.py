@@ -54,6 +54,8 @@ KNOWN = [
                     "listeners.*value", "listener.security.protocol.map.*", "process.roles.*ource",
                     "node.id.synonyms.length")),
     *group("Each broker has its own directory.", *configs("log.dir.*value", "log.dirs.*value")),
+    *group("A broker key gives a share group Kafka's isolation level.",
+           *configs("share.isolation.level.configSource", "share.isolation.level.synonyms*")),
     *group("Ottla has no JMX.", *configs("metric.reporters.*value")),
     *group("Kafka stores a cluster default for its eligible leader replicas; Raft needs none.",
            ("*.configs.min.insync.replicas.configSource", "3", "5"),
