@@ -35,6 +35,16 @@ bool view_is_any_case(struct view view, const char *text)
            strncasecmp((const char *)view.data, text, view.length) == 0;
 }
 
+bool view_contains_any_case(struct view view, struct view part)
+{
+    for (size_t at = 0; part.length > 0 && at + part.length <= view.length; at++) {
+        if (strncasecmp((const char *)view.data + at, (const char *)part.data, part.length) == 0) {
+            return true;
+        }
+    }
+    return part.length == 0;
+}
+
 bool view_starts_with(struct view view, struct view prefix)
 {
     return prefix.length == 0 ||

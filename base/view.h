@@ -39,6 +39,9 @@ bool view_starts_with(struct view view, struct view prefix);
 /* Whether the last bytes are those of the suffix. */
 bool view_ends_with(struct view view, struct view suffix);
 
+/* Whether the part is in the view, with ASCII letters in either case. */
+bool view_contains_any_case(struct view view, struct view part);
+
 /* The view without its leading and trailing spaces and tabs. */
 struct view view_trim_blanks(struct view view);
 

@@ -20,7 +20,8 @@ static const char overview[] =
     "  apply, export                   create what a file declares, or print one\n"
     "  cluster, client, transaction    see brokers, changes, clients and transactions\n"
     "  doctor                          find what is wrong, and why\n"
-    "  user, acl, login, profile       manage logins, rights and saved connections\n"
+    "  user, acl, quota                manage logins, rights and limits\n"
+    "  login, profile, completion      set up this terminal\n"
     "  trace, replay                   follow a record, or resend dead letters\n"
     "  backup, restore, scrub          protect the data\n"
     "  mirror, takeover, export-kafka  move from Kafka, and back\n"
@@ -54,12 +55,13 @@ static const char reference[] =
     "  ottla group                     shows groups of all types with their lag; moves offsets\n"
     "  ottla client                    lists connections, rates, errors and slow requests\n"
     "  ottla transaction               lists and aborts open transactions\n"
-    "  ottla cluster                   shows, drains and rebalances the brokers\n"
+    "  ottla cluster                   shows, configures, drains and rebalances the brokers\n"
     "  ottla produce TOPIC [VALUE]...  produces the values, or the lines of stdin\n"
     "  ottla consume TOPIC...          prints records\n"
     "  ottla doctor                    checks a cluster for common problems, with remedies\n"
     "  ottla user                      lists, creates and deletes SCRAM users\n"
     "  ottla acl                       lists, adds and deletes ACLs\n"
+    "  ottla quota                     lists, sets and deletes client quotas\n"
     "  ottla trace TOPIC PART OFFSET   shows the groups and clients that consumed a record\n"
     "  ottla replay TOPIC              produces the records of a dead-letter topic again\n"
     "  ottla backup                    creates, lists, verifies and deletes backups\n"
@@ -125,6 +127,7 @@ static const char reference[] =
     "  ottla schema                    lists, compares, checks, registers and deletes schemas\n"
     "  ottla schema-registry [FILE]    runs only the Schema Registry, with Confluent's settings\n"
     "  ottla rest-proxy [FILE]         runs only the REST Proxy, with Confluent's settings\n"
+    "  ottla completion                prints the completion for bash: source <(ottla completion)\n"
     "  ottla random-uuid               prints a new cluster id or directory id\n"
     "  ottla container-configure       writes the container's variables to its properties files\n"
     "  ottla container-health          exits with 0 if the container's broker serves clients\n"
@@ -188,4 +191,22 @@ int help_unknown_command(const char *word)
     }
     fputs("See ottla --help.\n", stderr);
     return 2;
+}
+
+int help_completion_main(int count, char **words)
+{
+    static const char script[] = {
+#include "cli/completion.h"
+    };
+    if (count > 1 && (strcmp(words[1], "--help") == 0 || strcmp(words[1], "-h") == 0)) {
+        help_print("completion");
+        return 0;
+    }
+    if (count > 2 || (count == 2 && strcmp(words[1], "bash") != 0)) {
+        fputs("ottla completion prints the script for bash. The packages also install those for "
+              "zsh and fish.\n",
+              stderr);
+        return 2;
+    }
+    return fwrite(script, sizeof script, 1, stdout) != 1 || fflush(stdout) != 0;
 }

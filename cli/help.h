@@ -11,4 +11,7 @@ void help_print_all(void);
 /* Reports the word with the nearest command, and returns the exit code. */
 int help_unknown_command(const char *word);
 
+/* `ottla completion`. Returns the exit code. */
+int help_completion_main(int count, char **words);
+
 #endif

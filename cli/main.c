@@ -40,22 +40,38 @@ static const struct {
     const char *name;
     int (*main)(int count, char **words);
 } commands[] = {
-    {"client", people_client_main},         {"login", people_login_main},
-    {"trace", people_trace_main},           {"dev", dev_command_main},
-    {"apply", people_apply_main},           {"export", people_export_main},
-    {"acl", people_acl_main},               {"user", people_user_main},
-    {"profile", people_profile_main},       {"doctor", people_doctor_main},
-    {"--list-tools", list_tools},           {"cluster", people_cluster_main},
-    {"consume", people_consume_main},       {"container-health", container_health_main},
+    {"client", people_client_main},
+    {"login", people_login_main},
+    {"trace", people_trace_main},
+    {"dev", dev_command_main},
+    {"apply", people_apply_main},
+    {"export", people_export_main},
+    {"acl", people_acl_main},
+    {"user", people_user_main},
+    {"profile", people_profile_main},
+    {"doctor", people_doctor_main},
+    {"--list-tools", list_tools},
+    {"cluster", people_cluster_main},
+    {"consume", people_consume_main},
+    {"container-health", container_health_main},
     {"container-configure", container_configure_main},
-    {"container-zookeeper", stand_in_main}, {"group", people_group_main},
-    {"produce", people_produce_main},       {"redpanda", rpk_redpanda_main},
-    {"replay", people_replay_main},         {"rpk", rpk_main},
-    {"backup", people_backup_main},         {"restore", people_restore_main},
-    {"scrub", people_scrub_main},           {"rest-proxy", rest_proxy_command_main},
-    {"topic", people_topic_main},           {"mirror", people_mirror_main},
-    {"schema", people_schema_main},         {"schema-registry", registry_command_main},
+    {"container-zookeeper", stand_in_main},
+    {"group", people_group_main},
+    {"produce", people_produce_main},
+    {"redpanda", rpk_redpanda_main},
+    {"replay", people_replay_main},
+    {"rpk", rpk_main},
+    {"backup", people_backup_main},
+    {"restore", people_restore_main},
+    {"scrub", people_scrub_main},
+    {"rest-proxy", rest_proxy_command_main},
+    {"topic", people_topic_main},
+    {"mirror", people_mirror_main},
+    {"schema", people_schema_main},
+    {"schema-registry", registry_command_main},
     {"transaction", people_transaction_main},
+    {"quota", people_quota_main},
+    {"completion", help_completion_main},
 };
 
 /* Threads give memory back in larger steps, and there are no more pools than threads that allocate
@@ -118,6 +134,10 @@ static int run_command(int count, char **words)
     if (count > 1 && strcmp(words[1], "export-kafka") == 0 && names_cluster(count, words)) {
         return people_export_check_main(count - 1, words + 1);
     }
+    if (count > 1 && names_cluster(3, (char *[]){NULL, NULL, words[1]})) {
+        fputs("ottla: options follow the command, as in: ottla topic list -b HOST:PORT\n", stderr);
+        return 2;
+    }
     if (count > 1 && words[1][0] != '-' && !node_command_exists(words[1])) {
         return help_unknown_command(words[1]);
     }
@@ -151,6 +171,10 @@ int main(int count, char **words)
     const struct tool *tool = count > 0 ? tools_find(words[0]) : NULL;
     if (tool != NULL) {
         return tool->main(count, words);
+    }
+    if (count == 1) {
+        help_print(NULL);
+        return 2;
     }
     if (count > 1 && strcmp(words[1], "help") == 0) {
         return run_help(words[0], words[2]);

@@ -44,8 +44,13 @@ cli_record_sources = files(
   'tools/records/properties.c',
 )
 
+# The bytes of the script that `ottla completion` prints.
+completion_bytes = custom_target('completion', input: '../packaging/completion/ottla.bash',
+  output: 'completion.h', capture: true,
+  command: [python, '-c', 'import sys; print(*open(sys.argv[1], "rb").read(), sep=",")', '@INPUT@'])
+
 # The rest of the program.
-cli_sources = files(
+cli_sources = [completion_bytes] + files(
   'format.c',
   'format_scram.c',
   'format_voters.c',
@@ -112,12 +117,13 @@ cli_sources = files(
   'shortcuts/login.c',
   'shortcuts/position_offsets.c',
   'shortcuts/profile.c',
+  'shortcuts/quota.c',
   'shortcuts/registry_choice.c',
-  'shortcuts/uncommitted.c',
   'shortcuts/replay.c',
   'shortcuts/report.c',
   'shortcuts/scrub.c',
   'shortcuts/schema.c',
+  'shortcuts/settings.c',
   'shortcuts/topic.c',
   'shortcuts/trace.c',
   'shortcuts/transaction.c',

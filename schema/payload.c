@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "schema/avro/data.h"
+#include "schema/json/json_schema.h"
 #include "schema/protobuf/data.h"
 #include "schema/protobuf/model.h"
 #include "schema/util/binary.h"
@@ -128,6 +129,7 @@ struct view payload_encode(struct task *task, const struct schema *schema, int32
     } else if (schema->type == SCHEMA_AVRO) {
         avro_encode(&out, schema->avro, value, is_avro_json);
     } else {
+        json_schema_validate(task, schema->json, value);
         sink_text(&out, doc_print(task, value, 0));
     }
     return sink_view(&out);

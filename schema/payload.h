@@ -33,7 +33,7 @@ const struct doc *payload_decode(struct task *task, const struct schema *schema,
                                  struct payload payload);
 
 /* The value with the prefix of that id. `message` is the name of a Protobuf message; null is the
- * first. A value is not validated against a JSON Schema. For `is_avro_json` see avro_encode. */
+ * first. A value that breaks the schema fails the task. For `is_avro_json` see avro_encode. */
 struct view payload_encode(struct task *task, const struct schema *schema, int32_t id,
                            const char *message, const struct doc *value, bool is_avro_json);
 

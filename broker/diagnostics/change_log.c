@@ -95,7 +95,7 @@ static int32_t search_file(struct change_query *query, const char *path, int32_t
            (start = memrchr(text.data, '\n', text.length)) != NULL) {
         size_t length = text.length - (size_t)(start - text.data);
         if (length < PIPE_BUF &&
-            memmem(start, length, query->search.data, query->search.length) != NULL) {
+            view_contains_any_case((struct view){start, length}, query->search)) {
             buffer_append(&query->lines, start, length);
             count++;
         }

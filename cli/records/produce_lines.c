@@ -20,6 +20,7 @@ struct session {
     struct producer *producer;
     struct line_splitter splitter;
     int reported;
+    bool has_stopped; /* before the end of the input */
 };
 
 static void report(struct session *session, int32_t count, struct failure failure)
@@ -49,16 +50,36 @@ static void delivered(void *context, const struct delivery *delivery)
     }
 }
 
+/* A topic with one partition takes the records of all. Returns an error message, or null. */
+static const char *place(struct session *session, struct producer_record *record)
+{
+    const struct produce_lines *run = session->run;
+    if (run->repartitions || run->base.partition >= 0 || record->partition <= 0) {
+        record->partition =
+            run->repartitions || run->base.partition >= 0 ? run->base.partition : record->partition;
+        return NULL;
+    }
+    int32_t count = producer_partition_count(session->producer);
+    record->partition = count == 1 ? 0 : record->partition;
+    return count > 0 && record->partition >= count
+               ? "The topic lacks the partition (--repartition places records by their keys)"
+               : NULL;
+}
+
 /* False if reading is to stop. After an oversized record the others are still sent. */
 static bool send_line(struct session *session, struct view line, int64_t number)
 {
     struct produce_lines *run = session->run;
     struct producer_record record = run->base;
     struct arena arena;
+    if (run->skips_blank_lines && view_trim_blanks(line).length == 0) {
+        return true;
+    }
     array_arena_init(&arena);
     const char *error = run->parse != NULL ? run->parse(&arena, line, &record)
                                            : line_parser_parse(&run->parser, &arena, line, &record);
     error = error == NULL && run->convert != NULL ? run->convert(run->converter, &record) : error;
+    error = error == NULL ? place(session, &record) : error;
     bool goes_on = error == NULL;
     if (error != NULL) {
         command_error("%s on line number %" PRId64 ": '%.*s'", error, number, VIEW_PRINT(line));
@@ -91,6 +112,7 @@ static bool send_input(struct session *session, struct view input)
                         (size_t)session->run->settings.max_request_bytes);
             report(session, 1, (struct failure){failure.code, failure.message});
         } else if (!send_line(session, line, splitter->number)) {
+            session->has_stopped = true;
             return false;
         }
     }
@@ -141,6 +163,8 @@ int produce_lines_run(struct client *client, struct produce_lines *run)
     }
     for (int32_t i = 0; i < run->values.count; i++) {
         if (!send_line(&session, view_text(run->values.items[i]), i + 1)) {
+            session.has_stopped = i + 1 < run->values.count;
+            session.splitter.number = i + 1;
             break;
         }
     }
@@ -155,6 +179,9 @@ int produce_lines_run(struct client *client, struct produce_lines *run)
     if (run->failed > 0) {
         command_error("%" PRId64 " of %" PRId64 " records were not acknowledged.", run->failed,
                       run->failed + run->acknowledged);
+    }
+    if (session.has_stopped && !run->names_exceptions) {
+        command_error("The input behind line %" PRId64 " was not read.", session.splitter.number);
     }
     return code != 0 ? code : run->failed > 0;
 }

@@ -13,6 +13,8 @@ struct produce_lines {
     /* Changes each parsed record if it is not null. Returns an error message, or null. */
     const char *(*convert)(void *converter, struct producer_record *record);
     void *converter;
+    bool skips_blank_lines;
+    bool repartitions;           /* the partition that a line names does not count */
     struct producer_record base; /* the fields that a line does not set */
     struct strings values;       /* if there are any, they replace stdin */
     bool is_synchronous;         /* each record is acknowledged before the next is sent */

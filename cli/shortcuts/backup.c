@@ -177,9 +177,8 @@ static int conclude(struct command *command, const struct watched *watched, cons
         json_decref(result);
         return code;
     }
-    json_object_set_new(result, "losses", backup_lines_json(losses->items, losses->count));
-    json_object_set_new(result, "notes",
-                        backup_lines_json(watched->notes.items, watched->notes.count));
+    json_object_set_new(result, "losses", json_of_texts(losses->items, losses->count));
+    json_object_set_new(result, "notes", json_of_texts(watched->notes.items, watched->notes.count));
     return report_done(command, result, sentence);
 }
 
@@ -245,8 +244,10 @@ static int list(struct command *command)
     if (code != 0) {
         return code;
     }
-    if (!admin_list_backups(command->client, command->arena,
-                            options_value(command->options, "topic"), &response)) {
+    if (!admin_list_backups(
+            command->client, command->arena,
+            (struct list_backups_request){view_text(options_value(command->options, "topic"))},
+            &response)) {
         return people_error(command, "list the backups");
     }
     if (response.url.data == NULL) {

@@ -52,6 +52,7 @@ static int show_plan(struct command *command, bool is_preview, struct ints drain
     json_t *report = balance_json(&status);
     if (!options_has(command->options, "json")) {
         json_object_del(report, "warnings");
+        json_object_del(report, "rebalance_cancelled");
     }
     report_print(command, report, "");
     print_warnings(command, command->arena, &status, &(struct strings){0});

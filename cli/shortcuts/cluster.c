@@ -3,9 +3,11 @@
 
 #include <assert.h>
 
+#include "cli/shortcuts/settings.h"
 #include "client/admin/cluster.h"
 #include "client/admin/configs.h"
 #include "client/admin/doctor/findings.h"
+#include "client/admin/guards.h"
 #include "client/admin/log_dirs.h"
 #include "client/admin/replicas.h"
 #include "client/admin/health.h"
@@ -18,13 +20,17 @@ enum { WAIT_INTERVAL_MS = 500, PROBE_MS = 5000 };
 
 static const struct option_spec options[] = {
     {"wait", NULL, "Show the progress until all are complete.", 0, "reassignments"},
-    {"dry-run", NULL, "Show the plan, and change nothing.", 0, "drain|rebalance"},
+    {"dry-run", NULL, "Show the plan, and change nothing.", 0, "drain|rebalance|config"},
     {"no-wait", NULL, "Return once the cluster has accepted the request.", 0,
      "demote|drain|rebalance"},
     {"finalize", NULL, "Raise the level. The nodes cannot go back afterwards.", 0, "upgrade"},
     {"search", "text", "Only changes with this name, user, client id or address.", 0, "changes"},
     {"limit|n", "count", "The newest so many; the default is 100.", OPTION_INT32, "changes"},
-    OPTION_ACCEPT_LOSS("recover"),
+    {"config|c", "key=value", "A broker setting, such as log.retention.ms=3d.", OPTION_REPEATS,
+     "config"},
+    {"unset", "key", "Return a setting to its default.", OPTION_REPEATS, "config"},
+    {"all|a", NULL, "Include the settings that were not changed at run time.", 0, "config"},
+    OPTION_ACCEPT_LOSS("recover|config"),
     OPTION_JSON,
     OPTIONS_PEOPLE,
     {0},
@@ -125,7 +131,7 @@ static int status(struct command *command)
     }
     json_t *rows = json_array();
     json_t *problems = json_array();
-    bool is_healthy = partition_counts_are_healthy(counts);
+    bool is_healthy = true;
     EACH(node, cluster.nodes) {
         people_progress("Asking broker %d", node->id);
         const struct broker_health health =
@@ -142,6 +148,12 @@ static int status(struct command *command)
         json_pack("{sosbsisisisiso}", "cluster", json_of_string(cluster.id), "healthy", is_healthy,
                   "topics", topics.count, "partitions", counts.all, "under_replicated",
                   counts.under_replicated, "offline", counts.offline, "brokers", rows);
+    is_healthy = admin_add_health(command->client, command->arena, counts, is_healthy, report);
+    if (json_is_null(json_object_get(report, "healthy")) &&
+        !options_has(command->options, "json")) {
+        json_object_set_new(report, "healthy",
+                            json_string("unknown without Describe on the cluster"));
+    }
     if (counts.offline > 0 && !options_has(command->options, "json")) {
         json_object_set_new(report, "remedy",
                             json_string("Start the brokers with their disks. If those are lost, "
@@ -165,10 +177,11 @@ static void add_replicas(json_t *rows, const struct quorum_description *quorum,
     EACH(replica, replicas) {
         bool is_known = replica->log_end_offset >= 0 && end >= replica->log_end_offset;
         json_array_append_new(
-            rows, json_pack("{sisssoso}", "node", replica->id, "role",
+            rows, json_pack("{sisssososo}", "node", replica->id, "role",
                             replica == quorum->leader ? "leader" : role, "end_offset",
                             json_of_number(replica->log_end_offset), "lag",
-                            json_of_number(is_known ? end - replica->log_end_offset : -1)));
+                            json_of_number(is_known ? end - replica->log_end_offset : -1),
+                            "last_heard_ms", json_of_number(quorum_silence_ms(quorum, replica))));
     }
 }
 
@@ -289,10 +302,29 @@ static int reassignments(struct command *command)
     return code;
 }
 
+static int unregister(struct command *command)
+{
+    int32_t id;
+    int code = people_begin(command, 1, 1, "broker id");
+    if (code != 0) {
+        return code;
+    }
+    if (!text_to_int32(command->options->words.items[0], &id)) {
+        return command_usage_error(command, "Not a broker id: %s",
+                                   command->options->words.items[0]);
+    }
+    if (!guarded_unregister(command->client, command->arena, id)) {
+        return people_error(command, "unregister broker %d", id);
+    }
+    return report_done(command, json_pack("{si}", "unregistered", id),
+                       text_format(command->arena, "Unregistered broker %d.", id));
+}
+
 int people_cluster_main(int count, char **words)
 {
     static const struct subcommand subcommands[] = {
-        {"status", "Show the brokers. Exits with 1 unless all replicas are in sync.", status},
+        {"status",
+         "Show the brokers. Exits with 1 unless all replicas and controllers are in sync.", status},
         {"quorum", "Show the metadata quorum.", quorum},
         {"changes", "List who changed topics, settings, rights and offsets, newest first.",
          people_changes},
@@ -308,6 +340,9 @@ int people_cluster_main(int count, char **words)
         {"reassignments", "Show the partition reassignments in progress.", reassignments},
         {"drain", "Cordon the named brokers, and move all replicas off them.", people_drain},
         {"uncordon", "Let the named brokers take replicas again.", people_uncordon},
+        {"unregister", "Remove a broker that is drained and stopped.", unregister},
+        {"config", "Show or change the settings of all brokers, or of the named one.",
+         people_broker_config},
         {"rebalance", "Even out the brokers' data and load.", people_rebalance},
         {"balance", "Show the balancer's plan; or pause, resume or cancel it.", people_balance},
         {0},

@@ -11,12 +11,13 @@
 #include "cli/shortcuts/position_offsets.h"
 #include "cli/records/typed_records.h"
 #include "cli/shortcuts/registry_choice.h"
-#include "cli/shortcuts/uncommitted.h"
+#include "client/records/headers.h"
 #include "client/records/record_json.h"
 #include "cli/shortcuts/report.h"
 #include "cli/records/consume_records.h"
 #include "io/clock.h"
 #include "protocol/search/where.h"
+#include "schema/payload.h"
 
 static const struct option_spec options[] = {
     {"from|f", "position",
@@ -29,7 +30,9 @@ static const struct option_spec options[] = {
     {"latest", NULL, "Print only the latest record of that key, and exit.", OPTION_EXACT},
     {"where", "condition", "Print only JSON values that meet it, such as 'total > 100'.",
      OPTION_EXACT},
-    {"read-committed", NULL, "Leave out aborted transactions, and stop before open ones.",
+    {"read-committed", NULL, "The default: leave out aborted transactions, and stop at open ones.",
+     OPTION_EXACT},
+    {"read-uncommitted", NULL, "Also print the records of aborted and open transactions.",
      OPTION_EXACT},
     {"count|n", "count", "Exit after so many records.", OPTION_INT64},
     {"group|g", "id", "Join this consumer group, and commit offsets."},
@@ -50,7 +53,8 @@ struct printer {
     struct typed_records typed;
     struct view key;           /* null: any */
     const struct where *where; /* null: any */
-    struct uncommitted uncommitted;
+    bool shows_decoded;        /* otherwise only `where` sees the decoded value */
+    int64_t undecoded;         /* values with a schema id that `where` could not read */
     struct consume_records *run;
 };
 
@@ -81,13 +85,22 @@ static void write_record(const struct printer *printer, const struct consumed *c
 /* A record that does not fit its schema stays as it is. */
 static bool decode(struct printer *printer, struct consumed *consumed)
 {
+    const struct record *record = &consumed->record;
+    struct payload payload;
     const char *error =
         printer->typed.decodes[1] ? typed_records_decode(&printer->typed, consumed) : NULL;
-    if (error != NULL) {
-        command_error("Offset %" PRId64 " of %s-%d: %s", consumed->record.offset, consumed->topic,
-                      consumed->partition, error);
+    bool is_undecoded =
+        printer->where != NULL && record->value.length > 0 && record->value.data[0] != '{' &&
+        record->value.data[0] != '[' &&
+        payload_split(record_last_header(record, payload_headers[1]), record->value, &payload);
+    printer->undecoded += is_undecoded;
+    if ((error != NULL && printer->shows_decoded) || (is_undecoded && printer->undecoded == 1)) {
+        command_error("Offset %" PRId64 " of %s-%d: %s", record->offset, consumed->topic,
+                      consumed->partition,
+                      error != NULL ? error : "The registry does not have its schema id.");
     }
-    return error == NULL || !typed_records_lacks_registry(&printer->typed);
+    return error == NULL || !printer->shows_decoded ||
+           !typed_records_lacks_registry(&printer->typed);
 }
 
 static bool is_selected(const struct printer *printer, const struct record *record)
@@ -113,18 +126,13 @@ static bool print(void *context, const struct consumed *consumed)
 {
     struct printer *printer = context;
     struct consumed decoded = *consumed;
-    bool is_marker = batch_has(consumed->batch, BATCH_CONTROL);
-    if (!is_marker && !decode(printer, &decoded)) {
+    if (!decode(printer, &decoded)) {
         return false;
     }
-    bool is_printed = !is_marker && is_selected(printer, &decoded.record);
-    if (is_printed) {
-        write_record(printer, &decoded);
+    if (is_selected(printer, &decoded.record)) {
+        write_record(printer, printer->shows_decoded ? &decoded : consumed);
     } else {
         printer->run->count--;
-    }
-    if (printer->run->settings.returns_markers && (is_printed || is_marker)) {
-        uncommitted_note(&printer->uncommitted, consumed);
     }
     return true;
 }
@@ -166,19 +174,21 @@ static const char *read_format(const struct command *command, struct printer *pr
                : NULL;
 }
 
-/* One who sets isolation.level needs no warning. */
 static const char *read_settings(struct command *command, struct consumer_settings *settings)
 {
     const struct options *given = command->options;
     if (options_has(given, "group")) {
         props_set(command->arena, &command->props, "group.id", options_value(given, "group"));
     }
-    if (options_has(given, "read-committed")) {
-        props_set(command->arena, &command->props, "isolation.level", "read_committed");
+    if (options_count(given, "read-committed|read-uncommitted") > 1) {
+        return "--read-committed cannot be combined with --read-uncommitted.";
     }
-    const char *error = consumer_settings_read(command->arena, &command->props, settings);
-    settings->returns_markers = props_take(&command->props, "isolation.level") == NULL;
-    return error;
+    if (options_has(given, "read-committed|read-uncommitted") ||
+        props_take(&command->props, "isolation.level") == NULL) {
+        props_set(command->arena, &command->props, "isolation.level",
+                  options_has(given, "read-uncommitted") ? "read_uncommitted" : "read_committed");
+    }
+    return consumer_settings_read(command->arena, &command->props, settings);
 }
 
 static const char *read_options(struct command *command, struct consume_records *run,
@@ -249,9 +259,10 @@ static int find_partitions(struct command *command, const struct subscription *s
     return 0;
 }
 
-/* Checks --from, and finds --until and --last. Returns the exit code. */
+/* Checks --from, and finds --until, --last and the offsets before the end that an open transaction
+ * hides. Returns the exit code. */
 static int find_range(struct command *command, struct consume_records *run, struct position end,
-                      struct assignment *limits)
+                      struct assignment *limits, int64_t *hidden_count)
 {
     struct topic_partitions partitions = {0};
     struct partition_offsets offsets = {0};
@@ -262,10 +273,13 @@ static int find_range(struct command *command, struct consume_records *run, stru
     if (start.value >= 0 && !position_offsets(command, partitions, start, &offsets)) {
         return people_error(command, "consume");
     }
+    if (options_has(command->options, "until|exit-at-end|latest") &&
+        (!position_offsets(command, partitions, end, &offsets) ||
+         (run->settings.reads_committed &&
+          !admin_await_stable(command->client, offsets, hidden_count)))) {
+        return people_error(command, "consume");
+    }
     if (options_has(command->options, "until")) {
-        if (!position_offsets(command, partitions, end, &offsets)) {
-            return people_error(command, "consume");
-        }
         EACH(limit, offsets) {
             assignment_add(limits, view_text(limit->key.topic), limit->key.partition)->end =
                 limit->offset;
@@ -274,10 +288,8 @@ static int find_range(struct command *command, struct consume_records *run, stru
         run->subscription.limits = limits;
     }
     int32_t last = (int32_t)options_number(command->options, "last", -1);
-    struct consumer_settings counting = run->settings;
-    counting.returns_markers = false;
-    if (last >= 0 &&
-        !last_records_seek(command->client, command->arena, &counting, last, &run->subscription)) {
+    if (last >= 0 && !last_records_seek(command->client, command->arena, &run->settings, last,
+                                        &run->subscription)) {
         return people_error(command, "find the last records");
     }
     return 0;
@@ -286,9 +298,7 @@ static int find_range(struct command *command, struct consume_records *run, stru
 static int consume_latest(struct command *command, struct printer *printer)
 {
     struct consume_records *run = printer->run;
-    struct consumer_settings searching = run->settings;
-    searching.returns_markers = false;
-    if (!last_records_seek_latest(command->client, command->arena, &searching,
+    if (!last_records_seek_latest(command->client, command->arena, &run->settings,
                                   (struct record_filter){selects, printer}, &run->subscription)) {
         return people_error(command, "find the latest record");
     }
@@ -298,32 +308,53 @@ static int consume_latest(struct command *command, struct printer *printer)
     return code == 0 && run->count == 0 ? command_error("No record has this key.") : code;
 }
 
+/* Says what the output lacks. Returns the exit code. */
+static int check_complete(const struct printer *printer, int64_t hidden_count, bool wants_end)
+{
+    int code = 0;
+    if (hidden_count > 0 && wants_end) {
+        code = command_error("The output is incomplete: an open transaction hides %" PRId64
+                             " offsets. See `ottla transaction list`, or use --read-uncommitted.",
+                             hidden_count);
+    }
+    if (printer->undecoded > 0) {
+        code = command_error("The search is incomplete: it could not decode %" PRId64
+                             " values with a schema id.",
+                             printer->undecoded);
+    }
+    return code;
+}
+
 static int consume(struct command *command, struct printer *printer, struct assignment *limits)
 {
     struct position end = {POSITION_LAST};
+    int64_t hidden_count = 0;
     const char *error = read_options(command, printer->run, &end);
     error = error != NULL ? error : read_format(command, printer);
     error = error != NULL ? error : read_conditions(command, printer);
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
-    if (options_count(command->options, "decode|registry") > 0) {
+    printer->shows_decoded = options_has(command->options, "decode|registry");
+    if (printer->shows_decoded || printer->where != NULL) {
         printer->typed.registry = people_registry(command);
-        printer->typed.decodes[0] = printer->format == NULL || printer->key.data != NULL ||
-                                    strstr(printer->format, "%k") != NULL;
+        printer->typed.decodes[0] =
+            printer->shows_decoded && (printer->format == NULL || printer->key.data != NULL ||
+                                       strstr(printer->format, "%k") != NULL);
         printer->typed.decodes[1] = true;
     }
     if (!command_start_client(command, "ottla") ||
-        find_range(command, printer->run, end, limits) != 0) {
+        find_range(command, printer->run, end, limits, &hidden_count) != 0) {
         return 1;
     }
     if (printer->typed.decodes[1]) {
         people_check_registry(command, &printer->typed.registry);
     }
-    if (options_has(command->options, "latest")) {
-        return consume_latest(command, printer);
-    }
-    return consume_records_run(command->client, printer->run);
+    bool is_latest = options_has(command->options, "latest");
+    int code = is_latest ? consume_latest(command, printer)
+                         : consume_records_run(command->client, printer->run);
+    bool wants_end = is_latest || printer->run->count != printer->run->max_records;
+    return check_complete(printer, hidden_count, wants_end) != 0 && code == 0 ? 1 : code;
 }
 
 static int run(struct command *command)
@@ -341,7 +372,6 @@ static int run(struct command *command)
     assignment_init(&limits);
     typed_records_init(&printer.typed);
     int code = consume(command, &printer, &limits);
-    uncommitted_finish(&printer.uncommitted);
     typed_records_free(&printer.typed);
     arena_free(&limits.arena);
     return code;

@@ -11,17 +11,20 @@
 #include "client/admin/steering/gaps.h"
 #include "client/admin/steering/open_transactions.h"
 #include "client/admin/steering/queue.h"
+#include "client/admin/steering/skip.h"
 #include "io/clock.h"
 
 static const struct option_spec options[] = {
     {"to", "position", "Where the group continues: " POSITION_HELP ".", 0, "seek"},
-    {"topic|t", "topic", "The topics; the default is those with committed offsets.", OPTION_REPEATS,
-     "seek|skip"},
+    {"topic|t", "topic", "Only these topics; the default is all with committed offsets.",
+     OPTION_REPEATS, "list|seek|skip"},
+    {"all|a", NULL, "Include the groups that keep the progress of replays.", 0, "list"},
+    OPTION_NAMES,
     {"partition|p", "index", "Only this partition of the topics.", OPTION_INT32, "seek|skip"},
     {"offset", "offset", "The record to skip.", OPTION_INT64, "skip"},
     {"dry-run", NULL, "Show the new offsets without committing them.", 0, "seek"},
     {"force", NULL, "Move a running consumer group. Its members rejoin as after a session timeout.",
-     0, "seek"},
+     0, "seek|skip"},
     {"share", NULL, "A group that does not exist yet becomes a share group.", 0, "seek"},
     OPTION_YES,
     OPTION_JSON,
@@ -29,12 +32,21 @@ static const struct option_spec options[] = {
     {0},
 };
 
+static void add_lag(const struct command *command, struct total_lag lag, json_t *report)
+{
+    if (options_has(command->options, "json") || !lag.is_partial) {
+        total_lag_to_json(lag, report);
+    } else {
+        json_object_set_new(report, "lag",
+                            lag.at_least > 0 ? json_sprintf("at least %" PRId64, lag.at_least)
+                                             : json_string("unknown"));
+    }
+}
+
 static int list(struct command *command)
 {
     struct group_listings groups;
-    if (!people_expect_words(command, 0, 0, "group")) {
-        return 2;
-    }
+    struct strings topics = options_values(command->options, "topic");
     if (!people_connect(command)) {
         return 1;
     }
@@ -46,6 +58,10 @@ static int list(struct command *command)
     int code = 0;
     EACH(listing, groups) {
         struct group_status status;
+        if (!people_matches(command, listing->id) ||
+            (admin_is_replay_group(listing->id) && !options_has(command->options, "all"))) {
+            continue;
+        }
         people_progress("Reading the lag of group %d of %d", (int)(listing - groups.items) + 1,
                         groups.count);
         bool is_known =
@@ -56,18 +72,21 @@ static int list(struct command *command)
             code = people_error(command, "read the lag of group %s",
                                 text_printable(command->arena, view_text(listing->id)));
         }
+        if (is_known && topics.count > 0 && !admin_keep_topics(&status, topics)) {
+            continue;
+        }
         int64_t seconds =
             is_known
                 ? admin_group_ages(command->client, command->arena, &status, &silent).max_seconds
                 : -1;
-        json_array_append_new(
-            rows,
-            json_pack("{sosssososososo}", "group", json_of_string(listing->id), "type",
+        json_t *row =
+            json_pack("{sosssososo}", "group", json_of_string(listing->id), "type",
                       admin_group_type_name(admin_group_type(listing)), "protocol",
                       json_of_string(listing->protocol), "state", json_of_string(listing->state),
-                      "members", json_of_number(is_known ? status.group.members.count : -1), "lag",
-                      json_of_number(is_known ? admin_total_lag(&status) : -1), "lag_seconds",
-                      json_of_number(seconds)));
+                      "members", json_of_number(is_known ? status.group.members.count : -1));
+        add_lag(command, is_known ? admin_total_lag(&status) : TOTAL_LAG_UNKNOWN, row);
+        json_object_set_new(row, "lag_seconds", json_of_number(seconds));
+        json_array_append_new(rows, row);
     }
     people_progress("%s", "");
     report_print(command, rows, groups.is_complete ? "No groups." : "No groups are reachable.");
@@ -183,10 +202,12 @@ static int describe(struct command *command)
     add_holders(command, rows, ages.holders);
     const struct group_description *group = &status.group;
     json_t *report = json_pack(
-        "{sosssososisososo}", "group", json_of_string(group->id), "type",
+        "{sosssososi}", "group", json_of_string(group->id), "type",
         admin_group_type_name(group->type), "state", json_of_string(group->state), "assignor",
-        json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
-        json_of_number(admin_total_lag(&status)), "partitions", rows, "members", members_of(group));
+        json_of_string(group->assignor), "coordinator", group->coordinator.id);
+    add_lag(command, admin_total_lag(&status), report);
+    json_object_set_new(report, "partitions", rows);
+    json_object_set_new(report, "members", members_of(group));
     json_object_set_new(report, "lag_seconds", json_of_number(ages.max_seconds));
     admin_add_outcomes(command->client, command->arena, &status, report);
     admin_add_waits(command->arena, ages, report);
@@ -245,6 +266,13 @@ static bool seek_group(struct command *command, const char *id, struct position 
         }
     }
     seek.is_dry_run = options_has(command->options, "dry-run");
+    if (seek.is_new) {
+        command_error("Group %s does not exist, so this creates it.", id);
+    }
+    if (seek.is_new && !seek.is_dry_run && !people_confirm(command, "Create it?")) {
+        return failure_set(client_last_failure(command->client), FAILURE_ARGUMENT,
+                           "It was not confirmed.");
+    }
     return confirm_reopening(command, trial) &&
            admin_seek_group(command->client, command->arena, &seek, plan);
 }
@@ -256,8 +284,8 @@ static int seek(struct command *command)
     if (!command_require(command, "to")) {
         return 2;
     }
-    const char *error =
-        position_parse(command->arena, options_value(command->options, "to"), clock_wall_ms(), &to);
+    const char *error = position_parse_exact(command->arena, options_value(command->options, "to"),
+                                             clock_wall_ms(), &to);
     int code = error != NULL ? command_usage_error(command, "%s", error)
                              : people_begin(command, 1, 1, "group");
     if (code != 0) {
@@ -299,9 +327,10 @@ static int skip(struct command *command)
     const struct topic_partition key = {options_value(command->options, "topic"),
                                         (int32_t)options_number(command->options, "partition", 0)};
     int64_t offset = options_number(command->options, "offset", 0);
-    int code = options_values(command->options, "topic").count > 1 || offset < 0
-                   ? command_usage_error(command, "Give one topic, and an offset from 0 on.")
-                   : people_begin(command, 1, 1, "group");
+    int code =
+        options_values(command->options, "topic").count > 1 || offset < 0 || offset == INT64_MAX
+            ? command_usage_error(command, "Give one topic, and an offset from 0 on.")
+            : people_begin(command, 1, 1, "group");
     if (code != 0) {
         return code;
     }
@@ -310,8 +339,9 @@ static int skip(struct command *command)
     if (!people_confirm(command, text_format(command->arena, "Never deliver %s?", record))) {
         return 1;
     }
-    if (!admin_skip_record(command->client, command->arena, command->options->words.items[0], key,
-                           offset)) {
+    struct record_skip request = {command->options->words.items[0], key, offset,
+                                  .is_forced = options_has(command->options, "force")};
+    if (!admin_skip_record(command->client, command->arena, &request)) {
         return people_error(command, "skip %s", record);
     }
     return report_done(command,
@@ -349,10 +379,12 @@ static int delete_groups(struct command *command)
 int people_group_main(int count, char **words)
 {
     static const struct subcommand subcommands[] = {
-        {"list", "List the groups with their lag.", list},
+        {"list", "List the groups with their lag, or those that match a pattern such as 'shop.*'.",
+         list},
         {"describe", "Show a group's members, offsets, lag and gaps.", describe},
         {"seek", "Choose where a group continues.", seek},
-        {"skip", "Drop one record of a share group, also while it runs.", skip},
+        {"skip", "Drop one record: an open one of a share group, or the next one of another group.",
+         skip},
         {"delete", "Delete groups that have no members.", delete_groups},
         {0},
     };

@@ -36,6 +36,7 @@ static const struct option_spec options[] = {
     {"source-id", "id", "Follow the source under this new cluster id.", 0, "alter"},
     {"timeout", "seconds", "How long to wait for a change to complete (60).", OPTION_INT32,
      DEFINING "|pause|resume|promote|delete"},
+    OPTION_NAMES,
     OPTION_YES,
     OPTION_JSON,
     {"bootstrap-server|b", "host:port,...",
@@ -289,11 +290,6 @@ static int review_end(struct command *command, const char *operation)
         return people_error(command, "%s mirror %s", operation, name_of(command));
     }
     struct losses losses = mirror_left_behind(command->arena, mirror);
-    if (has_copies && is_forced) {
-        losses_add(
-            &losses,
-            "Any delayed records that wait at the source, and its changes since the last sync.");
-    }
     print_problems(command, mirror);
     return loss_report(command, "Without a complete promotion, this is left behind:", losses.items,
                        losses.count, is_forced || options_has(command->options, "accept-loss"));

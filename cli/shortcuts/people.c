@@ -2,6 +2,7 @@
 #include "cli/shortcuts/people.h"
 
 #include <assert.h>
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,6 +71,15 @@ bool people_expect_words(const struct command *command, int min, int max, const 
     return words.count >= min && (max < 0 || words.count <= max);
 }
 
+bool people_matches(const struct command *command, const char *name)
+{
+    bool is_match = command->options->words.count == 0;
+    EACH(pattern, command->options->words) {
+        is_match = is_match || fnmatch(*pattern, name, 0) == 0;
+    }
+    return is_match;
+}
+
 int people_error(const struct command *command, const char *format, ...)
 {
     assert(command->client != NULL);
@@ -85,7 +95,8 @@ int people_error(const struct command *command, const char *format, ...)
 
 bool people_asks(const struct command *command)
 {
-    return !options_has(command->options, "yes") && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+    return !(options_define(command->options, "yes") && options_has(command->options, "yes")) &&
+           isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 }
 
 bool people_confirm(const struct command *command, const char *question)

@@ -16,6 +16,8 @@
         "command-property|X", "key=value", "A client setting.", OPTION_REPEATS     \
     }
 #define OPTION_JSON {"json", NULL, "Print JSON."}
+#define OPTION_NAMES \
+    {"names", NULL, "Print only the names, one on each line.", OPTION_EXACT, "list"}
 #define OPTION_YES {"yes|y", NULL, "Do not ask for confirmation on a terminal."}
 
 /* The entry functions; words[0] is the command's name. They return the exit code. */
@@ -34,6 +36,7 @@ int people_replay_main(int count, char **words);
 int people_mirror_main(int count, char **words);
 int people_acl_main(int count, char **words);
 int people_user_main(int count, char **words);
+int people_quota_main(int count, char **words);
 int people_profile_main(int count, char **words);
 int people_login_main(int count, char **words);
 int people_doctor_main(int count, char **words);
@@ -68,6 +71,9 @@ MUST_USE int people_begin(struct command *command, int min, int max, const char 
 /* Prints a usage error unless there are so many words; `max` -1 is any number. */
 MUST_USE bool people_expect_words(const struct command *command, int min, int max,
                                   const char *noun);
+
+/* Whether the name matches one of the command's words as a pattern, or there is none. */
+bool people_matches(const struct command *command, const char *name);
 
 /* Prints the client's failure behind what was attempted. Returns 1. */
 int people_error(const struct command *command, const char *format, ...)

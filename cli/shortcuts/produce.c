@@ -8,6 +8,7 @@
 
 #include "cli/records/typed_records.h"
 #include "cli/shortcuts/registry_choice.h"
+#include "client/admin/tombstones.h"
 #include "client/metadata.h"
 #include "client/records/record_json.h"
 #include "cli/records/produce_lines.h"
@@ -20,6 +21,10 @@ static const struct option_spec options[] = {
     {"partition|p", "index", "The partition; the default depends on the key.", OPTION_INT32},
     {"compression|z", "codec", "gzip, snappy, lz4 or zstd."},
     {"json", NULL, "Each line is a JSON object, as `ottla consume --json` prints it."},
+    {"repartition", NULL, "Place each of those by its key, and not in the partition that it names.",
+     OPTION_EXACT},
+    {"tombstone", NULL,
+     "Delete the keys that are given as values or with --key, in each partition that has them."},
     {"subject", "name", "Encode each value, which is JSON, with this subject's latest schema."},
     {"subject-of-key", "name", "The same for keys."},
     {"message", "name", "The Protobuf message of the values, if not the first.", 0, "subject"},
@@ -73,6 +78,13 @@ static const char *read_options(struct command *command, struct produce_lines *l
     if (props_take(&command->props, "max.block.ms") == NULL) {
         props_set(command->arena, &command->props, "max.block.ms", "10000");
     }
+    lines->skips_blank_lines = options_has(given, "json|key-separator");
+    lines->repartitions = options_has(given, "repartition");
+    if (options_has(given, "tombstone") &&
+        (options_has(given, "json|key-separator|file") ||
+         options_has(given, "key") == (lines->values.count > 0))) {
+        return "--tombstone takes its keys either as values or with --key, and no lines.";
+    }
     lines->parse = options_has(given, "json") ? record_json_parse : NULL;
     const char *error = read_base(command, &lines->base);
     error = error != NULL ? error : line_parser_configure(command->arena, &reader, &lines->parser);
@@ -110,6 +122,39 @@ static bool announce_new_topic(struct command *command, const char *name)
     return true;
 }
 
+static int delete_keys(struct command *command, const struct produce_lines *lines)
+{
+    struct bulk_records records = {0};
+    struct producer_identity identity = {0};
+    struct bulk_writer writer = {command->client, &identity, COMPRESSION_NONE, BULK_TIMEOUT_MS};
+    for (int32_t i = 0; i == 0 || i < lines->values.count; i++) {
+        struct producer_record *record = &ARRAY_PUSH(command->arena, records)->record;
+        *record = lines->base;
+        record->key = lines->values.count > 0 ? view_text(lines->values.items[i]) : record->key;
+        const char *error =
+            lines->convert != NULL ? lines->convert(lines->converter, record) : NULL;
+        if (error != NULL) {
+            return command_error("%s", error);
+        }
+        record->key = arena_copy(command->arena, record->key);
+    }
+    if (!admin_place_tombstones(command->client, command->arena, lines->topic, &records) ||
+        !bulk_write(&writer, command->arena, lines->topic, records)) {
+        return people_error(command, "produce tombstones to %s", lines->topic);
+    }
+    int code = 0;
+    EACH(item, records) {
+        if (item->failure.code != KAFKA_NONE) {
+            code = command_error("Cannot delete key %s in partition %d: %s",
+                                 text_printable(command->arena, item->record.key),
+                                 item->record.partition, item->failure.message);
+        }
+    }
+    people_progress("Produced %" PRId64 " tombstone%s to %s.\n", writer.stored_count,
+                    writer.stored_count == 1 ? "" : "s", lines->topic);
+    return code;
+}
+
 static int produce(struct command *command, struct typed_records *typed)
 {
     struct strings words = command->options->words;
@@ -142,6 +187,9 @@ static int produce(struct command *command, struct typed_records *typed)
     error = prepare_schemas(command, typed, &lines);
     if (error != NULL) {
         return command_error("%s", error);
+    }
+    if (options_has(command->options, "tombstone")) {
+        return delete_keys(command, &lines);
     }
     if (!announce_new_topic(command, lines.topic)) {
         return 1;

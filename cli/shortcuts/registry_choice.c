@@ -2,9 +2,11 @@
 #include "cli/shortcuts/registry_choice.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/admin/cluster.h"
 #include "client/login.h"
+#include "security/jaas.h"
 #include "security/oauth/client.h"
 #include "security/oauth/saved_login.h"
 
@@ -23,9 +25,66 @@ static void add_token(struct command *command, struct remote_registry *registry)
     buffer_free(&token);
 }
 
+/* Whether each URL's host is one of the bootstrap brokers, and as well protected as those. */
+static bool is_on_broker(struct command *command, const char *urls)
+{
+    struct arena *arena = command->arena;
+    const char *servers = options_value(command->options, "bootstrap-server");
+    const char *protocol = props_take(&command->props, "security.protocol");
+    servers = servers != NULL ? servers : props_take(&command->props, "bootstrap.servers");
+    struct strings brokers = text_split(arena, servers != NULL ? servers : "", ',');
+    struct strings all = text_split(arena, urls, ',');
+    int32_t count = 0;
+    EACH(url, all) {
+        bool is_known = false;
+        EACH(broker, brokers) {
+            struct address address;
+            is_known =
+                is_known ||
+                (client_parse_address(arena, *broker, &address) && strchr(*url, '@') == NULL &&
+                 (text_starts_with(*url, text_format(arena, "https://%s:", address.host)) ||
+                  (same_text(protocol, "SASL_PLAINTEXT") &&
+                   text_starts_with(*url, text_format(arena, "http://%s:", address.host)))));
+        }
+        count += is_known;
+    }
+    return count > 0 && count == all.count;
+}
+
+/* The brokers' trust store and password stand in for those that the registry has not been given. */
+static void inherit_access(struct command *command)
+{
+    struct arena *arena = command->arena;
+    const struct props given = command->props;
+    bool has_tls = false;
+    bool has_login = false;
+    EACH(prop, given) {
+        has_tls = has_tls || text_starts_with(prop->key, "schema.registry.ssl.");
+        has_login = has_login || strstr(prop->key, ".auth.") != NULL;
+    }
+    EACH(prop, given) {
+        if (!has_tls && text_starts_with(prop->key, "ssl.")) {
+            props_set(arena, &command->props, text_format(arena, "schema.registry.%s", prop->key),
+                      prop->value);
+        }
+    }
+    struct login_settings settings;
+    struct security_failure failure;
+    const char *name;
+    const char *password;
+    if (!has_login && login_settings_read(arena, &command->props, &settings) == NULL &&
+        jaas_user(&settings.settings, "ScramLoginModule", &name, &password, &failure)) {
+        props_set(arena, &command->props, "basic.auth.user.info",
+                  text_format(arena, "%s:%s", name, password));
+    }
+}
+
 struct remote_registry people_registry(struct command *command)
 {
     const char *url = options_value(command->options, "registry");
+    if (is_on_broker(command, remote_urls(&command->props, url, ""))) {
+        inherit_access(command);
+    }
     struct remote_registry registry =
         remote_configure(command->arena, &command->props, url, PEOPLE_DEFAULT_REGISTRY);
     if (url == NULL && props_take(&command->props, "schema.registry.url") != NULL &&

@@ -18,7 +18,7 @@ static const struct option_spec options[] = {
      "need this or --target."},
     {"target|t", "topic", "Produce to this topic instead of each record's source topic."},
     {"group|g", "id", "Replay only the dead letters of this group."},
-    {"record", "partition:offset", "Replay only this dead letter, and leave the progress alone."},
+    {"record", "partition:offset", "Replay only this dead letter."},
     {"queue|q", "group",
      "Have this share group deliver again the records that it has given up without a dead letter. "
      "The topic is then optional."},
@@ -91,6 +91,7 @@ static const char *summary_of(struct arena *arena, const struct replay_request *
         const char *label;
         int64_t count;
     } counts[] = {{"Copies in place of their original", result->copies},
+                  {"Replayed before, which --again repeats", result->replayed_before},
                   {"Skipped", result->skipped},
                   {"Of other groups", result->other_groups},
                   {"Of other sources", result->other_sources},

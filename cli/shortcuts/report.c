@@ -207,10 +207,21 @@ void report_end_rows(const struct command *command, const struct report_rows *ro
     }
 }
 
+/* The first column of a list has the names. */
+static void print_names(struct arena *arena, json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        void *first = json_object_iter(json_array_get(rows, i));
+        puts(cell_of(arena, json_object_iter_key(first), json_object_iter_value(first)));
+    }
+}
+
 int report_print(const struct command *command, json_t *report, const char *if_empty)
 {
     assert(json_is_object(report) || json_is_array(report));
-    if (options_has(command->options, "json")) {
+    if (options_define(command->options, "names") && options_has(command->options, "names")) {
+        print_names(command->arena, report);
+    } else if (options_has(command->options, "json")) {
         json_dump_callback(report, write_out, NULL, JSON_INDENT(2));
         putchar('\n');
     } else if (json_is_object(report)) {

@@ -1,11 +1,11 @@
 /* `ottla topic`. */
+#include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/people.h"
 
 #include <assert.h>
-#include <fnmatch.h>
 #include <inttypes.h>
-#include <string.h>
 
+#include "cli/shortcuts/settings.h"
 #include "client/admin/configs.h"
 #include "client/admin/guards.h"
 #include "client/admin/offsets.h"
@@ -17,7 +17,6 @@
 #include "cli/shortcuts/position_offsets.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/usage/topic_usage.h"
-#include "client/util/units.h"
 #include "io/clock.h"
 
 static const struct option_spec options[] = {
@@ -31,22 +30,20 @@ static const struct option_spec options[] = {
     {"before", "position", "What to keep from: " POSITION_HELP ". The default is last.", 0,
      "truncate"},
     {"all|a", NULL, "Include internal topics, or settings at their defaults.", 0, "list|describe"},
+    OPTION_NAMES,
+    OPTION_DRY_RUN("alter|truncate|delete"),
+    OPTION_ACCEPT_LOSS("alter"),
     {"yes|y", NULL, "Do not ask on a terminal. A script needs it to harm an internal topic."},
     OPTION_JSON,
     OPTIONS_PEOPLE,
     {0},
 };
 
-/* Keeps those that match one of the patterns, if there are any. */
-static void select_topics(struct strings patterns, struct topic_infos *topics)
+static void select_topics(const struct command *command, struct topic_infos *topics)
 {
     int32_t count = 0;
     EACH(topic, *topics) {
-        bool is_match = patterns.count == 0;
-        EACH(pattern, patterns) {
-            is_match = is_match || fnmatch(*pattern, topic->name, 0) == 0;
-        }
-        if (is_match) {
+        if (people_matches(command, topic->name)) {
             topics->items[count++] = *topic;
         }
     }
@@ -65,7 +62,7 @@ static int list(struct command *command)
         !guards_read_internal(command->client, command->arena, &internal)) {
         return people_error(command, "list the topics");
     }
-    select_topics(patterns, &topics);
+    select_topics(command, &topics);
     const int64_t *sizes = admin_topic_sizes(command->client, command->arena, topics);
     json_t *rows = json_array();
     EACH(topic, topics) {
@@ -120,20 +117,6 @@ static json_t *offset_in(struct partition_offsets offsets, struct topic_partitio
 {
     const struct partition_offset *found = ADMIN_FIND(offsets, key);
     return json_of_number(found != NULL && found->failure.code == KAFKA_NONE ? found->offset : -1);
-}
-
-static json_t *settings_of(const struct command *command, const struct resource_config *config)
-{
-    json_t *rows = json_array();
-    EACH(entry, config->entries) {
-        if (entry->source == ADMIN_SOURCE_TOPIC || options_has(command->options, "all")) {
-            json_array_append_new(rows,
-                                  json_pack("{sososs}", "setting", json_of_string(entry->name),
-                                            "value", json_of_string(entry->value), "source",
-                                            admin_config_source_name(entry->source)));
-        }
-    }
-    return rows;
 }
 
 /* The connections that sent the most. Nothing without Describe on the cluster. Returns false if
@@ -226,7 +209,7 @@ static int describe(struct command *command)
     }
     json_t *report = json_pack("{sosssoso}", "topic", json_of_string(topic->name), "id",
                                text_uuid(arena, topic->id), "partitions", rows, "settings",
-                               settings_of(command, &configs.items[0]));
+                               people_setting_rows(command, configs.items, ADMIN_SOURCE_TOPIC));
     add_use(command, topic->name, report);
     return report_print(command, report, "");
 }
@@ -234,20 +217,9 @@ static int describe(struct command *command)
 /* Prints a usage error for a setting without a value, or for a count that is out of range. */
 static bool read_changes(const struct command *command, struct props *settings)
 {
-    struct strings pairs = options_values(command->options, "config");
     int64_t replicas = options_number(command->options, "replication-factor", 1);
-    EACH(pair, pairs) {
-        if (strchr(*pair, '=') == NULL) {
-            return command_usage_error(command, "--config takes key=value, not '%s'.", *pair) == 0;
-        }
-    }
-    props_set_pairs(command->arena, settings, pairs);
-    EACH(setting, *settings) {
-        setting->value = units_resolve(command->arena, setting->key, setting->value);
-        const char *advice = units_advice(setting->key, setting->value);
-        if (advice != NULL) {
-            command_error("%s=%s: %s", setting->key, setting->value, advice);
-        }
+    if (!people_read_settings(command, settings)) {
+        return false;
     }
     return (options_number(command->options, "partitions", 1) > 0 && replicas > 0 &&
             replicas <= INT16_MAX) ||
@@ -300,8 +272,8 @@ static int create(struct command *command)
 static enum consent consent_to(struct command *command, const char *name,
                                enum guarded_change change)
 {
-    if (!people_asks(command)) {
-        return options_has(command->options, "yes") ? CONSENT_CONFIRMED : CONSENT_BY_NAME;
+    if (!people_asks(command) || options_has(command->options, "dry-run")) {
+        return options_has(command->options, "yes|dry-run") ? CONSENT_CONFIRMED : CONSENT_BY_NAME;
     }
     bool needs_answer =
         !guards_check(command->client, command->arena, name, change, CONSENT_BY_NAME) &&
@@ -326,9 +298,18 @@ static int alter(struct command *command)
     }
     const char *name = given->words.items[0];
     struct strings unset = options_values(given, "unset");
+    const struct planned_change planned = {ADMIN_TOPIC, name, settings, unset,
+                                           (int32_t)options_number(given, "partitions", 0)};
+    enum guarded_change change = guards_config_change(name, settings, unset);
+    enum consent consent = consent_to(command, name, change);
+    if (!guards_check(command->client, command->arena, name, change, consent)) {
+        return people_error(command, "change the settings of topic %s", name);
+    }
+    if (!people_accept_change(command, &planned, &code)) {
+        return code;
+    }
     if (options_count(given, "config|unset") > 0 &&
-        !guarded_alter(command->client, command->arena, name, settings, unset,
-                       consent_to(command, name, guards_config_change(name, settings, unset)))) {
+        !guarded_alter(command->client, command->arena, name, settings, unset, consent)) {
         return people_error(command, "change the settings of topic %s", name);
     }
     if (options_has(given, "partitions") &&
@@ -350,12 +331,28 @@ static const char *describe_count(const struct command *command, int64_t count)
     return text_format(command->arena, "up to %" PRId64 " record%s", count, count == 1 ? "" : "s");
 }
 
+/* A dry run prints the question as a statement, and declines. */
+static bool confirm(struct command *command, const char *deletion)
+{
+    if (!options_has(command->options, "dry-run")) {
+        return people_confirm(command, text_format(command->arena, "Delete %s?", deletion));
+    }
+    const char *sentence = text_format(command->arena, "Would delete %s.", deletion);
+    report_done(command, json_pack("{s[o]}", "losses", json_of_string(sentence)), sentence);
+    return false;
+}
+
+static bool wants_counts(const struct command *command)
+{
+    return people_asks(command) || options_has(command->options, "dry-run");
+}
+
 /* A topic that cannot be counted may still be deleted. */
 static bool confirm_deletion(struct command *command, struct strings names)
 {
     struct arena *arena = command->arena;
     struct strings parts = {0};
-    for (int32_t i = 0; i < names.count && people_asks(command); i++) {
+    for (int32_t i = 0; i < names.count && wants_counts(command); i++) {
         struct topic_infos topics;
         struct partition_offsets ends;
         struct partition_counts counts = {0};
@@ -376,8 +373,8 @@ static bool confirm_deletion(struct command *command, struct strings names)
                     text_format(arena, "%s (%s)", names.items[i],
                                 is_known ? describe_count(command, count) : "size unknown"));
     }
-    return people_confirm(command, text_format(arena, "Delete %s with all records?",
-                                               strings_join(arena, parts, ", ")));
+    return confirm(command,
+                   text_format(arena, "%s with all records", strings_join(arena, parts, ", ")));
 }
 
 static int delete_topics(struct command *command)
@@ -385,7 +382,7 @@ static int delete_topics(struct command *command)
     struct strings names = command->options->words;
     int code = people_begin(command, 1, -1, "topic");
     if (code != 0 || !confirm_deletion(command, names)) {
-        return code != 0 ? code : 1;
+        return code != 0 ? code : !options_has(command->options, "dry-run");
     }
     struct strings deleted = {0};
     EACH(name, names) {
@@ -402,24 +399,26 @@ static int delete_topics(struct command *command)
     return code;
 }
 
-static bool confirm_truncation(struct command *command, struct topic_partitions led,
-                               struct partition_offsets starts)
+/* -1 if it is confirmed, and otherwise the exit code. */
+static int confirm_truncation(struct command *command, struct topic_partitions led,
+                              struct partition_offsets starts)
 {
     struct partition_offsets ends;
     int64_t count;
     int64_t all;
-    if (!people_asks(command)) {
-        return true;
+    if (!wants_counts(command)) {
+        return -1;
     }
     if (!position_count_before(command, starts, &count) ||
         !position_offsets(command, led, (struct position){POSITION_LAST}, &ends) ||
         !position_count_before(command, ends, &all)) {
-        return people_error(command, "count the records") == 0;
+        return people_error(command, "count the records");
     }
-    return people_confirm(
-        command, text_format(command->arena, "Delete %s of %s, and keep %s?",
-                             describe_count(command, count), command->options->words.items[0],
-                             all > count ? describe_count(command, all - count) : "none"));
+    const char *deletion =
+        text_format(command->arena, "%s of %s, and keep %s", describe_count(command, count),
+                    command->options->words.items[0],
+                    all > count ? describe_count(command, all - count) : "none");
+    return confirm(command, deletion) ? -1 : !options_has(command->options, "dry-run");
 }
 
 static int truncate_topic(struct command *command)
@@ -428,8 +427,8 @@ static int truncate_topic(struct command *command)
     struct position before;
     struct topic_partitions led;
     struct partition_offsets offsets;
-    const char *error =
-        position_parse(command->arena, text != NULL ? text : "last", clock_wall_ms(), &before);
+    const char *error = position_parse_exact(command->arena, text != NULL ? text : "last",
+                                             clock_wall_ms(), &before);
     int code = error != NULL ? command_usage_error(command, "%s", error)
                              : people_begin(command, 1, 1, "topic");
     const struct topic_info *topic = code == 0 ? find_topic(command, &led) : NULL;
@@ -444,8 +443,9 @@ static int truncate_topic(struct command *command)
         !position_offsets(command, led, before, &offsets)) {
         return people_error(command, "truncate topic %s", topic->name);
     }
-    if (!confirm_truncation(command, led, offsets)) {
-        return 1;
+    code = confirm_truncation(command, led, offsets);
+    if (code >= 0) {
+        return code;
     }
     if (!guarded_truncate(command->client, command->arena, topic->name, offsets, consent)) {
         return people_error(command, "truncate topic %s", topic->name);

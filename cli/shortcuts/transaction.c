@@ -76,7 +76,6 @@ static int list(struct command *command)
     return code;
 }
 
-/* The description comes first, because fencing an unknown id would create it. */
 static int abort_transaction(struct command *command)
 {
     struct transaction_info transaction;
@@ -99,7 +98,7 @@ static int abort_transaction(struct command *command)
                         "Discard the records of transaction %s, and fence its producer?", shown))) {
         return 1;
     }
-    if (!admin_fence_producer(command->client, command->arena, id)) {
+    if (!admin_abort_open(command->client, command->arena, id, transaction.start_ms)) {
         return people_error(command, "abort transaction %s", shown);
     }
     return report_done(command, json_pack("{so}", "aborted", json_of_string(id)),

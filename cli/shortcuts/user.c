@@ -6,6 +6,7 @@
 
 #include "cli/shortcuts/report.h"
 #include "client/admin/extensions.h"
+#include "client/admin/guards.h"
 #include "client/admin/steering/clients.h"
 #include "client/admin/users.h"
 
@@ -20,6 +21,7 @@ static const struct option_spec options[] = {
      "Also change the user as which the brokers log in to each other. For import: replace the "
      "credentials that exist, except that user's.",
      0, "password|delete|import"},
+    OPTION_NAMES,
     OPTION_YES,
     OPTION_JSON,
     OPTIONS_PEOPLE,
@@ -147,6 +149,9 @@ static int change(struct command *command, enum action action)
     const char *name = command->options->words.items[0];
     const char *subject =
         text != NULL ? text_format(arena, "%s for %s", name, admin_scram_name(only)) : name;
+    if (action == CREATE && guards_name_fault(arena, name) != NULL) {
+        return command_usage_error(command, "%s", guards_name_fault(arena, name));
+    }
     if (!people_connect(command) || !find_user(command, action, name, &existing)) {
         return 1;
     }
@@ -186,7 +191,7 @@ int people_user_main(int count, char **words)
         {"create", "Create a user.", create},
         {"password", "Change a user's password.", set_password},
         {"import", "Copy the users from a Kafka node's metadata directory.", people_import_users},
-        {"delete", "Delete a user. Its ACLs, quotas and tokens stay.", delete_user},
+        {"delete", "Delete a user. Its tokens end, and its ACLs and quotas stay.", delete_user},
         {0},
     };
     static const struct command_spec spec = {

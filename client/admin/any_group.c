@@ -4,10 +4,12 @@
 #include <assert.h>
 #include <strings.h>
 
+#include "base/min_max.h"
 #include "client/admin/steering/forced_seek.h"
 #include "client/admin/steering/queue.h"
 #include "client/admin/streams_groups.h"
 #include "client/admin/topics.h"
+#include "protocol/replay_group.h"
 
 static const char *const type_names[] = {[GROUP_TYPE_CLASSIC] = "classic",
                                          [GROUP_TYPE_CONSUMER] = "consumer",
@@ -40,24 +42,40 @@ int64_t admin_partition_lag(const struct partition_lag *lag)
     return lag->log_end > lag->committed ? lag->log_end - lag->committed : 0;
 }
 
-static int64_t add_lag(int64_t total, int64_t part)
+static void add_lag(struct total_lag *total, int64_t part, bool is_unknown)
 {
-    if (part < 0 || total < 0) {
-        return part < 0 ? total : part;
+    total->is_partial = total->is_partial || is_unknown;
+    if (part >= 0) {
+        total->at_least += min_i64(part, INT64_MAX - total->at_least);
+        total->has_offsets = true;
     }
-    return part < INT64_MAX - total ? total + part : INT64_MAX;
 }
 
-int64_t admin_total_lag(const struct group_status *status)
+struct total_lag admin_total_lag(const struct group_status *status)
 {
-    int64_t total = -1;
+    struct total_lag total = {0};
     EACH(lag, status->lags) {
-        total = add_lag(total, admin_partition_lag(lag));
+        add_lag(&total, admin_partition_lag(lag), lag->committed >= 0 && lag->log_end < 0);
     }
     EACH(offset, status->shared) {
-        total = add_lag(total, offset->lag);
+        add_lag(&total, offset->lag,
+                offset->error_code != KAFKA_NONE || (offset->start >= 0 && offset->lag < 0));
     }
     return total;
+}
+
+void total_lag_to_json(struct total_lag total, json_t *object)
+{
+    bool is_known = total.has_offsets && !total.is_partial;
+    json_object_set_new(object, "lag", json_of_number(is_known ? total.at_least : -1));
+    if (total.is_partial) {
+        json_object_set_new(object, "lag_at_least", json_integer(total.at_least));
+    }
+}
+
+bool admin_is_replay_group(const char *id)
+{
+    return text_starts_with(id, REPLAY_GROUP_PREFIX);
 }
 
 static bool describe_as(struct client *client, struct arena *arena, const char *id,
@@ -153,7 +171,7 @@ static bool plan_seek(struct client *client, struct arena *arena, const struct g
     return admin_plan_reset(client, arena, committed, seek->kind, seek->value, *plan);
 }
 
-bool admin_seek_group(struct client *client, struct arena *arena, const struct group_seek *seek,
+bool admin_seek_group(struct client *client, struct arena *arena, struct group_seek *seek,
                       struct reset_plan *plan)
 {
     struct group_description group;
@@ -162,6 +180,7 @@ bool admin_seek_group(struct client *client, struct arena *arena, const struct g
     if (!exists && client_failure(client).code != KAFKA_GROUP_ID_NOT_FOUND) {
         return false;
     }
+    seek->is_new = !exists;
     bool is_share = exists ? group.type == GROUP_TYPE_SHARE : seek->is_share;
     if (!is_share && seek->is_share) {
         return failure_set(client_last_failure(client), FAILURE_ARGUMENT, "It is a %s group.",
@@ -186,4 +205,22 @@ bool admin_seek_group(struct client *client, struct arena *arena, const struct g
     return code == KAFKA_UNKNOWN_MEMBER_ID &&
            failure_set(client_last_failure(client), KAFKA_NON_EMPTY_GROUP,
                        "The group has members. Stop them first.");
+}
+
+bool admin_keep_topics(struct group_status *status, struct strings topics)
+{
+    const struct group_status all = *status;
+    status->lags.count = 0;
+    status->shared.count = 0;
+    EACH(lag, all.lags) {
+        if (strings_contain(topics, lag->key.topic)) {
+            status->lags.items[status->lags.count++] = *lag;
+        }
+    }
+    EACH(offset, all.shared) {
+        if (strings_contain(topics, offset->key.topic)) {
+            status->shared.items[status->shared.count++] = *offset;
+        }
+    }
+    return status->lags.count + status->shared.count > 0;
 }

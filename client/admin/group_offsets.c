@@ -32,6 +32,7 @@ bool admin_committed_offsets(struct client *client, struct arena *arena, const c
                     {name, found->partition_index},
                     found->committed_offset,
                     found->committed_leader_epoch,
+                    .metadata = found->metadata.length > 0 ? text_of(arena, found->metadata) : NULL,
                 };
             }
         }
@@ -214,7 +215,8 @@ bool admin_commit_offsets(struct client *client, struct arena *arena, const char
             REQUEST_TOPIC(arena, request.topics, name, step->key.topic);
         *ADMIN_PUSH(arena, topic->partitions) =
             (struct offset_commit_request_offset_commit_request_partition){
-                step->key.partition, step->offset, -1, -1, VIEW_EMPTY};
+                step->key.partition, step->offset, -1, -1,
+                step->metadata != NULL ? view_text(step->metadata) : VIEW_EMPTY};
     }
     const struct call call = {
         TO_COORDINATOR(group),

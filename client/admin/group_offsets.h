@@ -29,10 +29,11 @@ enum reset_kind {
 
 struct reset_step {
     struct topic_partition key;
-    int64_t requested; /* before clamping to the log; -1 if no record is as new as the time */
-    int64_t offset;    /* the offset to commit */
-    int64_t committed; /* the offset before the reset; -1: none */
-    int64_t reopened;  /* admin_seek_group: a share group's complete offsets that it forgets */
+    int64_t requested;    /* before clamping to the log; -1 if no record is as new as the time */
+    int64_t offset;       /* the offset to commit */
+    int64_t committed;    /* the offset before the reset; -1: none */
+    int64_t reopened;     /* admin_seek_group: a share group's complete offsets that it forgets */
+    const char *metadata; /* to commit; may be null */
 };
 
 struct reset_plan {

@@ -3,7 +3,9 @@
 
 #include <string.h>
 
+#include "client/admin/cluster.h"
 #include "client/admin/configs.h"
+#include "client/admin/plans/balance.h"
 #include "client/admin/steering/topic_use.h"
 #include "io/acl_host.h"
 #include "messages/steering.h"
@@ -150,6 +152,61 @@ bool guarded_delete(struct client *client, struct arena *arena, const char *topi
            admin_delete_topics(client, arena, (struct strings){&topic, 1});
 }
 
+const char *guards_name_fault(struct arena *arena, const char *name)
+{
+    return strcmp(text_trim(arena, name), name) == 0
+               ? NULL
+               : text_format(arena, "The name '%.100s' starts or ends with a space.", name);
+}
+
+/* The balancer also counts the replicas of topics that the caller may not describe. */
+static bool count_replicas(struct client *client, struct arena *arena, int32_t id, int64_t *count)
+{
+    struct describe_balance_response balance;
+    struct topic_infos topics;
+    *count = 0;
+    if (admin_describe_balance(client, arena, &(struct describe_balance_request){0}, &balance)) {
+        EACH_FIELD(broker, balance.brokers) {
+            *count += broker->broker_id == id ? broker->replicas : 0;
+        }
+        return true;
+    }
+    if (client_failure(client).code != KAFKA_UNSUPPORTED_VERSION ||
+        !client_fetch_topics(client, NULL, arena, &topics)) {
+        return false;
+    }
+    EACH(topic, topics) {
+        EACH(partition, topic->partitions) {
+            *count += ints_contain(partition->replicas, id);
+        }
+    }
+    return true;
+}
+
+bool guarded_unregister(struct client *client, struct arena *arena, int32_t id)
+{
+    struct cluster_info cluster;
+    int64_t count;
+    if (!admin_describe_cluster(client, arena, true, &cluster)) {
+        return false;
+    }
+    const struct node_info *node = client_find_node(cluster.nodes, id);
+    if (node == NULL) {
+        return failure_set(client_last_failure(client), KAFKA_RESOURCE_NOT_FOUND,
+                           "Broker %d is not registered.", id);
+    }
+    if (!count_replicas(client, arena, id, &count)) {
+        return false;
+    }
+    if (count > 0 || !node->is_fenced) {
+        return failure_set(client_last_failure(client), KAFKA_INVALID_REQUEST,
+                           count > 0 ? "Broker %d still has replicas. Drain it first."
+                                     : "Broker %d is running. Stop it first.",
+                           id);
+    }
+    return admin_unregister_broker(client, arena, id);
+}
+
 const char *guards_acl_fault(struct arena *arena, const struct binding *acl)
 {
     bool is_any_name = acl->pattern_type == BINDING_LITERAL && strcmp(acl->name, "*") == 0;
@@ -163,6 +220,8 @@ const char *guards_acl_fault(struct arena *arena, const struct binding *acl)
     } else if (!text_starts_with(acl->principal, "User:") &&
                !text_starts_with(acl->principal, "Group:")) {
         cause = "a principal starts with User: or Group:";
+    } else if (guards_name_fault(arena, strchr(acl->principal, ':') + 1) != NULL) {
+        cause = "the principal's name starts or ends with a space";
     } else if (strcmp(acl->host, "*") != 0 && !acl_host_is_range(view_text(acl->host))) {
         cause = "a host is '*', an IP address, or a CIDR range such as 10.0.0.0/8";
     }

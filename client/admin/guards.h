@@ -62,6 +62,12 @@ MUST_USE bool guarded_truncate(struct client *client, struct arena *arena, const
 MUST_USE bool guarded_delete(struct client *client, struct arena *arena, const char *topic,
                              enum consent consent);
 
+/* As admin_unregister_broker, for one that is stopped and has no replicas. */
+MUST_USE bool guarded_unregister(struct client *client, struct arena *arena, int32_t id);
+
+/* Why the name of a new user or principal is probably mistyped: a message, or null. */
+const char *guards_name_fault(struct arena *arena, const char *name);
+
 /* Why a new ACL would match nothing, or not what it seems to: a message, or null. A Deny of that
  * kind leaves open what its author believes to be closed. */
 const char *guards_acl_fault(struct arena *arena, const struct binding *acl);

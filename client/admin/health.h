@@ -1,10 +1,11 @@
-/* Whether a cluster is healthy: every partition has a leader and a full ISR, and every broker
- * responds and reports no problem. */
+/* Whether a cluster is healthy: every partition has a leader and a full ISR, every broker responds
+ * and reports no problem, and every controller follows the active one. */
 #ifndef OTTLA_CLIENT_ADMIN_HEALTH_H
 #define OTTLA_CLIENT_ADMIN_HEALTH_H
 
 #include "client/admin/cluster.h"
 #include "client/metadata.h"
+#include "client/util/json.h"
 
 struct partition_counts {
     int32_t all;
@@ -14,9 +15,6 @@ struct partition_counts {
 
 /* Adds the partitions of a topic. */
 void partition_counts_add(struct partition_counts *counts, const struct topic_info *topic);
-
-/* Whether the partitions allow a healthy cluster. */
-bool partition_counts_are_healthy(struct partition_counts counts);
 
 struct broker_health {
     const char *state; /* "up", "fenced" or "unreachable" */
@@ -30,5 +28,18 @@ struct broker_health {
 /* Asks the broker, with this timeout for each of two requests. */
 struct broker_health admin_broker_health(struct client *client, struct arena *arena,
                                          const struct node_info *node, int32_t timeout_ms);
+
+/* The time since the active controller last heard from the node; -1 if it never has. */
+int64_t quorum_silence_ms(const struct quorum_description *quorum,
+                          const struct quorum_replica *node);
+
+/* A sentence for each voter that is silent or behind. */
+struct strings quorum_problems(struct arena *arena, const struct quorum_description *quorum);
+
+/* Asks for the quorum. Sets "healthy" in the report, which is null if all else is well and the user
+ * may not describe the cluster, or the client is null. Adds "controller_problems" if there are any.
+ * Returns whether the cluster is known to be healthy. */
+bool admin_add_health(struct client *client, struct arena *arena, struct partition_counts counts,
+                      bool has_healthy_brokers, json_t *report);
 
 #endif

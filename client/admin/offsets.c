@@ -4,6 +4,8 @@
 
 #include <assert.h>
 
+#include "base/min_max.h"
+#include "io/clock.h"
 #include "messages/delete_records.h"
 #include "messages/list_offsets.h"
 
@@ -266,4 +268,27 @@ bool admin_require_offsets(struct client *client, struct arena *arena,
 {
     return admin_list_offsets(client, arena, partitions, timestamp, offsets) &&
            admin_check_offsets(client, *offsets);
+}
+
+bool admin_await_stable(struct client *client, struct partition_offsets ends, int64_t *hidden_count)
+{
+    enum { WAIT_MS = 2000, STEP_MS = 50 };
+    uint64_t end_ms = clock_monotonic_ms() + WAIT_MS;
+    for (;;) {
+        struct arena arena;
+        struct partition_offsets stable;
+        array_arena_init(&arena);
+        bool is_read =
+            admin_list_stable_offsets(client, &arena, ADMIN_KEYS(&arena, ends), &stable) &&
+            admin_check_offsets(client, stable);
+        *hidden_count = 0;
+        for (int32_t i = 0; is_read && i < ends.count; i++) {
+            *hidden_count += max_i64(ends.items[i].offset - stable.items[i].offset, 0);
+        }
+        arena_free(&arena);
+        if (*hidden_count == 0 || clock_monotonic_ms() >= end_ms) {
+            return is_read;
+        }
+        poll(NULL, 0, STEP_MS);
+    }
 }

@@ -19,6 +19,7 @@ struct partition_offset {
     int64_t offset;       /* -1: none */
     int32_t leader_epoch; /* -1: unknown */
     struct failure failure;
+    const char *metadata; /* of a committed offset; may be null */
 };
 
 struct partition_offsets {
@@ -54,5 +55,10 @@ MUST_USE bool admin_check_offsets(struct client *client, struct partition_offset
 MUST_USE bool admin_require_offsets(struct client *client, struct arena *arena,
                                     struct topic_partitions partitions, int64_t timestamp,
                                     struct partition_offsets *offsets);
+
+/* Gives the transactions that are open below these ends two seconds to finish. Then counts the
+ * offsets that they still hide from a reader of committed records. */
+MUST_USE bool admin_await_stable(struct client *client, struct partition_offsets ends,
+                                 int64_t *hidden_count);
 
 #endif

@@ -1,8 +1,7 @@
 /* A replay writes the record as its consumer first got it, and only to a topic that the operator
  * has named: frameworks copy a record's headers, so its producer can forge an origin. The original
- * is preferred, because a copy may lack headers or have been serialized again. Progress is the
- * committed offset of a consumer group, and is committed only after the records before it were
- * acknowledged, so delivery is at least once. */
+ * is preferred, because a copy may lack headers or have been serialized again. Progress is
+ * committed only after the records before it were acknowledged, so delivery is at least once. */
 #include "client/admin/replay.h"
 
 #include <assert.h>
@@ -11,7 +10,7 @@
 
 #include "base/min_max.h"
 #include "client/admin/configs.h"
-#include "client/admin/group_offsets.h"
+#include "client/admin/replay_ledger.h"
 #include "client/admin/replay_writer.h"
 #include "client/admin/topics.h"
 #include "client/records/partition_reader.h"
@@ -31,6 +30,9 @@ struct replay {
     struct replay_result *result;
     bool is_stopped;
     int32_t partition; /* of the dead letters that are being read */
+    struct replay_ledger ledger;
+    struct replay_mark mark;      /* of that partition, when this run began */
+    struct offset_ranges skipped; /* there, by this run */
     struct topic_infos topics;
     struct strings destinations; /* whose cleanup.policy was looked up */
     struct partition_reader letters;
@@ -38,23 +40,31 @@ struct replay {
     struct replay_writer writer;
 };
 
-static bool commit(struct replay *replay, struct reset_plan progress)
+static bool commit(struct replay *replay, struct arena *arena, struct reset_plan progress)
 {
-    assert(progress.count > 0);
-    const char *group = replay->result->progress_group;
+    return replay->request->is_dry_run ||
+           admin_commit_offsets(replay->client, arena, replay->result->progress_group, progress,
+                                false);
+}
+
+/* An advance adds no single letter to the mark, so it fits. */
+static bool commit_up_to(struct replay *replay, int64_t offset)
+{
     struct arena arena;
+    struct reset_step step;
     array_arena_init(&arena);
-    bool is_done = replay->request->is_dry_run || group == NULL ||
-                   admin_commit_offsets(replay->client, &arena, group, progress, false);
+    replay_mark_encode(&arena, replay_mark_advance(&arena, replay->mark, offset, replay->skipped),
+                       &step);
+    bool is_done = commit(replay, &arena, (struct reset_plan){&step, 1});
     arena_free(&arena);
     return is_done;
 }
 
-/* A share group's dead letter has a copy only if the group is configured so. */
+/* A share group's dead letter has a copy only if the group is configured so, and that of Kafka
+ * Streams has none after a failed send. */
 static bool has_copy(const struct record *record, const struct dead_letter *letter)
 {
-    return letter->dialect == NULL || letter->is_of_framework || record->key.data != NULL ||
-           record->value.data != NULL;
+    return letter->dialect == NULL || record->key.data != NULL || record->value.data != NULL;
 }
 
 static bool has_place(const struct dead_letter *letter)
@@ -62,7 +72,27 @@ static bool has_place(const struct dead_letter *letter)
     return letter->topic[0] != '\0' && letter->partition >= 0 && letter->offset >= 0;
 }
 
-/* STATUS_NOT_FOUND if the original was deleted, or may be a record of a recreated topic. */
+/* Whether the record at the letter's place is its original, and not one of a recreated topic. */
+static bool is_original(const struct topic_info *source, const struct record *record,
+                        const struct dead_letter *letter, const struct record *found)
+{
+    char id[UUID_TEXT_LENGTH + 1];
+    uuid_text(source->id, id);
+    bool is_newer = found->timestamp > record->timestamp;
+    bool has_key = view_equal(record->key, found->key);
+    if (view_is(letter->topic_id, id) ||
+        (letter->timestamp >= 0 && letter->timestamp == found->timestamp)) {
+        return true;
+    }
+    if (!has_copy(record, letter)) {
+        return !is_newer && letter->timestamp < 0;
+    }
+    return has_key &&
+           (view_equal(record->value, found->value) || (letter->proof == PROOF_KEY && !is_newer));
+}
+
+/* STATUS_NOT_FOUND if the original was deleted. STATUS_CORRUPT if the record in its place can be
+ * neither confirmed nor ruled out. */
 static enum status read_original(struct replay *replay, const struct record *record,
                                  const struct dead_letter *letter, struct record *original)
 {
@@ -75,19 +105,24 @@ static enum status read_original(struct replay *replay, const struct record *rec
         &replay->originals, source->name, (int32_t)letter->partition, letter->offset, original);
     if (status != STATUS_OK) {
         bool is_denied = client_failure(replay->client).code == KAFKA_TOPIC_AUTHORIZATION_FAILED;
-        return is_denied && has_copy(record, letter) ? STATUS_NOT_FOUND : status;
+        return status == STATUS_NOT_FOUND || (is_denied && has_copy(record, letter))
+                   ? STATUS_NOT_FOUND
+                   : STATUS_IO;
     }
-    bool is_same =
-        !has_copy(record, letter) ||
-        (letter->timestamp >= 0 && letter->timestamp == original->timestamp) ||
-        (view_equal(record->key, original->key) && view_equal(record->value, original->value));
-    return original->offset == letter->offset && is_same ? STATUS_OK : STATUS_NOT_FOUND;
+    if (original->offset != letter->offset) {
+        return STATUS_NOT_FOUND;
+    }
+    if (is_original(source, record, letter, original)) {
+        return STATUS_OK;
+    }
+    return letter->proof == PROOF_KEY ? STATUS_CORRUPT : STATUS_NOT_FOUND;
 }
 
 /* Returns true, because the replay goes on. */
 static bool skip(struct replay *replay, const struct record *record, const char *reason)
 {
     replay->result->skipped++;
+    offset_ranges_append(replay->arena, &replay->skipped, record->offset);
     if (replay->request->on_skip != NULL) {
         replay->request->on_skip(replay->request->context, replay->partition, record->offset,
                                  reason);
@@ -121,13 +156,15 @@ static bool write_letter(struct replay *replay, const struct record *record,
     enum status status = read_original(replay, record, letter, &out.record);
     if (status == STATUS_NOT_FOUND) {
         out = (struct replayed_record){*record, -1, letter->dialect, record->offset, true};
+    } else if (status == STATUS_CORRUPT) {
+        return skip(replay, record, "it differs from the record at its origin; see --target");
     } else if (status != STATUS_OK) {
         return false;
     }
     const struct topic_info *destination =
         ARRAY_FIND(replay->topics, target != NULL ? target : letter->topic);
     if (out.is_copy && !has_copy(record, letter)) {
-        return skip(replay, record, "it has no copy, and the original is no longer readable");
+        return skip(replay, record, "it has no copy, and its original is no longer in the log");
     }
     if (out.record.header_count > HEADERS_MAX) {
         return skip(replay, record, "it has more than 32,768 headers");
@@ -187,6 +224,16 @@ static bool replay_letter(struct replay *replay, const struct record *record)
         result->other_sources++;
         return true;
     }
+    bool is_replayed = false;
+    if (record->offset >= replay->mark.again_end &&
+        !replay_ledger_has(&replay->ledger, replay->partition, record->offset, &letter,
+                           &is_replayed)) {
+        return false;
+    }
+    if (is_replayed) {
+        result->replayed_before++;
+        return true;
+    }
     tally(replay->arena, &result->reasons,
           (struct replay_kind){source, dead_letter_line(letter.group),
                                dead_letter_line(letter.reason)});
@@ -205,49 +252,60 @@ static bool replay_letter(struct replay *replay, const struct record *record)
                        letter.topic);
 }
 
+static bool flush(struct replay *replay)
+{
+    if (replay->writer.failed < 0 && replay_writer_flush(&replay->writer)) {
+        return true;
+    }
+    struct failure cause = client_failure(replay->client);
+    return failure_set(client_last_failure(replay->client), cause.code,
+                       "Stopped at offset %" PRId64 " of %s-%d. %s", replay->writer.failed,
+                       replay->request->topic, replay->partition,
+                       text_of(replay->arena, view_text(cause.message)));
+}
+
 /* Commits what was written, also after a failure, which then remains the client's. */
-static bool finish_partition(struct replay *replay, struct reset_step progress, bool is_fine)
+static bool finish_partition(struct replay *replay, int64_t offset, bool is_fine)
 {
     struct last_failure failure = *client_last_failure(replay->client);
-    if (replay->writer.failed >= 0 || !replay_writer_flush(&replay->writer)) {
-        struct failure cause = client_failure(replay->client);
-        progress.offset = replay->writer.failed;
-        is_fine =
-            failure_set(&failure, cause.code, "Stopped at offset %" PRId64 " of %s-%d. %s",
-                        progress.offset, replay->request->topic, replay->partition, cause.message);
+    if (!flush(replay)) {
+        failure = *client_last_failure(replay->client);
+        offset = replay->writer.failed;
+        is_fine = false;
     }
-    bool is_committed = commit(replay, (struct reset_plan){&progress, 1});
+    bool is_committed = commit_up_to(replay, offset);
     if (!is_fine) {
         *client_last_failure(replay->client) = failure;
     }
     return is_fine && is_committed;
 }
 
-/* Replays from `progress.offset` to `end`. */
-static bool replay_partition(struct replay *replay, struct reset_step progress, int64_t end)
+/* Replays from the mark to `end`. */
+static bool replay_partition(struct replay *replay, struct replay_mark mark, int64_t end)
 {
     const struct replay_request *request = replay->request;
+    int64_t offset = mark.offset;
     bool is_fine = true;
-    assert(progress.offset >= 0);
-    replay->partition = progress.key.partition;
-    for (int64_t count = 1; is_fine && !replay->is_stopped && progress.offset < end; count++) {
+    replay->partition = mark.key.partition;
+    replay->mark = mark;
+    replay->skipped = (struct offset_ranges){0};
+    for (int64_t count = 1; is_fine && !replay->is_stopped && offset < end; count++) {
         struct record letter;
         enum status status = partition_reader_read(&replay->letters, request->topic,
-                                                   replay->partition, progress.offset, &letter);
+                                                   replay->partition, offset, &letter);
         if (status != STATUS_OK || letter.offset >= end) {
             is_fine = status == STATUS_OK || status == STATUS_NOT_FOUND;
             break;
         }
         is_fine = replay_letter(replay, &letter);
-        progress.offset = is_fine ? letter.offset + 1 : progress.offset;
+        offset = is_fine ? letter.offset + 1 : offset;
         if (is_fine && count % COMMIT_RECORDS == 0) {
-            is_fine = replay_writer_flush(&replay->writer) &&
-                      commit(replay, (struct reset_plan){&progress, 1});
+            is_fine = replay_writer_flush(&replay->writer) && commit_up_to(replay, offset);
         }
         replay->result->replayed = replay->writer.written;
         replay->is_stopped = request->should_stop(request->context, replay->result);
     }
-    return finish_partition(replay, progress, is_fine);
+    return finish_partition(replay, offset, is_fine);
 }
 
 static bool describe_topic(struct replay *replay, const char *name, struct topic_infos *topics)
@@ -279,63 +337,6 @@ static bool check_destination(struct replay *replay)
     return true;
 }
 
-/* A step for each partition that has offsets, with the first offset to replay. */
-static bool find_range(struct replay *replay, struct topic_partitions keys, struct reset_plan *from,
-                       struct partition_offsets *ends)
-{
-    struct client *client = replay->client;
-    struct arena *arena = replay->arena;
-    struct partition_offsets committed = {0};
-    struct partition_offsets starts;
-    struct partition_offsets stable;
-    if (!admin_require_offsets(client, arena, keys, ADMIN_LATEST, ends) ||
-        !admin_list_stable_offsets(client, arena, keys, &stable) ||
-        !admin_check_offsets(client, stable) ||
-        !admin_require_offsets(client, arena, keys, ADMIN_EARLIEST, &starts)) {
-        return false;
-    }
-    replay->result->has_started = true;
-    if (!replay->request->is_again &&
-        !admin_committed_offsets(client, arena, replay->result->progress_group, &committed)) {
-        return false;
-    }
-    assert(starts.count == keys.count && ends->count == keys.count && stable.count == keys.count);
-    for (int32_t i = 0; i < keys.count; i++) {
-        const struct partition_offset *done = ADMIN_FIND(committed, keys.items[i]);
-        struct reset_step step = {keys.items[i], .offset = starts.items[i].offset};
-        int64_t *end = &ends->items[i].offset;
-        if (done != NULL && done->offset > step.offset && done->offset <= *end) {
-            step.offset = done->offset;
-        }
-        if (step.offset >= 0) {
-            *ARRAY_PUSH(arena, *from) = step;
-        }
-        replay->result->behind_transaction += max_i64(*end - stable.items[i].offset, 0);
-        *end = min_i64(*end, stable.items[i].offset);
-    }
-    return true;
-}
-
-/* The first commit shows that the group is usable, and restarts the retention of its offsets. With
- * `is_again` it rewinds all partitions, also those that this run does not reach. */
-static bool replay_all(struct replay *replay, struct topic_partitions keys)
-{
-    struct reset_plan from = {0};
-    struct partition_offsets ends;
-    if (!find_range(replay, keys, &from, &ends) || (from.count > 0 && !commit(replay, from))) {
-        return false;
-    }
-    EACH(step, from) {
-        const struct partition_offset *end = ADMIN_FIND(ends, step->key);
-        assert(end != NULL);
-        if (!replay->is_stopped && step->offset < end->offset &&
-            !replay_partition(replay, *step, end->offset)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool read_place(struct arena *arena, const char *text, struct reset_step *place)
 {
     const char *partition;
@@ -343,6 +344,71 @@ static bool read_place(struct arena *arena, const char *text, struct reset_step 
     return text_cut(arena, text, ':', &partition, &offset) &&
            text_to_int32(partition, &place->key.partition) && place->key.partition >= 0 &&
            text_to_int64(offset, 0, INT64_MAX - 1, &place->offset);
+}
+
+/* The last stable offsets, or the request's `until` where that is lower. */
+static bool find_ends(struct replay *replay, struct topic_partitions keys,
+                      struct partition_offsets *ends)
+{
+    struct client *client = replay->client;
+    struct arena *arena = replay->arena;
+    const char *until = replay->request->until;
+    struct partition_offsets stable;
+    if (!admin_require_offsets(client, arena, keys, ADMIN_LATEST, ends) ||
+        !admin_list_stable_offsets(client, arena, keys, &stable) ||
+        !admin_check_offsets(client, stable)) {
+        return false;
+    }
+    struct strings places = text_split(arena, until != NULL ? until : "", ',');
+    EACH(text, places) {
+        struct reset_step place;
+        if (read_place(arena, *text, &place) && place.key.partition < ends->count) {
+            int64_t *end = &ends->items[place.key.partition].offset;
+            *end = min_i64(*end, place.offset);
+        }
+    }
+    places = (struct strings){0};
+    for (int32_t i = 0; i < keys.count; i++) {
+        int64_t *end = &ends->items[i].offset;
+        strings_add(arena, &places, text_format(arena, "%d:%" PRId64, i, *end));
+        replay->result->behind_transaction += max_i64(*end - stable.items[i].offset, 0);
+        *end = min_i64(*end, stable.items[i].offset);
+    }
+    replay->result->until = strings_join(arena, places, ",");
+    return true;
+}
+
+/* The first commit shows that the group is usable. With `is_again` it rewinds all partitions, also
+ * those that this run does not reach. */
+static bool replay_all(struct replay *replay, struct topic_partitions keys)
+{
+    const struct replay_request *request = replay->request;
+    struct arena *arena = replay->arena;
+    struct partition_offsets starts;
+    struct partition_offsets ends;
+    struct replay_mark *marks = ARRAY_NEW(arena, keys.count, struct replay_mark);
+    struct reset_plan from = {ARRAY_NEW(arena, keys.count, struct reset_step), keys.count};
+    if (!find_ends(replay, keys, &ends) ||
+        !admin_require_offsets(replay->client, arena, keys, ADMIN_EARLIEST, &starts)) {
+        return false;
+    }
+    replay->result->has_started = true;
+    for (int32_t i = 0; i < keys.count; i++) {
+        struct replay_mark mark = {keys.items[i], .again_end = ends.items[i].offset};
+        if (!request->is_again && !replay_ledger_read(&replay->ledger, view_text(request->source),
+                                                      view_text(request->group), i, &mark)) {
+            return false;
+        }
+        marks[i] = replay_mark_advance(arena, mark, max_i64(mark.offset, starts.items[i].offset),
+                                       (struct offset_ranges){0});
+        replay_mark_encode(arena, marks[i], &from.items[i]);
+    }
+    bool is_fine = commit(replay, arena, from);
+    for (int32_t i = 0; is_fine && !replay->is_stopped && i < keys.count; i++) {
+        is_fine = marks[i].offset >= ends.items[i].offset ||
+                  replay_partition(replay, marks[i], ends.items[i].offset);
+    }
+    return is_fine;
 }
 
 static bool replay_one(struct replay *replay, struct topic_partitions keys)
@@ -359,9 +425,24 @@ static bool replay_one(struct replay *replay, struct topic_partitions keys)
         return failure_set(client_last_failure(replay->client), FAILURE_ARGUMENT,
                            "Topic %s has no committed record %s.", request->topic, request->record);
     }
+    struct replay_mark mark;
+    struct reset_step step;
+    if (status != STATUS_OK ||
+        !replay_ledger_read(&replay->ledger, VIEW_NULL, VIEW_NULL, place.key.partition, &mark)) {
+        return false;
+    }
+    if (!replay_mark_encode(replay->arena, replay_mark_add(replay->arena, mark, place.offset),
+                            &step)) {
+        return failure_set(client_last_failure(replay->client), FAILURE_ARGUMENT,
+                           "Too many dead letters of this partition were replayed one by one. "
+                           "Replay the topic, which leaves those out.");
+    }
     replay->partition = place.key.partition;
-    replay->result->has_started = status == STATUS_OK;
-    return status == STATUS_OK && finish_partition(replay, place, replay_letter(replay, &letter));
+    replay->mark.again_end = request->is_again ? INT64_MAX : 0;
+    replay->result->has_started = true;
+    return replay_letter(replay, &letter) && flush(replay) &&
+           (replay->writer.written == 0 ||
+            commit(replay, replay->arena, (struct reset_plan){&step, 1}));
 }
 
 const char *replay_request_problem(struct arena *arena, const struct replay_request *request)
@@ -374,26 +455,20 @@ const char *replay_request_problem(struct arena *arena, const struct replay_requ
     if (request->record != NULL && !read_place(arena, request->record, &place)) {
         return "The record must be PARTITION:OFFSET, such as 0:17.";
     }
-    if (request->record != NULL && request->is_again) {
-        return "The replay of one record has no progress, so it takes no \"again\".";
+    struct strings ends = text_split(arena, request->until != NULL ? request->until : "", ',');
+    EACH(end, ends) {
+        if (!read_place(arena, *end, &place)) {
+            return "\"until\" must be that of an earlier response.";
+        }
     }
     return NULL;
-}
-
-/* A topic's name has neither separator. */
-static const char *progress_group_of(struct arena *arena, const struct replay_request *request)
-{
-    const char *name = text_format(arena, "ottla-replay:%s", request->topic);
-    if (request->source != NULL) {
-        name = text_format(arena, "%s/%s", name, request->source);
-    }
-    return request->group != NULL ? text_format(arena, "%s:%s", name, request->group) : name;
 }
 
 bool admin_replay(struct client *client, struct arena *arena, const struct replay_request *request,
                   struct replay_result *result)
 {
-    struct replay replay = {client, arena, request, result};
+    struct replay replay = {client, arena, request, result,
+                            .ledger = {client, arena, request->topic}};
     struct topic_infos named;
     const char *problem = replay_request_problem(arena, request);
     assert(request->should_stop != NULL && request->settings.acks != 0);
@@ -406,7 +481,10 @@ bool admin_replay(struct client *client, struct arena *arena, const struct repla
         return false;
     }
     struct topic_partitions keys = admin_partitions_of(arena, named);
-    result->progress_group = request->record == NULL ? progress_group_of(arena, request) : NULL;
+    result->progress_group =
+        request->record == NULL
+            ? replay_ledger_group(&replay.ledger, request->source, request->group)
+            : replay_ledger_group(&replay.ledger, NULL, NULL);
     partition_reader_init(&replay.letters, client, LETTER_FETCH_BYTES);
     partition_reader_init(&replay.originals, client, ORIGINAL_FETCH_BYTES);
     replay_writer_init(&replay.writer, client, request->settings);
@@ -440,8 +518,9 @@ static json_t *kinds_json(const struct replay_kinds *kinds, bool has_reasons)
 
 json_t *replay_result_json(const struct replay_result *result)
 {
-    return json_pack("{sIsIsIsIsIsIsIss?sososb}", "replayed", (json_int_t)result->replayed,
-                     "copies", (json_int_t)result->copies, "skipped", (json_int_t)result->skipped,
+    return json_pack("{sIsIsIsIsIsIsIsIss?sososb}", "replayed", (json_int_t)result->replayed,
+                     "replayed_before", (json_int_t)result->replayed_before, "copies",
+                     (json_int_t)result->copies, "skipped", (json_int_t)result->skipped,
                      "other_groups", (json_int_t)result->other_groups, "other_sources",
                      (json_int_t)result->other_sources, "need_source",
                      (json_int_t)result->need_source, "behind_transaction",

@@ -25,10 +25,11 @@ struct replay_kinds {
 };
 
 struct replay_result {
-    bool has_started; /* the topics were found, so the counts have a meaning */
-    bool is_complete; /* the initial end offsets were reached */
-    int64_t replayed; /* acknowledged records; in a dry run, those that would be sent */
-    int64_t copies;   /* of these, the dead letter's copy in place of the original */
+    bool has_started;        /* the topics were found, so the counts have a meaning */
+    bool is_complete;        /* the initial end offsets were reached */
+    int64_t replayed;        /* acknowledged records; in a dry run, those that would be sent */
+    int64_t copies;          /* of these, the dead letter's copy in place of the original */
+    int64_t replayed_before; /* by another kind of run, and so left out */
     int64_t skipped;
     int64_t other_groups;
     int64_t other_sources;
@@ -37,14 +38,16 @@ struct replay_result {
     const char *compacted;       /* a destination that is known to be compacted, or null */
     struct replay_kinds sources; /* also of the dead letters that `source` leaves out */
     struct replay_kinds reasons;
-    const char *progress_group; /* the consumer group whose offsets are the progress, or null */
+    const char *progress_group; /* the consumer group whose offsets are the progress */
+    const char *until;          /* where the run ends, for its continuation; may be null */
 };
 
 struct replay_request {
     const char *topic;
     const char *group;  /* null: the dead letters of all groups */
     const char *source; /* null: of all topics; a framework's are then replayed only to a target */
-    const char *record; /* "PARTITION:OFFSET" of the only one to take, without progress; or null */
+    const char *record; /* "PARTITION:OFFSET" of the only one to take; or null */
+    const char *until;  /* of an earlier result; or null */
     const char *target; /* null: each record's source topic */
     bool is_again;      /* starts at the beginning, whatever earlier runs did */
     bool is_dry_run;

@@ -66,4 +66,9 @@ MUST_USE bool admin_abort_transaction(struct client *client, struct arena *arena
 /* Raises the epoch of a transactional id, which aborts its open transaction. */
 MUST_USE bool admin_fence_producer(struct client *client, struct arena *arena, const char *id);
 
+/* The same if the transaction that began at that time is still open. Otherwise it fails with
+ * KAFKA_INVALID_TXN_STATE. A time of -1 stands for any state of an id that exists. */
+MUST_USE bool admin_abort_open(struct client *client, struct arena *arena, const char *id,
+                               int64_t start_ms);
+
 #endif

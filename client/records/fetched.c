@@ -39,7 +39,7 @@ void fetched_start(struct fetched *fetched, struct fetch_response_partition_data
 
 static bool is_hidden(struct fetched *fetched, const struct batch_header *header)
 {
-    bool is_control = batch_has(header, BATCH_CONTROL) && !fetched->returns_markers;
+    bool is_control = batch_has(header, BATCH_CONTROL);
     if (!batch_has(header, BATCH_TRANSACTIONAL) || header->producer_id < 0) {
         return is_control;
     }

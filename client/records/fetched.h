@@ -15,7 +15,6 @@ struct fetched {
     int32_t aborted_count;
     struct record_cursor cursor; /* its iterator has the header of the last record's batch */
     int64_t stable_offset;       /* the last stable offset; -1: unknown */
-    bool returns_markers;
     bool is_in_batch;
     enum status excess; /* the cursor's status that STATUS_LIMIT stands for */
 };

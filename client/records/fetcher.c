@@ -298,7 +298,6 @@ static enum status next_partition(struct fetcher *fetcher)
             }
         } else if (data->records.bytes.length > 0) {
             fetched_start(&fetcher->fetched, data, fetcher->settings->reads_committed);
-            fetcher->fetched.returns_markers = fetcher->settings->returns_markers;
             fetcher->current = assigned;
             /* The partitions behind this one come first next time, in case responses are full. */
             fetcher->rotation = (int32_t)(assigned - fetcher->assignment.items) + 1;
@@ -332,8 +331,6 @@ enum status fetcher_next(struct fetcher *fetcher, struct consumed *consumed)
         consumed->topic = assigned->topic;
         consumed->partition = assigned->partition;
         consumed->delivery_count = 0;
-        consumed->is_stable = fetcher->fetched.stable_offset < 0 ||
-                              assigned->position <= fetcher->fetched.stable_offset;
         consumed->batch = &fetcher->fetched.cursor.iterator.header;
         return status;
     }

@@ -13,7 +13,6 @@ struct consumed {
     const struct batch_header *batch;
     struct record record;
     int16_t delivery_count; /* 0 outside a share group */
-    bool is_stable;         /* no transaction that is still open began before it */
 };
 
 struct fetcher {

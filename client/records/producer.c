@@ -219,6 +219,12 @@ static struct produce_batch *open_batch(struct producer *producer, struct produc
     return batch;
 }
 
+int32_t producer_partition_count(struct producer *producer)
+{
+    uint64_t deadline = clock_monotonic_ms() + (uint64_t)producer->settings.max_block_ms;
+    return await_metadata(producer, 0, deadline) ? producer->queue_count : 0;
+}
+
 bool producer_send(struct producer *producer, const struct producer_record *record)
 {
     uint64_t now_ns = clock_monotonic_ns();

@@ -48,6 +48,9 @@ void producer_resume(struct producer *producer, const struct topic_info *topic,
 /* The id for a later producer, which fences this one. Its cluster_hash is not set. */
 struct producer_identity producer_pass_on(const struct producer *producer);
 
+/* Blocks for up to max.block.ms for the topic's metadata. 0 after a failure. */
+int32_t producer_partition_count(struct producer *producer);
+
 /* Copies the record into a batch. Blocks for up to max.block.ms for metadata or buffer space. If it
  * fails, the record is not sent. */
 MUST_USE bool producer_send(struct producer *producer, const struct producer_record *record);

@@ -1,12 +1,15 @@
-/* Any record survives the way to JSON and back. */
+/* Any record survives the way to JSON and back. A line is read as text, because a parser's tree
+ * would round its numbers. */
 #include "client/records/record_json.h"
 
 #include <assert.h>
-#include <float.h>
-#include <stdlib.h>
+#include <ctype.h>
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/utf8.h"
+#include "client/util/json_span.h"
+#include "protocol/search/json_scan.h"
 
 static void set_bytes(json_t *object, const char *key, const char *base64_key, struct view bytes)
 {
@@ -44,105 +47,156 @@ json_t *record_json_of(const struct consumed *consumed)
     return object;
 }
 
-static struct view view_of(const json_t *string)
-{
-    return (struct view){(const uint8_t *)json_string_value(string), json_string_length(string)};
-}
+/* The members of a record or a header. Each has the text of its value, or the null view. */
+enum { KEY, KEY_BASE64, VALUE, VALUE_BASE64, PAIR_MEMBERS };
+enum { PARTITION = PAIR_MEMBERS, TIMESTAMP, HEADERS };
 
-/* With all 17 digits, 19.99 would become 19.989999999999998. */
-static char *shortest_text(const json_t *value)
+static const char *const member_names[] = {
+    "key",     "key_base64", "value",  "value_base64", "partition",     "timestamp",
+    "headers", "topic",      "offset", "key_decoded",  "value_decoded", "origin"};
+
+enum { RECORD_MEMBERS = sizeof member_names / sizeof *member_names };
+
+/* The bytes of a valid JSON string. The null view if it has half of a surrogate pair. */
+static struct view unquote(struct arena *arena, struct view quoted)
 {
-    for (size_t digits = DBL_DIG;; digits++) {
-        char *text =
-            json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(digits));
-        assert(text != NULL);
-        json_t *parsed = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
-        bool is_exact = digits == DBL_DECIMAL_DIG || json_equal(parsed, value);
-        json_decref(parsed);
-        if (is_exact) {
-            return text;
+    struct view rest = view_slice(quoted, 1, quoted.length - 2);
+    if (memchr(rest.data, '\\', rest.length) == NULL) {
+        return rest;
+    }
+    uint8_t *bytes = arena_take(arena, rest.length + 4, 1);
+    size_t length = json_scan_unescape(&rest, bytes, rest.length + 4);
+    for (size_t at = 0, step; at < length; at += step) {
+        step = bytes[at] < 0x80 ? 1 : utf8_character_length(bytes + at, length - at);
+        if (step == 0) {
+            return VIEW_NULL;
         }
-        free(text);
     }
+    return (struct view){bytes, length};
 }
 
-/* Reads the member, or its base64 form, and removes it. False if the base64 is invalid. */
-static bool take_bytes(struct arena *arena, json_t *object, const char *key, struct view *bytes)
+/* A valid JSON value without the white space between its tokens. */
+static struct view compact(struct arena *arena, struct view text)
 {
-    const char *base64_key = text_format(arena, "%s_base64", key);
-    const json_t *encoded = json_object_get(object, base64_key);
-    const json_t *plain = json_object_get(object, key);
-    bool is_valid = encoded == NULL || (plain == NULL && json_is_string(encoded) &&
-                                        base64_decode(arena, view_of(encoded), bytes));
-    if (json_is_string(plain) || json_is_null(plain)) {
-        *bytes = arena_copy(arena, view_of(plain));
-    } else if (plain != NULL) {
-        char *text = shortest_text(plain);
-        *bytes = arena_copy(arena, view_text(text));
-        free(text);
+    uint8_t *bytes = arena_take(arena, text.length, 1);
+    size_t length = 0;
+    bool is_in_string = false;
+    for (size_t i = 0; i < text.length; i++) {
+        is_in_string ^= text.data[i] == '"';
+        if (text.data[i] == '\\') {
+            bytes[length++] = text.data[i++];
+        } else if (!is_in_string && isspace(text.data[i])) {
+            continue;
+        }
+        bytes[length++] = text.data[i];
     }
-    json_object_del(object, key);
-    json_object_del(object, base64_key);
-    return is_valid;
+    return (struct view){bytes, length};
 }
 
-static const char *take_headers(struct arena *arena, json_t *list, struct producer_record *record)
+/* Takes the first `count` of the names. Returns what is wrong, or null. */
+static const char *split_members(struct arena *arena, struct view object, struct view *members,
+                                 int count)
+{
+    if (!json_take(&object, '{')) {
+        return "A JSON object is expected";
+    }
+    for (bool has_more = !json_take(&object, '}'); has_more; has_more = json_take(&object, ',')) {
+        struct view name = unquote(arena, json_take_value(&object));
+        int index = 0;
+        while (index < count && !view_is(name, member_names[index])) {
+            index++;
+        }
+        if (index == count) {
+            return text_format(arena,
+                               "Unknown member \"%s\" (the record's data goes under \"value\")",
+                               text_printable(arena, name));
+        }
+        if (members[index].data != NULL) {
+            return text_format(arena, "The member \"%s\" is given twice", member_names[index]);
+        }
+        json_take(&object, ':');
+        members[index] = json_take_value(&object);
+    }
+    return NULL;
+}
+
+/* Reads a member, or the base64 form that follows it. Returns what is wrong, or null. */
+static const char *read_bytes(struct arena *arena, const struct view *member, struct view *bytes)
+{
+    const struct view plain = member[0];
+    const struct view encoded = member[1];
+    if (encoded.data != NULL) {
+        struct view text = encoded.data[0] == '"' ? unquote(arena, encoded) : VIEW_NULL;
+        return plain.data == NULL && text.data != NULL && base64_decode(arena, text, bytes)
+                   ? NULL
+                   : "A base64 member is invalid, or stands beside its plain form";
+    }
+    if (plain.data != NULL && plain.data[0] == '"') {
+        *bytes = unquote(arena, plain);
+        return bytes->data != NULL ? NULL : "A string has half of a surrogate pair";
+    }
+    if (plain.data != NULL) {
+        *bytes = view_is(plain, "null") ? VIEW_NULL : compact(arena, plain);
+    }
+    return NULL;
+}
+
+static const char *read_headers(struct arena *arena, struct view list,
+                                struct producer_record *record)
 {
     struct record_header *headers = NULL;
     int32_t count = 0;
+    if (!json_take(&list, '[')) {
+        return "\"headers\" is not an array";
+    }
     EACH_OF(given, record->headers, record->header_count) {
         *ARRAY_PUSH_TO(arena, headers, count) = *given;
     }
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        json_t *pair = json_array_get(list, i);
+    for (bool has_more = !json_take(&list, ']'); has_more; has_more = json_take(&list, ',')) {
+        struct view members[PAIR_MEMBERS] = {0};
         struct record_header *header = ARRAY_PUSH_TO(arena, headers, count);
-        if (!json_is_object(pair) || !take_bytes(arena, pair, "key", &header->key) ||
-            !take_bytes(arena, pair, "value", &header->value) || header->key.data == NULL ||
-            json_object_size(pair) > 0) {
+        if (split_members(arena, json_take_value(&list), members, PAIR_MEMBERS) != NULL ||
+            read_bytes(arena, &members[KEY], &header->key) != NULL || header->key.data == NULL ||
+            read_bytes(arena, &members[VALUE], &header->value) != NULL) {
             return "A header is not an object with a key and a value";
         }
     }
     record->headers = headers;
     record->header_count = count;
-    return list == NULL || json_is_array(list) ? NULL : "\"headers\" is not an array";
+    return NULL;
 }
 
-const char *record_json_take(struct arena *arena, json_t *object, struct producer_record *record)
+static const char *explain_invalid(struct arena *arena, struct view text)
 {
-    static const char *const others[] = {"topic",   "partition",   "offset",        "timestamp",
-                                         "headers", "key_decoded", "value_decoded", "origin"};
-    if (!json_is_object(object)) {
-        return "A JSON object is expected";
+    json_error_t error = {.text = "it is nested too deeply"};
+    json_decref(json_loadb((const char *)text.data, text.length,
+                           JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, &error));
+    return text_format(arena, "Invalid JSON (%s)", error.text);
+}
+
+const char *record_json_parse(struct arena *arena, struct view text, struct producer_record *record)
+{
+    struct view members[RECORD_MEMBERS] = {0};
+    int64_t partition = record->partition;
+    if (!json_scan_each(text, &(struct json_step){.index = JSON_STEP_ANY}, 1, NULL, NULL)) {
+        return explain_invalid(arena, text);
     }
-    const json_t *timestamp = json_object_get(object, "timestamp");
-    if (timestamp != NULL && (!json_is_integer(timestamp) || json_integer_value(timestamp) < -1)) {
+    const char *error = split_members(arena, text, members, RECORD_MEMBERS);
+    if (error != NULL) {
+        return error;
+    }
+    if (members[TIMESTAMP].data != NULL &&
+        !text_to_int64(text_of(arena, members[TIMESTAMP]), -1, INT64_MAX, &record->timestamp_ms)) {
         return "\"timestamp\" is not a number of milliseconds";
     }
-    record->timestamp_ms = timestamp != NULL ? json_integer_value(timestamp) : record->timestamp_ms;
-    if (!take_bytes(arena, object, "key", &record->key) ||
-        !take_bytes(arena, object, "value", &record->value)) {
-        return "A base64 member is invalid, or stands beside its plain form";
+    if (members[PARTITION].data != NULL && !view_is(members[PARTITION], "null") &&
+        !text_to_int64(text_of(arena, members[PARTITION]), 0, INT32_MAX, &partition)) {
+        return "\"partition\" must be a number from 0 to 2147483647";
     }
-    const char *error = take_headers(arena, json_object_get(object, "headers"), record);
-    EACH_OF(key, others, (int)(sizeof others / sizeof others[0])) {
-        json_object_del(object, *key);
-    }
-    if (error == NULL && json_object_size(object) > 0) {
-        error = text_format(arena, "Unknown member \"%s\" (the record's data goes under \"value\")",
-                            json_object_iter_key(json_object_iter(object)));
-    }
-    return error;
-}
-
-const char *record_json_parse(struct arena *arena, struct view line, struct producer_record *record)
-{
-    json_error_t error;
-    json_t *object = json_loadb((const char *)line.data, line.length,
-                                JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
-    if (object == NULL) {
-        return text_format(arena, "Invalid JSON (%s)", error.text);
-    }
-    const char *problem = record_json_take(arena, object, record);
-    json_decref(object);
-    return problem;
+    record->partition = (int32_t)partition;
+    error = read_bytes(arena, &members[KEY], &record->key);
+    error = error != NULL ? error : read_bytes(arena, &members[VALUE], &record->value);
+    return error != NULL || members[HEADERS].data == NULL
+               ? error
+               : read_headers(arena, members[HEADERS], record);
 }

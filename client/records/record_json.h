@@ -14,13 +14,10 @@
 /* A new object. */
 json_t *record_json_of(const struct consumed *consumed);
 
-/* Sets the fields that the line has, other than topic, partition and offset. A key or value that is
- * not a string stands for its JSON text. Returns what is wrong with the line, or null. */
-MUST_USE const char *record_json_parse(struct arena *arena, struct view line,
+/* Sets the fields that the object has, other than topic and offset. They point into the text and
+ * the arena. A key or value that is not a string stands for its JSON text, with the digits that it
+ * has. Returns what is wrong with the text, or null. */
+MUST_USE const char *record_json_parse(struct arena *arena, struct view text,
                                        struct producer_record *record);
-
-/* The same for a parsed value, whose members it removes. */
-MUST_USE const char *record_json_take(struct arena *arena, json_t *object,
-                                      struct producer_record *record);
 
 #endif

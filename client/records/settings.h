@@ -48,7 +48,6 @@ struct consumer_settings {
     enum assignor assignors[ASSIGNOR_COUNT]; /* of the classic protocol, the preferred first */
     int32_t assignor_count;
     bool reads_committed;
-    bool returns_markers; /* the records of control batches too; not with reads_committed */
     bool commits;
     bool auto_creates_topics;
     bool excludes_internal_topics;

@@ -41,8 +41,7 @@ static void read_tls(struct arena *arena, struct props *props, struct remote_reg
     }
 }
 
-struct remote_registry remote_configure(struct arena *arena, struct props *props, const char *url,
-                                        const char *default_url)
+const char *remote_urls(struct props *props, const char *url, const char *default_url)
 {
     const char *choices[] = {default_url, getenv("OTTLA_SCHEMA_REGISTRY_URL"),
                              props_take(props, "schema.registry.url"), url};
@@ -50,7 +49,13 @@ struct remote_registry remote_configure(struct arena *arena, struct props *props
     for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
         url = choices[i] != NULL ? choices[i] : url;
     }
-    struct remote_registry registry = {text_split(arena, url, ','),
+    return url;
+}
+
+struct remote_registry remote_configure(struct arena *arena, struct props *props, const char *url,
+                                        const char *default_url)
+{
+    struct remote_registry registry = {text_split(arena, remote_urls(props, url, default_url), ','),
                                        take_either(arena, props, "basic.auth.user.info"),
                                        take_either(arena, props, "bearer.auth.token")};
     read_tls(arena, props, &registry);
@@ -121,7 +126,11 @@ const struct doc *remote_call(struct task *task, const struct remote_registry *r
         }
         const char *message = doc_get_text(task, transfer.response, "message");
         if (message != NULL && call.status >= 400 && call.status < 500) {
-            task_fail(task, (int)call.status, "%s", message);
+            bool lacks_login =
+                call.status == 401 && registry->login == NULL && registry->token == NULL;
+            task_fail(task, (int)call.status, "%s%s", message,
+                      lacks_login ? " Set basic.auth.user.info=USER:PASSWORD, or bearer.auth.token."
+                                  : "");
         }
         security_fail(
             &failure, "%s: %s", strchr(url, '@') != NULL ? strrchr(url, '@') + 1 : url,
@@ -130,7 +139,10 @@ const struct doc *remote_call(struct task *task, const struct remote_registry *r
                 ? message
                 : task_format(task, "HTTP status %ld without a registry's JSON", call.status));
     }
-    task_fail(task, REMOTE_UNREACHABLE, "Cannot use the Schema Registry: %s", failure.text);
+    task_fail(task, REMOTE_UNREACHABLE, "Cannot use the Schema Registry: %s%s", failure.text,
+              strstr(failure.text, "certificate") != NULL
+                  ? ". Its trust store is schema.registry.ssl.truststore.location."
+                  : "");
 }
 
 const struct doc *remote_version(struct task *task, const struct remote_registry *registry,

@@ -24,6 +24,10 @@ struct remote_registry {
     void *context;
 };
 
+/* The first that is set of `url`, schema.registry.url, $OTTLA_SCHEMA_REGISTRY_URL and the
+ * default. */
+const char *remote_urls(struct props *props, const char *url, const char *default_url);
+
 /* Takes schema.registry.url, unless `url` is given, and the properties of the login and of TLS. */
 struct remote_registry remote_configure(struct arena *arena, struct props *props, const char *url,
                                         const char *default_url);

@@ -172,3 +172,12 @@ const char *json_text_of(struct arena *arena, const json_t *value)
     free(dumped);
     return text;
 }
+
+json_t *json_of_texts(const struct view *texts, int32_t count)
+{
+    json_t *array = json_array();
+    EACH_OF(text, texts, count) {
+        json_array_append_new(array, json_of_text(*text));
+    }
+    return array;
+}

@@ -15,6 +15,9 @@ json_t *json_of_string(const char *text);
 json_t *json_of_number(int64_t number);
 json_t *json_of_ints(struct ints numbers);
 
+/* An array of strings. */
+json_t *json_of_texts(const struct view *texts, int32_t count);
+
 /* A base64 string, or null for the null view. */
 json_t *json_of_bytes(struct view bytes);
 

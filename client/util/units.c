@@ -91,3 +91,14 @@ const char *units_advice(const char *key, const char *value)
                ? "A size takes KiB, MiB, GiB, TiB, KB, MB, GB or TB, as in 2GiB."
                : NULL;
 }
+
+const char *units_describe_ms(struct arena *arena, int64_t ms)
+{
+    static const char *const names[] = {"millisecond", "second", "minute", "hour", "day"};
+    static const int64_t steps[] = {1000, 60, 60, 24};
+    size_t unit = 0;
+    for (; unit < sizeof steps / sizeof *steps && ms > 0 && ms % steps[unit] == 0; unit++) {
+        ms /= steps[unit];
+    }
+    return text_format(arena, "%s %s%s", text_number(arena, ms), names[unit], ms == 1 ? "" : "s");
+}

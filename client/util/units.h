@@ -17,4 +17,7 @@ const char *units_resolve(struct arena *arena, const char *key, const char *valu
 /* The units that the key takes, if the value looks like a number with another one; else null. */
 const char *units_advice(const char *key, const char *value);
 
+/* The duration in the largest unit that divides it, as in "6 minutes". */
+const char *units_describe_ms(struct arena *arena, int64_t ms);
+
 #endif

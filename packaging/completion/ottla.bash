@@ -57,6 +57,24 @@ _ottla_names() {
   done
 }
 
+# _ottla_list schema|user|mirror
+_ottla_list() {
+  local target
+  mapfile -t target < <(_ottla_target)
+  if [ "$1" != schema ]; then
+    target+=(--names)
+  elif [ "${target[0]}" = --profile ]; then
+    target=("${target[@]:0:2}")
+  else
+    target=()
+  fi
+  timeout 1 ottla "$1" list "${target[@]}" 2>/dev/null
+}
+
+_ottla_topic_keys=(cleanup.policy compression.type delete.retention.ms max.message.bytes
+  message.timestamp.type min.compaction.lag.ms min.insync.replicas retention.bytes retention.ms
+  segment.bytes segment.ms)
+
 _ottla() {
   local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
   local command=${COMP_WORDS[0]##*/} first=1 help
@@ -75,6 +93,16 @@ _ottla() {
     _ottla_offer < <(grep -oE '^ +(-., )?--[a-z.-]+' <<<"$help" | grep -oE -e '--.*' | sort -u)
   elif [[ $previous == --topic || $previous == --group ]]; then
     _ottla_offer < <(_ottla_names "${previous#--}")
+  elif [[ $previous == -t && $command =~ ^(group|replay|acl)$ ]]; then
+    _ottla_offer < <(_ottla_names topic)
+  elif [[ $previous == -g && $command =~ ^(consume|replay|acl)$ ]]; then
+    _ottla_offer < <(_ottla_names group)
+  elif [[ $command == topic && $previous =~ ^(-c|--config|--unset)$ ]]; then
+    _ottla_offer < <(printf '%s\n' "${_ottla_topic_keys[@]}")
+  elif [[ $previous == --subject* ]]; then
+    _ottla_offer < <(_ottla_list schema)
+  elif [[ $previous == --user || ($command == quota && $previous == -u) ]]; then
+    _ottla_offer < <(_ottla_list user)
   elif [[ $previous == --profile || ($command == profile && $COMP_CWORD == 3) ]]; then
     _ottla_offer < <(_ottla_profiles)
   elif [[ $command != mirror && $previous =~ ^--(from|to|before|until)$ ]]; then
@@ -85,6 +113,7 @@ _ottla() {
     case $command in
       topic | produce | consume | replay | trace) _ottla_offer < <(_ottla_names topic) ;;
       group) _ottla_offer < <(_ottla_names group) ;;
+      schema | user | mirror) _ottla_offer < <(_ottla_list "$command") ;;
     esac
   fi
 }

@@ -12,9 +12,8 @@
 #include "services/http_api/export.h"
 #include "services/http_api/routes.h"
 #include "client/util/text.h"
-#include "io/clock.h"
 
-enum { CONNECT_TIMEOUT_MS = 3000, BACKOFF_MS = 20, BACKOFF_MAX_MS = 200, REQUEST_MAX_MS = 18000 };
+enum { CONNECT_TIMEOUT_MS = 3000, BACKOFF_MS = 20, BACKOFF_MAX_MS = 200 };
 
 /* A client, which later requests of the same user reuse for its connections. */
 struct session {
@@ -77,6 +76,7 @@ static int status_of(int code)
     case KAFKA_DUPLICATE_RESOURCE:
     case KAFKA_NON_EMPTY_GROUP:
     case KAFKA_INVALID_RECORD_STATE:
+    case KAFKA_INVALID_TXN_STATE:
     case KAFKA_GROUP_SUBSCRIBED_TO_TOPIC:
     case KAFKA_SECURITY_DISABLED:
     case KAFKA_DELEGATION_TOKEN_AUTH_DISABLED:
@@ -192,8 +192,6 @@ static struct client *open_client(struct exchange *exchange)
                                            admit_response,           exchange,
                                            call->principal.user,     call->principal.address,
                                            call->incarnation,        call->principal.groups};
-    client_reset(session->client);
-    client_settings(session->client)->end_ms = clock_monotonic_ms() + REQUEST_MAX_MS;
     return session->client;
 }
 
@@ -209,6 +207,7 @@ static void handle(struct http_api_call *call)
     array_arena_init(&arena);
     struct exchange exchange = {call, &arena, .taken = json_array()};
     exchange.client = open_client(&exchange);
+    api_renew(&exchange);
     call->status = HTTP_OK;
     json_t *result = run(&exchange);
     if (call->is_for_redpanda && call->status != HTTP_OK) {

@@ -87,7 +87,7 @@ json_t *api_plan_reassignments(struct exchange *exchange)
         json_pack("{soso}", "items", items, "total", json_of_number(plan.partitions_left));
     assert(result != NULL);
     if (plan.warnings_count > 0) {
-        json_object_set_new(result, "warnings", balance_warnings_json(&plan));
+        json_object_set_new(result, "warnings", json_of_texts(plan.warnings, plan.warnings_count));
     }
     return result;
 }

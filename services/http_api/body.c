@@ -49,6 +49,21 @@ static bool is_empty_object(struct view body)
     return *expected == 0;
 }
 
+/* A record's text goes to its own parser, which keeps the digits of numbers. */
+static struct view without_records(struct exchange *exchange, struct view body)
+{
+    const struct json_step step = {VIEW_LITERAL("records"), -1};
+    const struct view list = json_scan_find(body, &step, 1);
+    if (list.data == NULL || list.data[0] != '[') {
+        return body;
+    }
+    exchange->records = list;
+    size_t before = (size_t)(list.data - body.data);
+    return arena_format(exchange->arena, "%.*s[]%.*s", (int)before, (const char *)body.data,
+                        (int)(body.length - before - list.length),
+                        (const char *)list.data + list.length);
+}
+
 bool api_read_body(struct exchange *exchange, enum body_right right, const char *route)
 {
     struct view body = exchange->call->body;
@@ -64,6 +79,7 @@ bool api_read_body(struct exchange *exchange, enum body_right right, const char 
         return false;
     }
     json_error_t error = {0};
+    body = right == BODY_WRITE_TOPIC ? without_records(exchange, body) : body;
     exchange->body = json_loadb((const char *)body.data, body.length,
                                 JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &error);
     if (exchange->body == NULL) {

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "client/admin/guards.h"
 #include "client/admin/log_dirs.h"
 #include "client/admin/health.h"
 #include "client/admin/replicas.h"
@@ -74,16 +75,31 @@ json_t *api_get_cluster(struct exchange *exchange)
     }
     json_t *brokers = json_array();
     bool may_describe = api_may_describe_cluster(exchange);
-    bool is_healthy = partition_counts_are_healthy(counts);
+    bool is_healthy = true;
     EACH(node, cluster.nodes) {
         json_t *broker = broker_of(node, topics);
         is_healthy = add_state(exchange, node, may_describe, broker) && is_healthy;
         json_array_append_new(brokers, broker);
     }
-    return json_pack("{sosbsisisisisiso}", "id", json_of_string(cluster.id), "healthy", is_healthy,
-                     "topics", topics.count, "internal_topics", internal_count, "partitions",
-                     counts.all, "under_replicated", counts.under_replicated, "offline",
-                     counts.offline, "brokers", brokers);
+    json_t *report = json_pack(
+        "{sosbsisisisisiso}", "id", json_of_string(cluster.id), "healthy", is_healthy, "topics",
+        topics.count, "internal_topics", internal_count, "partitions", counts.all,
+        "under_replicated", counts.under_replicated, "offline", counts.offline, "brokers", brokers);
+    /* A denial would be audited. */
+    admin_add_health(may_describe ? exchange->client : NULL, exchange->arena, counts, is_healthy,
+                     report);
+    return report;
+}
+
+json_t *api_remove_broker(struct exchange *exchange)
+{
+    int32_t id = -1;
+    if (!text_to_int32(exchange->name, &id)) {
+        api_complain(exchange, "A broker's id is a number.");
+    }
+    return api_ready(exchange) && guarded_unregister(exchange->client, exchange->arena, id)
+               ? json_object()
+               : NULL;
 }
 
 static void add_replicas(json_t *nodes, const struct quorum_description *quorum,
@@ -92,11 +108,13 @@ static void add_replicas(json_t *nodes, const struct quorum_description *quorum,
     assert(quorum->leader != NULL);
     int64_t end = quorum->leader->log_end_offset;
     EACH(replica, replicas) {
-        json_array_append_new(nodes, json_pack("{sissso}", "id", replica->id, "role",
-                                               replica == quorum->leader ? "leader" : role, "lag",
-                                               json_of_number(replica->log_end_offset >= 0
-                                                                  ? end - replica->log_end_offset
-                                                                  : -1)));
+        json_array_append_new(
+            nodes,
+            json_pack(
+                "{sisossso}", "id", replica->id, "last_heard_ms",
+                json_of_number(quorum_silence_ms(quorum, replica)), "role",
+                replica == quorum->leader ? "leader" : role, "lag",
+                json_of_number(replica->log_end_offset >= 0 ? end - replica->log_end_offset : -1)));
     }
 }
 

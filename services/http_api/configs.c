@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "client/admin/change_losses.h"
 #include "client/util/units.h"
 #include "client/admin/guards.h"
 #include "services/http_api/handlers.h"
@@ -68,13 +69,27 @@ static const char *resource_of(struct exchange *exchange, enum admin_resource ty
     return text_number(exchange->arena, id);
 }
 
+/* The setting that applies without the entry. It may have another name and unit. */
+static json_t *inherited_of(const struct admin_config *entry, struct setting_info info)
+{
+    struct admin_config found = {entry->name, info.default_value};
+    EACH(synonym, entry->synonyms) {
+        if (synonym->source != entry->source && synonym->value != NULL) {
+            found = *synonym;
+            break;
+        }
+    }
+    return json_pack("{soso}", "name", json_of_string(found.name), "value",
+                     json_of_string(found.value));
+}
+
 static json_t *get(struct exchange *exchange, enum admin_resource type)
 {
     const char *name = api_ready(exchange) ? resource_of(exchange, type) : NULL;
     struct resource_configs configs;
     if (name == NULL ||
         !admin_describe_configs(exchange->client, exchange->arena, type, (struct strings){&name, 1},
-                                false, &configs) ||
+                                true, &configs) ||
         !api_check(exchange, configs.items->failure)) {
         return NULL;
     }
@@ -82,16 +97,48 @@ static json_t *get(struct exchange *exchange, enum admin_resource type)
     json_t *items = json_array();
     EACH(entry, configs.items->entries) {
         struct setting_info info = exchange->call->describe_setting(type, entry->name);
-        json_array_append_new(items,
-                              json_pack("{sososssbsbsososo}", "name", json_of_string(entry->name),
-                                        "value", json_of_string(entry->value), "source",
-                                        admin_config_source_name(entry->source), "sensitive",
-                                        entry->is_sensitive, "read_only", entry->is_read_only,
-                                        "status", json_of_string(info.status), "description",
-                                        json_of_string(info.description), "allowed",
-                                        json_of_string(info.allowed)));
+        json_t *item = json_pack(
+            "{sososssbsbsososo}", "name", json_of_string(entry->name), "value",
+            json_of_string(entry->value), "source", admin_config_source_name(entry->source),
+            "sensitive", entry->is_sensitive, "read_only", entry->is_read_only, "status",
+            json_of_string(info.status), "description", json_of_string(info.description), "allowed",
+            json_of_string(info.allowed));
+        if (entry->source != ADMIN_SOURCE_DEFAULT && !entry->is_sensitive) {
+            json_object_set_new(item, "inherited", inherited_of(entry, info));
+        }
+        json_array_append_new(items, item);
     }
     return json_pack("{so}", "items", items);
+}
+
+bool api_accept_change(struct exchange *exchange, const struct planned_change *change,
+                       struct loss_consent consent, json_t **result)
+{
+    struct losses losses = {exchange->arena};
+    *result = NULL;
+    if ((consent.is_dry_run || !consent.accepts_loss) &&
+        !admin_change_losses(exchange->client, change, consent.is_dry_run, &losses)) {
+        return false;
+    }
+    if (consent.is_dry_run || losses.count > 0) {
+        *result = json_pack("{so}", "losses", json_of_texts(losses.items, losses.count));
+    }
+    if (!consent.is_dry_run && losses.count > 0) {
+        const char *message = text_format(
+            exchange->arena, "%.*s%s Nothing is changed without \"accept_loss\".",
+            VIEW_PRINT(losses.items[0]), losses.count > 1 ? " \"losses\" lists more." : "");
+        exchange->call->status = HTTP_CONFLICT;
+        json_object_set_new(
+            *result, "error",
+            json_pack("{ssso}", "code", "LOSS_NOT_ACCEPTED", "message", json_of_string(message)));
+    }
+    return *result == NULL;
+}
+
+struct loss_consent api_read_consent(struct exchange *exchange)
+{
+    bool is_dry_run = api_flag(exchange, exchange->body, "dry_run");
+    return (struct loss_consent){is_dry_run, api_flag(exchange, exchange->body, "accept_loss")};
 }
 
 static json_t *change(struct exchange *exchange, enum admin_resource type)
@@ -99,14 +146,18 @@ static json_t *change(struct exchange *exchange, enum admin_resource type)
     struct strings deleted = {0};
     struct props set = api_settings(
         exchange, api_member(exchange, exchange->body, "configs", JSON_OBJECT, true), &deleted);
+    const struct loss_consent consent = api_read_consent(exchange);
     const char *name = api_ready(exchange) ? resource_of(exchange, type) : NULL;
-    if (name == NULL) {
-        return NULL;
+    json_t *result = NULL;
+    if (name == NULL ||
+        (type == ADMIN_TOPIC &&
+         !guards_check(exchange->client, exchange->arena, name,
+                       guards_config_change(name, set, deleted), CONSENT_NONE)) ||
+        !api_accept_change(exchange, &(struct planned_change){type, name, set, deleted}, consent,
+                           &result)) {
+        return result;
     }
-    bool is_done =
-        type == ADMIN_TOPIC
-            ? guarded_alter(exchange->client, exchange->arena, name, set, deleted, CONSENT_NONE)
-            : admin_alter_config(exchange->client, exchange->arena, type, name, set, deleted);
+    bool is_done = admin_alter_config(exchange->client, exchange->arena, type, name, set, deleted);
     return is_done ? api_note_ignored(exchange, type, set, json_object()) : NULL;
 }
 

@@ -93,6 +93,13 @@ bool api_hold(struct exchange *exchange, size_t bytes)
     return is_reserved;
 }
 
+void api_renew(struct exchange *exchange)
+{
+    enum { REQUEST_MAX_MS = 18000 };
+    client_reset(exchange->client);
+    client_settings(exchange->client)->end_ms = clock_monotonic_ms() + REQUEST_MAX_MS;
+}
+
 uint64_t api_limit_time(struct exchange *exchange, int ms)
 {
     uint64_t *end_ms = &client_settings(exchange->client)->end_ms;

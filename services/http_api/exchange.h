@@ -20,6 +20,7 @@ struct exchange {
     struct props query;
     json_t *body;          /* an object; its members are removed as they are read */
     json_t *taken;         /* keeps those alive */
+    struct view records;   /* of a write: the text of that array, which is empty in `body` */
     const char *complaint; /* about the first wrong parameter */
     size_t held_bytes;     /* see api_hold */
     size_t frame_bytes;    /* the memory of the last Kafka response */
@@ -48,6 +49,9 @@ MUST_USE bool api_reserve(struct exchange *exchange, size_t bytes);
 
 /* The same for memory that stays in use until the request ends. */
 MUST_USE bool api_hold(struct exchange *exchange, size_t bytes);
+
+/* Gives the client the time of a whole request, and forgets its failure and its throttle time. */
+void api_renew(struct exchange *exchange);
 
 /* Ends the retries of all later calls within this time, for figures that a response can do
  * without. Returns the monotonic time of that end. */

@@ -24,11 +24,20 @@ void export_json(const json_t *value, struct buffer *out)
     (void)result;
 }
 
-static void append_quoted(const char *text, size_t length, struct buffer *out)
+static bool is_formula(const char *text, size_t length)
 {
     size_t first = strspn(text, " ");
-    bool is_formula = first < length && strchr("=+-@\t\r\n", text[first]) != NULL;
-    buffer_append(out, "\"'", is_formula ? 2 : 1);
+    char *end;
+    if (first == length || text[first] == 0 || strchr("=+-@\t\r\n", text[first]) == NULL) {
+        return false;
+    }
+    (void)strtod(text, &end);
+    return end != text + length || strspn(text, "+-.0123456789eE") != length;
+}
+
+static void append_quoted(const char *text, size_t length, struct buffer *out)
+{
+    buffer_append(out, "\"'", is_formula(text, length) ? 2 : 1);
     for (size_t i = 0; i < length; i++) {
         buffer_append(out, text[i] == '"' ? "\"\"" : &text[i], text[i] == '"' ? 2 : 1);
     }
@@ -65,6 +74,19 @@ void export_start(enum export_format format, struct buffer *out)
     }
 }
 
+/* A decoded key or value replaces the stored one. */
+static const json_t *cell_of(const json_t *record, const char *column)
+{
+    bool is_key = strncmp(column, "key", strlen("key")) == 0;
+    bool is_data = is_key || strncmp(column, "value", strlen("value")) == 0;
+    const json_t *decoded = json_object_get(record, is_key ? "key_decoded" : "value_decoded");
+    const json_t *text = is_data ? json_object_get(decoded, "json") : NULL;
+    if (text == NULL) {
+        return json_object_get(record, column);
+    }
+    return strchr(column, '_') == NULL ? text : NULL;
+}
+
 void export_record(enum export_format format, const json_t *record, bool is_first,
                    struct buffer *out)
 {
@@ -75,7 +97,7 @@ void export_record(enum export_format format, const json_t *record, bool is_firs
         return;
     }
     for (size_t c = 0; c < COLUMNS; c++) {
-        append_field(json_object_get(record, columns[c]), out);
+        append_field(cell_of(record, columns[c]), out);
         end_field(c, out);
     }
 }

@@ -7,6 +7,7 @@
 #include "client/admin/steering/gaps.h"
 #include "client/admin/steering/open_transactions.h"
 #include "client/admin/steering/queue.h"
+#include "client/admin/steering/skip.h"
 #include "client/admin/topics.h"
 #include "services/http_api/handlers.h"
 #include "io/clock.h"
@@ -16,14 +17,14 @@ enum { SORT_MS = 10000 };
 /* -1 for a group that cannot be described, or once the time for details is over. */
 struct group_figures {
     int32_t members;
-    int64_t lag;
+    struct total_lag lag;
     int64_t lag_seconds;
 };
 
 static struct group_figures figures_of(struct exchange *exchange, const struct group_listing *group,
                                        uint64_t end_ms, struct silent_brokers *silent)
 {
-    struct group_figures figures = {-1, -1, -1};
+    struct group_figures figures = {-1, TOTAL_LAG_UNKNOWN, -1};
     struct group_status status;
     struct arena arena;
     array_arena_init(&arena);
@@ -46,7 +47,7 @@ static json_t *summary_of(const struct group_listing *group, const struct group_
                   json_of_string(group->protocol), "state", json_of_string(group->state));
     if (figures != NULL) {
         json_object_set_new(item, "members", json_of_number(figures->members));
-        json_object_set_new(item, "lag", json_of_number(figures->lag));
+        total_lag_to_json(figures->lag, item);
         json_object_set_new(item, "lag_seconds", json_of_number(figures->lag_seconds));
     }
     return item;
@@ -68,10 +69,9 @@ static json_t *list_by_lag(struct page *page, struct group_listings groups, bool
             end_ms = atomic_load(&exchange->call->is_abandoned) ? 0 : end_ms;
             figures[i] = figures_of(exchange, &groups.items[i], end_ms, &silent);
             unsorted += figures[i].members < 0;
+            int64_t lag = figures[i].lag.has_offsets ? figures[i].lag.at_least : -1;
             ranks[count++] = (struct ranked){
-                page_rank(page, in_seconds ? figures[i].lag_seconds : figures[i].lag,
-                          groups.items[i].id),
-                i};
+                page_rank(page, in_seconds ? figures[i].lag_seconds : lag, groups.items[i].id), i};
         }
     }
     array_sort(ranks, count, sizeof *ranks, array_compare_names);
@@ -85,6 +85,23 @@ static json_t *list_by_lag(struct page *page, struct group_listings groups, bool
     return result;
 }
 
+/* Leaves out the groups of replays. With `is_active`, also those without members. */
+static bool list_groups(struct exchange *exchange, bool is_active, struct group_listings *groups)
+{
+    if (!admin_list_groups(exchange->client, exchange->arena, false, groups)) {
+        return false;
+    }
+    const struct group_listings all = *groups;
+    groups->count = 0;
+    EACH(group, all) {
+        if (!admin_is_replay_group(group->id) &&
+            (!is_active || strcmp(group->state, "Empty") != 0)) {
+            groups->items[groups->count++] = *group;
+        }
+    }
+    return true;
+}
+
 json_t *api_list_groups(struct exchange *exchange)
 {
     enum { BY_NAME, BY_LAG, BY_LAG_SECONDS };
@@ -93,9 +110,9 @@ json_t *api_list_groups(struct exchange *exchange)
     struct page page = api_page(exchange);
     bool has_details = api_page_details(exchange, &page);
     int order = api_choice(exchange, "sort", api_query(exchange, "sort"), orders, BY_NAME);
+    bool is_active = api_query_flag(exchange, "active");
     struct group_listings groups;
-    if (!api_ready(exchange) ||
-        !admin_list_groups(exchange->client, exchange->arena, false, &groups)) {
+    if (!api_ready(exchange) || !list_groups(exchange, is_active, &groups)) {
         return NULL;
     }
     if (order != BY_NAME) {
@@ -112,31 +129,12 @@ json_t *api_list_groups(struct exchange *exchange)
     return page_finish_partial(&page, groups.is_complete);
 }
 
-/* Keeps the partitions of the topic, and returns whether there is one. */
-static bool keep_topic(struct group_status *status, const char *topic)
-{
-    const struct group_status all = *status;
-    status->lags.count = 0;
-    status->shared.count = 0;
-    EACH(lag, all.lags) {
-        if (strcmp(lag->key.topic, topic) == 0) {
-            status->lags.items[status->lags.count++] = *lag;
-        }
-    }
-    EACH(offset, all.shared) {
-        if (strcmp(offset->key.topic, topic) == 0) {
-            status->shared.items[status->shared.count++] = *offset;
-        }
-    }
-    return status->lags.count + status->shared.count > 0;
-}
-
 /* No request lists the groups of a topic, so each group is described. */
 json_t *api_list_topic_groups(struct exchange *exchange)
 {
     struct group_listings groups;
     if (!api_ready(exchange) || api_topic(exchange) == NULL ||
-        !admin_list_groups(exchange->client, exchange->arena, false, &groups)) {
+        !list_groups(exchange, false, &groups)) {
         return NULL;
     }
     uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
@@ -150,15 +148,14 @@ json_t *api_list_topic_groups(struct exchange *exchange)
         enum group_type type = admin_group_type(group);
         bool is_known = clock_monotonic_ms() < end_ms &&
                         admin_group_status(exchange->client, &arena, group->id, type, &status);
-        if (is_known && keep_topic(&status, exchange->name)) {
+        if (is_known && admin_keep_topics(&status, (struct strings){&exchange->name, 1})) {
             struct group_ages ages = admin_group_ages(exchange->client, &arena, &status, &silent);
-            json_array_append_new(items,
-                                  json_pack("{sosssosisoso}", "id", json_of_string(group->id),
-                                            "type", admin_group_type_name(type), "state",
-                                            json_of_string(status.group.state), "members",
-                                            status.group.members.count, "lag",
-                                            json_of_number(admin_total_lag(&status)), "lag_seconds",
-                                            json_of_number(ages.max_seconds)));
+            json_t *item = json_pack(
+                "{sosssosiso}", "id", json_of_string(group->id), "type",
+                admin_group_type_name(type), "state", json_of_string(status.group.state), "members",
+                status.group.members.count, "lag_seconds", json_of_number(ages.max_seconds));
+            total_lag_to_json(admin_total_lag(&status), item);
+            json_array_append_new(items, item);
         }
         is_complete = is_complete && is_known;
         arena_free(&arena);
@@ -226,12 +223,13 @@ json_t *api_get_group(struct exchange *exchange)
                                                               &holders, ages.holders[i])));
         }
     }
-    json_t *result = json_pack(
-        "{sosssososisososososb}", "id", json_of_string(group->id), "type",
-        admin_group_type_name(group->type), "state", json_of_string(group->state), "assignor",
-        json_of_string(group->assignor), "coordinator", group->coordinator.id, "lag",
-        json_of_number(admin_total_lag(&status)), "lag_seconds", json_of_number(ages.max_seconds),
-        "members", members_of(group), "offsets", offsets, "complete", !group->lacks_partitions);
+    json_t *result =
+        json_pack("{sosssososisosososb}", "id", json_of_string(group->id), "type",
+                  admin_group_type_name(group->type), "state", json_of_string(group->state),
+                  "assignor", json_of_string(group->assignor), "coordinator", group->coordinator.id,
+                  "lag_seconds", json_of_number(ages.max_seconds), "members", members_of(group),
+                  "offsets", offsets, "complete", !group->lacks_partitions);
+    total_lag_to_json(admin_total_lag(&status), result);
     admin_add_outcomes(exchange->client, exchange->arena, &status, result);
     admin_add_waits(exchange->arena, ages, result);
     admin_add_gaps(exchange->client, exchange->arena, group->id, &status, result);
@@ -260,7 +258,7 @@ json_t *api_delete_offsets(struct exchange *exchange)
         return NULL;
     }
     assert(topic != NULL);
-    if (!keep_topic(&status, topic)) {
+    if (!admin_keep_topics(&status, (struct strings){&topic, 1})) {
         return api_fail(exchange, KAFKA_RESOURCE_NOT_FOUND, "Group %s has no offsets in topic %s.",
                         exchange->name, topic);
     }
@@ -304,16 +302,16 @@ static void read_seek(struct exchange *exchange, struct group_seek *seek)
 json_t *api_skip_record(struct exchange *exchange)
 {
     json_t *body = exchange->body;
-    const struct topic_partition key = {
-        api_text(exchange, body, "topic", true),
-        (int32_t)api_number(exchange, body, "partition", 0, INT32_MAX, -1)};
-    int64_t offset = api_number(exchange, body, "offset", 0, INT64_MAX, -1);
-    if (key.partition < 0 || offset < 0) {
+    struct record_skip skip = {exchange->name, {api_text(exchange, body, "topic", true)}};
+    skip.key.partition = (int32_t)api_number(exchange, body, "partition", 0, INT32_MAX, -1);
+    skip.offset = api_number(exchange, body, "offset", 0, INT64_MAX - 1, -1);
+    skip.is_dry_run = api_flag(exchange, body, "dry_run");
+    skip.is_forced = api_flag(exchange, body, "force");
+    if (skip.key.partition < 0 || (skip.offset < 0 && !skip.is_dry_run)) {
         api_complain(exchange, "\"partition\" and \"offset\" are required.");
     }
-    return api_ready(exchange) &&
-                   admin_skip_record(exchange->client, exchange->arena, exchange->name, key, offset)
-               ? json_object()
+    return api_ready(exchange) && admin_skip_record(exchange->client, exchange->arena, &skip)
+               ? json_pack("{sI}", "offset", (json_int_t)skip.offset)
                : NULL;
 }
 

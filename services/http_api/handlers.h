@@ -15,7 +15,8 @@ api_handler api_plan_reassignments, api_cancel_reassignments, api_elect_leaders,
     api_alter_balance, api_change_replication_factor;
 
 /* cluster.c */
-api_handler api_get_cluster, api_get_quorum, api_list_reassignments, api_start_reassignments;
+api_handler api_get_cluster, api_remove_broker, api_get_quorum, api_list_reassignments,
+    api_start_reassignments;
 
 /* configs.c */
 api_handler api_get_topic_configs, api_change_topic_configs, api_get_broker_configs,
@@ -25,8 +26,8 @@ api_handler api_get_topic_configs, api_change_topic_configs, api_get_broker_conf
 api_handler api_list_topics, api_create_topic, api_get_topic, api_delete_topic, api_add_partitions,
     api_truncate_topic;
 
-/* read.c and produce.c */
-api_handler api_read_records, api_produce_records;
+/* read.c, produce.c and copy.c */
+api_handler api_read_records, api_produce_records, api_copy_records;
 
 /* groups.c */
 api_handler api_list_groups, api_list_topic_groups, api_get_group, api_delete_group,
@@ -77,6 +78,7 @@ bool api_is_internal(const struct exchange *exchange, const char *topic);
 
 /* topics.c: the topic of the path, or null. */
 const struct topic_info *api_topic(struct exchange *exchange);
+const struct topic_info *api_topic_named(struct exchange *exchange, const char *name);
 
 /* The same, with the partitions of a list such as "0,3"; all of them for null. */
 MUST_USE bool api_topic_partitions(struct exchange *exchange, const char *list,
@@ -84,5 +86,20 @@ MUST_USE bool api_topic_partitions(struct exchange *exchange, const char *list,
 
 /* The generated OpenAPI document. */
 extern const char api_openapi_document[];
+
+struct planned_change;
+
+/* The body's "dry_run" and "accept_loss". */
+struct loss_consent {
+    bool is_dry_run;
+    bool accepts_loss;
+};
+
+/* From the request's body. */
+struct loss_consent api_read_consent(struct exchange *exchange);
+
+/* True if the change is to be made. Otherwise `result` is the handler's: the losses, or null. */
+MUST_USE bool api_accept_change(struct exchange *exchange, const struct planned_change *change,
+                                struct loss_consent consent, json_t **result);
 
 #endif

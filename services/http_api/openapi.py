@@ -11,7 +11,7 @@ from openapi_copies import backup_paths, mirror_paths
 from openapi_groups import group_paths, transaction_paths
 from openapi_mqtt import mqtt_paths
 from openapi_security import security_paths
-from openapi_shared import ERROR
+from openapi_shared import ERROR, LOSSES
 from openapi_terms import TEXT, Json, as_json, members
 from openapi_topics import queue_paths, record_paths, topic_paths
 
@@ -43,6 +43,7 @@ def document(version: str) -> Json:
                 {"name": name, "in": "path", "required": True, "schema": TEXT} for name in names
             ]
             paths[path] = {**operations, "parameters": parameters}
+    failure = members(error=ERROR, losses_=LOSSES)
     return {
         "openapi": "3.1.0",
         "info": {"title": "Ottla", "version": version},
@@ -51,7 +52,7 @@ def document(version: str) -> Json:
         "paths": paths,
         "components": {
             "responses": {
-                "Error": {"description": "An error.", "content": as_json(members(error=ERROR))},
+                "Error": {"description": "An error.", "content": as_json(failure)},
                 "TooLarge": {
                     "description": "The request is too large. A body above 1 MiB gets HTML.",
                     "content": as_json(members(error=ERROR)) | {"text/html": {}},

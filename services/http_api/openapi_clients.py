@@ -139,7 +139,9 @@ def client_paths() -> Json:
         "/clients": {"get": operation("The connections of all brokers.", clients, query=query)},
         "/clients/applications": {
             "get": operation(
-                "The connections and rates by application.", applications, query=PAGING
+                "The connections and rates by application.",
+                applications,
+                query={**PAGING, "sort_": one_of("name bytes_in bytes_out")},
             )
         },
         "/clients/errors": {"get": operation("The errors since each broker's start.", errors)},

@@ -37,7 +37,8 @@ def cluster_paths() -> Json:
     )
     cluster = members(
         id=TEXT,
-        healthy=FLAG,
+        healthy=about(nullable(FLAG), "Null if only Describe on the cluster could tell."),
+        controller_problems_=array(members(problem=TEXT)),
         topics=INT,
         internal_topics=about(INT, "A part of `topics`."),
         partitions=INT,
@@ -45,7 +46,9 @@ def cluster_paths() -> Json:
         offline=INT,
         brokers=array(broker),
     )
-    node = members(id=INT, role=one_of("leader follower observer"), lag=KNOWN_INT)
+    heard = about(KNOWN_INT, "How long ago the active controller heard from it.")
+    role = one_of("leader follower observer")
+    node = members(id=INT, role=role, lag=KNOWN_INT, last_heard_ms=heard)
     session = members(
         user=TEXT,
         groups=about(array(TEXT), "Those of the token that count for ACLs."),
@@ -89,6 +92,7 @@ def cluster_paths() -> Json:
         "/stats": {
             "get": operation("The load of each reachable broker, counted since its start.", stats)
         },
+        "/brokers/{broker}": {"delete": operation("Unregisters a drained and stopped broker.")},
         "/brokers/{broker}/configs": configs("a broker, or of all with the id `default`"),
     }
 
@@ -164,6 +168,7 @@ def balance_paths() -> Json:
         self_balancing=FLAG,
         paused=FLAG,
         rebalancing=FLAG,
+        rebalance_cancelled=about(FLAG, "The last rebalance did not finish."),
         max_rate_bytes=about(INT, "The throttle of each broker, a second."),
         partitions_left=INT,
         to_copy_bytes=INT,

@@ -44,14 +44,25 @@ def backup_paths() -> Json:
         restores=array(members(topic=TEXT, size_bytes=INT, blocked=blocked, **progress)),
     )
     flags = dict.fromkeys(("no_expiry_", "last_upload_", "dry_run_", "accept_loss_"), FLAG)
+    flags["group_offsets_"] = about(FLAG, "By default, if the topic keeps its name.")
     restore = body(topic=TEXT, new_name_=TEXT, backup_=TEXT, folder_=TEXT, **flags)
-    started = members(id=about(TEXT, "Of the operation in /backups/status."))
+    started = members(
+        id=about(TEXT, "Of the operation in /backups/status."),
+        groups_=about(array(TEXT), "Those that have got their offsets back."),
+        losses_=about(array(TEXT), "Offsets that were not restored; the status is then 207."),
+    )
+    backups = page(backup)
+    backups["properties"]["has_store"] = about(FLAG, "Whether ottla.remote.url is set.")
+    backups["properties"]["topic_names"] = about(array(TEXT), "With `backup`: its topics.")
+    query = {**PAGING, "topic_": TEXT, "backup_": TEXT}
     return {
         "/backups": {
-            "get": operation("The backups.", page(backup), query={**PAGING, "topic_": TEXT}),
+            "get": operation("The backups.", backups, query=query),
             "post": operation("Starts a backup."),
         },
-        "/backups/restore": {"post": operation("Starts a restore.", started, takes=restore)},
+        "/backups/restore": {
+            "post": operation("Starts a restore.", started, takes=restore, statuses=(200, 207))
+        },
         "/backups/status": {"get": operation("Recent operations and running restores.", status)},
     }
 

@@ -24,7 +24,8 @@ from openapi_terms import (
 def group_paths() -> Json:
     """Groups of every type."""
     summary = {"id": TEXT, "type": one_of("classic consumer share streams"), "state": TEXT}
-    lag = {"lag": KNOWN_INT, "lag_seconds": LAG_SECONDS}
+    at_least = about(INT, "Set if `lag` is null because a partition's is unknown.")
+    lag = {"lag": KNOWN_INT, "lag_at_least_": at_least, "lag_seconds": LAG_SECONDS}
     member = members(
         id=TEXT,
         instance_id=nullable(TEXT),
@@ -65,7 +66,7 @@ def group_paths() -> Json:
         filter_=about(TEXT, "A share group's filter. It needs DescribeConfigs."),
         matched_=about(INT, "With `filter`: the records that were delivered and are complete."),
         filtered_=INT,
-        waits_for_=about(array(wait), "Open records of an ordered or filtered share group."),
+        waits_for_=about(array(wait), "Open records of a share group."),
         gaps_=about(nullable(array(gap)), "The newest 100 ranges that it missed; null if unknown."),
         gaps_omitted_=INT,
         complete=about(FLAG, "False if members have more partitions than are shown."),
@@ -86,11 +87,12 @@ def group_paths() -> Json:
         complete=about(FLAG, "False if a coordinator is offline, or checking took over 3 s."),
     )
     listed = members(**summary, protocol=TEXT, members_=KNOWN_INT, lag_=KNOWN_INT)
-    listed["properties"]["lag_seconds"] = LAG_SECONDS
+    listed["properties"] |= {"lag_seconds": LAG_SECONDS, "lag_at_least": at_least}
     groups = partial_page(listed, "False if a coordinator is offline; its groups are missing.")
     groups["properties"]["unsorted"] = about(INT, "Groups not described within 10 s; listed last.")
     order = about(one_of("name lag lag_seconds"), "The highest lag comes first, with `details`.")
     query = {**PAGING, "details_": DETAILS, "sort_": order}
+    query["active_"] = about(FLAG, "Only groups that have members.")
     return {
         "/groups": {"get": operation("The groups.", groups, query=query)},
         "/topics/{topic}/groups": {
@@ -136,8 +138,15 @@ def group_paths() -> Json:
         },
         "/groups/{group}/skip": {
             "post": operation(
-                "Completes one record of a share group, also while it has members.",
-                takes=body(topic=TEXT, partition=between(0), offset=OFFSET),
+                "Skips an open record of a share group, or the next record of another group.",
+                members(offset=INT),
+                takes=body(
+                    topic=TEXT,
+                    partition=between(0),
+                    offset_=about(OFFSET, "Only a dry run does without it, and finds it."),
+                    force_=FORCE,
+                    dry_run_=FLAG,
+                ),
             )
         },
     }
@@ -162,6 +171,9 @@ def transaction_paths() -> Json:
         "/transactions": {"get": operation("The transactional ids.", listed, query=query)},
         "/transactions/{transaction}": {"get": operation("A transactional id.", whole)},
         "/transactions/{transaction}/abort": {
-            "post": operation("Fences the producer, which aborts its open transaction.")
+            "post": operation(
+                "Fences the producer, which aborts its open transaction.",
+                query={"start_ms_": about(OFFSET, "Only if the one with this start is open.")},
+            )
         },
     }

@@ -60,7 +60,9 @@ def security_paths() -> Json:
         },
         "/tokens/{token}": {"delete": operation("Expires a token.")},
         "/acls": {
-            "get": operation("The ACLs.", page(members(**acl)), query=PAGING),
+            "get": operation(
+                "The ACLs.", page(members(**acl)), query={**PAGING, "principal_": TEXT}
+            ),
             "post": operation("Adds an ACL.", members(**acl), takes=body(**acl), statuses=(201,)),
             "delete": operation("Removes an ACL.", query=acl),
         },
@@ -70,7 +72,11 @@ def security_paths() -> Json:
             ),
             "patch": operation(
                 "Changes the quotas of an entity; null removes one.",
-                takes=body(**entity, values=mapping(nullable(number))),
+                takes=body(
+                    **entity,
+                    values=mapping(nullable(number)),
+                    create_=about(FLAG, "Fail if one of the values is set already."),
+                ),
             ),
         },
     }

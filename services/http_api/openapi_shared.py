@@ -29,6 +29,13 @@ IGNORED = about(array(TEXT), "The given settings that have no effect, if there a
 PARTITION_LIST = about(TEXT, "Only these partitions, such as `0,3`.")
 
 
+LOSSES = about(array(TEXT), "What the change would lose or stop.")
+CONSENT = {
+    "dry_run_": about(FLAG, "Only list the losses."),
+    "accept_loss_": about(FLAG, "Without it, a change that has losses gets status 409."),
+}
+
+
 def configs(owner: str) -> Json:
     """The operations on the settings of a topic, a broker or a group."""
     entry = members(
@@ -40,13 +47,14 @@ def configs(owner: str) -> Json:
         status=nullable(one_of("supported ignored rejected")),
         description=nullable(TEXT),
         allowed=about(nullable(TEXT), "Its range or its choices."),
+        inherited_=about(members(name=TEXT, value=nullable(TEXT)), "What applies without it."),
     )
     changes = mapping({"type": [*SETTING["type"], "null"]})
     return {
         "get": operation(f"The settings of {owner}, with their sources.", items(entry)),
         "patch": operation(
             f"Changes settings of {owner}; null removes one.",
-            members(ignored_=IGNORED),
-            takes=body(configs=changes),
+            members(ignored_=IGNORED, losses_=LOSSES),
+            takes=body(configs=changes, **CONSENT),
         ),
     }

@@ -2,11 +2,13 @@
 
 from openapi_clients import MARKS, RETENTION
 from openapi_shared import (
+    CONSENT,
     DETAILS,
     ERROR,
     IDS,
     IGNORED,
     KNOWN_INT,
+    LOSSES,
     OFFSET,
     PARTITION,
     PARTITION_LIST,
@@ -91,10 +93,38 @@ def topic_paths() -> Json:
         "/topics/{topic}/partitions": {
             "post": operation(
                 "Raises the partition count of a topic that is not internal.",
-                takes=body(total=between(1)),
+                members(losses_=LOSSES),
+                takes=body(total=between(1), **CONSENT),
             )
         },
     }
+
+
+SELECTION = {
+    "partition_": PARTITION_LIST,
+    "cursor_": about(TEXT, "Continue at `next` of a response."),
+    "offset_": about(OFFSET, "Start at this offset of each partition."),
+    "timestamp_": about(OFFSET, "Start at this time, in milliseconds since 1970."),
+    "last_": about(OFFSET, "Start this many offsets before the end of each partition."),
+    "until_": about(TEXT, "End before these offsets, in the form of `cursor`."),
+    "until_timestamp_": about(OFFSET, "End before the first record from this time on."),
+    "isolation_": {**one_of("read_committed read_uncommitted"), "default": "read_committed"},
+    "decode_": about(FLAG, "Show integers and data with a schema id. A search decodes by default."),
+    "key_": about(TEXT, "The key is this."),
+    "contains_": about(TEXT, "The key, the value or a header's value contains this."),
+    "header_": about(TEXT, "A header has this name."),
+    "header_value_": about(TEXT, "That header has this value."),
+    "field_": about(TEXT, "The value is JSON and has this field, such as `items.*.sku`."),
+    "equals_": about(TEXT, "That field is this text, number or word, as with `=` in `where`."),
+    "where_": about(TEXT, "Such as `total > 100 and (state = open or items.*.sku = lamp)`."),
+    "ignore_case_": about(FLAG, "In all conditions, but not in the names of fields."),
+}
+PROGRESS = {
+    "next": about(TEXT, "`cursor` for the next request."),
+    "remaining": about(INT, "The offsets that are still to be read; 0 at the end."),
+    "behind_transaction": about(INT, "Further offsets, which an open transaction hides."),
+    "undecoded": about(INT, "Values with a schema id that `field` or `where` could not read."),
+}
 
 
 def read_records() -> Json:
@@ -112,6 +142,7 @@ def read_records() -> Json:
         offset=nullable(INT),
         group=nullable(TEXT),
         reason=nullable(TEXT),
+        replayed_=about(nullable(FLAG), "With `replayed=true`. Null if it is unknown."),
     )
     record = members(
         **PARTITION,
@@ -123,44 +154,43 @@ def read_records() -> Json:
         value_decoded_=decoded,
         origin_=about(origin, "Where a dead letter says that it failed; only in JSON."),
     )
-    result = members(
-        items=array(record),
-        next=about(TEXT, "`cursor` for the next request."),
-        remaining=about(INT, "The offsets that are still to be read; 0 at the end."),
-        scanned_records=INT,
-        scanned_bytes=INT,
-    )
+    result = members(items=array(record), **PROGRESS, scanned_records=INT, scanned_bytes=INT)
     query = {
-        "partition_": PARTITION_LIST,
-        "cursor_": about(TEXT, "Continue at `next` of a response."),
-        "offset_": about(OFFSET, "Start at this offset of each partition."),
-        "timestamp_": about(OFFSET, "Start at this time, in milliseconds since 1970."),
-        "last_": about(OFFSET, "Start this many offsets before the end of each partition."),
-        "until_": about(TEXT, "End before these offsets, in the form of `cursor`."),
-        "limit_": PAGING["limit_"],
+        **SELECTION,
+        "limit_": about(PAGING["limit_"], "Without this and `wait_ms`, a file is sent whole."),
         "wait_ms_": about(between(0, 5000), "Wait this long if there is no record."),
-        "isolation_": {**one_of("read_committed read_uncommitted"), "default": "read_committed"},
-        "decode_": about(
-            {"type": "boolean"}, "Decode and search integers and data with a schema id."
-        ),
-        "key_": about(TEXT, "The key is this."),
-        "contains_": about(TEXT, "The key, the value or a header's value contains this."),
-        "header_": about(TEXT, "A header has this name."),
-        "header_value_": about(TEXT, "That header has this value."),
-        "field_": about(TEXT, "The value is JSON and has this field, such as `items.0.sku`."),
-        "equals_": about(TEXT, "That field is this string, or has this JSON text."),
-        "where_": about(TEXT, "Such as `total > 100 and (state = open or items.*.sku = lamp)`."),
-        "ignore_case_": about(FLAG, "In all conditions, but not in the names of fields."),
+        "replayed_": about(FLAG, "Say of each dead letter whether it was replayed."),
         "format_": {**one_of("json jsonl csv"), "default": "json"},
     }
     described = operation("Reads or searches records, for up to a second.", result, query=query)
     success = described["responses"]["200"]
     success["content"] |= {"application/jsonl": {}, "text/csv": {}}
+    headers = ("Next-Cursor", "Remaining", "Behind-Transaction", "Undecoded")
     success["headers"] = {
-        "Ottla-Next-Cursor": {"description": "`next`, for jsonl and csv.", "schema": TEXT},
-        "Ottla-Remaining": {"description": "`remaining`, for jsonl and csv.", "schema": INT},
+        f"Ottla-{header}": {"description": f"`{name}`, for jsonl and csv.", "schema": schema}
+        for header, (name, schema) in zip(headers, PROGRESS.items(), strict=True)
     }
     return described
+
+
+def copy_records() -> Json:
+    """The operation that copies a page of records."""
+    failed = members(partition=INT, offset=INT, error=ERROR)
+    result = members(
+        copied=INT,
+        kept_partitions=FLAG,
+        rejected_count=about(INT, "Records that the target does not take. `next` is behind them."),
+        rejected=about(array(failed), "The first 20 of those."),
+        stopped_at=about(nullable(failed), "A write has failed. `next` is before this record."),
+        **PROGRESS,
+    )
+    takes = body(
+        target=TEXT,
+        keep_partitions_=about(FLAG, "By default, if both topics have the same partition count."),
+        keep_timestamps_=FLAG,
+    )
+    summary = "Copies the selected records, for up to a second. Status 207 means that some failed."
+    return operation(summary, result, query=SELECTION, takes=takes, statuses=(200, 207))
 
 
 def trace_record() -> Json:
@@ -204,6 +234,7 @@ def record_paths() -> Json:
     before = about(between(-1, INT64_MAX), "An offset, or -1 for all records.")
     return {
         "/topics/{topic}/trace": {"get": trace_record()},
+        "/topics/{topic}/copy": {"post": copy_records()},
         "/topics/{topic}/records": {
             "get": read_records(),
             "post": operation(
@@ -215,6 +246,8 @@ def record_paths() -> Json:
                     key_message_=message,
                     value_subject_=subject,
                     value_message_=message,
+                    repartition_=about(FLAG, "Let the key choose, whatever `partition` says."),
+                    find_keys_=about(FLAG, "Send a tombstone to each partition that has its key."),
                 ),
                 statuses=(200, 207),
             ),
@@ -232,7 +265,8 @@ def queue_paths() -> Json:
     replay = body(
         group_=about(TEXT, "Only the dead letters of this group."),
         source_=about(TEXT, "Only those from this topic. A framework's need this or `target`."),
-        record_=about(TEXT, "Only this one, as `PARTITION:OFFSET`. It keeps no progress."),
+        record_=about(TEXT, "Only this one, as `PARTITION:OFFSET`."),
+        until_=about(TEXT, "That of the previous response, so that new dead letters wait."),
         target_=about(TEXT, "Produce to this topic instead of each record's source topic."),
         again_=about(FLAG, "Also those that earlier requests have replayed or skipped."),
         dry_run_=about(FLAG, "Only count. It keeps no progress, so a repeat counts the same."),
@@ -243,6 +277,8 @@ def queue_paths() -> Json:
     replayed = members(
         replayed=INT,
         copies=about(INT, "Of these, the dead letters' copies in place of their original."),
+        replayed_before=about(INT, "By another kind of request, and so left out."),
+        until=nullable(TEXT),
         skipped=INT,
         other_groups=INT,
         other_sources=INT,
@@ -251,7 +287,7 @@ def queue_paths() -> Json:
         compacted=about(nullable(TEXT), "A destination in which newer values are replaced."),
         sources=members(items=array(members(**source)), unlisted=unlisted),
         reasons=members(items=array(reason), unlisted=unlisted),
-        complete=about(FLAG, "If false, repeat the request without `again`."),
+        complete=about(FLAG, "If false, repeat the request with `until`, and without `again`."),
     )
     delayed = partial_page(
         members(topic=TEXT, waiting=INT),

@@ -2,6 +2,8 @@
 #include <assert.h>
 #include <event2/http.h>
 
+#include "client/admin/tombstones.h"
+#include "client/util/json_span.h"
 #include "services/http_api/handlers.h"
 #include "services/http_api/schemas.h"
 #include "client/records/bulk_write.h"
@@ -9,14 +11,26 @@
 
 enum { RECORDS_MAX = 10000 };
 
-static void read_record(struct exchange *exchange, json_t *object, struct producer_record *record)
+static struct bulk_records read_records(struct exchange *exchange)
 {
-    record->partition = (int32_t)api_number(exchange, object, "partition", 0, INT32_MAX, -1);
-    record->timestamp_ms = -1;
-    const char *problem = record_json_take(exchange->arena, object, record);
-    if (problem != NULL) {
-        api_complain(exchange, "%s.", problem);
+    struct bulk_records records = {0};
+    struct view list = exchange->records;
+    bool repartitions = api_flag(exchange, exchange->body, "repartition");
+    api_member(exchange, exchange->body, "records", JSON_ARRAY, true);
+    for (bool has_more = json_take(&list, '[') && !json_take(&list, ']');
+         has_more && records.count <= RECORDS_MAX; has_more = json_take(&list, ',')) {
+        struct producer_record *record = &ARRAY_PUSH(exchange->arena, records)->record;
+        *record = (struct producer_record){.partition = -1, .timestamp_ms = -1};
+        const char *problem = record_json_parse(exchange->arena, json_take_value(&list), record);
+        if (problem != NULL) {
+            api_complain(exchange, "%s.", problem);
+        }
+        record->partition = repartitions ? -1 : record->partition;
     }
+    if (records.count == 0 || records.count > RECORDS_MAX) {
+        api_complain(exchange, "\"records\" must have 1 to %d records.", RECORDS_MAX);
+    }
+    return records;
 }
 
 static json_t *results_of(struct exchange *exchange, const struct bulk_writer *writer,
@@ -62,23 +76,19 @@ static bool encode_records(struct conversions *conversions, struct bulk_records 
 
 json_t *api_produce_records(struct exchange *exchange)
 {
-    const json_t *list = api_member(exchange, exchange->body, "records", JSON_ARRAY, true);
+    struct bulk_records records = read_records(exchange);
     struct conversions conversions = conversions_for_writing(exchange);
-    struct bulk_records records = {0};
-    for (size_t i = 0; i < json_array_size(list) && json_array_size(list) <= RECORDS_MAX; i++) {
-        read_record(exchange, json_array_get(list, i),
-                    &ARRAY_PUSH(exchange->arena, records)->record);
-    }
-    if (records.count == 0) {
-        api_complain(exchange, "\"records\" must have 1 to %d records.", RECORDS_MAX);
-    }
+    bool finds_keys = api_flag(exchange, exchange->body, "find_keys");
     if (!api_ready(exchange) || !encode_records(&conversions, records)) {
         return NULL;
     }
     const struct topic_info *topic = api_topic(exchange);
     struct bulk_writer writer = {exchange->client, &exchange->call->producer, COMPRESSION_NONE,
                                  BULK_TIMEOUT_MS};
-    if (topic == NULL || !bulk_write(&writer, exchange->arena, exchange->name, records)) {
+    if (topic == NULL ||
+        (finds_keys &&
+         !admin_place_tombstones(exchange->client, exchange->arena, exchange->name, &records)) ||
+        !bulk_write(&writer, exchange->arena, exchange->name, records)) {
         return NULL;
     }
     return results_of(exchange, &writer, records);

@@ -51,6 +51,7 @@ json_t *api_replay(struct exchange *exchange)
     request.source = api_text(exchange, exchange->body, "source", false);
     request.record = api_text(exchange, exchange->body, "record", false);
     request.target = api_text(exchange, exchange->body, "target", false);
+    request.until = api_text(exchange, exchange->body, "until", false);
     request.is_again = api_flag(exchange, exchange->body, "again");
     request.is_dry_run = api_flag(exchange, exchange->body, "dry_run");
     struct replay_result result;
@@ -62,5 +63,7 @@ json_t *api_replay(struct exchange *exchange)
     if (!admin_replay(exchange->client, exchange->arena, &request, &result)) {
         return NULL;
     }
-    return replay_result_json(&result);
+    json_t *json = replay_result_json(&result);
+    json_object_set_new(json, "until", json_of_string(result.until));
+    return json;
 }

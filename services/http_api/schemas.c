@@ -8,10 +8,10 @@
 #include "client/records/headers.h"
 #include "schema/payload.h"
 
-struct conversions conversions_for_reading(struct exchange *exchange)
+struct conversions conversions_for_reading(struct exchange *exchange, bool is_search)
 {
-    struct conversions conversions = {exchange};
-    if (api_query_flag(exchange, "decode")) {
+    struct conversions conversions = {exchange, api_query_flag(exchange, "decode")};
+    if (conversions.is_shown || (is_search && api_query(exchange, "decode") == NULL)) {
         conversions.subjects[0] = text_format(exchange->arena, "%s-key", exchange->name);
         conversions.subjects[1] = text_format(exchange->arena, "%s-value", exchange->name);
     }
@@ -67,7 +67,7 @@ bool conversions_decode(struct conversions *conversions, struct record *record)
 size_t conversions_bytes(const struct conversions *conversions)
 {
     size_t bytes = 0;
-    EACH_OF(result, conversions->results, 2) {
+    EACH_OF(result, conversions->results, conversions->is_shown ? 2 : 0) {
         bytes += 2 * (result->error != NULL ? strlen(result->error) : result->output.length);
     }
     return bytes;
@@ -75,7 +75,7 @@ size_t conversions_bytes(const struct conversions *conversions)
 
 void conversions_describe(const struct conversions *conversions, json_t *item)
 {
-    for (int i = 0; i < 2; i++) {
+    for (int i = 0; i < 2 && conversions->is_shown; i++) {
         const struct serde_result *result = &conversions->results[i];
         const char *name = i == 0 ? "key_decoded" : "value_decoded";
         if (result->error != NULL) {

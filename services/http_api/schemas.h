@@ -9,6 +9,7 @@
 /* One request's conversions; index 0 is for keys and 1 for values. */
 struct conversions {
     struct exchange *exchange;
+    bool is_shown;           /* otherwise only a search sees the decoded data */
     const char *subjects[2]; /* null: not converted */
     const char *messages[2];
     struct serde *serdes[2];
@@ -16,7 +17,7 @@ struct conversions {
 };
 
 /* These read the parameter `decode`, or the body's subjects. They allocate only when used. */
-struct conversions conversions_for_reading(struct exchange *exchange);
+struct conversions conversions_for_reading(struct exchange *exchange, bool is_search);
 struct conversions conversions_for_writing(struct exchange *exchange);
 void conversions_free(struct conversions *conversions);
 

@@ -4,6 +4,7 @@
 
 #include "client/admin/guards.h"
 #include "client/admin/extensions.h"
+#include "client/admin/quota_list.h"
 #include "client/admin/users.h"
 #include "services/http_api/handlers.h"
 #include "client/util/text.h"
@@ -47,6 +48,10 @@ json_t *api_put_user(struct exchange *exchange)
     credential.password = api_text(exchange, body, "password", true);
     if (credential.password != NULL && credential.password[0] == 0) {
         api_complain(exchange, "\"password\" is empty.");
+    }
+    const char *fault = guards_name_fault(exchange->arena, exchange->name);
+    if (fault != NULL) {
+        api_complain(exchange, "%s", fault);
     }
     return api_ready(exchange) &&
                    admin_alter_scram(exchange->client, exchange->arena, exchange->name,
@@ -141,8 +146,10 @@ json_t *api_list_acls(struct exchange *exchange)
     struct page page = api_page(exchange);
     struct bindings acls = {0};
     struct keyed_list all = {0};
+    struct binding filter = any_acl;
+    filter.principal = api_query(exchange, "principal");
     if (!api_ready(exchange) ||
-        !admin_describe_acls(exchange->client, exchange->arena, &any_acl, &acls)) {
+        !admin_describe_acls(exchange->client, exchange->arena, &filter, &acls)) {
         return NULL;
     }
     EACH(acl, acls) {
@@ -186,70 +193,51 @@ json_t *api_delete_acl(struct exchange *exchange)
                : NULL;
 }
 
-/* The API's name of each entity type, and the protocol's. */
-static const char *const entity_types[][2] = {
-    {"user", "user"}, {"client_id", "client-id"}, {"ip", "ip"}};
-
-enum { ENTITY_TYPES = sizeof entity_types / sizeof *entity_types };
-
-static json_t *quota_of(const struct quota *quota)
-{
-    json_t *out = json_object();
-    json_t *values = json_object();
-    EACH(part, quota->entity) {
-        for (size_t i = 0; i < ENTITY_TYPES; i++) {
-            if (strcmp(part->type, entity_types[i][1]) == 0) {
-                json_object_set_new(out, entity_types[i][0], json_of_string(part->name));
-            }
-        }
-    }
-    EACH(value, quota->values) {
-        json_object_set_new(values, value->key, json_real(value->value));
-    }
-    json_object_set_new(out, "values", values);
-    return out;
-}
-
 json_t *api_list_quotas(struct exchange *exchange)
 {
-    struct quota_component parts[] = {{"user"}, {"client-id"}, {"ip"}};
-    const struct quota_entity filters[] = {{parts, 1}, {parts + 1, 1}, {parts + 2, 1}, {parts, 2}};
     struct page page = api_page(exchange);
+    struct quotas quotas;
     struct keyed_list all = {0};
-    if (!api_ready(exchange)) {
+    if (!api_ready(exchange) || !admin_list_quotas(exchange->client, exchange->arena, &quotas)) {
         return NULL;
     }
-    for (int i = 0; i < (int)(sizeof filters / sizeof *filters); i++) {
-        struct quotas quotas;
-        if (!admin_describe_quotas(exchange->client, exchange->arena, filters[i], &quotas)) {
-            return NULL;
-        }
-        EACH(quota, quotas) {
-            const char *key = text_number(exchange->arena, i);
-            EACH(part, quota->entity) {
-                key = text_format(exchange->arena, "%s\t%s", key, part->name);
-            }
-            *ARRAY_PUSH(exchange->arena, all) = (struct keyed){key, quota};
-        }
+    EACH(quota, quotas) {
+        *ARRAY_PUSH(exchange->arena, all) =
+            (struct keyed){quota_sort_key(exchange->arena, quota), quota};
     }
     ARRAY_SORT(all, array_compare_names);
     EACH(one, all) {
         if (page_takes(&page, one->key)) {
-            page_add(&page, quota_of(one->item));
+            page_add(&page, quota_json(one->item));
         }
     }
     return page_finish(&page);
+}
+
+static bool has_no_value(struct exchange *exchange, const struct quota *quota)
+{
+    struct quotas found;
+    if (!admin_describe_quotas(exchange->client, exchange->arena, quota->entity, &found)) {
+        return false;
+    }
+    EACH(value, quota->values) {
+        if (found.count > 0 && ARRAY_FIND(found.items->values, value->key) != NULL) {
+            return api_fail(exchange, KAFKA_DUPLICATE_RESOURCE,
+                            "This quota already exists, with %s. Edit it instead.", value->key);
+        }
+    }
+    return true;
 }
 
 json_t *api_change_quota(struct exchange *exchange)
 {
     struct quota quota = {0};
     json_t *values = api_member(exchange, exchange->body, "values", JSON_OBJECT, true);
-    for (size_t i = 0; i < ENTITY_TYPES; i++) {
-        const char *name = api_text(exchange, exchange->body, entity_types[i][0], false);
+    for (size_t i = 0; i < QUOTA_ENTITY_TYPES; i++) {
+        const char *name = api_text(exchange, exchange->body, quota_entity_types[i][0], false);
         if (name != NULL) {
             *ARRAY_PUSH(exchange->arena, quota.entity) =
-                (struct quota_component){entity_types[i][1], name};
+                (struct quota_component){quota_entity_types[i][1], name};
         }
     }
     for (void *at = json_object_iter(values); at != NULL; at = json_object_iter_next(values, at)) {
@@ -263,8 +251,10 @@ json_t *api_change_quota(struct exchange *exchange)
     if (quota.entity.count == 0) {
         api_complain(exchange, "Give \"user\", \"client_id\", both, or \"ip\".");
     }
-    assert(quota.entity.count <= ENTITY_TYPES);
-    return api_ready(exchange) && admin_alter_quotas(exchange->client, exchange->arena, &quota)
+    assert(quota.entity.count <= QUOTA_ENTITY_TYPES);
+    bool is_new = api_flag(exchange, exchange->body, "create");
+    return api_ready(exchange) && (!is_new || has_no_value(exchange, &quota)) &&
+                   admin_alter_quotas(exchange->client, exchange->arena, &quota)
                ? json_object()
                : NULL;
 }

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "client/admin/change_losses.h"
 #include "client/admin/configs.h"
 #include "client/admin/guards.h"
 #include "client/admin/offsets.h"
@@ -211,14 +212,19 @@ json_t *api_create_topic(struct exchange *exchange)
 
 const struct topic_info *api_topic(struct exchange *exchange)
 {
+    return api_topic_named(exchange, exchange->name);
+}
+
+const struct topic_info *api_topic_named(struct exchange *exchange, const char *name)
+{
     struct topic_infos topics;
-    if (!client_fetch_topics(exchange->client, &(struct strings){&exchange->name, 1},
-                             exchange->arena, &topics)) {
+    if (!client_fetch_topics(exchange->client, &(struct strings){&name, 1}, exchange->arena,
+                             &topics)) {
         return NULL;
     }
     int code = topics.count == 1 ? topics.items->error_code : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     if (code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
-        api_fail(exchange, code, "Topic %s does not exist.", exchange->name);
+        api_fail(exchange, code, "Topic %s does not exist.", name);
         return NULL;
     }
     return client_check(exchange->client, code, VIEW_NULL) ? topics.items : NULL;
@@ -296,8 +302,13 @@ json_t *api_add_partitions(struct exchange *exchange)
     if (total < 0) {
         api_complain(exchange, "\"total\" is missing.");
     }
-    return api_ready(exchange) && admin_create_partitions(exchange->client, exchange->arena,
-                                                          exchange->name, total, NULL)
+    const struct planned_change change = {ADMIN_TOPIC, exchange->name, .partition_count = total};
+    const struct loss_consent consent = api_read_consent(exchange);
+    json_t *result = NULL;
+    if (!api_ready(exchange) || !api_accept_change(exchange, &change, consent, &result)) {
+        return result;
+    }
+    return admin_create_partitions(exchange->client, exchange->arena, exchange->name, total, NULL)
                ? json_object()
                : NULL;
 }

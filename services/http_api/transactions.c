@@ -70,14 +70,11 @@ json_t *api_get_transaction(struct exchange *exchange)
     return description_of(exchange, &transaction, &writers);
 }
 
-/* The description comes first, because fencing an unknown id would create it. */
 json_t *api_abort_transaction(struct exchange *exchange)
 {
-    struct transaction_info transaction;
+    int64_t start_ms = api_query_number(exchange, "start_ms", 0, INT64_MAX, -1);
     return api_ready(exchange) &&
-                   admin_describe_transaction(exchange->client, exchange->arena, exchange->name,
-                                              &transaction) &&
-                   admin_fence_producer(exchange->client, exchange->arena, exchange->name)
+                   admin_abort_open(exchange->client, exchange->arena, exchange->name, start_ms)
                ? json_object()
                : NULL;
 }

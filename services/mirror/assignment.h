@@ -23,6 +23,7 @@ struct copy {
     int32_t leader; /* at the source; -1: must be looked up */
     int32_t leader_epoch;
     int32_t fetching_from; /* the source broker with a Fetch in flight, or -1 */
+    uint64_t asked_ms;     /* when that Fetch was sent */
     int64_t source_start;  /* known only after an offset was out of range */
     int64_t source_end;    /* -1 until the tip is verified */
     bool was_fetched;

@@ -24,8 +24,8 @@ static void list_rest(struct mirror_round *round, const char *subject, struct st
     for (int32_t i = 0; i < keys.count; i += KEYS_IN_A_LINE) {
         const struct strings line = {
             keys.items + i, keys.count - i < KEYS_IN_A_LINE ? keys.count - i : KEYS_IN_A_LINE};
-        losses_add(&round->session->report.warnings, "%s: %s is not copied.", subject,
-                   strings_join(round->arena, line, ", "));
+        losses_add(&round->session->report.warnings, "%s: %s %s not copied.", subject,
+                   strings_join(round->arena, line, ", "), line.count > 1 ? "are" : "is");
     }
 }
 
@@ -324,7 +324,7 @@ static void compare_brokers(struct mirror_round *round, const struct resource_co
             losses_add(losses, "The source's brokers have %s, but here it is %s.",
                        entry->value != NULL ? text : text_format(arena, "no %s", entry->name),
                        here != NULL && here[0] != '\0' ? here : "not set");
-        } else if (entry->source != ADMIN_SOURCE_DEFAULT_BROKER) {
+        } else if (is_set(entry) && entry->source != ADMIN_SOURCE_DEFAULT_BROKER) {
             strings_add(arena, &rest, text);
         }
     }

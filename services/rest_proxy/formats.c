@@ -240,9 +240,6 @@ struct view rest_encode(struct task *task, enum rest_format format,
     if (value == NULL) {
         return VIEW_NULL;
     }
-    if (schema != NULL && schema->format == FORMAT_JSONSCHEMA) {
-        json_schema_validate(task, schema->parsed->json, value);
-    }
     if (schema != NULL) {
         return payload_encode(task, schema->parsed, schema->id >= 0 ? schema->id : 0, NULL, value,
                               true);

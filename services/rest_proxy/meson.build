@@ -4,7 +4,6 @@ rest_proxy_sources = files(
   'exchange.c',
   'formats.c',
   'json.c',
-  'json_span.c',
   'lookups.c',
   'produce.c',
   'proxy.c',

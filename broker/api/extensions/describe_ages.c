@@ -40,16 +40,49 @@ static const char *state_of(const struct share_run *run)
     return run->state == SHARE_ACQUIRED ? "locked" : "dead-letter";
 }
 
+/* Without an order: the oldest open record, those that were delivered again, and then the
+ * others. */
+static int32_t list_open(const struct share_partition *machine, struct waits *waits)
+{
+    int32_t count = 0;
+    for (int pass = 0; pass < 2; pass++) {
+        bool is_oldest = true;
+        for (size_t i = 0; i + 1 < machine->run_count && count < MAX_WAITS; i++) {
+            const struct share_run *run = &machine->runs[i];
+            if (run->deliveries == 0 ||
+                (run->state != SHARE_AVAILABLE && run->state != SHARE_ACQUIRED &&
+                 run->state != SHARE_ARCHIVING)) {
+                continue;
+            }
+            for (int64_t offset = run->first; offset <= run->last && count < MAX_WAITS; offset++) {
+                bool is_urgent = is_oldest || run->deliveries > 1;
+                is_oldest = false;
+                if (is_urgent == (pass == 0)) {
+                    waits->items[count++] = (struct describe_ages_response_wait){
+                        offset, view_text(state_of(run)), run->deliveries};
+                } else if (pass == 0) {
+                    break;
+                }
+            }
+        }
+    }
+    return count;
+}
+
 static void find_waits(struct shard *shard, struct age_part *part, struct partition *partition)
 {
     struct waits *waits = part->waits;
     const struct share_leader *leader = share_leader_find(shard, waits->group, partition, false);
-    if (leader == NULL || leader->machine.window == NULL) {
+    if (leader == NULL) {
+        return;
+    }
+    part->out->waits = waits->items;
+    if (leader->machine.window == NULL) {
+        part->out->waits_count = list_open(&leader->machine, waits);
         return;
     }
     const struct share_entry *found[MAX_WAITS];
     part->out->is_full = share_partition_is_full(&leader->machine);
-    part->out->waits = waits->items;
     part->out->waits_count =
         (int32_t)share_window_blockers(leader->machine.window, found, MAX_WAITS);
     for (int32_t i = 0; i < part->out->waits_count; i++) {

@@ -16,6 +16,8 @@ struct listing {
     struct request *request;
     struct backup_summaries found;
     struct uuid *topic_ids; /* for each of those, if the request has a topic */
+    struct arena arena;
+    struct backup_metadata chosen; /* of the backup that the request names */
 };
 
 /* Keeps the backups that have the topic, and gives them its size and state. */
@@ -52,6 +54,12 @@ static enum status run_listing(struct remote_job *job)
     const struct list_backups_request *message = listing->request->message;
     enum status status = catalog_list(job->node->store, backups_catalog(job->shard->broker),
                                       &listing->found, &job->error);
+    for (size_t i = 0; i < listing->found.count && status == STATUS_OK; i++) {
+        if (view_is(message->backup, listing->found.items[i].name.text)) {
+            status = catalog_read_metadata(job->node->store, &listing->found.items[i],
+                                           &listing->arena, &listing->chosen, &job->error);
+        }
+    }
     return status == STATUS_OK && message->topic.data != NULL
                ? select_topic(listing, message->topic)
                : status;
@@ -63,16 +71,20 @@ static void respond(struct remote_job *job, enum status status)
     struct request *request = listing->request;
     struct remote_node *node = request->home->broker->remote;
     struct list_backups_response response = {.url = view_text(node->url)};
-    struct arena arena;
+    struct arena *arena = &listing->arena;
     assert(node->listings > 0);
     node->listings--;
-    arena_init(&arena, SIZE_MAX / 2);
-    response.backups = arena_take(&arena, listing->found.count + 1, sizeof *response.backups);
+    response.topic_names =
+        arena_take(arena, (size_t)listing->chosen.topics_count + 1, sizeof(struct view));
+    for (int32_t i = 0; i < listing->chosen.topics_count; i++) {
+        response.topic_names[response.topic_names_count++] = listing->chosen.topics[i].name;
+    }
+    response.backups = arena_take(arena, listing->found.count + 1, sizeof *response.backups);
     for (size_t i = 0; i < listing->found.count && status == STATUS_OK; i++) {
         const struct backup_summary *summary = &listing->found.items[i];
-        struct view folder = arena_copy(&arena, view_text(layout_cluster(summary->store_id).text));
+        struct view folder = arena_copy(arena, view_text(layout_cluster(summary->store_id).text));
         response.backups[response.backups_count++] = (struct list_backups_response_backup){
-            .name = arena_copy(&arena, view_text(summary->name.text)),
+            .name = arena_copy(arena, view_text(summary->name.text)),
             .folder = folder,
             .is_own = node->has_folder && view_is(folder, node->folder.text) &&
                       summary->adopted_ms == node->adopted_ms,
@@ -91,8 +103,9 @@ static void respond(struct remote_job *job, enum status status)
     }
     free(listing->found.items);
     free(listing->topic_ids);
+    struct arena used = *arena; /* the listing ends with the request */
     request_answer(request, request->home, &response);
-    arena_free(&arena);
+    arena_free(&used);
 }
 
 void list_backups_handle(struct request *request)
@@ -104,6 +117,7 @@ void list_backups_handle(struct request *request)
     }
     struct listing *listing = request_take(request, 1, sizeof *listing);
     *listing = (struct listing){{REMOTE_CONTROL, run_listing, respond}, request};
+    arena_init(&listing->arena, SIZE_MAX / 2);
     if (++node->listings > MAX_LISTINGS) {
         respond(&listing->job, store_fail(&listing->job.error, STATUS_BUSY,
                                           "earlier requests still wait for the store"));

@@ -11,6 +11,7 @@
 #include "broker/coordinator/group/machine.h"
 #include "broker/coordinator/group/modern/group.h"
 #include "broker/coordinator/group/share/state.h"
+#include "protocol/replay_group.h"
 
 /* A visit is one unit of work, and so is each offset. All coordinators of a shard may step in one
  * turn. */
@@ -61,6 +62,9 @@ static int64_t retention_of(const struct coordinator *coordinator, struct view g
 {
     int64_t limit_ms = coordinator->config.offsets_retention_ms;
     bool is_kept = false;
+    if (view_starts_with(group, VIEW_LITERAL(REPLAY_GROUP_PREFIX))) {
+        return INT64_MAX;
+    }
     if (coordinator->host.keeps_unread == NULL) {
         return limit_ms;
     }
@@ -109,10 +113,10 @@ static bool expire_topic(struct coordinator *coordinator, const struct consumer_
     for (int32_t p = all ? added_partitions_next(coordinator, group->id, topic, 0) : -1;
          p >= 0 && coordinator->host.offset_moved != NULL;
          p = added_partitions_next(coordinator, group->id, topic, p + 1)) {
-        coordinator->host.offset_moved(
-            coordinator->host.owner, &(struct offset_move){group->id, topic->name, p, 0, -1,
-                                                           .topic_id = topic->counted_id,
-                                                           OFFSET_EXPIRED});
+        coordinator->host.offset_moved(coordinator->host.owner,
+                                       &(struct offset_move){group->id, topic->name, p, 0, -1,
+                                                             .topic_id = topic->counted_id,
+                                                             OFFSET_EXPIRED});
     }
     return all;
 }

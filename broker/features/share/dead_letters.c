@@ -1,5 +1,5 @@
 /* One attempt: checks the dead-letter topic, creates it if that is allowed, builds a batch, and
- * produces it. The headers and their texts are those of Kafka 4.4. */
+ * produces it. The headers and their texts are those of Kafka 4.4, and one with the topic id. */
 #include "broker/features/share/dead_letters.h"
 
 #include <assert.h>
@@ -28,7 +28,7 @@
 enum { PRODUCE_VERSION = 9, TIMEOUT_MS = 30000 };
 enum { RETRY_MS = 250 };
 enum { BATCH_MAX_BYTES = 1024 * 1024 };
-enum { HEADER_COUNT = 6, RECORD_OVERHEAD_BYTES = 32, HEADER_OVERHEAD_BYTES = 6 };
+enum { HEADER_COUNT = 7, RECORD_OVERHEAD_BYTES = 32, HEADER_OVERHEAD_BYTES = 6 };
 
 struct range {
     int64_t first;
@@ -221,6 +221,8 @@ static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
     snprintf(numbers[0], NUMBER_BYTES, "%d", leader->partition);
     snprintf(numbers[1], NUMBER_BYTES, "%" PRId64, offset);
     snprintf(numbers[2], NUMBER_BYTES, "%d", run->deliveries);
+    char id[UUID_TEXT_LENGTH + 1];
+    uuid_text(leader->topic_id, id);
     const struct record_header headers[HEADER_COUNT] = {
         {VIEW_LITERAL("__dlq.errors.topic"), batch->source},
         {VIEW_LITERAL("__dlq.errors.partition"), view_text(numbers[0])},
@@ -229,7 +231,8 @@ static bool add_letter(struct letter_batch *batch, struct share_leader *leader,
         {VIEW_LITERAL("__dlq.errors.delivery.count"), view_text(numbers[2])},
         {VIEW_LITERAL("__dlq.errors.message"),
          view_text(run->is_rejected ? "Offset rejected by client."
-                                    : "Offset delivery count exceeded the threshold.")}};
+                                    : "Offset delivery count exceeded the threshold.")},
+        {VIEW_LITERAL("__dlq.errors.topic.id"), view_text(id)}};
     enum status status = find_original(originals, offset);
     if (status == STATUS_BUSY) {
         return false;

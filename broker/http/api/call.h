@@ -25,8 +25,17 @@ struct service_memory;
 /* A row of the node's key table. The texts are static. */
 struct setting_info {
     const char *status;      /* "supported", "ignored" or "rejected"; null for an unknown key */
-    const char *description; /* these two may be null */
+    const char *description; /* these three may be null */
     const char *allowed;
+    const char *default_value;
+};
+
+/* The headers of a page of records whose body is not JSON. */
+struct http_page {
+    char *next_cursor; /* owned; null: no such page */
+    int64_t remaining;
+    int64_t behind_transaction;
+    int64_t undecoded;
 };
 
 struct http_api_call {
@@ -67,7 +76,8 @@ struct http_api_call {
     /* Whether others wait for the connection, the thread or the memory that the request holds. */
     bool (*is_in_the_way)(const struct http_api_call *call);
     /* Sends `response` and empties it, with status 200. Then waits up to `wait_ms` without progress
-     * while the client has too much to read. False if it does not read on. */
+     * while the client has too much to read. False if it does not read on. With another status at
+     * the end, the connection closes before the response is complete. */
     bool (*flush)(struct http_api_call *call, int wait_ms);
 
     /* Before a long wait: unless it has reserved memory, the request stops counting against the
@@ -126,8 +136,7 @@ struct http_api_call {
     int status;
     const char *content_type;
     const char *allow; /* for status 405; static */
-    char *next_cursor; /* owned; for a body that is not JSON; may be null */
-    int64_t remaining; /* goes with that */
+    struct http_page page;
     struct buffer response;
     int32_t delay_ms; /* a quota's throttle time */
     bool is_final;    /* this GET has had an effect, so its response is sent even without room */

@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <event2/buffer.h>
+#include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <inttypes.h>
@@ -13,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/memory.h"
@@ -233,23 +235,41 @@ static void free_job(struct job *job)
     }
     memory_pool_remove(job->gateway->unsent, job->call.response.length);
     buffer_free(&job->call.response);
-    free(job->call.next_cursor);
+    free(job->call.page.next_cursor);
     arena_free(&job->arena);
     free(job);
+}
+
+static void add_page_headers(struct job *job, struct evhttp_request *request)
+{
+    const struct http_page *page = &job->call.page;
+    if (page->next_cursor == NULL || http_response_has_begun(request)) {
+        return;
+    }
+    struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
+    const char *const names[] = {"Ottla-Remaining", "Ottla-Behind-Transaction", "Ottla-Undecoded"};
+    const int64_t counts[] = {page->remaining, page->behind_transaction, page->undecoded};
+    evhttp_remove_header(headers, "Ottla-Next-Cursor");
+    evhttp_add_header(headers, "Ottla-Next-Cursor", page->next_cursor);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        char text[sizeof "-9223372036854775808"];
+        snprintf(text, sizeof text, "%" PRId64, counts[i]);
+        evhttp_remove_header(headers, names[i]);
+        evhttp_add_header(headers, names[i], text);
+    }
 }
 
 static void send_result(struct job *job, struct evhttp_request *request)
 {
     struct http_api_call *call = &job->call;
-    struct evkeyvalq *headers = evhttp_request_get_output_headers(request);
     if (call->allow != NULL) {
-        evhttp_add_header(headers, "Allow", call->allow);
+        evhttp_add_header(evhttp_request_get_output_headers(request), "Allow", call->allow);
     }
-    if (call->next_cursor != NULL) {
-        evhttp_add_header(headers, "Ottla-Next-Cursor", call->next_cursor);
-        evhttp_add_header(
-            headers, "Ottla-Remaining",
-            (const char *)arena_format(&job->arena, "%" PRId64, call->remaining).data);
+    if (call->status == HTTP_OK) {
+        add_page_headers(job, request);
+    } else if (call->page.next_cursor != NULL && http_response_has_begun(request)) {
+        struct evhttp_connection *connection = evhttp_request_get_connection(request);
+        shutdown(bufferevent_getfd(evhttp_connection_get_bufferevent(connection)), SHUT_RDWR);
     }
     http_response_add(evhttp_request_get_output_buffer(request), &call->response,
                       job->gateway->unsent);
@@ -284,6 +304,9 @@ static void attend(struct job *job)
 {
     struct evhttp_request *request = http_request_renew(job->gateway->connections, job);
     if (job->outbox != NULL) {
+        if (request != NULL) {
+            add_page_headers(job, request);
+        }
         outbox_send(job->outbox, request);
     }
 }
@@ -390,7 +413,7 @@ static void watch(evutil_socket_t fd, short what, void *argument)
          at = list_next(&gateway->started, at)) {
         struct job *job = container_of(at, struct job, link);
         check_abandoned(job);
-        if (job->call.body_length != 0 &&
+        if ((job->call.body_length != 0 || job->outbox != NULL) &&
             (is_due || (job->outbox != NULL && outbox_is_busy(job->outbox)))) {
             attend(job);
         }
@@ -434,14 +457,16 @@ static void finish(struct job *job)
     struct http_gateway *gateway = job->gateway;
     const struct http_api_call *call = &job->call;
     join(job);
-    if (call->body_length != 0) {
+    if (call->body_length != 0 || job->outbox != NULL) {
         attend(job);
+    }
+    if (call->body_length != 0) {
         http_request_return_body(gateway->connections, job, &job->body);
     }
     session_pool_note(gateway->sessions, &job->call);
     int32_t delay_ms = call->delay_ms < DELAY_MAX_MS ? call->delay_ms : DELAY_MAX_MS;
     bool has_room = has_room_for(call, call->response.length) || call->is_final ||
-                    strcmp(call->method, "GET") != 0;
+                    job->outbox != NULL || strcmp(call->method, "GET") != 0;
     if (!has_room && job->waits_for_room && !is_stopping(gateway)) {
         repeat_later(job);
         return;

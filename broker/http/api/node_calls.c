@@ -97,7 +97,8 @@ static struct setting_info describe_setting(int resource_type, const char *name)
     }
     const struct config_key_info *info = &config_keys[key];
     assert(info->status <= CONFIG_STATUS_REJECTED);
-    return (struct setting_info){statuses[info->status], info->documentation, info->allowed};
+    return (struct setting_info){statuses[info->status], info->documentation, info->allowed,
+                                 info->default_text};
 }
 
 void node_calls_attach(struct http_api_call *call, const struct broker *broker)

@@ -46,7 +46,10 @@ bool http_credentials_parse(struct view header, struct arena *arena,
         return credentials->secret != NULL;
     }
     struct view user;
-    if (!base64_decode(arena, basic, &pair) || !view_take_until(&pair, ':', &user)) {
+    /* A zero byte in place of the colon lets the user's name have colons. */
+    if (!base64_decode(arena, basic, &pair) ||
+        !view_take_until(
+            &pair, pair.length > 0 && memchr(pair.data, 0, pair.length) != NULL ? 0 : ':', &user)) {
         return false;
     }
     credentials->user = copy_printable(arena, user);

@@ -5,10 +5,9 @@
 
 #include "io/random.h"
 
-bool admin_list_backups(struct client *client, struct arena *arena, const char *topic,
-                        struct list_backups_response *response)
+bool admin_list_backups(struct client *client, struct arena *arena,
+                        struct list_backups_request request, struct list_backups_response *response)
 {
-    const struct list_backups_request request = {view_text(topic)};
     return client_request(client, TO_ANY, API_LIST_BACKUPS, &request, arena, response) &&
            client_check(client, response->error_code, response->error_message);
 }
@@ -51,15 +50,6 @@ static json_t *id_or_none(struct uuid id)
     return uuid_is_zero(id) ? json_null() : json_string(text);
 }
 
-json_t *backup_lines_json(const struct view *lines, int32_t count)
-{
-    json_t *json = json_array();
-    EACH_OF(line, lines, count) {
-        json_array_append_new(json, json_of_text(*line));
-    }
-    return json;
-}
-
 json_t *backup_json(const struct list_backups_response_backup *backup)
 {
     json_t *json =
@@ -86,14 +76,14 @@ json_t *backup_operations_json(const struct describe_backup_operations_response 
     json_t *restores = json_array();
     EACH_FIELD(each, response->operations) {
         const char *state = !each->is_done ? "running" : each->error.length > 0 ? "failed" : "done";
-        json_array_append_new(
-            operations,
-            json_pack("{s:o, s:o, s:s, s:I, s:o, s:o, s:o, s:o}", "operation",
-                      json_of_text(each->operation), "backup", text_or_none(each->backup), "state",
-                      state, "done_bytes", (json_int_t)each->done_bytes, "error",
-                      text_or_none(each->error), "id", id_or_none(each->id), "losses",
-                      backup_lines_json(each->losses, each->losses_count), "notes",
-                      backup_lines_json(each->notes, each->notes_count)));
+        json_array_append_new(operations,
+                              json_pack("{s:o, s:o, s:s, s:I, s:o, s:o, s:o, s:o}", "operation",
+                                        json_of_text(each->operation), "backup",
+                                        text_or_none(each->backup), "state", state, "done_bytes",
+                                        (json_int_t)each->done_bytes, "error",
+                                        text_or_none(each->error), "id", id_or_none(each->id),
+                                        "losses", json_of_texts(each->losses, each->losses_count),
+                                        "notes", json_of_texts(each->notes, each->notes_count)));
     }
     EACH_FIELD(each, response->restores) {
         json_array_append_new(

@@ -6,8 +6,9 @@
 #include "client/util/json.h"
 #include "messages/backups.h"
 
-/* The backups; with a topic, those that have it. */
-MUST_USE bool admin_list_backups(struct client *client, struct arena *arena, const char *topic,
+/* The backups; with a topic, those that have it; with a backup, the names of its topics. */
+MUST_USE bool admin_list_backups(struct client *client, struct arena *arena,
+                                 struct list_backups_request request,
                                  struct list_backups_response *response);
 
 /* Queues an operation, and sets the request's id. Null texts stand for empty ones. */
@@ -20,9 +21,6 @@ MUST_USE bool admin_backup_status(struct client *client, struct arena *arena,
 
 /* A backup, for `ottla backup` and the HTTP API. */
 json_t *backup_json(const struct list_backups_response_backup *backup);
-
-/* Losses or notes. */
-json_t *backup_lines_json(const struct view *lines, int32_t count);
 
 /* Their status. */
 json_t *backup_operations_json(const struct describe_backup_operations_response *response);

@@ -6,6 +6,7 @@
 #include "client/admin/backups/backups.h"
 #include "client/admin/cluster.h"
 #include "client/admin/extensions.h"
+#include "client/admin/health.h"
 #include "io/clock.h"
 
 static const char *last_failure(const struct client *client, struct arena *arena)
@@ -61,7 +62,7 @@ static void ask_for_backups(struct client *client, struct arena *arena, struct c
 {
     struct list_backups_response response;
     assert(facts->backups == BACKUPS_UNKNOWN);
-    if (!admin_list_backups(client, arena, NULL, &response)) {
+    if (!admin_list_backups(client, arena, list_backups_request_default, &response)) {
         facts->backups = BACKUPS_FAILED;
         facts->backup_failure = last_failure(client, arena);
         return;
@@ -82,6 +83,7 @@ static void ask_for_quorum(struct client *client, struct arena *arena, struct cl
     bool has_time = end_ms == 0 || clock_monotonic_ms() < end_ms;
     if (admin_describe_quorum(client, arena, &quorum)) {
         facts->voter_count = quorum.voters.count;
+        facts->voter_problems = quorum_problems(arena, &quorum);
         return;
     }
     int code = client_failure(client).code;

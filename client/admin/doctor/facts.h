@@ -29,6 +29,7 @@ struct cluster_facts {
     struct mirror_statuses mirrors;
     const char *mirror_failure; /* null, or why they are unknown */
     int32_t voter_count;        /* 0: unknown */
+    struct strings voter_problems;
     bool lacks_controller;
     enum { BACKUPS_UNKNOWN, BACKUPS_NO_STORE, BACKUPS_FAILED, BACKUPS_LISTED } backups;
     const char *backup_failure;

@@ -607,6 +607,10 @@ struct findings doctor_examine(struct arena *arena, const struct cluster_facts *
                "Start a majority of the controllers, and check that they reach each other. If they "
                "are lost for good, see docs/guide/lost-data.md.");
     }
+    EACH(problem, facts->voter_problems) {
+        report(&exam, SEVERITY_ERROR, "quorum", *problem,
+               "Start it, or check its log, before you stop another controller.");
+    }
     EACH(broker, facts->brokers) {
         exam.broker = broker;
         check_broker(&exam);

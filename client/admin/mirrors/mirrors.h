@@ -16,6 +16,7 @@ struct mirror_partition_status {
     int64_t source_end_offset;
     bool is_sealed;
     int64_t staged_end; /* the copy reaches this offset with its staged delayed records; 0: none */
+    bool is_source_silent; /* so its end offset is old */
 };
 
 struct mirror_topic_status {
@@ -64,8 +65,8 @@ const struct mirror_status *admin_describe_mirror(struct client *client, struct 
 const struct mirror_status *admin_check_mirror(struct client *client, struct arena *arena,
                                                const char *name, uint64_t wait_ms);
 
-/* What a forced promotion or a deletion would leave behind: by a check if the status has one, else
- * by the lag. */
+/* What a deletion would leave behind, or a forced promotion. Without a check in the status, it
+ * names every partition, because the source may have more than it last reported. */
 struct losses mirror_left_behind(struct arena *arena, const struct mirror_status *mirror);
 
 /* Converts between client properties and the `settings` of a mirror. */

@@ -11,7 +11,8 @@ static int64_t add_lag(int64_t sum, int64_t lag)
 
 static int64_t partition_lag(const struct mirror_partition_status *partition)
 {
-    return partition->end_offset >= 0 && partition->source_end_offset >= partition->end_offset
+    return !partition->is_source_silent && partition->end_offset >= 0 &&
+                   partition->source_end_offset >= partition->end_offset
                ? partition->source_end_offset - partition->end_offset
                : -1;
 }

@@ -54,15 +54,6 @@ bool admin_describe_balance(struct client *client, struct arena *arena,
     return false;
 }
 
-json_t *balance_warnings_json(const struct describe_balance_response *response)
-{
-    json_t *warnings = json_array();
-    EACH_FIELD(warning, response->warnings) {
-        json_array_append_new(warnings, json_of_text(*warning));
-    }
-    return warnings;
-}
-
 json_t *balance_json(const struct describe_balance_response *response)
 {
     json_t *brokers = json_array();
@@ -87,12 +78,14 @@ json_t *balance_json(const struct describe_balance_response *response)
                              json_of_number(move->size_bytes), "reason", json_of_text(move->reason),
                              "state", json_of_text(move->state)));
     }
-    json_t *json = json_pack("{sbsbsbsosososososo}", "self_balancing", response->is_enabled,
+    json_t *json = json_pack("{sbsbsbsbsosososososo}", "self_balancing", response->is_enabled,
                              "paused", response->is_paused, "rebalancing", response->is_rebalancing,
-                             "max_rate_bytes", json_of_number(response->max_bytes_per_second),
-                             "partitions_left", json_of_number(response->partitions_left),
-                             "to_copy_bytes", json_of_number(response->bytes_left), "warnings",
-                             balance_warnings_json(response), "brokers", brokers, "moves", moves);
+                             "rebalance_cancelled", response->is_cancelled, "max_rate_bytes",
+                             json_of_number(response->max_bytes_per_second), "partitions_left",
+                             json_of_number(response->partitions_left), "to_copy_bytes",
+                             json_of_number(response->bytes_left), "warnings",
+                             json_of_texts(response->warnings, response->warnings_count), "brokers",
+                             brokers, "moves", moves);
     assert(json != NULL);
     return json;
 }

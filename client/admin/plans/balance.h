@@ -19,8 +19,7 @@ MUST_USE bool admin_describe_balance(struct client *client, struct arena *arena,
                                      const struct describe_balance_request *request,
                                      struct describe_balance_response *response);
 
-/* The response as the HTTP API and the commands show it, and only its warnings. */
+/* The response as the HTTP API and the commands show it. */
 json_t *balance_json(const struct describe_balance_response *response);
-json_t *balance_warnings_json(const struct describe_balance_response *response);
 
 #endif

@@ -82,16 +82,11 @@ static const struct share_offset *find_offset(struct share_offsets offsets,
                              : NULL;
 }
 
-bool admin_skip_record(struct client *client, struct arena *arena, const char *group,
-                       struct topic_partition key, int64_t offset)
+bool admin_skip_job(struct client *client, struct arena *arena, const struct group_status *status,
+                    struct topic_partition key, int64_t offset)
 {
-    struct share_offsets offsets;
-    struct group_description description;
-    if (!admin_describe_share_group(client, arena, group, &description) ||
-        !admin_share_offsets(client, arena, group, &offsets)) {
-        return false;
-    }
-    const struct share_offset *state = find_offset(offsets, &key);
+    const char *group = status->group.id;
+    const struct share_offset *state = find_offset(status->shared, &key);
     if (state != NULL && !client_check(client, state->error_code, VIEW_NULL)) {
         return false;
     }

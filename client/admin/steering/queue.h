@@ -11,8 +11,9 @@ void admin_add_outcomes(struct client *client, struct arena *arena,
                         const struct group_status *status, json_t *description);
 
 /* Completes one open record without a delivery, also while the group has members. */
-MUST_USE bool admin_skip_record(struct client *client, struct arena *arena, const char *group,
-                                struct topic_partition key, int64_t offset);
+MUST_USE bool admin_skip_job(struct client *client, struct arena *arena,
+                             const struct group_status *status, struct topic_partition key,
+                             int64_t offset);
 
 /* Sets `reopened` in each step. Without the partition's leader it is an upper bound. */
 MUST_USE bool admin_count_reopened(struct client *client, struct arena *arena, const char *group,

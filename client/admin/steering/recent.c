@@ -82,7 +82,7 @@ static bool gather(struct gathering gathering,
 
 static bool has_part(struct view text, const char *part)
 {
-    return part == NULL || memmem(text.data, text.length, part, strlen(part)) != NULL;
+    return view_contains_any_case(text, view_text(part));
 }
 
 static json_t *slow_request_json(const struct list_slow_requests_response_request *slow,

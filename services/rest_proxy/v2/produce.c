@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/min_max.h"
+#include "client/util/json_span.h"
 #include "io/clock.h"
 #include "services/rest_proxy/body.h"
 #include "services/rest_proxy/json.h"
-#include "services/rest_proxy/json_span.h"
 #include "services/rest_proxy/produce.h"
 #include "services/rest_proxy/routes.h"
 

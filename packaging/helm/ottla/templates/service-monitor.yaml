@@ -11,6 +11,10 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval }}
+      # The alert rules tell clusters apart by their job.
+      relabelings:
+        - targetLabel: job
+          replacement: {{ printf "%s/%s" .Release.Namespace (include "ottla.name" .) | quote }}
       {{- with hasSuffix "SSL" $protocol | ternary .Values.tls.secret "" }}
       scheme: https
       tlsConfig:

@@ -1,7 +1,7 @@
 /* Finds where JSON values end, without parsing them, so that a long body is parsed in small pieces.
  * The parser finds the errors that this overlooks. */
-#ifndef OTTLA_SERVICES_REST_PROXY_JSON_SPAN_H
-#define OTTLA_SERVICES_REST_PROXY_JSON_SPAN_H
+#ifndef OTTLA_CLIENT_UTIL_JSON_SPAN_H
+#define OTTLA_CLIENT_UTIL_JSON_SPAN_H
 
 #include "base/view.h"
 

@@ -1,5 +1,5 @@
 /* Counts brackets outside strings. */
-#include "services/rest_proxy/json_span.h"
+#include "client/util/json_span.h"
 
 #include <ctype.h>
 #include <string.h>
