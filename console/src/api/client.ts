@@ -30,7 +30,7 @@ export async function request(
   }
 }
 
-async function json<T>(method: string, path: string, options: RequestOptions): Promise<T> {
+export async function json<T>(method: string, path: string, options: RequestOptions): Promise<T> {
   return (await (await request(method, path, options)).json()) as T;
 }
 

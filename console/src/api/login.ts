@@ -33,7 +33,8 @@ function store(next: Login): void {
 }
 
 export function basicAuthorization(user: string, password: string): string {
-  return `Basic ${toBase64(utf8(`${user}:${password}`))}`;
+  // The broker takes a zero byte in place of the colon, for names that have colons.
+  return `Basic ${toBase64(utf8([user, password].join(user.includes(":") ? "\0" : ":")))}`;
 }
 
 export function signIn(authorization: string, renewal: Renewal | null = null): void {

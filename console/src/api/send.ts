@@ -7,6 +7,8 @@ export class ApiError extends Error {
     readonly status: number,
     readonly code: string,
     message: string,
+    /** What the change would lose, if it was rejected for that. */
+    readonly losses?: string[],
   ) {
     super(message);
   }
@@ -32,7 +34,10 @@ export interface RequestOptions {
   /** Another service than the HTTP API. */
   base?: string;
   query?: Query;
+  /** A string is sent as it is. */
   body?: unknown;
+  /** The sentence for a request that may have had its effect although no response arrives. */
+  doubt?: string;
   signal?: AbortSignal;
   /** The header; `request` takes the current login's without it. */
   authorization?: string;
@@ -43,6 +48,7 @@ async function errorOf(response: Response): Promise<ApiError> {
   const body = (await response.json().catch(() => null)) as {
     error?: { code?: string; message?: string };
     message?: string;
+    losses?: string[];
   } | null;
   return new ApiError(
     response.status,
@@ -50,6 +56,7 @@ async function errorOf(response: Response): Promise<ApiError> {
     body?.error?.message ??
       body?.message ??
       `The request failed with HTTP status ${response.status}.`,
+    body?.losses,
   );
 }
 
@@ -78,12 +85,15 @@ export async function send(
       method,
       headers,
       signal,
-      body: body === undefined ? undefined : JSON.stringify(body),
+      body: typeof body === "string" ? body : JSON.stringify(body),
       cache: "no-store",
     });
   } catch {
     signal?.throwIfAborted();
-    throw new ApiError(0, "UNREACHABLE", "The broker cannot be reached.");
+    const { doubt = "The change may have been made." } = options;
+    const isRead = method === "GET" || (body as { dry_run?: boolean } | undefined)?.dry_run;
+    const message = isRead ? "The broker cannot be reached." : `No response arrived. ${doubt}`;
+    throw new ApiError(0, "UNREACHABLE", message);
   }
   if (response.ok) {
     return response;

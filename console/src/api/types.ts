@@ -36,7 +36,9 @@ export interface Broker {
 
 export interface Cluster {
   id: string;
-  healthy: boolean;
+  /** Null if the state of the controllers is unknown. */
+  healthy: boolean | null;
+  controller_problems?: { problem: string }[];
   topics: number;
   internal_topics: number;
   partitions: number;
@@ -48,7 +50,12 @@ export interface Cluster {
 export interface Quorum {
   active_controller: number;
   epoch: number;
-  nodes: { id: number; role: "leader" | "follower" | "observer"; lag: number | null }[];
+  nodes: {
+    id: number;
+    role: "leader" | "follower" | "observer";
+    lag: number | null;
+    last_heard_ms: number | null;
+  }[];
 }
 
 export interface TopicSummary {
@@ -90,6 +97,8 @@ export interface ConfigEntry {
   name: string;
   value: string | null;
   source: string;
+  /** The setting that applies without this one. */
+  inherited?: { name: string; value: string | null };
   sensitive: boolean;
   read_only: boolean;
   status: "supported" | "ignored" | "rejected" | null;

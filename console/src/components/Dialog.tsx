@@ -113,7 +113,7 @@ export function FormDialog(props: FormDialogProps) {
   );
 }
 
-interface ConfirmDialogProps extends Omit<FormDialogProps, "danger"> {
+export interface ConfirmDialogProps extends Omit<FormDialogProps, "danger"> {
   /** A name that the user must type first, for what cannot be undone. */
   typedName?: string;
 }

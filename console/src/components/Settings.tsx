@@ -9,8 +9,8 @@ import { useApi } from "../lib/load";
 import { useQueryState } from "../lib/router";
 import { Badge } from "./Badge";
 import { Button } from "./Button";
-import { FormDialog } from "./Dialog";
 import { Checkbox, TextField } from "./Fields";
+import { GuardedDialog } from "./GuardedDialog";
 import { Card, Name } from "./Layout";
 import { SearchBox } from "./SearchBox";
 import { Empty, Loaded, Notice } from "./States";
@@ -96,19 +96,20 @@ function Value({ entry: { name, value, sensitive } }: { entry: ConfigEntry }) {
 interface ChangeProps {
   entry: ConfigEntry;
   /** Null removes the override. */
-  onSave: (value: string | null) => Promise<void>;
+  onSave: (value: string | null, acceptsLoss: boolean) => Promise<void>;
+  typedName?: string;
   onClose: () => void;
 }
 
-function EditDialog({ entry, onSave, onClose }: ChangeProps) {
+function EditDialog({ entry, onSave, ...dialog }: ChangeProps) {
   const [value, setValue] = useState(entry.value ?? "");
   const note = STATUSES.get(entry.status);
   return (
-    <FormDialog
+    <GuardedDialog
       title={`Edit ${entry.name}`}
       submitLabel="Save"
-      onSubmit={() => onSave(value)}
-      onClose={onClose}
+      onSubmit={(acceptsLoss) => onSave(value, acceptsLoss)}
+      {...dialog}
     >
       {entry.description && <p>{entry.description}</p>}
       {note && <Notice tone="warn">{note.text}</Notice>}
@@ -122,20 +123,30 @@ function EditDialog({ entry, onSave, onClose }: ChangeProps) {
       <p class="field-hint">
         {UNIT_HINTS.get(suffixOf(entry.name))} {entry.allowed && `Allowed: ${entry.allowed}.`}
       </p>
-    </FormDialog>
+    </GuardedDialog>
   );
 }
 
-function ResetDialog({ entry, onSave, onClose }: ChangeProps) {
+function ResetDialog({ entry, onSave, ...dialog }: ChangeProps) {
   return (
-    <FormDialog
+    <GuardedDialog
       title={`Reset ${entry.name}`}
       submitLabel="Reset"
-      onSubmit={() => onSave(null)}
-      onClose={onClose}
+      onSubmit={(acceptsLoss) => onSave(null, acceptsLoss)}
+      {...dialog}
     >
-      <p>This removes the override, so the inherited value applies again.</p>
-    </FormDialog>
+      <p>
+        This removes the override, so the inherited value applies again
+        {entry.inherited ? (
+          <>
+            : <Name text={entry.inherited.name} /> is{" "}
+            <Value entry={{ ...entry, ...entry.inherited }} />
+          </>
+        ) : (
+          "."
+        )}
+      </p>
+    </GuardedDialog>
   );
 }
 
@@ -166,8 +177,8 @@ export function Settings(props: SettingsProps) {
     entries
       .filter((entry) => entry.name.includes(search.toLowerCase()) && (!overrides || isOwn(entry)))
       .sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)) || a.name.localeCompare(b.name));
-  const save = async (name: string, value: string | null) => {
-    const saved = await api.patch<Saved>(path, { configs: { [name]: value } });
+  const save = async (name: string, value: string | null, accept_loss: boolean) => {
+    const saved = await api.patch<Saved>(path, { configs: { [name]: value }, accept_loss });
     toast(`${value === null ? "Reset" : "Saved"} ${name}.${noteIgnored(saved)}`);
     load.reload();
   };
@@ -243,7 +254,8 @@ export function Settings(props: SettingsProps) {
       {change && (
         <change.Form
           entry={change.entry}
-          onSave={(value) => save(change.entry.name, value)}
+          onSave={(...choice) => save(change.entry.name, ...choice)}
+          typedName={changeNeeds[2]}
           onClose={() => setChange(undefined)}
         />
       )}

@@ -55,6 +55,28 @@ export function Notice({ tone = "neutral", action, children }: NoticeProps) {
   );
 }
 
+/** Nothing without items. */
+export function ListNotice({
+  tone,
+  title,
+  items = [],
+}: {
+  tone?: Tone;
+  title: string;
+  items?: string[];
+}) {
+  return items.length === 0 ? null : (
+    <Notice tone={tone}>
+      <strong>{title}</strong>
+      <ul>
+        {items.map((item, index) => (
+          <li key={index}>{item}</li>
+        ))}
+      </ul>
+    </Notice>
+  );
+}
+
 /** The failure of an action; nothing without one. */
 export function ErrorNotice({ error }: { error: Error | undefined }) {
   return error ? <Notice tone="bad">{error.message}</Notice> : null;

@@ -1,20 +1,23 @@
 // #/backups: the backups in the remote store, and what is running.
-import { api, toError } from "../../api/client";
+import { api } from "../../api/client";
 import { ALTER_CLUSTER } from "../../api/permissions";
+import type { Page } from "../../api/types";
 import { Badge } from "../../components/Badge";
 import { Button } from "../../components/Button";
 import { DialogButton } from "../../components/DialogButton";
 import { Name, PageHeader } from "../../components/Layout";
 import { PagedList, usePagedList } from "../../components/PagedList";
-import { Empty, Notice } from "../../components/States";
+import { Empty, ErrorNotice, Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
-import { toast } from "../../components/Toasts";
+import { useAction } from "../../lib/action";
 import { formatBytes, formatNumber, formatTime, formatWords } from "../../lib/format";
 import { useApi } from "../../lib/load";
+import { sleep } from "../../lib/timing";
 import { RestoreDialog } from "./RestoreDialog";
 import type { Backup, Status } from "./types";
 
 const POLL_MS = 3000;
+const DOUBLE_CLICK_MS = 600;
 
 const COLUMNS: Column<Backup>[] = [
   { title: "Name", kind: "wide", cell: ({ name }) => <Name text={name} /> },
@@ -62,10 +65,17 @@ function Activity({ status: { operations, restores } }: { status: Status }) {
 export function BackupsPage() {
   const list = usePagedList<Backup>("/backups", { pollMs: POLL_MS });
   const status = useApi<Status>("/backups/status", { pollMs: POLL_MS });
-  const create = () =>
-    void api
-      .post("/backups")
-      .then(status.reload, (error: unknown) => toast(toError(error).message, "bad"));
+  const page: (Page<Backup> & { has_store?: boolean }) | undefined = list.data;
+  const isRunning = status.data?.operations.some(
+    ({ operation, state }) => operation === "create" && state === "running",
+  );
+  const noStore = page?.has_store === false && "Backups need ottla.remote.url on all nodes.";
+  // The button stays pending for a moment, so that a double click starts one backup.
+  const create = useAction(async () => {
+    await api.post("/backups");
+    status.reload();
+    await sleep(DOUBLE_CLICK_MS, new AbortController().signal);
+  });
   return (
     <>
       <PageHeader
@@ -75,16 +85,26 @@ export function BackupsPage() {
           <>
             <DialogButton
               needs={ALTER_CLUSTER}
+              disabled={noStore}
               dialog={(onClose) => <RestoreDialog onClose={onClose} />}
             >
               Restore topic
             </DialogButton>
-            <Button writes needs={ALTER_CLUSTER} kind="primary" icon="plus" onClick={create}>
+            <Button
+              writes
+              needs={ALTER_CLUSTER}
+              kind="primary"
+              icon="plus"
+              disabled={noStore || (isRunning && "A backup is running.")}
+              pending={create.pending}
+              onClick={create.run}
+            >
               Back up now
             </Button>
           </>
         }
       />
+      <ErrorNotice error={create.error} />
       {status.data && <Activity status={status.data} />}
       <PagedList
         list={list}
@@ -94,7 +114,7 @@ export function BackupsPage() {
         rowKey={({ folder, name }) => folder + name}
         empty={
           <Empty icon="download" title="No backups">
-            Backups need ottla.remote.url on all nodes.
+            {noStore || "Back up now, or set ottla.backup.interval.ms."}
           </Empty>
         }
       />

@@ -1,18 +1,24 @@
 // Restores a topic. The dialog stays open while it has losses, candidates or warnings to show.
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
+import type { Page } from "../../api/types";
 import { Dialog, FormDialog } from "../../components/Dialog";
-import { Checkbox, TextField } from "../../components/Fields";
+import { Checkbox, Select, TextField } from "../../components/Fields";
 import { Notice } from "../../components/States";
 import { toast } from "../../components/Toasts";
-import { formatBytes } from "../../lib/format";
+import { formatBytes, formatTime } from "../../lib/format";
+import { useApi, useLoad } from "../../lib/load";
 import { sleep } from "../../lib/timing";
-import type { Operation, Status } from "./types";
+import type { Backup, Operation, Status } from "./types";
 
 const POLL_MS = 300;
+const BACKUPS_MAX = 10_000;
 
 async function runRestore(body: object): Promise<Operation> {
-  const { id } = await api.post<{ id: string }>("/backups/restore", body);
+  const { id, losses = [] } = await api.post<{ id: string; losses?: string[] }>(
+    "/backups/restore",
+    body,
+  );
   for (;;) {
     const { operations } = await api.get<Status>("/backups/status");
     const operation = operations.find((one) => one.id === id);
@@ -20,7 +26,7 @@ async function runRestore(body: object): Promise<Operation> {
       throw new Error("The active controller has changed. See whether the topic exists.");
     }
     if (operation.state !== "running") {
-      return operation;
+      return { ...operation, losses: [...operation.losses, ...losses] };
     }
     await sleep(POLL_MS, new AbortController().signal);
   }
@@ -41,6 +47,24 @@ function Report({ losses, notes }: Operation) {
   );
 }
 
+const keyOf = ({ folder, name }: Backup) => `${folder}/${name}`;
+
+/** The backups, newest first, and the topics of the chosen one or of this cluster's newest. */
+function useBackups(key: string) {
+  const list = useApi<Page<Backup>>("/backups", { query: { limit: BACKUPS_MAX } });
+  const backups = [...(list.data?.items ?? [])].sort((a, b) => b.time_ms - a.time_ms);
+  const chosen = backups.find((one) => keyOf(one) === key);
+  const backup = (chosen ?? backups.find((one) => one.this_cluster))?.name;
+  const topics = useLoad(
+    async (signal) =>
+      backup === undefined
+        ? undefined
+        : api.get<{ topic_names: string[] }>("/backups", { backup, limit: 1 }, signal),
+    [backup],
+  );
+  return { backups, chosen, topics: topics.data?.topic_names ?? [] };
+}
+
 export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const [topic, setTopic] = useState("");
   const [newName, setNewName] = useState("");
@@ -49,19 +73,24 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
   const [lastUpload, setLastUpload] = useState(false);
   const [dryRun, setDryRun] = useState(false);
   const [acceptLoss, setAcceptLoss] = useState(false);
-  const [result, setResult] = useState<Operation>();
+  const [offsets, setOffsets] = useState<boolean>();
+  const [last, setLast] = useState<{ form: string; operation: Operation }>();
+  const { backups, chosen, topics } = useBackups(backup);
+  const body = {
+    topic,
+    new_name: newName || undefined,
+    backup: chosen?.name,
+    folder: chosen?.this_cluster === false ? chosen.folder : undefined,
+    no_expiry: noExpiry,
+    last_upload: lastUpload,
+    group_offsets: offsets ?? ["", topic].includes(newName),
+  };
+  const form = JSON.stringify(body);
+  const result = last?.form === form ? last.operation : undefined;
 
   const submit = async () => {
-    const operation = await runRestore({
-      topic,
-      new_name: newName || undefined,
-      backup: backup || undefined,
-      no_expiry: noExpiry,
-      last_upload: lastUpload,
-      dry_run: dryRun,
-      accept_loss: acceptLoss,
-    });
-    setResult(operation);
+    const operation = await runRestore({ ...body, dry_run: dryRun, accept_loss: acceptLoss });
+    setLast({ form, operation });
     if (operation.error !== null) {
       throw new Error(`Cannot restore ${topic}: ${operation.error}.`);
     }
@@ -86,15 +115,27 @@ export function RestoreDialog({ onClose }: { onClose: () => void }) {
       onSubmit={submit}
       onClose={onClose}
     >
-      <div class="field-row">
-        <TextField label="Topic" required value={topic} onChange={setTopic} />
-        <TextField label="New name" placeholder="The same" value={newName} onChange={setNewName} />
-      </div>
-      <TextField
+      <Select
         label="Backup"
-        placeholder="This cluster's newest"
+        options={[
+          { value: "", label: "This cluster's newest" },
+          ...backups.map((one) => ({
+            value: keyOf(one),
+            label: `${one.name}, ${formatTime(one.time_ms)}${one.this_cluster ? "" : ", of another cluster"}`,
+          })),
+        ]}
         value={backup}
         onChange={setBackup}
+      />
+      <div class="field-row">
+        <TextField label="Topic" required suggestions={topics} value={topic} onChange={setTopic} />
+        <TextField label="New name" placeholder="The same" value={newName} onChange={setNewName} />
+      </div>
+      <Checkbox
+        label="Restore group offsets"
+        hint="For the groups that have none in this topic."
+        value={body.group_offsets}
+        onChange={setOffsets}
       />
       <Checkbox
         label="Keep old records"

@@ -34,6 +34,7 @@ interface Application {
 function rateColumn(title: string, key: "bytes_in" | "bytes_out"): Column<Application> {
   return {
     title,
+    sort: key,
     kind: "number",
     cell: (one) => (
       <Lines detail={`5 min: ${formatByteRate(one.last_5_minutes[key])}`}>
@@ -46,6 +47,7 @@ function rateColumn(title: string, key: "bytes_in" | "bytes_out"): Column<Applic
 const COLUMNS: Column<Application>[] = [
   {
     title: "Application",
+    sort: "",
     kind: "wide",
     cell: (one) => (
       <Lines detail={softwareOf(one)}>

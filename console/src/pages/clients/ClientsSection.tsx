@@ -9,6 +9,7 @@ import type { Column } from "../../components/Table";
 import { formatBytes, formatNumber } from "../../lib/format";
 import { useApi } from "../../lib/load";
 import { href, setQuery, useRoute } from "../../lib/router";
+import { type Finding, FindingList } from "../doctor/FindingList";
 import { Applications } from "./Applications";
 import { Activity, CONDITION, Hints, IDENTITY, Lines } from "./columns";
 import { SlowRequests } from "./SlowRequests";
@@ -114,6 +115,17 @@ function FailedConnections() {
   );
 }
 
+/** The findings name the topic and the broker's reason, which the counters lack. */
+function BlockedClients() {
+  const { data } = useApi<{ items: Finding[] }>("/findings", { pollMs: POLL_MS });
+  const found = data?.items.filter(({ check }) => check.startsWith("client")) ?? [];
+  return found.length === 0 ? null : (
+    <Card title="Causes">
+      <FindingList findings={found} />
+    </Card>
+  );
+}
+
 function Errors() {
   const load = useApi<{ items: ErrorCount[]; complete: boolean }>("/clients/errors", {
     pollMs: POLL_MS,
@@ -153,6 +165,7 @@ export function ClientsSection({ segments: [tab = "applications"] }: { segments:
       {tab === "applications" && <Applications />}
       {(tab === "open" || tab === "closed") && <Connections key={tab} state={tab} />}
       {tab === "slow" && <SlowRequests />}
+      {tab === "errors" && <BlockedClients />}
       {tab === "errors" && <FailedConnections />}
       {tab === "errors" && <Errors />}
     </>

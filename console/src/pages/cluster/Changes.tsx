@@ -6,6 +6,7 @@ import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { formatRelative, formatTime } from "../../lib/format";
 import { Lines } from "../clients/columns";
+import { describeRequest } from "./requestText";
 
 const ACTS: Record<string, string | undefined> = {
   OffsetCommit: "Offset reset",
@@ -46,7 +47,9 @@ const COLUMNS: Column<Change>[] = [
     cell: ({ api, result, request }) => (
       <div class="change">
         {ACTS[api] ?? api} {result !== "NONE" && <Badge tone="warn">{result}</Badge>}
-        <code class="muted">{JSON.stringify(request)}</code>
+        <span class="muted">
+          <Name text={describeRequest(api, request)} />
+        </span>
       </div>
     ),
   },

@@ -15,7 +15,7 @@ import { Brokers } from "./Brokers";
 import { Changes } from "./Changes";
 import { DefaultSettings } from "./DefaultSettings";
 import { PlanPage } from "./PlanPage";
-import { Reassignments, useReassignmentCount } from "./Reassignments";
+import { Reassignments, useRun } from "./Reassignments";
 
 const POLL_MS = 3000;
 const TAB_LABELS = {
@@ -32,13 +32,13 @@ interface ViewProps {
 }
 
 function ClusterTabs({ tab, cluster, onChange }: ViewProps & { tab: string }) {
-  const remaining = useReassignmentCount();
+  const run = useRun();
   const liveBroker = cluster.brokers.find(({ state }) => state === "up") ?? cluster.brokers[0];
   const tabs = Object.entries(TAB_LABELS).map(([id, label]) => ({
     id,
     label,
     href: href(`/cluster/${id}`),
-    count: id === "reassignments" && remaining !== 0 ? remaining : undefined,
+    count: id === "reassignments" && run?.remaining !== 0 ? run?.remaining : undefined,
   }));
   return (
     <>
@@ -57,7 +57,7 @@ function ClusterTabs({ tab, cluster, onChange }: ViewProps & { tab: string }) {
       {tab === "brokers" && <Brokers cluster={cluster} onChange={onChange} />}
       {tab === "changes" && <Changes />}
       {tab === "balancing" && <Balancing />}
-      {tab === "reassignments" && <Reassignments clusterId={cluster.id} remaining={remaining} />}
+      {tab === "reassignments" && <Reassignments run={run} />}
       {tab === "settings" && liveBroker && <DefaultSettings brokerId={liveBroker.id} />}
     </>
   );

@@ -3,9 +3,9 @@ import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { CONFIGURE_CLUSTER } from "../../api/permissions";
 import type { ConfigEntry, Saved } from "../../api/types";
-import { FormDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
 import { TextField } from "../../components/Fields";
+import { GuardedDialog } from "../../components/GuardedDialog";
 import { noteIgnored, Settings } from "../../components/Settings";
 import { Empty } from "../../components/States";
 import { toast } from "../../components/Toasts";
@@ -28,13 +28,13 @@ function AddDialog({ brokerId, onDone, onClose }: AddDialogProps) {
   const [name, setName] = useState("");
   const [value, setValue] = useState("");
   const { value: current, description } = dynamic.find((entry) => entry.name === name) ?? {};
-  const add = async () => {
-    const saved = await api.patch<Saved>(DEFAULTS, { configs: { [name]: value } });
+  const add = async (accept_loss: boolean) => {
+    const saved = await api.patch<Saved>(DEFAULTS, { configs: { [name]: value }, accept_loss });
     toast(`Saved ${name}.${noteIgnored(saved)}`);
     onDone();
   };
   return (
-    <FormDialog title="Add default setting" submitLabel="Save" onSubmit={add} onClose={onClose}>
+    <GuardedDialog title="Add default setting" submitLabel="Save" onSubmit={add} onClose={onClose}>
       <TextField
         label="Name"
         hint={description}
@@ -49,7 +49,7 @@ function AddDialog({ brokerId, onDone, onClose }: AddDialogProps) {
         value={value}
         onChange={setValue}
       />
-    </FormDialog>
+    </GuardedDialog>
   );
 }
 

@@ -10,9 +10,10 @@ import { Empty, Loaded, Notice } from "../../components/States";
 import { formatBytes, formatCount } from "../../lib/format";
 import { useLoad } from "../../lib/load";
 import { href, navigate, useQueryState } from "../../lib/router";
-import { effectOf, nameBrokers, type Plan, startPlan, without } from "./plan";
+import { effectOf, nameBrokers, type Plan, without } from "./plan";
 import { PlanPreview } from "./PlanPreview";
-import { useReassignmentCount } from "./Reassignments";
+import { useRun } from "./Reassignments";
+import { PausedNotice } from "./RunProgress";
 
 interface BrokerChoiceProps {
   brokers: Broker[];
@@ -38,21 +39,18 @@ function BrokerChoice({ brokers, chosen, onChange }: BrokerChoiceProps) {
 }
 
 interface StartDialogProps {
-  cluster: Cluster;
   drained: number[];
   plan: Plan;
   onClose: () => void;
 }
 
-function StartDialog({
-  cluster,
-  drained,
-  plan: { items, total, warnings },
-  onClose,
-}: StartDialogProps) {
+function StartDialog({ drained, plan: { items, total, warnings }, onClose }: StartDialogProps) {
   const start = async () => {
-    await startPlan(cluster, drained, total);
-    navigate(href("/cluster/reassignments"));
+    await api.post(
+      "/balance",
+      drained.length > 0 ? { action: "drain", brokers: drained } : { action: "rebalance" },
+    );
+    navigate(href("/cluster/reassignments", { run: drained.join() || "rebalance" }));
   };
   return (
     <FormDialog
@@ -102,7 +100,8 @@ export function PlanPage({ isDrain, cluster }: { isDrain: boolean; cluster: Clus
     .map(({ id }) => id)
     .filter((id) => isDrain && listed.split(",").includes(String(id)));
   const drain = drained.join();
-  const running = useReassignmentCount() ?? 0;
+  const run = useRun();
+  const running = run?.remaining ?? 0;
   const isBusy = running > 0;
   const load = useLoad(
     (signal) =>
@@ -127,15 +126,14 @@ export function PlanPage({ isDrain, cluster }: { isDrain: boolean; cluster: Clus
             icon="play"
             disabled={!plan}
             dialog={(onClose) =>
-              plan && (
-                <StartDialog cluster={cluster} drained={drained} plan={plan} onClose={onClose} />
-              )
+              plan && <StartDialog drained={drained} plan={plan} onClose={onClose} />
             }
           >
             {isDrain ? "Start drain" : "Start rebalance"}
           </DialogButton>
         }
       />
+      {run?.balance.paused && <PausedNotice />}
       {isDrain && (
         <BrokerChoice
           brokers={cluster.brokers}

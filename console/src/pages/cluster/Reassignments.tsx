@@ -1,14 +1,12 @@
 // The running reassignments, whoever started them.
-import { api } from "../../api/client";
 import { partitionKey, type TopicPartition } from "../../api/partitions";
 import { useSession } from "../../api/session";
-import type { Page } from "../../api/types";
 import { TopicLink } from "../../components/links";
 import { PagedList, usePagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { useLoad } from "../../lib/load";
-import { leftOfRun } from "./plan";
+import { loadRun, type Run } from "./plan";
 import { REPLICA_LEGEND, ReplicaList } from "./ReplicaList";
 import { RunProgress } from "./RunProgress";
 
@@ -32,31 +30,19 @@ const COLUMNS: Column<Reassignment>[] = [
   },
 ];
 
-/** The number of partitions that are being reassigned; undefined while it is unknown. */
-export function useReassignmentCount(): number | undefined {
+/** Undefined while it is unknown. */
+export function useRun(): Run | undefined {
   const mayList = useSession().cluster_operations.includes("DESCRIBE");
-  const count = async (signal: AbortSignal) =>
-    Math.max(
-      await leftOfRun(signal),
-      (await api.get<Page<Reassignment>>("/reassignments", { limit: 1 }, signal)).total,
-    );
-  return useLoad(async (signal) => (mayList ? count(signal) : undefined), [mayList], {
+  return useLoad(async (signal) => (mayList ? loadRun(signal) : undefined), [mayList], {
     pollMs: POLL_MS,
   }).data;
 }
 
-interface ReassignmentsProps {
-  clusterId: string;
-  remaining: number | undefined;
-}
-
-export function Reassignments({ clusterId, remaining }: ReassignmentsProps) {
+export function Reassignments({ run }: { run: Run | undefined }) {
   const list = usePagedList<Reassignment>("/reassignments", { pollMs: POLL_MS });
   return (
     <>
-      {remaining !== undefined && (
-        <RunProgress clusterId={clusterId} remaining={remaining} onCancel={list.reload} />
-      )}
+      {run && <RunProgress run={run} onCancel={list.reload} />}
       <PagedList
         list={list}
         noun="partition"

@@ -1,8 +1,7 @@
-// The progress of the running reassignments, and the result of a plan that this browser started.
-import { useEffect, useRef, useState } from "preact/hooks";
+// The progress of the running reassignments, and the result of the run that the URL names.
+import { useEffect, useRef } from "preact/hooks";
 import { api } from "../../api/client";
 import { ALTER_CLUSTER } from "../../api/permissions";
-import type { Cluster } from "../../api/types";
 import { Button } from "../../components/Button";
 import { ConfirmDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
@@ -10,46 +9,48 @@ import { Card } from "../../components/Layout";
 import { Progress } from "../../components/Progress";
 import { Notice } from "../../components/States";
 import { toast } from "../../components/Toasts";
-import { formatCount, formatNumber, formatRelative } from "../../lib/format";
-import { useApi } from "../../lib/load";
-import { href } from "../../lib/router";
-import { forgetRun, nameBrokers, type Run, storedRun } from "./plan";
+import { formatCount } from "../../lib/format";
+import { href, setQuery, useRoute } from "../../lib/router";
+import { type Balance, nameBrokers, type Run } from "./plan";
 
-const POLL_MS = 3000;
+const REBALANCE = "rebalance";
 
-function titleOf(run: Run | undefined): string {
-  if (run === undefined) {
-    return "Reassigning partitions";
-  }
-  return run.drained.length > 0 ? `Draining ${nameBrokers(run.drained)}` : "Rebalancing";
+export function PausedNotice() {
+  return (
+    <Notice tone="warn" action={<a href={href("/cluster/balancing")}>Show balancing</a>}>
+      Balancing is paused, so a drain or a rebalance waits until it is resumed.
+    </Notice>
+  );
 }
 
-function Result({ run: { drained }, onDismiss }: { run: Run; onDismiss: () => void }) {
-  // The section's copy of the cluster may be older than the end of the run.
-  const { data: cluster } = useApi<Cluster>("/cluster", { pollMs: POLL_MS });
-  // Once its result is shown, the run must not lend its title to later reassignments.
-  useEffect(forgetRun, []);
-  if (cluster === undefined) {
-    return null;
-  }
-  const left = cluster.brokers
-    .filter(({ id }) => drained.includes(id))
-    .reduce((sum, { replicas }) => sum + replicas, 0);
-  const dismiss = <Button kind="ghost" small icon="close" label="Dismiss" onClick={onDismiss} />;
-  if (left > 0) {
-    return (
+/** `named` is REBALANCE, or the drained brokers. */
+function Result({ balance, named }: { balance: Balance; named: string }) {
+  const dismiss = (
+    <Button kind="ghost" small icon="close" label="Dismiss" onClick={() => setQuery({ run: "" })} />
+  );
+  if (named === REBALANCE) {
+    return balance.rebalance_cancelled ? (
       <Notice tone="warn" action={dismiss}>
-        There {left === 1 ? "is" : "are"} still {formatCount(left, "replica")} on{" "}
-        {nameBrokers(drained)}.{" "}
-        <a href={href("/cluster/drain", { brokers: drained.join() })}>Plan the rest</a>
+        The rebalance was cancelled before its end.
+      </Notice>
+    ) : (
+      <Notice tone="good" action={dismiss}>
+        The rebalance has finished. Elect the preferred leaders to even out leadership now.
       </Notice>
     );
   }
-  return (
+  const drained = named.split(",").map(Number);
+  const left = balance.brokers
+    .filter(({ broker }) => drained.includes(broker))
+    .reduce((sum, { replicas }) => sum + replicas, 0);
+  return left > 0 ? (
+    <Notice tone="warn" action={dismiss}>
+      There {left === 1 ? "is" : "are"} still {formatCount(left, "replica")} on{" "}
+      {nameBrokers(drained)}. <a href={href("/cluster/drain", { brokers: named })}>Plan the rest</a>
+    </Notice>
+  ) : (
     <Notice tone="good" action={dismiss}>
-      {drained.length > 0
-        ? `The drain has finished: no replicas are left on ${nameBrokers(drained)}.`
-        : "The rebalance has finished. Elect the preferred leaders to even out leadership now."}
+      The drain has finished: no replicas are left on {nameBrokers(drained)}.
     </Notice>
   );
 }
@@ -82,40 +83,52 @@ function CancelButton({ onDone }: { onDone: () => void }) {
   );
 }
 
-interface RunProgressProps {
-  clusterId: string;
-  remaining: number;
-  onCancel: () => void;
-}
-
-export function RunProgress({ clusterId, remaining, onCancel }: RunProgressProps) {
-  const [run, setRun] = useState(() => storedRun(clusterId));
-  // Without a stored run, progress counts from the most partitions that this page has seen.
+export function RunProgress({ run, onCancel }: { run: Run; onCancel: () => void }) {
+  const { balance, draining, remaining } = run;
+  const { run: named = "" } = useRoute().query;
+  const running = draining.join() || (balance.rebalancing ? REBALANCE : "");
+  useEffect(() => {
+    if (running !== "") {
+      setQuery({ run: running }, { replace: true });
+    }
+  }, [running]);
+  // The bar counts from the most partitions that this page has seen.
   const peak = useRef(0);
   peak.current = remaining === 0 ? 0 : Math.max(peak.current, remaining);
-  const cancelled = () => {
-    forgetRun();
-    setRun(undefined);
-    onCancel();
-  };
+  const paused = balance.paused && running !== "" && <PausedNotice />;
   if (remaining === 0) {
-    return run ? <Result run={run} onDismiss={() => setRun(undefined)} /> : null;
+    return (
+      <>
+        {paused}
+        {named !== "" && <Result balance={balance} named={named} />}
+      </>
+    );
   }
-  const total = Math.max(run?.total ?? 0, peak.current);
-  const done = total - remaining;
+  const title =
+    draining.length > 0
+      ? `Draining ${nameBrokers(draining)}`
+      : balance.rebalancing
+        ? "Rebalancing"
+        : "Reassigning partitions";
   return (
-    <Card
-      title={titleOf(run)}
-      description={`${formatNumber(done)} of ${formatCount(total, "partition")} done${run ? `, started ${formatRelative(run.startMs)}` : " since this page was opened"}.`}
-      actions={
-        <>
-          {run && <a href={href("/cluster/balancing")}>Show plan</a>}
-          <CancelButton onDone={cancelled} />
-        </>
-      }
-      padded
-    >
-      <Progress label="Reassigned partitions" fraction={done > 0 ? done / total : undefined} />
-    </Card>
+    <>
+      {paused}
+      <Card
+        title={title}
+        description={`${formatCount(remaining, "partition")} left.`}
+        actions={
+          <>
+            {running !== "" && <a href={href("/cluster/balancing")}>Show plan</a>}
+            <CancelButton onDone={onCancel} />
+          </>
+        }
+        padded
+      >
+        <Progress
+          label="Reassigned partitions"
+          fraction={1 - remaining / peak.current || undefined}
+        />
+      </Card>
+    </>
   );
 }

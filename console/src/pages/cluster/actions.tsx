@@ -1,12 +1,13 @@
-// The buttons that cordon and drain a broker, and that elect leaders.
+// The buttons that cordon, drain and remove a broker, and that elect leaders.
 import { api } from "../../api/client";
 import { ALTER_CLUSTER, CONFIGURE_CLUSTER } from "../../api/permissions";
 import type { Broker } from "../../api/types";
 import { Button } from "../../components/Button";
-import { FormDialog } from "../../components/Dialog";
+import { ConfirmDialog, FormDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
 import { toast } from "../../components/Toasts";
 import { formatCount } from "../../lib/format";
+import { path } from "../../lib/query";
 import { href, navigate } from "../../lib/router";
 import { cordon, uncordon } from "./cordon";
 
@@ -16,11 +17,41 @@ interface BrokerActionsProps {
   onChange: () => void;
 }
 
-export function BrokerActions({
-  broker: { id, state, cordoned },
-  small,
-  onChange,
-}: BrokerActionsProps) {
+function RemoveButton({ broker: { id, replicas }, small, onChange }: BrokerActionsProps) {
+  const remove = async () => {
+    await api.delete(path`/brokers/${id}`);
+    toast(`Removed broker ${id}.`);
+    navigate(href("/cluster"));
+    onChange();
+  };
+  return (
+    <DialogButton
+      needs={ALTER_CLUSTER}
+      small={small}
+      destroys
+      disabled={replicas > 0 && "Drain the broker first."}
+      dialog={(onClose) => (
+        <ConfirmDialog
+          title={`Remove broker ${id}`}
+          submitLabel="Remove"
+          onSubmit={remove}
+          onClose={onClose}
+        >
+          <p>The cluster no longer expects this broker. If it starts again, it registers anew.</p>
+        </ConfirmDialog>
+      )}
+    >
+      Remove
+    </DialogButton>
+  );
+}
+
+export function BrokerActions(props: BrokerActionsProps) {
+  const {
+    broker: { id, state, cordoned },
+    small,
+    onChange,
+  } = props;
   const verb = cordoned ? "Uncordon" : "Cordon";
   const toggle = async () => {
     await (cordoned ? uncordon(id) : cordon(id));
@@ -53,6 +84,7 @@ export function BrokerActions({
       <Button small={small} onClick={() => navigate(href("/cluster/drain", { brokers: id }))}>
         Drain
       </Button>
+      {state === "fenced" && <RemoveButton {...props} />}
     </>
   );
 }

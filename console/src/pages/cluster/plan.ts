@@ -1,10 +1,7 @@
-// Plans of reassignments: their effect, their start, and the memory of the one that runs.
+// Plans of reassignments: their effect, and the state of the one that runs.
 import { api } from "../../api/client";
 import type { TopicPartition } from "../../api/partitions";
-import type { Cluster } from "../../api/types";
-import { readStored, writeStored } from "../../lib/storage";
-
-const STORAGE_KEY = "reassignment";
+import type { Page } from "../../api/types";
 
 export interface Move extends TopicPartition {
   current: number[];
@@ -44,6 +41,7 @@ export interface Balance {
   self_balancing: boolean;
   paused: boolean;
   rebalancing: boolean;
+  rebalance_cancelled: boolean;
   max_rate_bytes: number;
   partitions_left: number;
   to_copy_bytes: number;
@@ -75,40 +73,23 @@ export function effectOf(moves: Move[], brokerId?: number): Effect {
   return effect;
 }
 
-/** The cluster lists only the reassignments that remain, so the browser keeps their total. */
+/** The cluster's present work, whoever started it. */
 export interface Run {
-  clusterId: string;
-  /** Empty for a rebalance. */
-  drained: number[];
-  total: number;
-  startMs: number;
+  balance: Balance;
+  draining: number[];
+  /** The partitions that are still to be reassigned. */
+  remaining: number;
 }
 
-export function storedRun(clusterId: string): Run | undefined {
-  const run = JSON.parse(readStored("localStorage", STORAGE_KEY) ?? "null") as Run | null;
-  return run?.clusterId === clusterId ? run : undefined;
-}
-
-export function forgetRun(): void {
-  writeStored("localStorage", STORAGE_KEY, null);
-}
-
-/** The balancer starts a few reassignments at a time, so only it knows the rest of a stored run. */
-export async function leftOfRun(signal: AbortSignal): Promise<number> {
-  if (!readStored("localStorage", STORAGE_KEY)) {
-    return 0;
-  }
+/** The balancer starts a few reassignments at a time, so only it knows the rest of its plan. */
+export async function loadRun(signal: AbortSignal): Promise<Run> {
   const balance = await api.get<Balance>("/balance", { limit: 0 }, signal);
-  return Math.max(balance.partitions_left, Number(balance.rebalancing));
-}
-
-export async function startPlan(cluster: Cluster, drained: number[], total: number): Promise<void> {
-  await api.post(
-    "/balance",
-    drained.length > 0 ? { action: "drain", brokers: drained } : { action: "rebalance" },
-  );
-  const run: Run = { clusterId: cluster.id, drained, total, startMs: Date.now() };
-  writeStored("localStorage", STORAGE_KEY, JSON.stringify(run));
+  const { total } = await api.get<Page<unknown>>("/reassignments", { limit: 1 }, signal);
+  const draining = balance.brokers
+    .filter(({ state }) => state === "draining")
+    .map(({ broker }) => broker);
+  const planned = balance.rebalancing || draining.length > 0 ? balance.partitions_left : 0;
+  return { balance, draining, remaining: Math.max(planned, total, Number(balance.rebalancing)) };
 }
 
 /** "broker 3", "brokers 3, 4" */

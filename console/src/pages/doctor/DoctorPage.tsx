@@ -5,14 +5,15 @@ import { Badge } from "../../components/Badge";
 import { Button } from "../../components/Button";
 import { Card, PageHeader } from "../../components/Layout";
 import { Empty, Loaded, Notice } from "../../components/States";
-import { formatCount } from "../../lib/format";
-import { useApi, useLoad } from "../../lib/load";
+import { formatCount, formatTime } from "../../lib/format";
+import { useLoad } from "../../lib/load";
 import { href } from "../../lib/router";
 import { type Finding, FindingList, TONES } from "./FindingList";
 import { Remedy } from "./Remedy";
 
 // A check lists the remote store, which may cost money.
 const SUMMARY_POLL_MS = 5 * 60_000;
+const PAGE_POLL_MS = 15_000;
 
 interface SyncTime {
   broker: number;
@@ -38,7 +39,14 @@ function SyncTimes({ times }: { times: SyncTime[] }) {
 }
 
 function Checks() {
-  const load = useApi<{ items: Finding[]; sync_times: SyncTime[] }>("/doctor");
+  const load = useLoad(
+    async (signal) => ({
+      ...(await api.get<{ items: Finding[]; sync_times: SyncTime[] }>("/doctor", {}, signal)),
+      timeMs: Date.now(),
+    }),
+    [],
+    { pollMs: PAGE_POLL_MS },
+  );
   return (
     <>
       <PageHeader
@@ -50,15 +58,20 @@ function Checks() {
           </>
         }
         actions={
-          <Button icon="refresh" onClick={load.reload}>
-            Check again
-          </Button>
+          <>
+            {load.data && <span class="muted">Checked at {formatTime(load.data.timeMs)}</span>}
+            <Button icon="refresh" onClick={load.reload}>
+              Check again
+            </Button>
+          </>
         }
       />
       <Card>
         <Loaded load={load} what="the findings">
           {({ items }) =>
-            items.length === 0 ? (
+            items.length === 0 && load.error ? (
+              <Empty icon="alert" title="The state is unknown" />
+            ) : items.length === 0 ? (
               <Empty icon="check" title="No problems found" />
             ) : (
               <FindingList findings={items} />

@@ -1,25 +1,26 @@
 // The records that a share group rejected or failed to process (KIP-1191).
 import type { ConfigEntry } from "../../api/types";
+import { Button } from "../../components/Button";
 import { DialogButton } from "../../components/DialogButton";
 import { Card, Name } from "../../components/Layout";
 import { TopicLink } from "../../components/links";
-import { LongTable } from "../../components/Pager";
-import { Empty, Loaded, Notice } from "../../components/States";
-import type { Column } from "../../components/Table";
+import { Empty, Loaded, Loading, Notice } from "../../components/States";
+import { type Column, Table } from "../../components/Table";
 import { formatTime, UNKNOWN } from "../../lib/format";
+import { useJob } from "../../lib/job";
 import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
-import type { ReadResult } from "../messages/reading";
+import { ReplayedMark } from "../messages/Origin";
+import { readPage } from "../messages/paging";
 import { idOf, type StoredRecord as Letter } from "../messages/record";
+import { LeftOut } from "../messages/Results";
+import { selectionOf } from "../messages/selection";
 import { ReplayDialog } from "./ReplayDialog";
 
 const TOPIC_SETTING = "errors.deadletterqueue.topic.name";
 const HEADER_PREFIX = "__dlq.errors.";
-const SCANNED_PER_PARTITION = 100;
-const LIMIT = 10_000;
 const VALUE_SHOWN_CHARS = 300;
-const POLL_MS = 10_000;
 
 function header({ headers }: Letter, name: string): string {
   return headers.find(({ key }) => key === HEADER_PREFIX + name)?.value ?? UNKNOWN;
@@ -49,7 +50,16 @@ const COLUMNS: Column<Letter>[] = [
     kind: "number",
     cell: (letter) => <Name text={header(letter, "delivery.count")} />,
   },
-  { title: "Reason", cell: (letter) => <Name text={header(letter, "message")} /> },
+  {
+    title: "Reason",
+    kind: "wide",
+    cell: (letter) => (
+      <>
+        <ReplayedMark record={letter} />
+        <Name text={header(letter, "message")} />
+      </>
+    ),
+  },
   { title: "Value", kind: "wide", cell: (letter) => <Value letter={letter} /> },
 ];
 
@@ -72,55 +82,66 @@ function timeColumn(topic: string): Column<Letter> {
 }
 
 function Letters({ groupId, topic }: { groupId: string; topic: string }) {
-  const load = useApi<ReadResult>(path`/topics/${topic}/records`, {
-    query: {
-      last: SCANNED_PER_PARTITION,
-      limit: LIMIT,
-      header: `${HEADER_PREFIX}group`,
-      header_value: groupId,
-    },
-    pollMs: POLL_MS,
-  });
-  const newestFirst = (letters: Letter[]) =>
-    letters
-      .filter((letter) => header(letter, "group") === groupId)
-      .sort((a, b) => b.timestamp - a.timestamp || b.offset - a.offset);
+  const filter = (id: string) => ({ header: `${HEADER_PREFIX}group`, header_value: id });
+  const { status, progress, error, restart } = useJob(
+    (signal) => readPage(selectionOf(topic, filter(groupId)), "", signal),
+    [topic, groupId],
+  );
+  const isRunning = status === "running";
+  const all = href(path`/topics/${topic}/messages`, filter(groupId));
   return (
     <Card
-      title="Recent dead letters"
+      title="Newest dead letters"
       description={
         <>
-          From the last {SCANNED_PER_PARTITION} records of each partition of{" "}
-          <TopicLink name={topic} />. A replay deletes none.
+          From <TopicLink name={topic} />. A replay deletes none.
         </>
       }
       actions={
-        <DialogButton
-          needs={["WRITE", "TOPIC"]}
-          kind="primary"
-          icon="play"
-          dialog={(onClose) => <ReplayDialog groupId={groupId} topic={topic} onClose={onClose} />}
-        >
-          Replay
-        </DialogButton>
+        <>
+          <Button
+            kind="ghost"
+            icon="refresh"
+            label="Refresh"
+            pending={isRunning}
+            onClick={restart}
+          />
+          <DialogButton
+            needs={["WRITE", "TOPIC"]}
+            kind="primary"
+            icon="play"
+            dialog={(onClose) => (
+              <ReplayDialog groupId={groupId} topic={topic} onDone={restart} onClose={onClose} />
+            )}
+          >
+            Replay
+          </DialogButton>
+        </>
       }
     >
-      {load.data !== undefined && load.data.remaining > 0 && (
-        <Notice tone="warn">
-          These records exceed one read. Open the topic to see the newest.
-        </Notice>
+      <LeftOut omissions={progress?.omissions} />
+      {!isRunning && progress?.next !== undefined && (
+        <Notice action={<a href={all}>Show all</a>}>There may be older ones.</Notice>
       )}
-      <Loaded load={load} what="the dead letters" needs={`Read on the topic ${topic}`}>
-        {({ items }) => (
-          <LongTable
+      <Loaded
+        load={{ data: error ? undefined : progress, error, loading: isRunning, reload: restart }}
+        what="the dead letters"
+        needs={`Read on the topic ${topic}`}
+      >
+        {({ records, omissions }) => (
+          <Table
             label="Dead letters"
             columns={[timeColumn(topic), ...COLUMNS]}
-            rows={newestFirst(items)}
+            rows={records}
             rowKey={idOf}
             empty={
-              <Empty icon="check" title="No recent dead letters">
-                A record comes here when a member rejects it or it reaches the delivery limit.
-              </Empty>
+              isRunning ? (
+                <Loading />
+              ) : (
+                <Empty title={omissions.length > 0 ? "None found so far" : "No dead letters"}>
+                  A record comes here when a member rejects it or it reaches the delivery limit.
+                </Empty>
+              )
             }
           />
         )}
@@ -141,8 +162,8 @@ export function DeadLetters({ groupId }: { groupId: string }) {
       <Loaded load={load} what="the group's settings" needs="DescribeConfigs on the group">
         {() => (
           <Empty title="No dead-letter topic" action={<a href={settings}>Open the settings</a>}>
-            The group drops records that it rejects or that reach the delivery limit. Set{" "}
-            <code>{TOPIC_SETTING}</code> to keep them.
+            <code>ottla replay --queue</code> delivers the records that the group has given up once
+            more. Set <code>{TOPIC_SETTING}</code> to collect them in a topic.
           </Empty>
         )}
       </Loaded>

@@ -46,6 +46,9 @@ export function DeleteOffsetsDialog({ group, onDone, onClose }: DeleteOffsetsPro
         <strong>{group.id}</strong> forgets its position in this topic, which then adds no lag. If
         it reads the topic again, it starts where its offset reset policy says.
       </p>
+      {topics.length === 1 && group.members.length === 0 && group.type !== "share" && (
+        <Notice tone="warn">These are its last offsets, so the group is removed too.</Notice>
+      )}
       {isInUse(topic) && (
         <Notice tone="warn">
           Stop the members {group.type !== "share" && "that read this topic"} first.

@@ -7,7 +7,7 @@ import { formatNumber, formatSeconds } from "../../lib/format";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { StateBadge, TypeBadge } from "./badges";
-import type { GroupSummary } from "./types";
+import { formatLag, type GroupSummary } from "./types";
 
 const POLL_MS = 5000;
 
@@ -41,7 +41,7 @@ export function columnsOf(groups: GroupSummary[]): Column<GroupSummary>[] {
       title: "Lag",
       sort: "lag",
       kind: "number",
-      cell: ({ lag }) => <Meter value={lag} max={maxLag} />,
+      cell: (row) => <Meter value={row.lag} max={maxLag} text={formatLag(row)} />,
     },
     {
       title: "Behind by",

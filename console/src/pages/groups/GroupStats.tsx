@@ -12,11 +12,17 @@ import {
 import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { type Sample, trendOf } from "./lagHistory";
-import { type Group, type Rebalance, topicsOf } from "./types";
+import { formatLag, type Group, type Rebalance, topicsOf } from "./types";
 
 const POLL_MS = 5000;
 
-function describeTrend({ lag, members }: Group, perSecond: number | undefined): string {
+function describeTrend(
+  { lag, lag_at_least, members }: Group,
+  perSecond: number | undefined,
+): string {
+  if (lag_at_least !== undefined) {
+    return "A partition cannot be read";
+  }
   if (lag === null || lag === 0) {
     return lag === null ? "No offsets yet" : "Caught up";
   }
@@ -69,7 +75,7 @@ export function GroupStats({ group, samples }: { group: Group; samples: Sample[]
     <Stats>
       <Stat
         label="Total lag"
-        value={formatNumber(group.lag)}
+        value={formatLag(group)}
         hint={describeTrend(group, trendOf(samples))}
       />
       <Stat label="Behind by" value={formatSeconds(group.lag_seconds)} hint="Oldest next record" />

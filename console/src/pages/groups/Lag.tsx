@@ -23,7 +23,6 @@ import { href, useQueryState } from "../../lib/router";
 import { Gaps } from "./Gaps";
 import { type Sample, seriesOf } from "./lagHistory";
 import { Outcomes } from "./Outcomes";
-import { ResetDialog } from "./ResetDialog";
 import { SkipDialog } from "./SkipDialog";
 import { type Group, type GroupOffset, type Holder, type Member } from "./types";
 import { Waits } from "./Waits";
@@ -100,14 +99,14 @@ function HeldNotices({ offsets }: { offsets: GroupOffset[] }) {
 function whyNoSkip({ lag, held_by }: GroupOffset): string | false {
   return held_by
     ? "An open transaction holds the next record."
-    : !lag && "The partition has no lag.";
+    : !lag && (lag === null ? "The lag is unknown." : "The partition has no lag.");
 }
 
 function columnsOf(group: Group): Column<GroupOffset>[] {
   const { id, type, members, offsets } = group;
   const owners = ownersOf(members);
   const maxLag = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 0);
-  return [
+  const columns: Column<GroupOffset>[] = [
     { title: "Topic", kind: "wide", cell: ({ topic }) => <TopicLink name={topic} /> },
     { title: "Partition", kind: "number", cell: ({ partition }) => partition },
     {
@@ -138,19 +137,15 @@ function columnsOf(group: Group): Column<GroupOffset>[] {
           needs={["READ", "GROUP", id]}
           small
           disabled={whyNoSkip(row)}
-          dialog={(onClose) =>
-            type === "share" ? (
-              <SkipDialog groupId={id} record={row} onClose={onClose} />
-            ) : (
-              <ResetDialog group={group} skipped={row} onClose={onClose} />
-            )
-          }
+          dialog={(onClose) => <SkipDialog group={group} place={row} onClose={onClose} />}
         >
           Skip one
         </DialogButton>
       ),
     },
   ];
+  // A share group has no next record; each of its open ones has a button.
+  return type === "share" ? columns.slice(0, -1) : columns;
 }
 
 function Partitions({ group }: { group: Group }) {
@@ -195,7 +190,7 @@ export function Lag({ group, samples }: { group: Group; samples: Sample[] }) {
     <>
       <HeldNotices offsets={group.offsets} />
       <Partitions group={group} />
-      {group.waits_for && <Waits groupId={group.id} waits={group.waits_for} />}
+      {group.waits_for && <Waits group={group} waits={group.waits_for} />}
       <Gaps group={group} />
       <Outcomes group={group} />
       {samples.length > 1 && (

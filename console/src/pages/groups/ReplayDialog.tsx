@@ -28,11 +28,14 @@ interface Outcome {
   replayed: number;
   copies: number;
   skipped: number;
+  replayed_before: number;
   need_source: number;
   behind_transaction: number;
   compacted: string | null;
   sources: Kinds;
   reasons: Kinds;
+  /** Where this replay ends, so that records which fail again wait for the next. */
+  until: string | null;
   complete: boolean;
 }
 
@@ -70,10 +73,15 @@ function Counts({ outcome }: { outcome: Outcome }) {
 }
 
 function Forecast({ outcome }: { outcome: Outcome }) {
-  const { compacted, behind_transaction, reasons } = outcome;
+  const { compacted, behind_transaction, replayed_before, reasons } = outcome;
   return (
     <>
       <Counts outcome={outcome} />
+      {replayed_before > 0 && (
+        <Notice>
+          {formatCount(replayed_before, "dead letter was", "dead letters were")} replayed before.
+        </Notice>
+      )}
       {compacted !== null && (
         <Notice tone="warn">
           {compacted} is compacted: a replayed record replaces newer values of its key.
@@ -112,10 +120,11 @@ interface ReplayDialogProps {
   record?: string;
   /** The dead-letter topic. */
   topic: string;
+  onDone: () => void;
   onClose: () => void;
 }
 
-export function ReplayDialog({ groupId, record, topic, onClose }: ReplayDialogProps) {
+export function ReplayDialog({ groupId, record, topic, onDone, onClose }: ReplayDialogProps) {
   const [source, setSource] = useState("");
   const [target, setTarget] = useState("");
   const [again, setAgain] = useState(false);
@@ -135,17 +144,19 @@ export function ReplayDialog({ groupId, record, topic, onClose }: ReplayDialogPr
   // Closing the dialog ends the replay after the current request; the next one continues there.
   const replay = async () => {
     const total = { replayed: 0, skipped: 0 };
-    // Records that fail again come back as new dead letters, so the end may never be reached.
-    const planned = forecast?.complete ? forecast.replayed : Infinity;
     let outcome: Outcome | undefined;
     setReplayed(0);
     try {
       do {
-        outcome = await api.post<Outcome>(endpoint, { ...request, again: again && !outcome });
+        outcome = await api.post<Outcome>(endpoint, {
+          ...request,
+          again: again && !outcome,
+          until: outcome?.until ?? undefined,
+        });
         total.replayed += outcome.replayed;
         total.skipped += outcome.skipped;
         setReplayed(total.replayed);
-      } while (!outcome.complete && total.replayed < planned && isOpen.current);
+      } while (!outcome.complete && isOpen.current);
     } catch (error) {
       // A retry must not start at the beginning once more.
       setAgain(again && total.replayed === 0);
@@ -153,6 +164,7 @@ export function ReplayDialog({ groupId, record, topic, onClose }: ReplayDialogPr
       throw error;
     } finally {
       setReplayed(undefined);
+      onDone();
     }
     const skipped = total.skipped > 0 ? ` and skipped ${formatNumber(total.skipped)}` : "";
     const rest = outcome.complete ? "" : " More may be waiting.";
@@ -188,14 +200,12 @@ export function ReplayDialog({ groupId, record, topic, onClose }: ReplayDialogPr
         value={target}
         onChange={setTarget}
       />
-      {record === undefined && (
-        <Checkbox
-          label="Include dead letters that were replayed before"
-          disabled={isRunning}
-          value={again}
-          onChange={setAgain}
-        />
-      )}
+      <Checkbox
+        label="Include dead letters that were replayed before"
+        disabled={isRunning}
+        value={again}
+        onChange={setAgain}
+      />
       {isRunning ? (
         <div class="field" role="status">
           <Progress

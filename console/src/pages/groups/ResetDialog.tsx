@@ -2,17 +2,16 @@
 import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import { partitionKey, type TopicPartition } from "../../api/partitions";
-import { useDenial } from "../../api/permissions";
 import { FormDialog } from "../../components/Dialog";
-import { Checkbox, Segmented, Select, TextField } from "../../components/Fields";
+import { Segmented, Select, TextField } from "../../components/Fields";
 import { Name } from "../../components/Layout";
 import { Preview, PreviewTable, usePreview } from "../../components/Preview";
-import { Notice } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { toast } from "../../components/Toasts";
 import { formatCount, formatNumber, formatLocalTime, formatZone, UNKNOWN } from "../../lib/format";
 import { path } from "../../lib/query";
-import { type Group, type GroupOffset, topicsOf } from "./types";
+import { RunningMembers } from "./RunningMembers";
+import { type Group, topicsOf } from "./types";
 
 const HOUR_MS = 3_600_000;
 const TARGETS = [
@@ -155,18 +154,16 @@ function Fields({ choice, topics, onChange }: FieldsProps) {
 
 interface ResetDialogProps {
   group: Group;
-  /** Fills the form so that the group skips the record at this offset. */
-  skipped?: GroupOffset;
-  onDone?: () => void;
+  onDone: () => void;
   onClose: () => void;
 }
 
-export function ResetDialog({ group, skipped, onDone, onClose }: ResetDialogProps) {
+export function ResetDialog({ group, onDone, onClose }: ResetDialogProps) {
   const [choice, setChoice] = useState<Choice>(() => ({
-    to: skipped ? "offset" : "earliest",
-    topic: skipped?.topic ?? "",
-    partition: String(skipped?.partition ?? ""),
-    offset: skipped?.offset == null ? "" : String(skipped.offset + 1),
+    to: "earliest",
+    topic: "",
+    partition: "",
+    offset: "",
     time: formatLocalTime(Date.now() - HOUR_MS).replace(" ", "T"),
   }));
   const target = path`/groups/${group.id}/reset`;
@@ -175,13 +172,11 @@ export function ResetDialog({ group, skipped, onDone, onClose }: ResetDialogProp
   const preview = usePreview<{ items: Step[] }>(target, request);
   const memberCount = group.members.length;
   const [force, setForce] = useState(false);
-  const denial = useDenial(["DELETE", "GROUP", group.id]);
-  const isMovable = ["classic", "consumer"].includes(group.type) && group.assignor !== "stream";
 
   const reset = async () => {
     const { items } = await api.post<{ items: Step[] }>(target, { ...request, force });
     toast(`Reset the offsets of ${formatCount(items.length, "partition")}.`);
-    onDone?.();
+    onDone();
   };
   return (
     <FormDialog
@@ -193,24 +188,7 @@ export function ResetDialog({ group, skipped, onDone, onClose }: ResetDialogProp
       onSubmit={reset}
       onClose={onClose}
     >
-      {memberCount > 0 && (
-        <Notice tone="warn">
-          The group has {formatCount(memberCount, "member")}. Stop its consumers before you reset
-          its offsets{isMovable && ", or move them while they run"}.
-        </Notice>
-      )}
-      {memberCount > 0 && isMovable && (
-        <Checkbox
-          label="Move the running consumers"
-          hint={
-            denial ??
-            "They read on until their next heartbeat, and rejoin as after a session timeout. That ends a program that does not handle a failed commit."
-          }
-          disabled={denial !== undefined}
-          value={force}
-          onChange={setForce}
-        />
-      )}
+      <RunningMembers group={group} force={force} onChange={setForce} />
       <Fields
         choice={choice}
         topics={topics}

@@ -1,4 +1,4 @@
-// The open records that an ordered or filtered share group waits for.
+// The open records that a share group waits for.
 import { partitionKey } from "../../api/partitions";
 import { DialogButton } from "../../components/DialogButton";
 import { Card, Name } from "../../components/Layout";
@@ -10,7 +10,7 @@ import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { idOf } from "../messages/record";
 import { SkipDialog } from "./SkipDialog";
-import type { Wait } from "./types";
+import type { Group, Wait } from "./types";
 
 const STATES = {
   available: "Waits for a member",
@@ -43,7 +43,7 @@ function Key(wait: Wait) {
   );
 }
 
-function columnsOf(groupId: string): Column<Wait>[] {
+function columnsOf(group: Group): Column<Wait>[] {
   return [
     { title: "Key", kind: "wide", cell: Key },
     { title: "Partition", minor: true, cell: (wait) => <Name text={placeOf(wait)} /> },
@@ -52,14 +52,15 @@ function columnsOf(groupId: string): Column<Wait>[] {
     { title: "Behind it", kind: "number", cell: ({ behind }) => formatNumber(behind) },
     {
       title: "Actions",
-      minor: true,
       kind: "actions",
       cell: (wait) => (
         <DialogButton
-          needs={["READ", "GROUP", groupId]}
+          needs={["READ", "GROUP", group.id]}
           small
           disabled={wait.state === "dead-letter" && "Repair the dead-letter topic instead."}
-          dialog={(onClose) => <SkipDialog groupId={groupId} record={wait} onClose={onClose} />}
+          dialog={(onClose) => (
+            <SkipDialog group={group} place={wait} offset={wait.offset} onClose={onClose} />
+          )}
         >
           Skip
         </DialogButton>
@@ -68,12 +69,12 @@ function columnsOf(groupId: string): Column<Wait>[] {
   ];
 }
 
-export function Waits({ groupId, waits }: { groupId: string; waits: Wait[] }) {
+export function Waits({ group, waits }: { group: Group; waits: Wait[] }) {
   const full = [...new Set(waits.filter((wait) => wait.window_full).map(placeOf))];
   return (
     <Card
       title="Waiting for"
-      description="The oldest open record of each partition, and the keys with the most records behind them."
+      description="The oldest open record of each partition, and those with the most deliveries or the most records behind them."
     >
       {full.length > 0 && (
         <Notice tone="warn">
@@ -82,7 +83,7 @@ export function Waits({ groupId, waits }: { groupId: string; waits: Wait[] }) {
       )}
       <LongTable
         label="Waiting for"
-        columns={columnsOf(groupId)}
+        columns={columnsOf(group)}
         rows={waits}
         rowKey={(wait) => `${partitionKey(wait)} ${wait.offset}`}
       />

@@ -11,6 +11,8 @@ export interface Sample {
   timeMs: number;
   total: number | null;
   hasMembers: boolean;
+  /** The sum of the committed offsets. */
+  position: number;
   byTopic: Map<string, number>;
 }
 
@@ -21,7 +23,14 @@ function sampleOf(group: Group): Sample {
       byTopic.set(topic, (byTopic.get(topic) ?? 0) + lag);
     }
   }
-  return { timeMs: Date.now(), total: group.lag, hasMembers: group.members.length > 0, byTopic };
+  const position = group.offsets.reduce((sum, { offset }) => sum + (offset ?? 0), 0);
+  return {
+    timeMs: Date.now(),
+    total: group.lag,
+    hasMembers: group.members.length > 0,
+    position,
+    byTopic,
+  };
 }
 
 /** Takes a sample of each new response. */
@@ -47,11 +56,19 @@ export function seriesOf(samples: Sample[]): Series[] {
   ];
 }
 
+/** A reset is no trend, and neither is the time before the members joined or left. */
+function isBreak(before: Sample, after: Sample): boolean {
+  const moved = after.position - before.position;
+  return before.hasMembers !== after.hasMembers || (after.hasMembers ? moved < 0 : moved !== 0);
+}
+
 /** The recent change of the total in records per second; undefined without two samples. */
 export function trendOf(samples: Sample[]): number | undefined {
   const last = samples.at(-1);
-  // A reset of the empty group is no progress of the members that join afterwards.
-  const since = samples.map(({ hasMembers }) => hasMembers).lastIndexOf(!last?.hasMembers) + 1;
+  let since = 0;
+  samples.forEach((sample, index) => {
+    since = isBreak(samples[index - 1] ?? sample, sample) ? index : since;
+  });
   const first = last && samples.slice(since).find(({ timeMs }) => timeMs >= last.timeMs - TREND_MS);
   if (last?.total == null || first?.total == null || last.timeMs <= first.timeMs) {
     return undefined;

@@ -1,16 +1,30 @@
 // The API's responses about groups.
 import type { TopicPartition } from "../../api/partitions";
+import { formatNumber } from "../../lib/format";
 
 export type GroupType = "classic" | "consumer" | "share" | "streams";
 
-export interface GroupSummary {
+export interface TotalLag {
+  lag: number | null;
+  /** The sum of the known partitions, if the lag of another is unknown. */
+  lag_at_least?: number;
+  lag_seconds: number | null;
+}
+
+export function formatLag({ lag, lag_at_least: min }: TotalLag): string {
+  return min === undefined
+    ? formatNumber(lag)
+    : min > 0
+      ? `At least ${formatNumber(min)}`
+      : "Unknown";
+}
+
+export interface GroupSummary extends TotalLag {
   id: string;
   type: GroupType;
   protocol: string | null;
   state: string;
   members: number | null;
-  lag: number | null;
-  lag_seconds: number | null;
 }
 
 export interface Member {
@@ -37,7 +51,7 @@ export interface GroupOffset extends TopicPartition {
   lag_seconds: number | null;
 }
 
-/** An open record of an ordered or filtered share group. */
+/** An open record of a share group. */
 export interface Wait extends TopicPartition {
   offset: number;
   key: string | null;
@@ -72,14 +86,12 @@ export interface Gap {
   by: string | null;
 }
 
-export interface Group {
+export interface Group extends TotalLag {
   id: string;
   type: GroupType;
   state: string;
   assignor: string | null;
   coordinator: number;
-  lag: number | null;
-  lag_seconds: number | null;
   members: Member[];
   offsets: GroupOffset[];
   outcomes?: Outcome[];

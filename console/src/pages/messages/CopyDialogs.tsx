@@ -3,20 +3,23 @@ import { useState } from "preact/hooks";
 import { api } from "../../api/client";
 import type { Page, TopicSummary } from "../../api/types";
 import { FormDialog } from "../../components/Dialog";
-import { Checkbox, TextField } from "../../components/Fields";
+import { Checkbox, Select, TextField } from "../../components/Fields";
 import { Notice } from "../../components/States";
 import { toast } from "../../components/Toasts";
-import { useJob } from "../../lib/job";
 import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import type { RecordDialogProps } from "./ProduceDialog";
-import { placeOf, produce } from "./record";
 import type { Selection } from "./selection";
-import { copyOf, type CopyOptions, copyRecords } from "./transfer";
-import { scopeOf, TransferProgress } from "./TransferProgress";
+import { Copy, type CopyOptions, copyPage } from "./transfer";
+import { nameOf, WriteProgress } from "./TransferProgress";
 
 const SUGGESTIONS = 20;
-const DEFAULTS: CopyOptions = { target: "", keepsPartition: false, keepsTimestamp: false };
+const DEFAULTS: CopyOptions = { target: "", keep_timestamps: false };
+const PLACEMENTS = [
+  { value: "", label: "The same, if both topics have the same count" },
+  { value: "true", label: "The same" },
+  { value: "false", label: "Chosen by the key" },
+];
 
 interface CopyFieldsProps {
   options: CopyOptions;
@@ -37,17 +40,19 @@ function CopyFields({ options, onChange }: CopyFieldsProps) {
         value={options.target}
         onChange={(target) => onChange({ ...options, target })}
       />
-      <Checkbox
-        label="Keep the partition"
-        hint="Otherwise the key chooses it."
-        value={options.keepsPartition}
-        onChange={(keepsPartition) => onChange({ ...options, keepsPartition })}
+      <Select
+        label="Target partition"
+        options={PLACEMENTS}
+        value={String(options.keep_partitions ?? "")}
+        onChange={(text) =>
+          onChange({ ...options, keep_partitions: text ? text === "true" : undefined })
+        }
       />
       <Checkbox
         label="Keep the timestamp"
         hint="The target's retention then counts from the original time."
-        value={options.keepsTimestamp}
-        onChange={(keepsTimestamp) => onChange({ ...options, keepsTimestamp })}
+        value={options.keep_timestamps}
+        onChange={(keep_timestamps) => onChange({ ...options, keep_timestamps })}
       />
     </>
   );
@@ -56,8 +61,18 @@ function CopyFields({ options, onChange }: CopyFieldsProps) {
 export function CopyRecordDialog({ topic, record, onChanged, onClose }: RecordDialogProps) {
   const [options, setOptions] = useState(DEFAULTS);
   const copy = async () => {
-    const receipts = await produce(options.target, [copyOf(record, options)]);
-    toast(`Copied to ${options.target}, ${placeOf(receipts)}.`);
+    const { partition, offset } = record;
+    const query = {
+      partition,
+      offset,
+      until: `${partition}:${offset + 1}`,
+      isolation: "read_uncommitted",
+    };
+    const { copied, rejected, stopped_at } = await copyPage(topic.name, query, options);
+    if (copied === 0) {
+      throw new Error((rejected[0] ?? stopped_at)?.error.message ?? "The record no longer exists.");
+    }
+    toast(`Copied to ${options.target}.`);
     if (options.target === topic.name) {
       onChanged();
     }
@@ -74,27 +89,16 @@ interface CopyAllDialogProps {
   onClose: () => void;
 }
 
-function Copying({ selection, options, onClose }: CopyAllDialogProps & { options: CopyOptions }) {
-  const job = useJob((signal) => copyRecords(selection, options, signal), [selection, options]);
-  return (
-    <TransferProgress title={`Copy to ${options.target}`} job={job} onClose={onClose}>
-      {job.status === "cancelled" && (
-        <Notice>A batch that was in flight may also have been written.</Notice>
-      )}
-    </TransferProgress>
-  );
-}
-
 export function CopyAllDialog({ selection, onClose }: CopyAllDialogProps) {
   const [options, setOptions] = useState(DEFAULTS);
-  const [isStarted, setIsStarted] = useState(false);
-  if (isStarted) {
-    return <Copying selection={selection} options={options} onClose={onClose} />;
+  const [copy, setCopy] = useState<Copy>();
+  if (copy) {
+    return <WriteProgress title={`Copy to ${options.target}`} writer={copy} onClose={onClose} />;
   }
   // The check keeps the form open when the target does not exist.
   const start = async () => {
     await api.get(path`/topics/${options.target}`);
-    setIsStarted(true);
+    setCopy(new Copy(selection, options));
   };
   return (
     <FormDialog
@@ -104,7 +108,7 @@ export function CopyAllDialog({ selection, onClose }: CopyAllDialogProps) {
       onSubmit={start}
       onClose={onClose}
     >
-      <p>This copies {scopeOf(selection)}. Keep the dialog open until it is done.</p>
+      <p>This copies {nameOf(selection)}. Keep the dialog open until it is done.</p>
       <CopyFields options={options} onChange={setOptions} />
       {options.target === selection.topic && (
         <Notice tone="warn">This is the same topic, so it will have these records twice.</Notice>

@@ -2,13 +2,12 @@ import { useState } from "preact/hooks";
 import { Button } from "../../components/Button";
 import { Dialog } from "../../components/Dialog";
 import { Select } from "../../components/Fields";
-import { Notice } from "../../components/States";
 import { download } from "../../lib/download";
 import { formatBytes } from "../../lib/format";
 import { useJob } from "../../lib/job";
 import type { Selection } from "./selection";
-import { type Export, EXPORT_MAX_BYTES, exportRecords } from "./transfer";
-import { scopeOf, TransferProgress } from "./TransferProgress";
+import { type Export, exportRecords, FILE_MAX_BYTES } from "./transfer";
+import { nameOf, TransferProgress } from "./TransferProgress";
 
 const TITLE = "Export records";
 
@@ -56,14 +55,7 @@ function Exporting({ selection, format, onClose }: ExportDialogProps & { format:
           </Button>
         )
       }
-    >
-      {progress?.isCut && (
-        <Notice tone="warn">
-          The file is incomplete: an export ends at {formatBytes(EXPORT_MAX_BYTES)}. Narrow it by
-          partition, time or search.
-        </Notice>
-      )}
-    </TransferProgress>
+    />
   );
 }
 
@@ -87,7 +79,7 @@ export function ExportDialog({ selection, onClose }: ExportDialogProps) {
       }
     >
       <p>
-        This saves {scopeOf(selection)} in a file of up to {formatBytes(EXPORT_MAX_BYTES)}.
+        This saves {nameOf(selection)} in a file of up to {formatBytes(FILE_MAX_BYTES)}.
       </p>
       <Select
         label="Format"

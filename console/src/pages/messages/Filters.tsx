@@ -32,17 +32,21 @@ export function clearSearch(): void {
 
 function startQuery(start: Start): Query {
   const anHourAgo = Math.floor((Date.now() - HOUR_MS) / 1000) * 1000;
-  return { from: start === "newest" ? "" : start, at: start === "time" ? anHourAgo : "" };
+  return { from: start === "newest" ? "" : start, at: start === "time" ? anHourAgo : "", to: "" };
 }
 
-type Draft = Conditions & { at: string };
+type Draft = Conditions & { at: string; to: string };
 
-function draftOf({ conditions, start, at }: Selection): Draft {
-  return {
-    ...conditions,
-    at: start === "time" ? formatLocalTime(at).replace(" ", "T") : String(at),
-  };
+function draftOf({ conditions, start, at, to }: Selection): Draft {
+  const textOf = (position: number) =>
+    start === "time" ? formatLocalTime(position).replace(" ", "T") : String(position);
+  return { ...conditions, at: textOf(at), to: to === undefined ? "" : textOf(to) };
 }
+
+const POSITION_FIELDS = {
+  offset: { type: "number", min: 0 },
+  time: { type: "datetime-local", step: 1, min: "1970-01-02T00:00" },
+} as const;
 
 /** The typed texts. They follow the URL when that changes, as on Back. */
 function useDraft(selection: Selection): [Draft, (part: Partial<Draft>) => void] {
@@ -70,8 +74,9 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
 
   // Every control also applies what has been typed so far.
   const apply = (changes: Query = {}) => {
-    const at = start === "time" ? new Date(draft.at).getTime() || "" : draft.at;
-    select({ ...draft, at: hasPosition ? at : "", ...changes });
+    const positionOf = (text: string) =>
+      start === "time" ? new Date(text).getTime() || "" : hasPosition ? text : "";
+    select({ ...draft, at: positionOf(draft.at), to: positionOf(draft.to), ...changes });
   };
   const field = (name: keyof Draft) => ({
     value: draft[name],
@@ -95,26 +100,24 @@ export function Filters({ topic, selection, onSubmit, actions }: FiltersProps) {
           value={start}
           onChange={(chosen) => apply(startQuery(chosen))}
         />
-        {start === "offset" && (
-          <TextField
-            label="From offset"
-            hideLabel
-            type="number"
-            min={0}
-            required
-            {...field("at")}
-          />
-        )}
-        {start === "time" && (
-          <TextField
-            label="From time"
-            hideLabel
-            type="datetime-local"
-            step={1}
-            min="1970-01-02T00:00"
-            required
-            {...field("at")}
-          />
+        {hasPosition && (
+          <>
+            <TextField
+              label={`From ${start}`}
+              hideLabel
+              required
+              {...POSITION_FIELDS[start]}
+              {...field("at")}
+            />
+            <span class="muted">up to</span>
+            <TextField
+              label={`Before ${start}`}
+              hideLabel
+              placeholder="The end"
+              {...POSITION_FIELDS[start]}
+              {...field("to")}
+            />
+          </>
         )}
         {start === "time" && (
           <span class="muted">{formatZone(new Date(draft.at).getTime() || undefined)}</span>

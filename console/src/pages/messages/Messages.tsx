@@ -3,13 +3,14 @@ import "./messages.css";
 import { useMemo, useState } from "preact/hooks";
 import type { Topic } from "../../api/types";
 import { Button } from "../../components/Button";
-import { Notice } from "../../components/States";
-import { formatCount } from "../../lib/format";
+import { DialogButton } from "../../components/DialogButton";
 import { useRoute } from "../../lib/router";
+import { whyForbidden } from "../topics/marks";
 import { CopyAllDialog } from "./CopyDialogs";
 import { ExportDialog } from "./ExportDialog";
 import { Filters } from "./Filters";
 import { HeldRecords } from "./HeldRecords";
+import { ImportDialog } from "./ImportDialog";
 import { RecordPanel } from "./RecordPanel";
 import { LiveResults, PagedResults } from "./Results";
 import { type Selection, selectionOf } from "./selection";
@@ -56,6 +57,25 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
             >
               Export
             </Button>
+            {!topic.internal && (
+              <DialogButton
+                kind="ghost"
+                icon="plus"
+                needs={["WRITE", "TOPIC", topic.name]}
+                disabled={whyForbidden(topic, "WRITE")}
+                dialog={(close) => (
+                  <ImportDialog
+                    topic={topic.name}
+                    onClose={() => {
+                      close();
+                      onChanged();
+                    }}
+                  />
+                )}
+              >
+                Import
+              </DialogButton>
+            )}
             <Button
               kind="ghost"
               icon="send"
@@ -68,18 +88,13 @@ export function Messages({ topic, revision, onChanged }: MessagesProps) {
           </div>
         }
       />
-      {topic.offline > 0 && (
-        <Notice tone="warn">
-          The records of {formatCount(topic.offline, "offline partition")} are left out.
-        </Notice>
-      )}
       <HeldRecords selection={selection} revision={revision} />
       <div class="results">
         <Results
-          hasOffsets={Boolean(topic.records)}
+          topic={topic}
+          onChanged={onChanged}
           selection={selection}
-          // A tail sees new records by itself, but not new partitions.
-          revision={isLive ? topic.partition_count : revision}
+          revision={revision}
           panel={(listed) =>
             id && (
               <RecordPanel key={id} id={id} topic={topic} listed={listed} onChanged={onChanged} />

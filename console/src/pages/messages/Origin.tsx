@@ -1,4 +1,5 @@
 // Where a dead letter failed, and the buttons that replay it or its whole topic.
+import { Badge } from "../../components/Badge";
 import { DialogButton } from "../../components/DialogButton";
 import { Facts, Name } from "../../components/Layout";
 import { TopicLink } from "../../components/links";
@@ -9,13 +10,26 @@ import { ReplayDialog } from "../groups/ReplayDialog";
 import { idOf, type StoredRecord } from "./record";
 import { withVisibleControls } from "./render";
 
-function ReplayButton({ topic, record }: { topic: string; record?: string }) {
+interface ReplayProps {
+  topic: string;
+  onDone: () => void;
+}
+
+export function ReplayedMark({ record: { origin } }: { record: StoredRecord }) {
+  return origin?.replayed ? (
+    <>
+      <Badge tone="good">Replayed</Badge>{" "}
+    </>
+  ) : null;
+}
+
+function ReplayButton({ record, ...props }: ReplayProps & { record?: string }) {
   return (
     <DialogButton
       needs={["WRITE", "TOPIC"]}
       small
       icon="play"
-      dialog={(close) => <ReplayDialog topic={topic} record={record} onClose={close} />}
+      dialog={(close) => <ReplayDialog {...props} record={record} onClose={close} />}
     >
       {record === undefined ? "Replay dead letters" : "Replay"}
     </DialogButton>
@@ -23,13 +37,13 @@ function ReplayButton({ topic, record }: { topic: string; record?: string }) {
 }
 
 /** Offers a replay of the topic if one of the listed records is a dead letter. */
-export function ReplayNotice({ topic, records }: { topic: string; records: StoredRecord[] }) {
+export function ReplayNotice({ records, ...props }: ReplayProps & { records: StoredRecord[] }) {
   return records.some(({ origin }) => origin) ? (
-    <Notice action={<ReplayButton topic={topic} />}>This topic has dead letters.</Notice>
+    <Notice action={<ReplayButton {...props} />}>This topic has dead letters.</Notice>
   ) : null;
 }
 
-export function Origin({ topic, record }: { topic: string; record: StoredRecord }) {
+export function Origin({ record, ...props }: ReplayProps & { record: StoredRecord }) {
   if (!record.origin) {
     return null;
   }
@@ -46,8 +60,9 @@ export function Origin({ topic, record }: { topic: string; record: StoredRecord 
     <section class="record-part" aria-label="Dead letter">
       <header class="row">
         <h3>Dead letter</h3>
+        <ReplayedMark record={record} />
         <div class="push">
-          <ReplayButton topic={topic} record={idOf(record)} />
+          <ReplayButton {...props} record={idOf(record)} />
         </div>
       </header>
       <Facts

@@ -85,9 +85,7 @@ export function PayloadView({ part, payload: stored, decoded, guess, fileName }:
             small
             icon="download"
             label={`Download the ${part}`}
-            onClick={() =>
-              download(`${fileName}.${part}`, [guess ? bytesOf(stored) : content.bytes])
-            }
+            onClick={() => download(`${fileName}.${part}`, [bytesOf(stored)])}
           />
         </div>
       </header>

@@ -8,7 +8,8 @@ import { type Pair, PairsField } from "../../components/PairsField";
 import { PartitionSelect } from "../../components/PartitionSelect";
 import { Notice } from "../../components/States";
 import { toast } from "../../components/Toasts";
-import { type KeyValue, payloadOf, placeOf, produce, type StoredRecord } from "./record";
+import { toBase64, utf8 } from "../../lib/bytes";
+import { type KeyValue, payloadOf, produce, type StoredRecord } from "./record";
 import { previewOf } from "./render";
 
 const FORMATS = [
@@ -27,13 +28,31 @@ export interface RecordDialogProps {
   onClose: () => void;
 }
 
-/** Whether the form's one-line fields can hold the record's key and headers unchanged. */
-export function isEditable({ key, headers }: StoredRecord): boolean {
-  const fits = (text: KeyValue["key"]) => typeof text === "string" && !/[\r\n]/.test(text);
-  return (
-    (key === null || (key !== "" && fits(key))) &&
-    headers.every((one) => fits(one.key) && fits(one.value))
-  );
+const isOneLine = (text: KeyValue["key"]) => typeof text === "string" && !/\p{Cc}/u.test(text);
+
+/** Whether the form's one-line fields can hold the record's headers unchanged. */
+export function isEditable({ headers }: StoredRecord): boolean {
+  return headers.every((one) => isOneLine(one.key) && isOneLine(one.value));
+}
+
+/** How the form shows a value. A text area has only one kind of line break. */
+function draftOf(record: StoredRecord | undefined): {
+  format: Format;
+  text: string;
+  lineBreak?: string;
+} {
+  const { value = "", value_base64, value_decoded } = record ?? {};
+  if (value_decoded?.schema_id !== undefined && value_decoded.json !== undefined) {
+    return { format: "schema", text: value_decoded.json };
+  }
+  if (value === null) {
+    return { format: "tombstone", text: "" };
+  }
+  const lineBreak = value.includes("\r\n") ? "\r\n" : "\n";
+  const lines = value.split(lineBreak);
+  return value_base64 === undefined && lines.every((line) => isOneLine(line.replaceAll("\t", "")))
+    ? { format: "text", text: lines.join("\n"), lineBreak }
+    : { format: "base64", text: value_base64 ?? toBase64(utf8(value)) };
 }
 
 /** JSON is checked but sent as it was typed, so that its numbers stay exact. */
@@ -55,31 +74,32 @@ export function ProduceDialog(
   props: Omit<RecordDialogProps, "record"> & { record?: StoredRecord },
 ) {
   const { topic, record, onChanged, onClose } = props;
-  const [key, setKey] = useState(record?.key ?? "");
+  const [original] = useState(() => draftOf(record));
+  const keepsKey = record && record.key !== null && (record.key === "" || !isOneLine(record.key));
+  const [key, setKey] = useState(keepsKey ? "" : (record?.key ?? ""));
   const [partition, setPartition] = useState(String(record?.partition ?? ""));
-  const [value, setValue] = useState(record?.value ?? record?.value_base64 ?? "");
-  const [format, setFormat] = useState<Format>(
-    record?.value === null ? "tombstone" : record?.value_base64 ? "base64" : "text",
-  );
+  const [value, setValue] = useState(original.text);
+  const [format, setFormat] = useState(original.format);
   const [subject, setSubject] = useState(`${topic.name}-value`);
   const [headers, setHeaders] = useState<Pair[]>(
     record?.headers.map((one) => ({ key: one.key ?? "", value: one.value ?? "" })) ?? [],
   );
 
   const send = async () => {
-    const receipts = await produce(
+    const keepsValue = record && format === original.format && value === original.text;
+    const place = await produce(
       topic.name,
-      [
-        {
-          key: key === "" ? null : key,
-          partition: partition === "" ? undefined : Number(partition),
-          headers,
-          ...valueOf(format, value),
-        },
-      ],
-      format === "schema" ? subject : undefined,
+      {
+        ...(keepsKey ? { key: record.key, key_base64: record.key_base64 } : { key: key || null }),
+        partition: partition === "" ? undefined : Number(partition),
+        headers,
+        ...(keepsValue
+          ? { value: record.value, value_base64: record.value_base64 }
+          : valueOf(format, value.replaceAll("\n", original.lineBreak ?? "\n"))),
+      },
+      format === "schema" && !keepsValue ? subject : undefined,
     );
-    toast(`Produced to ${placeOf(receipts)}.`);
+    toast(`Produced to ${place}.`);
     onChanged();
   };
 
@@ -94,14 +114,15 @@ export function ProduceDialog(
       <div class="field-row">
         <TextField
           label="Key"
-          placeholder="No key"
+          placeholder={keepsKey ? "The bytes of the original" : "No key"}
+          disabled={keepsKey}
           required={format === "tombstone"}
           value={key}
           onChange={setKey}
         />
         <PartitionSelect
           topic={topic}
-          anyLabel="Chosen by the key"
+          anyLabel={format === "tombstone" ? "Wherever the key is" : "Chosen by the key"}
           value={partition}
           onChange={setPartition}
         />
@@ -134,8 +155,8 @@ export function ProduceDialog(
 export function TombstoneDialog({ topic, record, onChanged, onClose }: RecordDialogProps) {
   const { key, key_base64, partition } = record;
   const send = async () => {
-    const receipts = await produce(topic.name, [{ key, key_base64, partition, value: null }]);
-    toast(`Produced a tombstone to ${placeOf(receipts)}.`);
+    const place = await produce(topic.name, { key, key_base64, partition, value: null });
+    toast(`Produced a tombstone to ${place}.`);
     onChanged();
   };
   return (

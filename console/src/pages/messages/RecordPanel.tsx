@@ -12,6 +12,7 @@ import { useKeys } from "../../lib/keys";
 import { useLoad } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href, setQuery } from "../../lib/router";
+import { whyForbidden } from "../topics/marks";
 import { Consumers } from "./Consumers";
 import { CopyRecordDialog } from "./CopyDialogs";
 import { guessOf } from "./guess";
@@ -27,7 +28,14 @@ const HEADERS_SHOWN_MAX = 200;
 
 async function fetchRecord(topic: string, id: string, signal: AbortSignal): Promise<StoredRecord> {
   const [partition, offset] = id.split(":");
-  const query = { partition, offset, limit: 1, decode: true, isolation: "read_uncommitted" };
+  const query = {
+    partition,
+    offset,
+    limit: 1,
+    decode: true,
+    replayed: true,
+    isolation: "read_uncommitted",
+  };
   const [record] = (await api.get<ReadResult>(recordsPath(topic), query, signal)).items;
   if (!record || idOf(record) !== id) {
     throw new ApiError(404, "NOT_FOUND", "It may have been deleted or compacted away.");
@@ -116,7 +124,10 @@ function Details({ topic, record, onChanged }: DetailsProps) {
           needs={["WRITE", "TOPIC", topic.name]}
           small
           icon="edit"
-          disabled={!isEditable(record) && "The form cannot hold this record's key or headers."}
+          disabled={
+            whyForbidden(topic, "WRITE") ??
+            (!isEditable(record) && "The form cannot hold this record's headers.")
+          }
           dialog={(close) => <ProduceDialog {...shared} onClose={close} />}
         >
           Edit as new
@@ -133,7 +144,9 @@ function Details({ topic, record, onChanged }: DetailsProps) {
           needs={["WRITE", "TOPIC", topic.name]}
           small
           icon="trash"
-          disabled={record.key === null && "A tombstone needs a key."}
+          disabled={
+            whyForbidden(topic, "WRITE") ?? (record.key === null && "A tombstone needs a key.")
+          }
           dialog={(close) => <TombstoneDialog {...shared} onClose={close} />}
         >
           Tombstone
@@ -153,7 +166,7 @@ function Details({ topic, record, onChanged }: DetailsProps) {
             ],
           ]}
         />
-        <Origin topic={topic.name} record={record} />
+        <Origin topic={topic.name} record={record} onDone={onChanged} />
         <Part topic={topic.name} record={record} part="key" />
         <Part topic={topic.name} record={record} part="value" />
         <Headers headers={record.headers} />
@@ -173,7 +186,8 @@ interface RecordPanelProps extends Omit<DetailsProps, "record"> {
 /** Give it `id` as its key. */
 export function RecordPanel({ topic, id, listed, onChanged }: RecordPanelProps) {
   const { name } = topic;
-  const [known] = useState(() => listed.find((record) => idOf(record) === id));
+  const current = listed.find((record) => idOf(record) === id);
+  const [known] = useState(current);
   const load = useLoad(async (signal) => known ?? fetchRecord(name, id, signal), [known, name, id]);
   const close = () => {
     document.getElementById(`record-${id}`)?.focus();
@@ -197,7 +211,7 @@ export function RecordPanel({ topic, id, listed, onChanged }: RecordPanelProps) 
         <Button kind="ghost" small icon="close" label="Close the record" onClick={close} />
       </header>
       <Loaded
-        load={{ ...load, data: known ?? load.data }}
+        load={{ ...load, data: current ?? known ?? load.data }}
         what="this record"
         needs="Read on the topic"
       >

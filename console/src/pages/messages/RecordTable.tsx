@@ -9,6 +9,7 @@ import { href, setQuery, useQueryState, useRoute } from "../../lib/router";
 import { formatName } from "../schemas/registry";
 import { type Fields, fieldsOf, pathsOf } from "./fields";
 import { guessOf } from "./guess";
+import { ReplayedMark } from "./Origin";
 import { idOf, payloadOf, type StoredRecord } from "./record";
 import { previewOf } from "./render";
 
@@ -148,6 +149,7 @@ export function RecordTable({ records }: { records: StoredRecord[] }) {
                   );
                 })}
                 <td class="wide">
+                  <ReplayedMark record={record} />
                   <Preview pair={record} part="value" />
                 </td>
               </tr>

@@ -1,15 +1,16 @@
 // The two ways to list records: page by page, and live.
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
+import type { Topic } from "../../api/types";
 import { Badge } from "../../components/Badge";
 import { Button } from "../../components/Button";
 import { Card } from "../../components/Layout";
 import { Pager } from "../../components/Pager";
 import { Progress } from "../../components/Progress";
-import { Empty, Failure, Loading, Notice } from "../../components/States";
+import { Empty, Failure, ListNotice, Loading, Notice } from "../../components/States";
 import { formatBytes, formatCount, formatNumber } from "../../lib/format";
 import { type Job, useJob } from "../../lib/job";
-import { useRoute } from "../../lib/router";
+import { href, setQuery, useRoute } from "../../lib/router";
 import { useTrail } from "../../lib/trail";
 import { clearSearch } from "./Filters";
 import { ReplayNotice } from "./Origin";
@@ -19,12 +20,14 @@ import { RecordTable } from "./RecordTable";
 import type { Selection } from "./selection";
 import { follow, type Tail, TAIL_KEPT } from "./tail";
 
+const OMISSIONS_SHOWN = 10;
+
 interface ResultsProps {
   selection: Selection;
   /** The reading starts again when this changes. */
   revision: number;
-  /** The topic's record count is not 0. */
-  hasOffsets: boolean;
+  topic: Topic;
+  onChanged: () => void;
   /** Renders the panel of the open record. */
   panel: (listed: StoredRecord[]) => ComponentChildren;
 }
@@ -35,13 +38,13 @@ function ReadFailure({ job: { error, restart } }: { job: Job<unknown> }) {
   ) : null;
 }
 
-function LeftOut({ messages = [] }: { messages: string[] | undefined }) {
-  return messages.length === 0 ? null : (
-    <Notice tone="warn">
-      <strong>{formatCount(messages.length, "record is", "records are")} left out.</strong>{" "}
-      {messages.at(-1)}
-    </Notice>
-  );
+export function LeftOut({ omissions = [] }: { omissions: string[] | undefined }) {
+  const more = omissions.length - OMISSIONS_SHOWN;
+  const items = [
+    ...omissions.slice(0, OMISSIONS_SHOWN),
+    ...(more > 0 ? [`And ${more} more.`] : []),
+  ];
+  return <ListNotice tone="warn" title="Left out:" items={items} />;
 }
 
 function SearchStatus({ job: { status, progress, cancel } }: { job: Job<RecordPage> }) {
@@ -71,12 +74,13 @@ function SearchStatus({ job: { status, progress, cancel } }: { job: Job<RecordPa
 
 function NoRecords({
   selection,
-  hasOffsets,
-  isCancelled,
-}: Pick<ResultsProps, "selection" | "hasOffsets"> & { isCancelled: boolean }) {
+  topic,
+  isPartial,
+}: Pick<ResultsProps, "selection" | "topic"> & { isPartial: boolean }) {
+  const hasOffsets = topic.records !== 0;
   if (selection.isSearch) {
     return (
-      <Empty icon="search" title={isCancelled ? "No matches so far" : "No matching records"}>
+      <Empty icon="search" title={isPartial ? "No matches so far" : "No matching records"}>
         A record must meet all conditions.
         {!selection.ignoresCase && " Case matters, unless you press Aa."}
       </Empty>
@@ -85,7 +89,9 @@ function NoRecords({
   return (
     <Empty title={hasOffsets ? "No records to show" : "No records"}>
       {selection.start === "offset" || selection.start === "time"
-        ? `There are none from this ${selection.start} on.`
+        ? selection.to === undefined
+          ? `There are none from this ${selection.start} on.`
+          : "There are none in this range."
         : hasOffsets
           ? "The count above covers all partitions, open and aborted transactions, their markers, and compacted records."
           : "Produce a record, or choose Live to wait for one."}
@@ -93,7 +99,7 @@ function NoRecords({
   );
 }
 
-export function PagedResults({ selection, hasOffsets, revision, panel }: ResultsProps) {
+export function PagedResults({ selection, topic, revision, onChanged, panel }: ResultsProps) {
   const { cursor = "" } = useRoute().query;
   const job = useJob(
     (signal) => readPage(selection, cursor, signal),
@@ -109,13 +115,17 @@ export function PagedResults({ selection, hasOffsets, revision, panel }: Results
   shown.current = page;
   const records = page?.records ?? [];
   const next = isRunning ? undefined : page?.next;
+  const older = page?.older;
+  const goBack =
+    trail.back ??
+    (older === undefined ? undefined : () => setQuery({ from: "", at: "", to: "", cursor: older }));
   const [back, forward] = selection.start === "newest" ? ["Newer", "Older"] : ["Older", "Newer"];
   return (
     <>
       <Card>
         {selection.isSearch && <SearchStatus job={job} />}
-        <LeftOut messages={page?.tooLarge} />
-        <ReplayNotice topic={selection.topic} records={records} />
+        <LeftOut omissions={page?.omissions} />
+        <ReplayNotice topic={selection.topic} records={records} onDone={onChanged} />
         {records.length > 0 && (
           <div aria-busy={isStale}>
             <RecordTable records={records} />
@@ -124,17 +134,17 @@ export function PagedResults({ selection, hasOffsets, revision, panel }: Results
         {records.length === 0 && isRunning && <Loading />}
         {records.length === 0 && !isRunning && !job.error && (
           <NoRecords
-            hasOffsets={hasOffsets}
+            topic={topic}
             selection={selection}
-            isCancelled={job.status === "cancelled"}
+            isPartial={job.status === "cancelled" || Boolean(page?.omissions.length)}
           />
         )}
         <ReadFailure job={job} />
-        {!isRunning && !job.error && (records.length > 0 || (next ?? trail.back) !== undefined) && (
+        {!isRunning && !job.error && (records.length > 0 || (next ?? goBack) !== undefined) && (
           <Pager
-            previousLabel={trail.knowsPrevious ? back : "First page"}
+            previousLabel={trail.knowsPrevious || !trail.back ? back : "First page"}
             nextLabel={job.status === "cancelled" ? "Continue" : forward}
-            onPrevious={trail.back}
+            onPrevious={goBack}
             onNext={
               next === undefined
                 ? undefined
@@ -153,11 +163,28 @@ export function PagedResults({ selection, hasOffsets, revision, panel }: Results
   );
 }
 
-export function LiveResults({ selection, revision, panel }: ResultsProps) {
-  const job = useJob((signal) => follow(selection, signal), [selection], revision);
+/** Links to the records that have arrived since the start or the last pause, if some are not listed. */
+function Unlisted({ tail, pause }: { tail: Tail; pause: Tail | undefined }) {
+  const { path, query } = useRoute();
+  const since = pause?.start === tail.start ? pause : undefined;
+  const count = tail.received + tail.skipped - (since ? since.received + since.skipped : 0);
+  const target = href(path, { ...query, from: "oldest", cursor: since?.cursor ?? tail.start });
+  return count <= tail.records.length ? null : (
+    <Notice action={<a href={target}>Show all</a>}>
+      {formatCount(count - tail.records.length, "older record")} since{" "}
+      {since ? "the pause" : "the start"} did not fit in this list.
+    </Notice>
+  );
+}
+
+export function LiveResults({ selection, topic, panel }: ResultsProps) {
+  const latest = useRef(topic);
+  latest.current = topic;
+  const job = useJob((signal) => follow(selection, latest, signal), [selection]);
   // The tail goes on while the view is paused.
-  const [paused, setPaused] = useState<{ selection: Selection; tail: Tail }>();
-  const isPaused = paused?.selection === selection;
+  const [lastPause, setPause] = useState<{ selection: Selection; tail: Tail; isOn: boolean }>();
+  const paused = lastPause?.selection === selection ? lastPause : undefined;
+  const isPaused = paused?.isOn === true;
   const tail = job.progress;
   const records = (isPaused ? paused.tail : tail)?.records ?? [];
   return (
@@ -180,7 +207,9 @@ export function LiveResults({ selection, revision, panel }: ResultsProps) {
               <Button
                 small
                 icon={isPaused ? "play" : "pause"}
-                onClick={() => setPaused(isPaused ? undefined : { selection, tail })}
+                onClick={() =>
+                  setPause(isPaused ? { ...paused, isOn: false } : { selection, tail, isOn: true })
+                }
               >
                 {isPaused ? "Resume" : "Pause"}
               </Button>
@@ -188,7 +217,11 @@ export function LiveResults({ selection, revision, panel }: ResultsProps) {
           </div>
         )}
         {tail?.error && <Notice tone="warn">{tail.error.message} Trying again.</Notice>}
-        <LeftOut messages={tail?.tooLarge} />
+        {tail?.isRecreated && (
+          <Notice tone="warn">The topic was created again. These are its new records.</Notice>
+        )}
+        {tail && !isPaused && <Unlisted tail={tail} pause={paused?.tail} />}
+        <LeftOut omissions={tail?.omissions} />
         <ReadFailure job={job} />
         {records.length > 0 && <RecordTable records={records} />}
         {records.length === 0 && tail && !job.error && (

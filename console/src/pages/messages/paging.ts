@@ -2,11 +2,13 @@
 import { BackwardLane, ForwardLane, type Lane, PAGE_SIZE } from "./lane";
 import {
   advance,
+  cursorOf,
+  omissionsOf,
   parseCursor,
   PARTITIONS_PER_READ,
   type Range,
-  rangesOf,
   readOrSkip,
+  scopeOf,
 } from "./reading";
 import type { StoredRecord } from "./record";
 import type { Selection } from "./selection";
@@ -18,13 +20,15 @@ export interface RecordPage {
   records: StoredRecord[];
   /** The cursor of the following page, if there may be one. */
   next: string | undefined;
+  /** The cursor of the records before the selection's start, if there are any. */
+  older: string | undefined;
   /** How much of the partitions has been searched, from 0 to 1. */
   fraction: number;
   /** Counted by offsets, so it includes gaps such as those of compaction. */
   scannedRecords: number;
   scannedBytes: number;
-  /** The API's messages about the records that are left out. */
-  tooLarge: string[];
+  /** A sentence for each kind of record that is left out. */
+  omissions: string[];
 }
 
 interface Head {
@@ -72,7 +76,8 @@ export async function* readPage(
   cursor: string,
   signal: AbortSignal,
 ): AsyncGenerator<RecordPage> {
-  const lanes = lanesOf(await rangesOf(selection, signal), selection, cursor);
+  const scope = await scopeOf(selection, signal);
+  const lanes = lanesOf(scope.ranges, selection, cursor);
   const unread = () => lanes.reduce((sum, lane) => sum + lane.unread, 0);
   const total = unread();
   let scannedBytes = 0;
@@ -86,10 +91,11 @@ export async function* readPage(
     yield {
       records,
       next: hasMore ? next.join() : undefined,
+      older: scope.hasOlder ? cursorOf(scope.ranges) : undefined,
       fraction,
       scannedRecords,
       scannedBytes,
-      tooLarge: [...tooLarge],
+      omissions: [...omissionsOf(scope), ...tooLarge],
     };
 
     // A lane whose matches are all on the page may have more that belong there.
@@ -107,6 +113,7 @@ export async function* readPage(
       lane.accept(result.items.filter(({ partition }) => partition === lane.partition));
     }
     scannedBytes += result.scanned_bytes;
+    scope.undecoded += result.undecoded;
     if (result.tooLarge !== undefined) {
       tooLarge.add(result.tooLarge);
     }

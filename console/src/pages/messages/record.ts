@@ -1,5 +1,5 @@
 // Records as the API gives and takes them.
-import { api } from "../../api/client";
+import { json } from "../../api/client";
 import { fromBase64, utf8 } from "../../lib/bytes";
 import { path } from "../../lib/query";
 
@@ -13,7 +13,6 @@ export interface KeyValue {
 
 export interface NewRecord extends KeyValue {
   partition?: number;
-  timestamp?: number;
   headers?: KeyValue[];
 }
 
@@ -32,6 +31,8 @@ export interface Origin {
   offset: number | null;
   group: string | null;
   reason: string | null;
+  /** Null if it is unknown. */
+  replayed?: boolean | null;
 }
 
 export interface StoredRecord extends KeyValue {
@@ -70,21 +71,27 @@ export interface Receipt {
   error?: { message: string };
 }
 
-/** Returns a receipt for each record. Some may carry an error; if all would, this throws. */
+/** Writes one record, and says where. A tombstone without a partition goes where its key is. */
 export async function produce(
   topic: string,
-  records: NewRecord[],
+  record: NewRecord,
   valueSubject?: string,
-): Promise<Receipt[]> {
-  const target = path`/topics/${topic}/records`;
-  return (await api.post<{ items: Receipt[] }>(target, { records, value_subject: valueSubject }))
-    .items;
-}
-
-/** Says where a single record was written. */
-export function placeOf([receipt]: Receipt[]): string {
-  if (receipt?.offset === null) {
-    return `partition ${receipt.partition}, where it gets its offset when it is due`;
-  }
-  return receipt ? `partition ${receipt.partition} at offset ${receipt.offset}` : "";
+): Promise<string> {
+  const find_keys = record.value === null && record.partition === undefined;
+  const body = { records: [record], value_subject: valueSubject, find_keys };
+  const options = { body, doubt: "The record may have been written." };
+  const { items } = await json<{ items: Receipt[] }>(
+    "POST",
+    path`/topics/${topic}/records`,
+    options,
+  );
+  const places = items.map(({ partition, offset, error }) => {
+    if (error) {
+      throw new Error(`Partition ${partition}: ${error.message}`);
+    }
+    return offset === null
+      ? `partition ${partition}, where it gets its offset when it is due`
+      : `partition ${partition} at offset ${offset}`;
+  });
+  return places.join(" and ");
 }

@@ -23,11 +23,15 @@ export interface Selection {
   start: Start;
   /** The offset or the timestamp to start at. */
   at: number;
+  /** The offset or the timestamp to end before. */
+  to?: number;
   conditions: Conditions;
   isSearch: boolean;
   uncommitted: boolean;
   ignoresCase: boolean;
 }
+
+const numberOf = (text = "") => (/^\d{1,15}$/.test(text) ? Number(text) : undefined);
 
 export function selectionOf(topic: string, query: Route["query"]): Selection {
   const entries = CONDITIONS.map((name) => [name, query[name] ?? ""] as const);
@@ -35,7 +39,8 @@ export function selectionOf(topic: string, query: Route["query"]): Selection {
     topic,
     partition: query.partition ?? "",
     start: STARTS.find((start) => start === query.from) ?? "newest",
-    at: /^\d{1,15}$/.test(query.at ?? "") ? Number(query.at) : 0,
+    at: numberOf(query.at) ?? 0,
+    to: query.from === "offset" || query.from === "time" ? numberOf(query.to) : undefined,
     conditions: Object.fromEntries(entries) as Conditions,
     isSearch: entries.some(([, text]) => text !== ""),
     uncommitted: query.uncommitted === "true",

@@ -1,29 +1,39 @@
 // Export and copy: both sweep over the selected records, oldest first within each partition.
-import { request } from "../../api/client";
-import { utf8 } from "../../lib/bytes";
+import { json, request } from "../../api/client";
 import { formatBytes, formatCount } from "../../lib/format";
-import { queryOf, rangesOf, read, recordsPath, sweep, withinQuota } from "./reading";
-import { type NewRecord, produce, type StoredRecord } from "./record";
+import { path, type Query } from "../../lib/query";
+import {
+  type Advance,
+  omissionsOf,
+  queryOf,
+  recordsPath,
+  type Scope,
+  scopeOf,
+  sweep,
+  withinQuota,
+} from "./reading";
 import type { Selection } from "./selection";
 
-/** The file is put together in the browser. */
-export const EXPORT_MAX_BYTES = 256 * 1024 * 1024;
+/** The browser holds the whole file of an export or an import. */
+export const FILE_MAX_BYTES = 256 * 1024 * 1024;
+export const WRITE_DOUBT = "Some records may have been written, and Continue would repeat them.";
 
 const EXPORT_LIMIT = 10_000;
-const COPY_LIMIT = 1000;
-/** Below both the API's limit for a body and the default max.message.bytes. */
-const BATCH_MAX_BYTES = 512 * 1024;
 const CSV_HEADER_MAX_BYTES = 1024;
+/** Without it, a spreadsheet reads the file in the system's legacy encoding. */
+const BYTE_ORDER_MARK = "\uFEFF";
 
 export interface Transfer {
   fraction: number;
   summary: string;
+  /** A sentence for each kind of record that is left out. */
+  omissions: string[];
+  /** Where a transfer that can go on has stopped. */
+  place?: string;
 }
 
 export interface Export extends Transfer {
-  parts: Blob[];
-  /** The size limit has ended the export. */
-  isCut: boolean;
+  parts: BlobPart[];
 }
 
 async function withoutFirstLine(csv: Blob): Promise<Blob> {
@@ -35,26 +45,32 @@ export async function* exportRecords(
   format: "jsonl" | "csv",
   signal: AbortSignal,
 ): AsyncGenerator<Export> {
-  const parts: Blob[] = [];
+  const scope = await scopeOf(selection, signal);
+  const parts: BlobPart[] = format === "csv" ? [BYTE_ORDER_MARK] : [];
   let bytes = 0;
-  const steps = sweep(await rangesOf(selection, signal), async (ranges) => {
+  const steps = sweep(scope, async (ranges) => {
     const query = { ...queryOf(selection, ranges), format, limit: EXPORT_LIMIT };
     const response = await withinQuota(
       () => request("GET", recordsPath(selection.topic), { query, signal }),
       signal,
     );
     const body = await response.blob();
-    const part = format === "csv" && parts.length > 0 ? await withoutFirstLine(body) : body;
+    const part = format === "csv" && bytes > 0 ? await withoutFirstLine(body) : body;
+    const count = (name: string) => Number(response.headers.get(`Ottla-${name}`));
     parts.push(part);
     bytes += part.size;
     return {
       next: response.headers.get("Ottla-Next-Cursor") ?? "",
-      remaining: Number(response.headers.get("Ottla-Remaining")),
+      remaining: count("Remaining"),
+      behind_transaction: count("Behind-Transaction"),
+      undecoded: count("Undecoded"),
     };
   });
   for await (const fraction of steps) {
-    const isCut = bytes >= EXPORT_MAX_BYTES && fraction < 1;
-    yield { fraction, summary: `${formatBytes(bytes)} exported`, parts: [...parts], isCut };
+    const isCut = bytes >= FILE_MAX_BYTES && fraction < 1;
+    const cut = `All after the first ${formatBytes(FILE_MAX_BYTES)}. Narrow the export by partition, time or search.`;
+    const omissions = [...omissionsOf(scope), ...(isCut ? [cut] : [])];
+    yield { fraction, summary: `${formatBytes(bytes)} exported`, omissions, parts: [...parts] };
     if (isCut) {
       return;
     }
@@ -63,58 +79,68 @@ export async function* exportRecords(
 
 export interface CopyOptions {
   target: string;
-  keepsPartition: boolean;
-  keepsTimestamp: boolean;
+  /** Without it, they are kept if both topics have the same count. */
+  keep_partitions?: boolean;
+  keep_timestamps: boolean;
 }
 
-export function copyOf(record: StoredRecord, options: CopyOptions): NewRecord {
-  const { key, key_base64, value, value_base64, headers } = record;
-  const partition = options.keepsPartition ? record.partition : undefined;
-  const timestamp = options.keepsTimestamp ? record.timestamp : undefined;
-  return { key, key_base64, value, value_base64, headers, partition, timestamp };
+interface Failed {
+  partition: number;
+  offset: number;
+  error: { message: string };
 }
 
-function* inBatches(records: NewRecord[]): Generator<NewRecord[]> {
-  let batch: NewRecord[] = [];
-  let bytes = 0;
-  for (const record of records) {
-    const size = utf8(JSON.stringify(record)).length;
-    if (batch.length > 0 && bytes + size > BATCH_MAX_BYTES) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-    }
-    batch.push(record);
-    bytes += size;
-  }
-  if (batch.length > 0) {
-    yield batch;
-  }
+interface Copied extends Advance {
+  copied: number;
+  rejected_count: number;
+  rejected: Failed[];
+  stopped_at: Failed | null;
 }
 
-export async function* copyRecords(
-  selection: Selection,
-  options: CopyOptions,
-  signal: AbortSignal,
-): AsyncGenerator<Transfer> {
-  let records: StoredRecord[] = [];
-  let copied = 0;
-  const steps = sweep(await rangesOf(selection, signal), async (ranges) => {
-    const result = await read(selection, ranges, COPY_LIMIT, signal);
-    records = result.items;
-    return result;
-  });
-  for await (const fraction of steps) {
-    const progress = () => ({ fraction, summary: `${formatCount(copied, "record")} copied` });
-    for (const batch of inBatches(records.map((record) => copyOf(record, options)))) {
-      const receipts = await withinQuota(() => produce(options.target, batch), signal);
-      const errors = receipts.flatMap(({ error }) => error ?? []);
-      copied += batch.length - errors.length;
-      yield progress();
-      if (errors[0]) {
-        throw new Error(errors[0].message);
+/** No signal ends it, because the result says what was written. */
+export function copyPage(topic: string, query: Query, body: CopyOptions): Promise<Copied> {
+  return json("POST", path`/topics/${topic}/copy`, { query, body, doubt: WRITE_DOUBT });
+}
+
+/** A copy that can stop, and go on at the same place. */
+export class Copy {
+  private scope?: Scope;
+  private copied = 0;
+  private rejectedCount = 0;
+  private readonly rejected: string[] = [];
+
+  constructor(
+    private readonly selection: Selection,
+    private readonly options: CopyOptions,
+  ) {}
+
+  async *run(signal: AbortSignal): AsyncGenerator<Transfer> {
+    const { selection } = this;
+    const scope = (this.scope ??= await scopeOf(selection, signal));
+    const textOf = ({ partition, offset, error }: Failed) =>
+      `Offset ${offset} of partition ${partition}: ${error.message}`;
+    let failed: Failed | null | undefined;
+    const steps = sweep(scope, async (ranges) => {
+      const send = () => copyPage(selection.topic, queryOf(selection, ranges), this.options);
+      const result = await withinQuota(send, signal);
+      this.copied += result.copied;
+      this.rejectedCount += result.rejected_count;
+      this.rejected.push(...result.rejected.map(textOf));
+      failed = result.stopped_at;
+      return result;
+    });
+    for await (const fraction of steps) {
+      const open = scope.ranges.find(({ from, until }) => from < until);
+      const rejected = this.rejectedCount > 0 ? `, ${this.rejectedCount} rejected` : "";
+      yield {
+        fraction,
+        summary: `${formatCount(this.copied, "record")} copied${rejected}`,
+        omissions: [...omissionsOf(scope), ...this.rejected],
+        place: open && `offset ${open.from} of partition ${open.partition}`,
+      };
+      if (failed) {
+        throw new Error(textOf(failed));
       }
     }
-    yield progress();
   }
 }

@@ -14,7 +14,7 @@ import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { DeleteDialog, PatternDialog, PromoteDialog } from "./dialogs";
 import { Findings } from "./Findings";
-import { StateBadge } from "./StateBadge";
+import { StateBadge, stateOf } from "./StateBadge";
 import type { Mirror, MirrorTopic } from "./types";
 
 const POLL_MS = 1000;
@@ -80,8 +80,9 @@ function Details({ mirror }: { mirror: Mirror }) {
   const throttle = mirror.throttle_bytes;
   if (mirror.state === "promoted") {
     return (
-      <Notice tone="good">
-        The topics from {mirror.source} are writable. You can delete this mirror.
+      <Notice tone={mirror.losses ? "neutral" : "good"}>
+        The topics from {mirror.source} are writable. You can delete this mirror
+        {mirror.losses && ", and with it the list of what was left behind"}.
       </Notice>
     );
   }
@@ -116,7 +117,10 @@ function Details({ mirror }: { mirror: Mirror }) {
         <LongTable
           label="Mirrored topics"
           columns={COLUMNS}
-          rows={mirror.topics}
+          rows={mirror.topics.map((topic) => ({
+            ...topic,
+            state: stateOf(topic, mirror.problems.length),
+          }))}
           rowKey={({ topic }) => topic}
           empty={<Empty title="No topics yet">Matching topics appear after the next sync.</Empty>}
         />
@@ -133,7 +137,7 @@ export function MirrorPage({ name }: { name: string }) {
       <PageHeader
         title={name}
         parent={{ label: "Mirrors", href: href("/mirrors") }}
-        badges={mirror && <StateBadge state={mirror.state} />}
+        badges={mirror && <StateBadge state={stateOf(mirror, mirror.problems.length)} />}
         actions={mirror && <Actions mirror={mirror} onDone={load.reload} />}
       />
       {mirror && <Findings mirror={mirror} />}

@@ -11,7 +11,7 @@ import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { CreateMirrorDialog } from "./dialogs";
 import { MirrorPage } from "./MirrorPage";
-import { StateBadge } from "./StateBadge";
+import { StateBadge, stateOf } from "./StateBadge";
 import type { MirrorSummary } from "./types";
 
 const POLL_MS = 3000;
@@ -23,7 +23,7 @@ const COLUMNS: Column<MirrorSummary>[] = [
     cell: ({ name }) => <Name text={name} href={href(path`/mirrors/${name}`)} />,
   },
   { title: "Source", kind: "wide", cell: ({ source }) => <Name text={source} /> },
-  { title: "State", cell: ({ state }) => <StateBadge state={state} /> },
+  { title: "State", cell: (row) => <StateBadge state={stateOf(row, row.problem_count)} /> },
   { title: "Topics", kind: "number", cell: ({ topic_count }) => formatNumber(topic_count) },
   { title: "Lag", kind: "number", cell: ({ lag }) => formatNumber(lag) },
   {

@@ -7,6 +7,7 @@ const STATES: Record<string, [label: string, Tone]> = {
   promoting: ["Promoting", "accent"],
   deleting: ["Deleting", "warn"],
   promoted: ["Promoted", "neutral"],
+  stalled: ["Stalled", "bad"],
   stopped: ["Stopped", "bad"],
 };
 
@@ -18,4 +19,12 @@ export function StateBadge({ state }: { state: string }) {
       {label}
     </Badge>
   );
+}
+
+/** A mirror that cannot tell its lag, and has a problem, copies nothing. */
+export function stateOf(
+  { state, lag }: { state: string; lag: number | null },
+  problems: number,
+): string {
+  return state === "running" && lag === null && problems > 0 ? "stalled" : state;
 }

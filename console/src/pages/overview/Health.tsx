@@ -2,12 +2,14 @@
 import type { Cluster } from "../../api/types";
 import { Icon } from "../../components/Icon";
 import { Stat, Stats } from "../../components/Layout";
-import { formatBytes, formatCount, formatNumber, sumOf } from "../../lib/format";
+import { formatBytes, formatCount, formatNumber, sumOf, UNKNOWN } from "../../lib/format";
 import type { Finding } from "../doctor/FindingList";
 
-export function problemsOf({ brokers, offline, under_replicated }: Cluster): string[] {
+export function problemsOf(cluster: Cluster): string[] {
+  const { brokers, offline, under_replicated, controller_problems = [] } = cluster;
   const down = brokers.filter(({ state }) => state !== "up");
   return [
+    ...controller_problems.map(({ problem }) => problem),
     down.length > 0 && `${formatCount(down.length, "broker is", "brokers are")} down.`,
     ...brokers.map(({ id, problem }) => problem !== null && `Broker ${id}: ${problem}.`),
     offline > 0 && `${formatCount(offline, "partition has", "partitions have")} no leader.`,
@@ -16,7 +18,11 @@ export function problemsOf({ brokers, offline, under_replicated }: Cluster): str
   ].filter((problem) => problem !== false);
 }
 
-function verdictOf({ offline }: Cluster, problems: string[], findings: Finding[]): string[] {
+function verdictOf(
+  { offline, healthy }: Cluster,
+  problems: string[],
+  findings: Finding[],
+): string[] {
   if (offline > 0) {
     return ["bad", "Partitions offline"];
   }
@@ -26,24 +32,37 @@ function verdictOf({ offline }: Cluster, problems: string[], findings: Finding[]
   if (findings.some(({ severity }) => severity === "error")) {
     return ["bad", "Needs attention"];
   }
-  return findings.length > 0 ? ["warn", "Needs attention"] : ["good", "Healthy"];
+  if (findings.length > 0) {
+    return ["warn", "Needs attention"];
+  }
+  return healthy ? ["good", "Healthy"] : ["neutral", "Brokers healthy"];
 }
 
-/** The findings are the live ones, and the doctor's errors. */
-export function Health({ cluster, findings }: { cluster: Cluster; findings: Finding[] }) {
+interface HealthProps {
+  cluster: Cluster;
+  /** The live ones, and the doctor's errors. */
+  findings: Finding[];
+  /** The last request for the cluster has failed. */
+  isStale: boolean;
+}
+
+export function Health({ cluster, findings, isStale }: HealthProps) {
   const { brokers, under_replicated } = cluster;
   const problems = problemsOf(cluster);
   const up = brokers.filter(({ state }) => state === "up");
-  const [tone, verdict] = verdictOf(cluster, problems, findings);
-  const lines = problems.length > 0 ? [...problems] : ["All brokers are up and in sync."];
-  if (findings.length > 0) {
-    lines.push(`${formatCount(findings.length, "finding")}, with the cause below.`);
-  }
+  const [tone, verdict] = isStale ? ["warn", "Unknown"] : verdictOf(cluster, problems, findings);
+  const lines = isStale
+    ? ["The cluster's state cannot be read."]
+    : [
+        ...(problems.length > 0 ? problems : ["All brokers are up and in sync."]),
+        cluster.healthy === null && "The state of the controllers needs Describe on the cluster.",
+        findings.length > 0 && `${formatCount(findings.length, "finding")}, with the cause below.`,
+      ].filter((line) => line !== false);
   return (
     <Stats>
       <div class={`stat health ${tone}`} role="status" aria-label="Health">
         <span class="health-icon">
-          <Icon name={tone === "good" ? "check" : "alert"} />
+          <Icon name={tone === "good" ? "check" : tone === "neutral" ? "info" : "alert"} />
         </span>
         <div>
           <h2>{verdict}</h2>
@@ -56,7 +75,7 @@ export function Health({ cluster, findings }: { cluster: Cluster; findings: Find
       </div>
       <Stat
         label="Brokers up"
-        value={`${up.length} of ${brokers.length}`}
+        value={isStale ? UNKNOWN : `${up.length} of ${brokers.length}`}
         tone={up.length < brokers.length ? "warn" : undefined}
       />
       <Stat
@@ -67,7 +86,7 @@ export function Health({ cluster, findings }: { cluster: Cluster; findings: Find
       <Stat label="Partitions" value={formatNumber(cluster.partitions)} />
       <Stat
         label="Under-replicated"
-        value={formatNumber(under_replicated)}
+        value={isStale ? UNKNOWN : formatNumber(under_replicated)}
         tone={under_replicated > 0 ? "warn" : undefined}
       />
       <Stat label="Log size" value={formatBytes(sumOf(up.map((one) => one.size_bytes)))} />

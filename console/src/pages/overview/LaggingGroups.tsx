@@ -12,9 +12,18 @@ import type { GroupSummary } from "../groups/types";
 const POLL_MS = 30_000;
 const QUERY = { details: true, sort: "lag_seconds", limit: 5 };
 
+function useGroups(active: boolean) {
+  return useApi<Page<GroupSummary>>("/groups", { query: { ...QUERY, active }, pollMs: POLL_MS })
+    .data;
+}
+
 export function LaggingGroups() {
-  const page = useApi<Page<GroupSummary>>("/groups", { query: QUERY, pollMs: POLL_MS }).data;
-  const rows = page?.items.filter(({ lag_seconds }) => Boolean(lag_seconds)) ?? [];
+  const [running, page] = [useGroups(true), useGroups(false)];
+  // Running groups come first, so that abandoned ones cannot hide one that is stuck.
+  const found = [...(running?.items ?? []), ...(page?.items ?? [])];
+  const rows = [...new Map(found.map((group) => [group.id, group])).values()]
+    .filter(({ lag_seconds, lag_at_least }) => Boolean(lag_seconds) || lag_at_least !== undefined)
+    .slice(0, QUERY.limit);
   if (page === undefined || rows.length === 0) {
     return null;
   }

@@ -5,7 +5,7 @@ import { Card, Name } from "../../components/Layout";
 import { Progress } from "../../components/Progress";
 import { Loaded } from "../../components/States";
 import { Table } from "../../components/Table";
-import { formatBytes, formatNumber, UNKNOWN } from "../../lib/format";
+import { formatBytes, formatDuration, formatNumber, UNKNOWN } from "../../lib/format";
 import type { Load } from "../../lib/load";
 import { href } from "../../lib/router";
 import { BrokerBadges } from "../cluster/Brokers";
@@ -95,6 +95,12 @@ export function MetadataQuorum({ quorum }: { quorum: Load<Quorum> }) {
                 ),
               },
               { title: "Lag in records", kind: "number", cell: ({ lag }) => formatNumber(lag) },
+              {
+                title: "Last heard",
+                kind: "number",
+                cell: ({ last_heard_ms: ms }) =>
+                  ms === null ? UNKNOWN : `${formatDuration(ms)} ago`,
+              },
             ]}
           />
         )}

@@ -57,7 +57,9 @@ export function OverviewPage() {
         }
       />
       <Loaded load={cluster} what="the cluster" framed>
-        {(data) => <Health cluster={data} findings={urgent} />}
+        {(data) => (
+          <Health cluster={data} findings={urgent} isStale={cluster.error !== undefined} />
+        )}
       </Loaded>
       {isPartial && <Notice tone="warn">The findings of some brokers are unknown.</Notice>}
       {urgent.length > 0 && (

@@ -55,6 +55,11 @@ export function RegisterDialog({ from, onClose }: { from?: Version; onClose: () 
           label="Subject"
           placeholder="orders-value"
           required
+          pattern="\S(.*\S)?"
+          hint={
+            subject !== subject.trim() &&
+            "A serializer would never ask for a name with a space at its start or end."
+          }
           value={subject}
           onChange={setSubject}
         />

@@ -1,6 +1,7 @@
 import { api } from "../../api/client";
 import { ALTER_CLUSTER } from "../../api/permissions";
 import { Badge } from "../../components/Badge";
+import { Button } from "../../components/Button";
 import { ConfirmDialog } from "../../components/Dialog";
 import { DialogButton } from "../../components/DialogButton";
 import { Card, Facts, Name } from "../../components/Layout";
@@ -8,6 +9,7 @@ import { PagedList } from "../../components/PagedList";
 import { Empty } from "../../components/States";
 import type { Column } from "../../components/Table";
 import { toast } from "../../components/Toasts";
+import { useQueryState } from "../../lib/router";
 import { type Acl, operationName, RESOURCES } from "./acl";
 import { AclDialog } from "./AclDialog";
 import { useSecurityList } from "./list";
@@ -64,7 +66,8 @@ function DeleteButton({ acl, onDone }: { acl: Acl; onDone: () => void }) {
 }
 
 export function Acls() {
-  const { list, errorCode } = useSecurityList<Acl>("/acls");
+  const [principal, setPrincipal] = useQueryState("principal");
+  const { list, errorCode } = useSecurityList<Acl>("/acls", { principal });
   if (errorCode === "SECURITY_DISABLED") {
     return (
       <Card>
@@ -92,6 +95,11 @@ export function Acls() {
       rowKey={(acl) => JSON.stringify(acl)}
       toolbar={
         <div class="row push">
+          {principal && (
+            <Button kind="ghost" icon="close" onClick={() => setPrincipal("")}>
+              Only {principal}
+            </Button>
+          )}
           {ROLES.map((role) => (
             <DialogButton
               key={role}
@@ -114,8 +122,9 @@ export function Acls() {
         </div>
       }
       empty={
-        <Empty icon="security" title="No ACLs">
-          Only super users have rights, unless <code>allow.everyone.if.no.acl.found</code> is set.
+        <Empty icon="security" title={principal ? `No ACLs name ${principal}` : "No ACLs"}>
+          Without an ACL, only super users have rights, unless{" "}
+          <code>allow.everyone.if.no.acl.found</code> is set.
         </Empty>
       }
     />

@@ -72,7 +72,7 @@ export function QuotaDialog({ quota, onDone, onClose }: QuotaDialogProps) {
     .filter(([key, value]) => value !== (quota?.values[key] ?? null));
 
   const save = async () => {
-    await changeQuota(entity, changes);
+    await changeQuota(entity, changes, quota === undefined);
     toast("Saved the quota.");
     onDone();
   };

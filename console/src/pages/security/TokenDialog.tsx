@@ -1,15 +1,19 @@
 // One delegation token, with the settings that a client needs to use it.
 import { useState } from "preact/hooks";
-import type { Page } from "../../api/types";
+import { api } from "../../api/client";
+import type { Cluster, ConfigEntry, Page } from "../../api/types";
 import { Button } from "../../components/Button";
 import { CopyButton } from "../../components/CopyButton";
 import { Dialog } from "../../components/Dialog";
+import { Segmented } from "../../components/Fields";
 import { Facts } from "../../components/Layout";
 import { Empty, Loaded } from "../../components/States";
 import { formatRelative, formatTime } from "../../lib/format";
-import { useApi } from "../../lib/load";
+import { useApi, useLoad } from "../../lib/load";
+import { path } from "../../lib/query";
 
 const POLL_MS = 3000;
+const MECHANISMS = ["SCRAM-SHA-256", "SCRAM-SHA-512"];
 const MASK = "•".repeat(24);
 
 export interface Token {
@@ -21,9 +25,22 @@ export interface Token {
   max_ms: number;
 }
 
-function clientProperties(id: string, hmac: string): string {
+/** The first SCRAM mechanism that a broker has enabled. */
+async function enabledMechanism(signal: AbortSignal): Promise<string | undefined> {
+  const { brokers } = await api.get<Cluster>("/cluster", {}, signal);
+  const id = brokers.find(({ state }) => state === "up")?.id ?? "default";
+  const { items } = await api.get<{ items: ConfigEntry[] }>(
+    path`/brokers/${id}/configs`,
+    {},
+    signal,
+  );
+  const lists = items.filter(({ name }) => name.endsWith("sasl.enabled.mechanisms"));
+  return MECHANISMS.find((name) => lists.some(({ value }) => value?.includes(name)));
+}
+
+function clientProperties(mechanism: string, id: string, hmac: string): string {
   return [
-    "sasl.mechanism=SCRAM-SHA-256",
+    `sasl.mechanism=${mechanism}`,
     "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \\",
     `  username="${id}" tokenauth="true" \\`,
     `  password="${hmac}";`,
@@ -44,6 +61,9 @@ function Copyable({ name, text, shown = text }: { name: string; text: string; sh
 
 function Details({ token, showsSecret }: { token: Token; showsSecret: boolean }) {
   const { id, hmac } = token;
+  const enabled = useLoad(enabledMechanism, []).data;
+  const [chosen, setChosen] = useState<string>();
+  const mechanism = chosen ?? enabled ?? "SCRAM-SHA-256";
   const secret = showsSecret ? hmac : MASK;
   return (
     <>
@@ -57,10 +77,16 @@ function Details({ token, showsSecret }: { token: Token; showsSecret: boolean })
       />
       <Copyable name="Token ID" text={id} />
       <Copyable name="Secret (HMAC)" text={hmac} shown={secret} />
+      <Segmented
+        label="Mechanism"
+        options={MECHANISMS.map((value) => ({ value, label: value }))}
+        value={mechanism}
+        onChange={setChosen}
+      />
       <Copyable
         name="Java client properties"
-        text={clientProperties(id, hmac)}
-        shown={clientProperties(id, secret)}
+        text={clientProperties(mechanism, id, hmac)}
+        shown={clientProperties(mechanism, id, secret)}
       />
     </>
   );

@@ -47,8 +47,8 @@ function Actions({ user, onChange }: { user: User; onChange: () => void }) {
             onClose={onClose}
           >
             <p>
-              <strong>{user.name}</strong> can no longer log in with this password. The user's ACLs,
-              quotas and tokens stay.
+              <strong>{user.name}</strong> can no longer log in with this password. The user's
+              delegation tokens end too. Its ACLs and quotas stay.
             </p>
             {user.used_by_brokers && <BrokerLoginWarning />}
             {isSelf && <Notice tone="warn">You are signed in as this user.</Notice>}
@@ -92,7 +92,7 @@ export function Users() {
     {
       title: "Rights",
       cell: ({ name }) => (
-        <a href={href("/security/acls", { search: `User:${name}` })}>Show ACLs</a>
+        <a href={href("/security/acls", { principal: `User:${name}` })}>Show ACLs</a>
       ),
     },
     {

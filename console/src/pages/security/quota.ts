@@ -56,10 +56,11 @@ export function typesOf(entity: Entity): EntityType[] {
   return (Object.keys(ENTITY_LABELS) as EntityType[]).filter((type) => entity[type] !== undefined);
 }
 
-/** Null removes a limit, and limits that are left out stay. */
+/** Null removes a limit, and limits that are left out stay. `create` replaces none. */
 export async function changeQuota(
   { user, client_id, ip }: Entity,
   values: [key: string, value: number | null][],
+  create = false,
 ): Promise<void> {
-  await api.patch("/quotas", { user, client_id, ip, values: Object.fromEntries(values) });
+  await api.patch("/quotas", { user, client_id, ip, create, values: Object.fromEntries(values) });
 }

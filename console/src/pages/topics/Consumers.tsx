@@ -8,7 +8,7 @@ import { useApi } from "../../lib/load";
 import { path } from "../../lib/query";
 import { href } from "../../lib/router";
 import { StateBadge, TypeBadge } from "../groups/badges";
-import type { GroupSummary } from "../groups/types";
+import { formatLag, type GroupSummary } from "../groups/types";
 
 /** The broker describes every group for this list, so it is polled rarely. */
 const POLL_MS = 15_000;
@@ -24,7 +24,7 @@ const COLUMNS: Column<Consumer>[] = [
   { title: "Type", cell: ({ type }) => <TypeBadge type={type} /> },
   { title: "State", cell: ({ state }) => <StateBadge state={state} /> },
   { title: "Members", kind: "number", cell: ({ members }) => formatNumber(members) },
-  { title: "Lag on this topic", kind: "number", cell: ({ lag }) => formatNumber(lag) },
+  { title: "Lag on this topic", kind: "number", cell: formatLag },
   { title: "Behind by", kind: "number", cell: (row) => formatSeconds(row.lag_seconds) },
 ];
 

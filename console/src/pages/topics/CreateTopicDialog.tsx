@@ -5,6 +5,7 @@ import { FormDialog } from "../../components/Dialog";
 import { Select, TextField } from "../../components/Fields";
 import { type Pair, PairsField } from "../../components/PairsField";
 import { noteIgnored } from "../../components/Settings";
+import { Notice } from "../../components/States";
 import { toast } from "../../components/Toasts";
 import { path } from "../../lib/query";
 import { href, navigate } from "../../lib/router";
@@ -82,6 +83,9 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         <Select label="Cleanup policy" options={POLICIES} value={policy} onChange={setPolicy} />
         <Select label="Retention" options={RETENTIONS} value={retention} onChange={setRetention} />
       </div>
+      {policy === "compact" && Number(retention) > 0 && (
+        <Notice tone="warn">The retention has no effect unless the policy also deletes.</Notice>
+      )}
       <PairsField
         noun="Setting"
         suggestions={COMMON_SETTINGS}

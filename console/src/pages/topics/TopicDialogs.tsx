@@ -4,6 +4,7 @@ import { api } from "../../api/client";
 import type { Topic } from "../../api/types";
 import { ConfirmDialog, FormDialog } from "../../components/Dialog";
 import { TextField } from "../../components/Fields";
+import { GuardedDialog } from "../../components/GuardedDialog";
 import { PartitionSelect } from "../../components/PartitionSelect";
 import { Notice } from "../../components/States";
 import { toast } from "../../components/Toasts";
@@ -19,13 +20,19 @@ export interface TopicDialogProps {
 
 export function AddPartitionsDialog({ topic, onChanged, onClose }: TopicDialogProps) {
   const [total, setTotal] = useState(String(topic.partition_count + 1));
-  const add = async () => {
-    await api.post(path`/topics/${topic.name}/partitions`, { total: Number(total) });
+  const add = async (accept_loss: boolean) => {
+    await api.post(path`/topics/${topic.name}/partitions`, { total: Number(total), accept_loss });
     toast(`${topic.name} now has ${formatCount(Number(total), "partition")}.`);
     onChanged();
   };
   return (
-    <FormDialog title="Add partitions" submitLabel="Add" onSubmit={add} onClose={onClose}>
+    <GuardedDialog
+      typedName={topic.name}
+      title="Add partitions"
+      submitLabel="Add"
+      onSubmit={add}
+      onClose={onClose}
+    >
       <TextField
         label="New total"
         hint={`The topic has ${formatCount(topic.partition_count, "partition")}.`}
@@ -39,7 +46,7 @@ export function AddPartitionsDialog({ topic, onChanged, onClose }: TopicDialogPr
         Partitions cannot be removed later. New records may go to another partition than older ones
         with the same key.
       </Notice>
-    </FormDialog>
+    </GuardedDialog>
   );
 }
 
