@@ -29,7 +29,9 @@ static void add_token(struct command *command, struct remote_registry *registry)
 static bool is_on_broker(struct command *command, const char *urls)
 {
     struct arena *arena = command->arena;
-    const char *servers = options_value(command->options, "bootstrap-server");
+    const char *servers = options_define(command->options, "bootstrap-server")
+                              ? options_value(command->options, "bootstrap-server")
+                              : NULL;
     const char *protocol = props_take(&command->props, "security.protocol");
     servers = servers != NULL ? servers : props_take(&command->props, "bootstrap.servers");
     struct strings brokers = text_split(arena, servers != NULL ? servers : "", ',');

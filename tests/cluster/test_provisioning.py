@@ -333,10 +333,11 @@ def test_a_dev_cluster_enforces_the_files_users_and_acls():
 def test_the_manuals_file_for_production_works_on_one_dev_broker():
     page = Path(TOP, "docs/guide/topics-and-groups.md").read_text()
     with project(re.search(r"```yaml\n(.*?)```", page, re.S)[1]) as path:
-        path.with_name("order.avsc").write_text('"string"')
+        for text, name in re.findall(r"^\$ echo '(.*)' >(.*)$", page, re.M):
+            path.with_name(name).write_text(text)
         with Dev("--init", path, SHOP_PASSWORD="p") as dev:
-            assert seeds_in(dev.bootstrap) == SEEDS
-            assert dev.http("GET", "/registry/subjects") == (200, b'["orders-value"]')
+            assert output("consume", "invoices", "-e", *dev.target) == "first\n"
+            assert dev.http("GET", "/registry/subjects") == (200, b'["invoices-value"]')
         assert "ACLs of the init file are left out" in dev.errors
 
 

@@ -139,3 +139,10 @@ class Tab:
             self.page.evaluate("new Promise((resolve) => requestAnimationFrame(resolve))")
             path = os.path.join(self.screenshots, f"{name}-{theme}.png")
             self.page.screenshot(path=path, animations="disabled")
+
+    def screenshot_at_both_widths(self, name):
+        """Also checks that the page does not scroll sideways on a phone and a small laptop."""
+        for width, height in ((390, 844), (1280, 768)):
+            self.page.set_viewport_size({"width": width, "height": height})
+            assert self.page.evaluate("document.documentElement.scrollWidth") <= width, name
+            self.screenshot(f"{name}-{width}")

@@ -55,4 +55,6 @@ def export(tab, label):
         tab.button("Export", tab.dialog).click()
     tab.screenshot("messages-export")
     tab.submit("Done")
-    return download.value.suggested_filename, download.value.path().read_text().splitlines()
+    text = download.value.path().read_text()
+    assert text.startswith("\ufeff") == (label == "CSV")
+    return download.value.suggested_filename, text.removeprefix("\ufeff").splitlines()

@@ -18,13 +18,6 @@ SETTINGS = {
 ONE = Mode(count=1, has_login=True, settings=SETTINGS)
 
 
-def at_both_widths(tab, name):
-    for width, height in ((390, 844), (1366, 768)):
-        tab.page.set_viewport_size({"width": width, "height": height})
-        assert tab.page.evaluate("document.documentElement.scrollWidth") <= width, name
-        tab.screenshot(f"{name}-{width}")
-
-
 @flow(ONE)
 def test_a_held_group_leads_to_its_transaction_and_the_abort_is_listed(tab):
     cluster = tab.cluster
@@ -37,15 +30,15 @@ def test_a_held_group_leads_to_its_transaction_and_the_abort_is_listed(tab):
         expect(finding).to_contain_text(f'transaction "invoicer{MARKUP}"', timeout=60_000)
         expect(page.get_by_role("status", name="Health")).to_contain_text("Needs attention")
         expect(page).to_have_title(f"Overview · production {MARKUP} · Ottla")
-        at_both_widths(tab, "overview")
+        tab.screenshot_at_both_widths("overview")
         finding.get_by_role("link", name="More on this finding").click()
         expect(page.get_by_text("Do not skip the record")).to_be_visible()
-        at_both_widths(tab, "remedy")
+        tab.screenshot_at_both_widths("remedy")
 
         tab.goto("/groups/ledger")
         expect(page.get_by_text(f"is held by transaction invoicer{MARKUP}")).to_be_visible()
         expect(tab.button("Skip one")).to_be_disabled()
-        at_both_widths(tab, "held")
+        tab.screenshot_at_both_widths("held")
         page.get_by_role("link", name="Details").click()
         expect(tab.stat("Client")).to_have_text("rdkafka")
         tab.button("Abort").click()
@@ -53,14 +46,14 @@ def test_a_held_group_leads_to_its_transaction_and_the_abort_is_listed(tab):
     del producer
     tab.goto("/cluster/changes")
     expect(tab.row("Transaction abort", MARKUP, "ottla-http")).to_have_count(1)
-    at_both_widths(tab, "changes")
+    tab.screenshot_at_both_widths("changes")
     tab.goto("/clients")
     expect(tab.row("ledger")).to_contain_text("5 min:")
-    at_both_widths(tab, "rates")
+    tab.screenshot_at_both_widths("rates")
     tab.goto("/clients/slow")
     expect(page.get_by_label("Search slow requests")).to_be_visible()
     expect(page.locator(".skeleton")).to_have_count(0)
-    at_both_widths(tab, "slow")
+    tab.screenshot_at_both_widths("slow")
 
 
 @tag("slow")
@@ -79,13 +72,13 @@ def test_a_failing_client_leads_to_its_topic_and_its_connection(tab):
 
     wait_for("the finding", is_listed, 60, 0.5)
     expect(finding.get_by_role("link", name="Topic")).to_have_attribute("href", "#/topics/images")
-    at_both_widths(tab, "failing-overview")
+    tab.screenshot_at_both_widths("failing-overview")
     tab.goto("/doctor")
     expect(finding).to_contain_text("MESSAGE_TOO_LARGE in Produce, for topic images")
-    at_both_widths(tab, "failing-doctor")
+    tab.screenshot_at_both_widths("failing-doctor")
     finding.get_by_role("link", name="Client errors").click()
     expect(tab.row("uploader", "Writes images", "MESSAGE_TOO_LARGE", "Produce, ")).to_be_visible()
-    at_both_widths(tab, "failing-errors")
+    tab.screenshot_at_both_widths("failing-errors")
 
 
 @flow(ONE)

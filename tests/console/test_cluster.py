@@ -18,6 +18,7 @@ ANY_DISK = {"ottla.balance.disk.percent": 100}
 # A plan covers the whole cluster, so the cases of plans have clusters of their own.
 DRAINED = (Mode(settings=ANY_DISK), Mode("_with_login", has_login=True, settings=ANY_DISK))
 UNBALANCED = Mode()
+PAUSED = Mode(settings=ANY_DISK)
 TWO_RACKS = Mode(settings={"broker.rack": "a"}, each={3: {"broker.rack": MARKUP}})
 WITH_SPARE = Mode(count=4, voters=3)
 WITH_RACKS = Mode(settings={"broker.rack": MARKUP}, each={3: {"cordoned.log.dirs": "*"}})
@@ -33,6 +34,10 @@ def cell(tab, broker, column):
     return tab.row(f"Broker {broker}").locator("td").nth(column)
 
 
+def covers(right, left):
+    return right.bounding_box()["x"] < left.bounding_box()["x"] + left.bounding_box()["width"] - 1
+
+
 @tag("slow")
 @flow(WITH_RACKS)
 def test_brokers_are_cordoned_and_uncordoned(tab):
@@ -45,9 +50,10 @@ def test_brokers_are_cordoned_and_uncordoned(tab):
     expect(cell(tab, 2, 1)).to_contain_text("Cordoned")
     expect(cell(tab, 3, 1)).to_have_text("Up")
     tab.screenshot("brokers")
-    for width in (390, 1280):
-        page.set_viewport_size({"width": width, "height": 900})
-        expect(tab.button("Drain", tab.row("Broker 2"))).to_be_in_viewport(ratio=0.9)
+    page.set_viewport_size({"width": 390, "height": 900})
+    assert not covers(tab.row("Broker 2").locator("td.actions"), cell(tab, 2, 2))
+    page.set_viewport_size({"width": 1280, "height": 900})
+    expect(tab.button("Drain", tab.row("Broker 2"))).to_be_in_viewport(ratio=0.9)
     tab.cluster.create_topic("placed", 3, 2)
     assert [sorted(one) for one in replicas(tab.cluster, "placed")] == [[1, 3]] * 3
 
@@ -105,9 +111,10 @@ def test_a_drain_is_previewed_cancelled_and_completed(tab):
     tab.submit("Start")
 
     progress = page.get_by_role("region", name="Draining broker 3")
-    expect(progress).to_contain_text("1 of 2 partitions done")
-    page.reload()
-    expect(progress.get_by_role("progressbar")).to_have_attribute("aria-valuenow", "50")
+    expect(progress).to_contain_text("1 partition left")
+    tab.goto("/cluster/reassignments")
+    page.reload()  # the browser keeps nothing of the run
+    expect(progress).to_contain_text("1 partition left")
     expect(tab.row("large", "−3", "+1")).to_be_visible()
     tab.screenshot("drain-progress")
     tab.button("Cancel all").click()
@@ -127,17 +134,42 @@ def test_a_drain_is_previewed_cancelled_and_completed(tab):
 
 
 @flow(WITH_SPARE)
-def test_a_dead_broker_is_drained(tab):
+def test_a_dead_broker_is_drained_and_removed(tab):
     tab.cluster.create_on("stranded", [1, 2, 4])
     tab.cluster.stop(4)
     page = tab.open("/cluster")
     expect(cell(tab, 4, 1)).to_have_text("Fenced")
     expect(tab.button("Cordon", tab.row("Broker 4"))).to_be_disabled()
+    expect(tab.button("Remove", tab.row("Broker 4"))).to_be_disabled()
     tab.button("Drain", tab.row("Broker 4")).click()
     tab.button("Start drain").click()
     tab.submit("Start")
     expect(page.get_by_text("no replicas are left on broker 4")).to_be_visible()
     assert replicas(tab.cluster, "stranded") == [[1, 2, 3]]
+    tab.show_tab("Brokers")
+    tab.button("Remove", tab.row("Broker 4")).click()
+    tab.submit("Remove")
+    expect(tab.row("Broker 4")).to_have_count(0)
+    expect(tab.open("/").get_by_role("status", name="Health")).to_contain_text("Healthy")
+
+
+@flow(PAUSED)
+def test_a_paused_run_says_why_it_waits_and_a_discarded_one_has_not_finished(tab):
+    tab.cluster.create_on("waiting", *[[1, 2]] * 6)
+    tab.cluster.api("POST", "/balance", {"action": "pause"})
+    page = tab.open("/cluster/rebalance")
+    tab.button("Start rebalance").click()
+    tab.submit("Start")
+    expect(page.get_by_role("region", name="Rebalancing")).to_be_visible()
+    expect(page.get_by_text("Balancing is paused")).to_be_visible()
+    tab.screenshot_at_both_widths("paused-run")
+    tab.cluster.api("POST", "/balance", {"action": "cancel"})
+    expect(page.get_by_text("The rebalance was cancelled")).to_be_visible()
+    tab.cluster.api("POST", "/balance", {"action": "drain", "brokers": [2]})
+    expect(page.get_by_role("region", name="Draining broker 2")).to_be_visible()
+    expect(page.get_by_text("Balancing is paused")).to_be_visible()
+    tab.cluster.api("POST", "/balance", {"action": "resume"})
+    expect(page.get_by_text("no replicas are left on broker 2")).to_be_visible()
 
 
 @flow(UNBALANCED)

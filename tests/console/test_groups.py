@@ -166,7 +166,7 @@ def test_an_ordered_queue_shows_what_it_waits_for(tab):
             expect(page.get_by_text("The window is full in ordered-0")).to_be_visible()
             tab.screenshot("group-waits")
 
-            tab.button("Skip one").click()
+            tab.button("Skip", tab.row("alice")).click()
             expect(tab.dialog).to_contain_text("offset 0 of ordered-0")
             tab.submit("Skip")
             expect_column(table, 3, ["4", "oldest 1"])
@@ -261,9 +261,9 @@ def test_an_applications_dead_letters_are_decoded_and_replayed(tab):
     expect(tab.dialog.get_by_role("table", name="Reasons")).to_contain_text(MARKUP)
     tab.screenshot("topic-replay")
     tab.fill({"Source topic": "bills"})
-    expect(tab.dialog).to_contain_text(re.compile("(2 records|At least 1 record) will be"))
+    expect(tab.dialog).to_contain_text("1 record will be replayed")
     tab.submit("Replay")
-    assert delayed.values(cluster, "bills")[3:] == [b"first", b"second"]
+    assert delayed.values(cluster, "bills")[3:] == [b"first"]
     origin.get_by_role("link", name="Partition 0, offset 1").click()
     expect(page).to_have_url(re.compile("/topics/bills/messages"))
     expect(page.get_by_role("complementary", name="Record")).to_contain_text("second")

@@ -70,11 +70,11 @@ def test_the_late_group_and_the_writer_are_found_and_the_record_is_skipped(tab):
 
         tab.goto("/groups/billing")
         tab.button("Skip one").click()
-        expect(tab.dialog).to_contain_text("Skips 1")
-        expect(tab.button("Reset offsets", tab.dialog)).to_be_disabled()
+        expect(tab.dialog).to_contain_text("offset 40 of orders-0")
+        expect(tab.button("Skip", tab.dialog)).to_be_disabled()
         tab.fill({"Move the running consumers": True})
         tab.screenshot("incident-skip")
-        tab.submit("Reset offsets")
+        tab.submit("Skip")
         expect(tab.stat("Total lag")).to_have_text("0")
         expect(tab.stat("Behind by")).to_have_text("0 s")
 

@@ -167,11 +167,15 @@ def test_the_live_tail_reconnects_and_skips_a_backlog(tab):
     expect(page.get_by_text("Waiting for records")).to_be_visible()
     tab.context.set_offline(True)
     expect(page.get_by_text("Trying again.")).to_be_visible()
-    produce(tab.cluster, "flood", ["backlog"] * 5000)
+    backlog = [f"backlog {index}" for index in range(5000)]
+    produce(tab.cluster, "flood", backlog)
     tab.context.set_offline(False)
-    expect(page.get_by_text("200 records received, 4,800 skipped")).to_be_visible()
+    expect(page.get_by_text("400 records received")).to_be_visible()
     produce(tab.cluster, "flood", ["fresh"])
-    expect_values(tab, ["fresh"] + ["backlog"] * 199)
+    expect_values(tab, ["fresh", *backlog[:-200:-1]])
+    expect(page.get_by_text("4,801 older records since the start")).to_be_visible()
+    page.get_by_role("link", name="Show all").click()
+    expect_values(tab, backlog[:PAGE])
 
 
 @tag("slow")
@@ -278,7 +282,6 @@ def test_records_are_copied_to_another_topic(tab):
     page = tab.open("/topics/source?record=1:0")
     tab.button("Copy to topic").click()
     dialog.get_by_label("Target topic").fill("single")
-    dialog.get_by_label("Keep the partition").check()
     dialog.get_by_label("Keep the timestamp").check()
     tab.screenshot("messages-copy")
     tab.submit("Copy")
@@ -329,7 +332,7 @@ def test_a_record_too_large_for_the_api_is_named_and_passed(tab):
     produce(cluster, "huge", ["before"])
     produce(cluster, "huge", [huge], headers=headers)
     produce(cluster, "huge", ["after"])
-    notice = page.get_by_text("1 record is left out. The record at offset 1 of partition 0")
+    notice = page.get_by_text("The record at offset 1 of partition 0")
     for start, order in (("Live", -1), ("Oldest", 1), ("Newest", -1)):
         start_at(tab, start)
         expect_values(tab, ["before", "after"][::order])

@@ -57,5 +57,21 @@ def test_open_transactions_are_listed_and_aborted(tab):
     expect(page.get_by_role("alert")).to_contain_text("Cannot find this transaction")
 
 
+@flow(OPEN)
+def test_an_abort_hits_no_later_transaction(tab):
+    tab.cluster.create_topic("later")
+    producer = workload.open_transaction(tab.cluster, "busy", "later", ["first"])
+    tab.open("/transactions/busy")
+    tab.button("Abort").click()
+    expect(tab.dialog).to_contain_text("began at")
+    producer.commit_transaction(workload.TIMEOUT_S)
+    producer.begin_transaction()
+    workload.send(producer, "later", ["second"], partition=0)
+    tab.button("Abort", tab.dialog).click()
+    expect(tab.dialog.get_by_role("alert")).to_be_visible()
+    producer.commit_transaction(workload.TIMEOUT_S)
+    assert workload.wait_records(tab.cluster, "later", 2) == ["first", "second"]
+
+
 if __name__ == "__main__":
     main(globals())

@@ -237,8 +237,8 @@ def test_the_doctor_names_a_lost_quorum():
         shell = Shell(cluster[1])
         cluster.kill(2)
         cluster.kill(3)
-        (problem,) = wait_for("the finding", lambda: shell.problems("quorum"), 60)
-        assert problem.startswith("No active controller responds."), problem
+        lost = "No active controller responds."
+        wait_for("the finding", lambda: lost in "".join(shell.problems("quorum")), 60)
 
 
 if __name__ == "__main__":

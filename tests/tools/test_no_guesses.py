@@ -142,7 +142,7 @@ def test_consume_gives_the_latest_value_of_a_key():
     assert last.out == "" and "--latest" in last.err
 
 
-def test_consume_warns_of_records_that_are_not_committed():
+def test_consume_prints_committed_records_or_says_what_is_hidden():
     run("topic", "create", "paid")
     with Client(broker().port) as client:
         producer = TransactionalProducer(client, "paid")
@@ -152,14 +152,14 @@ def test_consume_warns_of_records_that_are_not_committed():
         quiet = run("consume", "paid", "-e")
         assert (quiet.out, quiet.err) == ("good\n", "")
         producer.send("paid", 0, [b"bad"])
-        assert "Offset 2 of paid-0 is in a transaction that may" in run("consume", "paid", "-e").err
+        partial = run("consume", "paid", "-e", code=1)
+        assert partial.out == "good\n" and "an open transaction hides 1" in partial.err
         producer.end(False)
         until("the marker", lambda: client.list_offset("paid", 0)[2] == 4)
-    loud = run("consume", "paid", "-e")
-    assert loud.out == "good\nbad\n" and "Offset 2 of paid-0 is in an aborted" in loud.err
-    assert "may be open or aborted" in run("consume", "paid", "-n", 2).err
     for words, out in (
+        ([], "good\n"),
         (["--read-committed"], "good\n"),
+        (["--read-uncommitted"], "good\nbad\n"),
         (["-X", "isolation.level=read_uncommitted"], "good\nbad\n"),
     ):
         result = run("consume", "paid", "-e", *words)

@@ -191,7 +191,7 @@ static void check_broker(struct exam *exam)
                "Registered, but fenced: stopped, cut off from the active controller, or not "
                "applying its metadata, as with a failed or hung disk.",
                "Start the broker, or read its log. If it is gone for good, run ottla cluster drain "
-               "ID, then kafka-cluster unregister.");
+               "ID, then ottla cluster unregister ID.");
         return;
     }
     if (broker->load.problem.length > 0) {
