@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""ottla replay with the dead letters that Spring, Connect and Streams write."""
+"""ottla replay with the dead letters that Spring, Connect, Streams and Quarkus write."""
 
 import contextlib
 import json
@@ -9,6 +9,9 @@ from pathlib import Path
 
 import harness  # isort: skip
 import cases
+import dead_letters
+import wire
+from client import Client
 from commands import run_ottla
 from harness import Application, read, wait_for_values
 from ottla import new_broker
@@ -18,6 +21,12 @@ from test_spring import ATTEMPTS, start, start_listener
 TAGS = {"*": "slow"}
 
 ORDERS = ["good0", "poison0", "good1"]
+BINDINGS = [
+    "cloud.stream.bindings.bill-in-0.destination=orders",
+    "cloud.stream.bindings.bill-in-0.group=billing",
+    "cloud.stream.bindings.bill-out-0.destination=invoices",
+    "cloud.stream.kafka.bindings.bill-in-0.consumer.enable-dlq=true",
+]
 STARTED = "Sink task finished initialization and start"
 
 
@@ -84,15 +93,9 @@ def test_spring_makes_all_retries_again():
 
 
 def test_spring_cloud_stream():
-    settings = [
-        "cloud.stream.bindings.bill-in-0.destination=orders",
-        "cloud.stream.bindings.bill-in-0.group=billing",
-        "cloud.stream.bindings.bill-out-0.destination=invoices",
-        "cloud.stream.kafka.bindings.bill-in-0.consumer.enable-dlq=true",
-    ]
     with (
         broker_with_orders("error.orders.billing") as (broker, cure),
-        start(broker, "spring_cloud_stream", "Binder", *settings) as application,
+        start(broker, "spring_cloud_stream", "Binder", *BINDINGS) as application,
     ):
         invoices = [order.upper() for order in ORDERS]
         fix_and_replay(application, broker, cure, "error.orders.billing", invoices=invoices)
@@ -103,6 +106,55 @@ def test_streams():
         command = harness.java_command("streams", "Billing", broker.bootstrap, cure.parent)
         with Application("billing", command) as application:
             fix_and_replay(application, broker, cure)
+
+
+def test_streams_after_a_failed_send():
+    """That dead letter has no copy."""
+    large = "x" * 200000
+    with broker_with_orders("orders-dlt") as (broker, cure):
+        cure.touch()
+        harness.write(broker.bootstrap, "orders", [large])
+        command = harness.java_command("streams", "Billing", broker.bootstrap, cure.parent)
+        with Application("billing", command) as application:
+            sizes = application.wait_for(
+                "the letter", lambda: read(broker.bootstrap, "orders-dlt", form="%S")
+            )
+        assert sizes == ["-1"]
+        replay_once(broker, "orders-dlt", None, "max.request.size")
+        assert sorted(read(broker.bootstrap, "orders")) == sorted([*ORDERS, large, large])
+
+
+def test_spring_cloud_stream_after_an_earlier_failure():
+    """The record has come from a dead letter of another topic, with that one's origin."""
+    letters = "error.orders.billing"
+    with (
+        broker_with_orders(letters, "carts") as (broker, _),
+        start(broker, "spring_cloud_stream", "Binder", *BINDINGS) as application,
+        Client(broker.port) as client,
+    ):
+        harness.write(broker.bootstrap, "carts", ["poison1"])
+        inherited = dead_letters.headers("binder", "carts", 0, 0)
+        client.produce("orders", 0, wire.batch([b"poison1"], headers=inherited))
+        wait_for_values(application, broker.bootstrap, letters, ["poison0", "poison1"])
+        sources = replay(broker, letters, "--dry-run")["sources"]["items"]
+        assert sources == [{"source": "orders", "count": 2}]
+
+
+def test_quarkus_whose_copy_lacks_a_field():
+    whole = "poison1;currency=JPY"
+    for strategy in ("dead-letter-queue", "delayed-retry-topic"):
+        with broker_with_orders("orders-dlt", "orders_retry_100") as (broker, cure):
+            harness.write(broker.bootstrap, "orders", [whole])
+            command = harness.java_command("smallrye", "apps.Orders", broker.bootstrap, strategy)
+            with Application("smallrye", command) as application:
+                wait_for_values(application, broker.bootstrap, "orders-dlt", ["poison0", "poison1"])
+                cure.touch()
+                done = replay(broker, "orders-dlt")
+                assert (done["replayed"], done["copies"]) == (2, 0), (strategy, done)
+                application.wait_for(
+                    "the bill", lambda a=application: "billed poison1" in a.output()
+                )
+                assert read(broker.bootstrap, "orders").count(whole) == 2
 
 
 def test_connect_sink():

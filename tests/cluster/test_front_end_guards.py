@@ -3,6 +3,7 @@
 API, and shows its `internal` flag."""
 
 import contextlib
+import itertools
 import json
 import os
 import sys
@@ -26,6 +27,11 @@ PROTECTION = "ottla.deletion.protection.enable"
 OWN_NAME = "catalog"  # ottla.schema.registry.topic
 KINDS = {"plain": "ordinary", "ledger": "protected", "_schemas": "internal", OWN_NAME: "internal"}
 VALUES = {"retention": ("retention.ms", "86400000"), "policy": ("cleanup.policy", "compact,delete")}
+LOSSES = {
+    "retention": VALUES["retention"],
+    "policy": ("cleanup.policy", "compact"),
+    "partitions": (None, 2),
+}
 
 # Allowed changes of an internal topic, by tool. None truncates a protected one but Kafka's tools,
 # and none deletes it.
@@ -168,14 +174,15 @@ def exists(client, name):
 
 
 def prepare(client, name, change):
-    """A new topic with one record, or none at all for a creation."""
+    """A new topic, or none at all for a creation."""
     if exists(client, name):
         assert client.alter_configs(TOPIC, name, {PROTECTION: "false"})["errorCode"] == NONE
         client.delete_topics([name])
         until("the deletion", lambda: not exists(client, name))
     if change != "create":
         client.create_topic(name, **{PROTECTION: str(KINDS[name] == "protected").lower()})
-        client.produce(name, 0, batch([b"kept"]))
+        if change != "policy":  # compaction of records is a loss, which has its own table
+            client.produce(name, 0, batch([b"kept"]))
 
 
 def has_happened(client, name, change):
@@ -209,6 +216,88 @@ def test_each_front_end_changes_what_the_table_allows():
                     if is_done != is_allowed(front_end, kind, change):
                         wrong.append((front_end, change, name, is_done))
         assert not wrong, wrong
+
+
+def ways_to_lose(fronts, name, change):
+    """{front end: a function that tries the change, and says whether it was accepted}."""
+    key, value = LOSSES[change]
+    is_setting = change != "partitions"
+    own = f"topic alter {name} " + (f"-c {key}={value}" if is_setting else f"-p {value}")
+    rpk = (
+        f"alter-config {name} --set {key}={value}" if is_setting else f"add-partitions {name} -n 1"
+    )
+    kafka = f"configs --add-config {key}={value}" if is_setting else f"topics --partitions {value}"
+    declared = {"config": {key: value}} if is_setting else {"partitions": value}
+    path = fronts.file("topics.yaml", {"topics": [{"name": name} | declared]})
+    lines = {
+        "ottla": own,
+        "ottla --dry-run": own + " --dry-run",
+        "ottla --accept-loss": own + " --accept-loss",
+        "ottla apply": f"apply -f {path} --add-partitions",
+        "rpk": f"rpk topic {rpk}",
+        "Kafka's tools": f"kafka-{kafka} --alter --topic {name} "
+        f"--bootstrap-server {fronts.broker.bootstrap}",
+    }
+
+    def http(**consent):
+        request = ("PATCH", "configs", {"configs": {key: value}})
+        method, part, body = request if is_setting else ("POST", "partitions", {"total": value})
+        return lambda: (
+            fronts.api.send(method, f"/topics/{name}/{part}", body | consent).status < 300
+        )
+
+    def rest():
+        request = ("PUT", f"/configs/{key}", {"value": value})
+        method, part, body = request if is_setting else ("PATCH", "", {"partitions_count": value})
+        proxy = fronts.proxies[0]
+        return proxy.send(method, f"{proxy.cluster()}/topics/{name}{part}", body)[0] < 300
+
+    return {
+        front_end: lambda line=line: fronts.run(line).returncode == 0
+        for front_end, line in lines.items()
+    } | {
+        "HTTP API": http(),
+        "HTTP API dry_run": http(dry_run=True),
+        "HTTP API accept_loss": http(accept_loss=True),
+        "REST Proxy": rest,
+    }
+
+
+def test_only_ottlas_own_front_ends_ask_and_only_before_a_loss():
+    def is_changed(change):
+        key, value = LOSSES[change]
+        if change == "partitions":
+            return fronts.api.get("/topics/plain")["partition_count"] == value
+        return client.describe_configs(TOPIC, "plain", [key])["configs"][0]["value"] == value
+
+    with started() as (fronts, client):
+        for change, has_records in itertools.product(LOSSES, (True, False)):
+            for front_end, attempt in ways_to_lose(fronts, "plain", change).items():
+                prepare(client, "plain", "create")
+                policy = "compact" if change == "partitions" else "delete"
+                client.create_topic("plain", **{"cleanup.policy": policy, "retention.ms": "-1"})
+                if has_records:
+                    client.produce("plain", 0, batch([b"old"], key=b"k", timestamp_ms=1))
+                is_stopped = has_records and front_end in ("ottla", "HTTP API")
+                assert attempt() != is_stopped, (front_end, change, has_records)
+                if is_stopped or "dry" in front_end:
+                    assert not is_changed(change), (front_end, change, has_records)
+                else:
+                    until(f"{change} by {front_end}", lambda c=change: is_changed(c))
+
+
+def test_a_terminal_asks_about_a_loss():
+    with started() as (fronts, client), Terminal(["bash", "--norc", "--noediting", "-i"]) as shell:
+        client.create_topic("plain", **{"retention.ms": "-1"})
+        client.produce("plain", 0, batch([b"old"] * 30, timestamp_ms=1))
+        for answer, status in ((b"n\n", 1), (b"y\n", 0)):
+            assert not has_happened(client, "plain", "retention")
+            shell.start(f"ottla topic alter plain -c retention.ms=1d -b {fronts.broker.bootstrap}")
+            shell.read_until(lambda: b"Go on?" in shell.output)
+            assert b"deletes up to 30 records older than 1 day" in shell.output
+            os.write(shell.fd, answer)
+            shell.finish((status,))
+        until("the change", lambda: has_happened(client, "plain", "retention"))
 
 
 def test_each_front_end_lists_the_same_topics():

@@ -61,7 +61,9 @@ def with_store(server):
 
 
 @tag("slow", "node")
-@flow(Mode("_from_s3", with_store, server=s3_server), Mode("_from_azure", with_store, server=azurite))
+@flow(
+    Mode("_from_s3", with_store, server=s3_server), Mode("_from_azure", with_store, server=azurite)
+)
 def test_a_restore_offers_its_choices_and_brings_the_offsets_back(tab):
     cluster = tab.cluster
     for topic in ("bills", "other"):

@@ -69,10 +69,11 @@ def test_a_mirror_is_created_paused_promoted_and_deleted(tab):
 def test_a_forced_promotion_keeps_the_list_of_what_stays_behind(tab):
     """The source needs a login, and then ends."""
     module = "org.apache.kafka.common.security.plain.PlainLoginModule"
+    password = sasl.password_of("bob")
     login = {
         "security.protocol": "SASL_PLAINTEXT",
         "sasl.mechanism": "PLAIN",
-        "sasl.jaas.config": f'{module} required username="bob" password="{sasl.password_of("bob")}";',
+        "sasl.jaas.config": f'{module} required username="bob" password="{password}";',
     }
     with sasl.sasl_broker() as source, Client(source.port) as client:
         client.create_topic("bills")

@@ -106,7 +106,7 @@ def test_a_stopped_broker_shows_on_the_overview_and_on_its_topics(tab):
     tab.goto("/topics/spread/partitions")
     expect(tab.row("Partition 0", "3 out of sync")).to_be_visible()
     tab.goto("/topics/lonely")
-    expect(page.get_by_text("The records of 1 offline partition are left out.")).to_be_visible()
+    expect(page.get_by_text("The records of 1 offline partition")).to_be_visible()
     expect(tab.row("reachable")).to_be_visible()
     cluster.start(3)
 

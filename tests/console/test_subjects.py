@@ -29,7 +29,9 @@ def queue_with_letters(cluster, topic, group, count):
     workload.fill(cluster, topic, count)
     cluster.create_topic(f"dlq.{topic}", errors_deadletterqueue_group_enable="true")
     share.configure(cluster, group, {"errors.deadletterqueue.topic.name": f"dlq.{topic}"})
-    run_ottla("group", "seek", group, "--share", "-t", topic, "--to", "last", "-b", cluster.bootstrap)
+    run_ottla(
+        "group", "seek", group, "--share", "-t", topic, "--to", "last", "-b", cluster.bootstrap
+    )
     for offset in range(count):
         share_letter(cluster, topic, offset, group.encode())
 

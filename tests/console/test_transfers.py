@@ -117,7 +117,9 @@ def test_a_copy_takes_any_record_names_the_rejected_and_goes_on_after_a_stop(tab
     expect(status(tab)).to_contain_text("Running")
     page.keyboard.press("Escape")
     held[0].continue_()
-    expect(status(tab)).to_have_text(re.compile(r"Stopped: .* The next is offset \d+ of partition 0"))
+    expect(status(tab)).to_have_text(
+        re.compile(r"Stopped: .* The next is offset \d+ of partition 0")
+    )
     tab.button("Continue").click()
     expect(status(tab)).to_have_text("Done: 12,000 records copied")
     assert stored(cluster, "resumed", "value") == stored(cluster, "long", "value")
@@ -258,7 +260,11 @@ def test_the_records_pages_keep_to_the_acls(tab):
     cluster.create_topic("inbox")
     rights = [
         acls.acl(GUEST, operation, acls.TOPIC, name)
-        for operation, name in ((acls.READ, "open"), (acls.DESCRIBE, "closed"), (acls.WRITE, "inbox"))
+        for operation, name in (
+            (acls.READ, "open"),
+            (acls.DESCRIBE, "closed"),
+            (acls.WRITE, "inbox"),
+        )
     ]
     with cluster.connect() as client:
         acls.grant(client, *rights)
@@ -305,7 +311,9 @@ def test_live_and_a_copy_go_through_a_leader_change(tab):
     page.route(re.compile("/copy"), kill_the_leader)
     copy_all(tab, "target")
     expect(status(tab)).to_have_text("Done: 12,002 records copied")
-    assert len(requests) > 1 and stored(cluster, "target", "value") == stored(cluster, "led", "value")
+    assert len(requests) > 1 and stored(cluster, "target", "value") == stored(
+        cluster, "led", "value"
+    )
     cluster.start(3)
 
 

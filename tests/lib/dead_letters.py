@@ -24,6 +24,7 @@ FRAMEWORKS = {
     "connect": Dialect("__connect.errors.", False, "__connect.errors.exception.message"),
     "streams": Dialect("__streams.errors.", False, "__streams.errors.message"),
     "quarkus": Dialect("dead-letter-", False, "dead-letter-reason"),
+    "quarkus-retries": Dialect("delayed-retry-", False, "delayed-retry-reason"),
 }
 DIALECTS = FRAMEWORKS | {"share": Dialect("__dlq.errors.", False, "__dlq.errors.message")}
 

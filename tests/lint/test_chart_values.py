@@ -192,6 +192,7 @@ def test_only_the_internal_protocol_is_fixed():
     assert settings(secured)["super.users"] == "User:node;User:admin"
     (endpoint,) = mixed["ServiceMonitor/my-ottla"]["spec"]["endpoints"]
     assert "basicAuth" in endpoint and "scheme" not in endpoint
+    assert endpoint["relabelings"] == [{"targetLabel": "job", "replacement": "default/my-ottla"}]
 
 
 def test_the_zones_of_leaders_keep_their_order():

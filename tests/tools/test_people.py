@@ -48,7 +48,7 @@ def test_a_topic_from_creation_to_deletion():
     assert table[0].split()[:2] == ["PARTITION", "LEADER"] and len(table) == 13
     assert len({len(line) for line in table}) == 1, table
     assert run("consume", "life", "-e") == "c\n"
-    run("topic", "alter", "life", "-c", "cleanup.policy=compact")
+    run("topic", "alter", "life", "-c", "cleanup.policy=compact", "--accept-loss")
     rejects(1, "cleanup.policy is only compact", "topic", "truncate", "life", "--before", 3)
     assert run("topic", "delete", "life") == "Deleted life.\n"
     assert "life" not in [row["topic"] for row in as_json("topic", "list")]

@@ -2,6 +2,7 @@
 """ottla replay."""
 
 import json
+import random
 import signal
 import subprocess
 
@@ -13,6 +14,8 @@ import wire
 from client import wait_for
 from leash import on_leash
 from transactional import TransactionalProducer
+
+OPTIONS = None
 
 
 def records(topic):
@@ -127,25 +130,65 @@ def test_each_dialect_gives_the_original_or_a_copy_with_the_applications_headers
         topic_with(source, [b"original"], [])
         topic_with(dlt, [])
         written_ms = records(source)[0]["timestamp"]
-        later = dead_letters.headers(dialect, "retry-topic", 0, 5)
+        other = dead_letters.headers(dialect, "other_500", 0, 5)
+        is_first = dialect in ("retries", "quarkus")
         for value, place in (
             (b"original", (0, 0)),
             (b"serialized again", (0, 0, written_ms)),
             (b"of a recreated topic", (0, 0, written_ms - 1)),
-            (None, (1, 1234)),
+            (b"expired", (1, 1234)),
             (b"without a place", (None, None)),
         ):
-            add(dlt, value, own + dead_letters.headers(dialect, source, *place) + later)
+            origin = dead_letters.headers(dialect, source, *place)
+            add(dlt, value, own + (origin + other if is_first else other + origin))
         said = fails(f"--source {source}", "replay", dlt, *server())
         assert "Offset 0 " in said.err and len(records(source)) == 1, said
-        has_time = dead_letters.FRAMEWORKS[dialect].is_binary
+        # Quarkus serializes each copy again, so only its key tells the original.
+        originals = 3 if "quarkus" in dialect else 1 + dead_letters.FRAMEWORKS[dialect].is_binary
         done = replay(dlt, "--source", source)
-        assert (done["replayed"], done["copies"]) == (5, 4 - has_time), done
+        assert (done["replayed"], done["copies"]) == (5, 5 - originals), (dialect, done)
         found = [content(one) for one in records(source)]
-        assert found.count((0, None, "original", [])) == 2 + has_time, found
-        assert (0, None, "of a recreated topic", [("trace", "7")]) in found
-        assert (1, None, None, [("trace", "7")]) in found
+        assert found.count((0, None, "original", [])) == 1 + originals, found
+        assert (1, None, "expired", [("trace", "7")]) in found
         assert replay(dlt, "--source", source)["replayed"] == 0
+
+
+def test_a_record_that_may_not_be_the_original_is_not_replayed():
+    topic_with("again", [])
+    topic_with("again-dlt", [])
+    add("again-dlt", None, dead_letters.headers("streams", "again", 0, 0), times=[1000])
+    add("again-dlt", None, dead_letters.headers("share", "again", 0, 0), times=[1000])
+    add("again-dlt", b"fewer fields", dead_letters.headers("quarkus", "again", 0, 0), key=b"k")
+    add("again", b"of a later topic with this name", [])
+    said = fails("it differs from the record", "replay", "again-dlt", *server(), "-s", "again")
+    assert said.err.count("no longer in the log") == 2 and len(values("again")) == 1, said
+
+
+def test_each_letter_is_replayed_once_by_any_sequence_of_runs():
+    draw = random.Random(OPTIONS.seed)
+    letters = [(draw.choice(("left", "right")), 9, str(n), draw.choice("gh")) for n in range(40)]
+    for name in ("left", "right", "dlq.both"):
+        topic_with(name, [])
+    done = set()
+    for end in range(5, 45, 5):
+        add_letters("dlq.both", [(one[0], 10**6, *one[2:]) for one in letters[end - 5 : end]])
+        for _ in range(3):
+            source, _, value, group = draw.choice(letters[:end])
+            choices = [(), ("-s", source), ("-g", group), ("-s", source, "-g", group)]
+            words = draw.choice([*choices, *[("--record", f"0:{value}")] * 3])
+            chosen = {
+                one[2]
+                for one in letters[:end]
+                if ("-s" not in words or one[0] == source)
+                and ("-g" not in words or one[3] == group)
+                if "--record" not in words or one[2] == value
+            }
+            result = json.loads(ours("replay", "dlq.both", *server(), "--json", *words).out)
+            assert result["replayed"] == len(chosen - done), (words, result)
+            done |= chosen
+    assert sorted(values("left") + values("right")) == sorted(done)
+    assert "ottla-replay" not in succeeds("group", "list", *server())
+    assert "ottla-replay:dlq.both" in succeeds("group", "list", "--all", "--names", *server())
 
 
 def test_two_sources_share_a_topic_and_a_forged_origin_writes_nothing():
@@ -165,9 +208,9 @@ def test_two_sources_share_a_topic_and_a_forged_origin_writes_nothing():
     for source, expected in (("shop", ["a", "c"]), ("refunds", ["b"])):
         done = replay("shared-dlt", "--source", source)
         assert values(source) == expected and done["other_sources"] == 5 - len(expected), done
-    assert replay("shared-dlt", "--source", "shop", "--group", "billing")["replayed"] == 1
+    assert replay("shared-dlt", "--source", "shop", "--group", "billing")["replayed"] == 0
     assert replay("shared-dlt", "--source", "shop", "--record", "0:3", code=1)["replayed"] == 0
-    assert replay("shared-dlt", "--target", "inspection")["copies"] == 5
+    assert replay("shared-dlt", "--target", "inspection", "--again")["copies"] == 5
     assert values("inspection") == list("abcde") and values("payments") == ["secret"]
     fails("Topic shpo does not exist", "replay", "shared-dlt", *server(), "--source", "shpo")
 
@@ -191,9 +234,10 @@ def test_letters_are_read_committed_and_one_can_be_picked():
             fails("no committed record", "replay", "table-dlt", *server(), "--record", place)
         producer.end(False)
     assert replay("table-dlt", *source, "--record", "0:5")["replayed"] == 1
-    assert replay("table-dlt", *source)["replayed"] == 1
+    assert replay("table-dlt", *source)["replayed"] == 0
+    assert replay("table-dlt", *source, "--record", "0:5", "--again")["replayed"] == 1
     assert values("table") == ["committed", "hidden", "hidden"]
-    for words in (["--record", "5"], ["--record", "0:-1"], ["--record", "0:5", "--again"]):
+    for words in (["--record", "5"], ["--record", "0:-1"]):
         assert ours("replay", "table-dlt", *server(), *words).code == 2
 
 

@@ -29,9 +29,9 @@ function describe(value: unknown, names: Names): string {
     return String(value);
   }
   const fields = value as Record<string, unknown>;
-  if (typeof fields.configOperation === "number") {
-    const setting = [fields.name, fields.value].filter((part) => part != null).map(String);
-    return `${CONFIG_OPERATIONS[fields.configOperation] ?? "change"} ${setting.join("=")}`;
+  if (typeof fields.name === "string" && ("value" in fields || "configOperation" in fields)) {
+    const verb = CONFIG_OPERATIONS[Number(fields.configOperation ?? 0)] ?? "change";
+    return `${verb} ${fields.name}${verb === "reset" ? "" : `=${describe(fields.value, names)}`}`;
   }
   return Object.entries(fields)
     .filter(([key, field]) => key !== "timeoutMs" && field !== null && field !== false)

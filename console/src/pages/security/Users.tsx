@@ -80,6 +80,7 @@ export function Users() {
     },
     {
       title: "Mechanisms",
+      minor: true,
       kind: "wide",
       cell: ({ mechanisms }) => (
         <span class="badges">
