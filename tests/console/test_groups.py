@@ -170,7 +170,7 @@ def test_an_ordered_queue_shows_what_it_waits_for(tab):
             expect(tab.dialog).to_contain_text("offset 0 of ordered-0")
             tab.submit("Skip")
             expect_column(table, 3, ["4", "oldest 1"])
-            expect(tab.row("Skipped")).to_have_text("Skipped1")
+            expect(tab.row(re.compile("^Skipped"))).to_have_text("Skipped1")
             page.set_viewport_size({"width": 390, "height": 844})
             expect(table.get_by_text("a member").first).to_be_visible()
             tab.screenshot("group-waits-phone")
