@@ -9,6 +9,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     check_parsers((struct view){data, size});
     check_record_parsers((struct view){data, size});
-    json_decref(dead_letter_json(&(struct record){.headers = {data, size}}));
+    struct dead_letter letter;
+    dead_letter_read(&(struct record){.headers = {data, size}}, &letter);
+    json_decref(dead_letter_json(&letter));
     return 0;
 }
