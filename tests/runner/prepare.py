@@ -24,6 +24,7 @@ VARIANT_OPTIONS = {
 # The programs that a file of cases runs besides the broker.
 PROGRAMS = {
     "acl_decisions": "tests/unit/broker/acl_decide",
+    "assignments": "tests/unit/broker/coordinator/group/assign",
     "java_decisions": "tests/unit/broker/java_decide",
 }
 RUNTIMES = {"java": "jvm", "javac": "jvm", "keytool": "jvm", "mvn": "jvm", "go": "go"}

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/min_max.h"
 #include "broker/coordinator/group/modern/subscriptions.h"
 
 /* Only mixed subscriptions need these passes. */
@@ -136,10 +137,11 @@ void assign_range(struct assignor_input *input)
 
 struct balancer {
     const struct assignor_input *input;
-    int32_t **owners; /* by topic and partition; -1: none */
-    int64_t *loads;   /* by member */
-    int32_t *heap;    /* the subscribers of one topic, the least loaded first */
-    int32_t *places;  /* of each member in the heap */
+    const struct assignor_topic **order; /* those with the fewest subscribers first */
+    int32_t **owners;                    /* by topic and partition; -1: none */
+    int64_t *loads;                      /* by member */
+    int32_t *heap;                       /* the subscribers of one topic, the least loaded first */
+    int32_t *places;                     /* of each member in the heap */
     int32_t count;
 };
 
@@ -219,9 +221,78 @@ static bool balance(struct balancer *balancer, int64_t limit)
 {
     bool has_moved = false;
     for (int32_t t = 0; t < balancer->input->topic_count; t++) {
-        has_moved = balance_topic(balancer, t, limit) || has_moved;
+        int32_t index = (int32_t)(balancer->order[t] - balancer->input->topics);
+        has_moved = balance_topic(balancer, index, limit) || has_moved;
     }
     return has_moved;
+}
+
+/* The partition that a member would take in a chain, and its present owner. */
+struct link {
+    int32_t from; /* -1: the search has not reached the member; itself: the chain starts here */
+    int32_t topic;
+    int32_t partition;
+};
+
+/* Reaches the topic's subscribers through that partition. Completes the chain if one of them has
+ * at most `max_load` partitions. */
+static bool extend_chain(struct balancer *balancer, struct link *links, struct link link,
+                         int64_t max_load)
+{
+    const struct assignor_topic *topic = &balancer->input->topics[link.topic];
+    for (int32_t s = 0; s < topic->subscriber_count; s++) {
+        int32_t to = topic->subscribers[s];
+        links[to] = links[to].from < 0 ? link : links[to];
+        if (balancer->loads[to] <= max_load) {
+            for (balancer->loads[to]++; links[to].from != to; to = links[to].from) {
+                balancer->owners[links[to].topic][links[to].partition] = to;
+            }
+            balancer->loads[to]--;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* With mixed subscriptions, a member may reach one with two partitions fewer only through others.
+ * Moves a partition along each link of one such chain, which starts at a member with that load. */
+static bool balance_chain(struct balancer *balancer, struct link *links, bool *is_tried,
+                          int64_t load)
+{
+    const struct assignor_input *input = balancer->input;
+    for (int32_t m = 0; m < input->member_count; m++) {
+        links[m].from = balancer->loads[m] == load ? m : -1;
+    }
+    memset(is_tried, 0, (size_t)input->topic_count * sizeof *is_tried);
+    for (bool has_grown = true; has_grown;) {
+        has_grown = false;
+        for (int32_t t = 0; t < input->topic_count; t++) {
+            for (int32_t p = 0; !is_tried[t] && p < input->topics[t].partition_count; p++) {
+                const struct link link = {balancer->owners[t][p], t, p};
+                is_tried[t] = links[link.from].from >= 0;
+                has_grown |= is_tried[t];
+                if (is_tried[t] && extend_chain(balancer, links, link, load - 2)) {
+                    return true;
+                }
+            }
+        }
+    }
+    return false;
+}
+
+static void balance_chains(struct balancer *balancer, struct arena *arena)
+{
+    const struct assignor_input *input = balancer->input;
+    struct link *links = arena_take_unbounded(arena, input->member_count, sizeof *links);
+    bool *is_tried = arena_take_unbounded(arena, input->topic_count, sizeof *is_tried);
+    int64_t done = INT64_MAX; /* no chain starts at this load or above */
+    for (int passes = 0; passes < BALANCE_PASSES_MAX && done > 0; passes++) {
+        int64_t load = 0;
+        for (int32_t m = 0; m < input->member_count; m++) {
+            load = balancer->loads[m] < done ? max_i64(load, balancer->loads[m]) : load;
+        }
+        done = balance_chain(balancer, links, is_tried, load) ? done : load;
+    }
 }
 
 static void keep_targets(struct balancer *balancer)
@@ -241,11 +312,20 @@ static void keep_targets(struct balancer *balancer)
     }
 }
 
+static int compare_choices(const void *left, const void *right)
+{
+    const struct assignor_topic *a = *(const struct assignor_topic *const *)left;
+    const struct assignor_topic *b = *(const struct assignor_topic *const *)right;
+    return a->subscriber_count != b->subscriber_count ? a->subscriber_count - b->subscriber_count
+                                                      : (int)(a - b);
+}
+
 void assign_uniform(struct assignor_input *input)
 {
     struct arena *arena = &input->arena;
     struct balancer balancer = {
         .input = input,
+        .order = arena_take_unbounded(arena, input->topic_count, sizeof(struct assignor_topic *)),
         .owners = arena_take_unbounded(arena, input->topic_count, sizeof(int32_t *)),
         .loads = arena_take_unbounded(arena, input->member_count, sizeof(int64_t)),
         .heap = arena_take_unbounded(arena, input->member_count, sizeof(int32_t)),
@@ -258,7 +338,10 @@ void assign_uniform(struct assignor_input *input)
         balancer.owners[t] = arena_take_unbounded(arena, count, sizeof(int32_t));
         memset(balancer.owners[t], 0xff, (size_t)count * sizeof(int32_t));
         total += count;
+        balancer.order[t] = &input->topics[t];
     }
+    qsort((void *)balancer.order, (size_t)input->topic_count, sizeof(struct assignor_topic *),
+          compare_choices);
     keep_targets(&balancer);
     /* New partitions first, then those of members above the average: that moves the fewest. */
     (void)balance(&balancer, INT64_MAX);
@@ -268,6 +351,7 @@ void assign_uniform(struct assignor_input *input)
     while (passes < BALANCE_PASSES_MAX && balance(&balancer, 0)) {
         passes++;
     }
+    balance_chains(&balancer, arena);
     for (int32_t t = 0; t < input->topic_count; t++) {
         for (int32_t p = 0; p < input->topics[t].partition_count; p++) {
             assert(balancer.owners[t][p] >= 0);

@@ -1,172 +1,312 @@
-/* The sticky task assignor. Active tasks are spread evenly; a task stays with its member if it can,
- * else goes to one that has a standby of it. Each standby of a stateful task is in another process
- * than the task's other copies. */
+/* Finds the instances and what each holds, has the active tasks placed, places the standby tasks,
+ * and deals each instance's tasks to its threads. */
+#include "broker/coordinator/group/streams/assignor.h"
+
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "broker/coordinator/group/streams/streams.h"
+#include "base/min_max.h"
+#include "broker/coordinator/group/modern/record_map.h"
+#include "broker/coordinator/group/streams/task_plan.h"
+#include "broker/coordinator/group/streams/tasks.h"
+
+#define RANK_ACTIVE INT64_MAX
+#define RANK_STANDBY (INT64_MAX - 1)
 
 struct planner {
-    struct arena arena;
-    const struct topology *topology;
-    struct modern_member **members;
-    int32_t member_count;
-    struct assignment *targets;
-    int32_t *loads;
-    int32_t *first_task; /* of each subtopology */
-    int32_t task_count;
-    int32_t copies;   /* of a stateful task, the active one included */
-    int32_t *holders; /* `copies` members for each task, the active one first; -1: none */
-    int32_t each;     /* the even share of the tasks that are being placed */
-    int32_t extra;    /* how many more members may have one more */
+    struct task_plan plan;
+    struct stream_thread **threads; /* those of an instance are together */
+    int32_t *first_threads;         /* of each instance */
+    int32_t *first_tasks;           /* of each stage */
+    struct task_home *homes;
+    size_t home_count;
 };
 
-static int32_t *holders_of(const struct planner *planner, int32_t subtopology, int32_t partition)
+static int32_t *take_counts(struct planner *planner, int64_t count)
 {
-    assert(partition < planner->topology->task_counts[subtopology]);
-    return &planner->holders[(size_t)(planner->first_task[subtopology] + partition) *
-                             (size_t)planner->copies];
+    return arena_take_unbounded(&planner->plan.arena, count, sizeof(int32_t));
 }
 
-static int32_t copies_of(const struct planner *planner, int32_t subtopology)
+static int compare_threads(const void *left, const void *right)
 {
-    const struct SUBTOPOLOGY *at = &planner->topology->value.subtopologies[subtopology];
-    return at->state_changelog_topics_count > 0 ? planner->copies : 1;
+    const struct stream_thread *a = *(struct stream_thread *const *)left;
+    const struct stream_thread *b = *(struct stream_thread *const *)right;
+    return a->process != b->process ? (a->process < b->process ? -1 : 1) : (int)(a - b);
 }
 
-/* The free place among the task's copies of the role, or -1 if the member cannot take one. */
-static int32_t place_for(const struct planner *planner, struct uuid topic, int32_t partition,
-                         int32_t member)
+static void list_instances(struct planner *planner)
 {
-    assert(member < planner->member_count && task_role(topic) != ROLE_WARMUP);
-    int32_t subtopology = task_subtopology(topic);
-    const int32_t *holders = holders_of(planner, subtopology, partition);
-    if (task_role(topic) == ROLE_ACTIVE) {
-        return holders[0] < 0 ? 0 : -1;
+    struct task_plan *plan = &planner->plan;
+    int32_t count = plan->input->thread_count;
+    planner->threads = arena_take_unbounded(&plan->arena, count, sizeof(struct stream_thread *));
+    planner->first_threads = take_counts(planner, count);
+    plan->weights = take_counts(planner, count);
+    for (int32_t t = 0; t < count; t++) {
+        planner->threads[t] = &plan->input->threads[t];
     }
-    for (int32_t i = 0; i < copies_of(planner, subtopology); i++) {
-        if (holders[i] < 0) {
-            return i;
+    qsort((void *)planner->threads, (size_t)count, sizeof(struct stream_thread *), compare_threads);
+    for (int32_t t = 0; t < count; t++) {
+        if (t == 0 || planner->threads[t]->process != planner->threads[t - 1]->process) {
+            planner->first_threads[plan->instance_count++] = t;
         }
-        if (planner->members[holders[i]]->process == planner->members[member]->process) {
-            break;
+        plan->weights[plan->instance_count - 1]++;
+    }
+}
+
+static void list_tasks(struct planner *planner)
+{
+    struct task_plan *plan = &planner->plan;
+    const struct task_input *input = plan->input;
+    plan->copies = 1 + (int32_t)min_i64(input->standby_replicas, plan->instance_count - 1);
+    planner->first_tasks = take_counts(planner, input->stage_count);
+    for (int32_t s = 0; s < input->stage_count; s++) {
+        planner->first_tasks[s] = plan->task_count;
+        plan->task_count += input->stages[s].task_count;
+    }
+    int32_t *holders = take_counts(planner, (int64_t)plan->task_count * plan->copies);
+    memset(holders, 0xff, (size_t)plan->task_count * (size_t)plan->copies * sizeof *holders);
+    plan->tasks = arena_take_unbounded(&plan->arena, plan->task_count, sizeof *plan->tasks);
+    for (int32_t s = 0; s < input->stage_count; s++) {
+        for (int32_t p = 0; p < input->stages[s].task_count; p++, holders += plan->copies) {
+            plan->tasks[planner->first_tasks[s] + p] =
+                (struct planned_task){s, p, .holders = holders};
+        }
+    }
+}
+
+static void add_home(struct planner *planner, int32_t stage, int32_t partition,
+                     struct task_home home)
+{
+    const struct task_input *input = planner->plan.input;
+    if (stage >= 0 && stage < input->stage_count && partition >= 0 &&
+        partition < input->stages[stage].task_count) {
+        home.task = planner->first_tasks[stage] + partition;
+        planner->homes[planner->home_count++] = home;
+    }
+}
+
+static void add_homes(struct planner *planner, int32_t instance, int32_t index)
+{
+    const struct stream_thread *thread = planner->threads[index];
+    for (size_t i = 0; i < thread->last->count; i++) {
+        const struct assigned *item = &thread->last->items[i];
+        int64_t rank = task_role(item->topic) == ROLE_ACTIVE ? RANK_ACTIVE : RANK_STANDBY;
+        add_home(planner, task_subtopology(item->topic), item->partition,
+                 (struct task_home){0, instance, index, rank});
+    }
+    for (int32_t i = 0; i < thread->offsets.count; i++) {
+        const struct task_offset *item = &thread->offsets.items[i];
+        add_home(planner, item->subtopology, item->partition,
+                 (struct task_home){0, instance, -1, min_i64(item->offset, RANK_STANDBY - 1)});
+    }
+}
+
+static int compare_homes(const void *left, const void *right)
+{
+    const struct task_home *a = left;
+    const struct task_home *b = right;
+    if (a->task != b->task) {
+        return a->task - b->task;
+    }
+    return a->rank != b->rank ? (a->rank > b->rank ? -1 : 1) : a->instance - b->instance;
+}
+
+static void list_homes(struct planner *planner)
+{
+    struct task_plan *plan = &planner->plan;
+    int64_t count = 0;
+    for (int32_t t = 0; t < plan->input->thread_count; t++) {
+        count += (int64_t)planner->threads[t]->last->count + planner->threads[t]->offsets.count;
+    }
+    planner->homes = arena_take_unbounded(&plan->arena, count, sizeof *planner->homes);
+    for (int32_t i = 0; i < plan->instance_count; i++) {
+        for (int32_t t = 0; t < plan->weights[i]; t++) {
+            add_homes(planner, i, planner->first_threads[i] + t);
+        }
+    }
+    qsort(planner->homes, planner->home_count, sizeof *planner->homes, compare_homes);
+    for (size_t i = 0; i < planner->home_count; i++) {
+        struct task_home *home = &planner->homes[i];
+        struct planned_task *task = &plan->tasks[home->task];
+        task->homes = task->homes != NULL ? task->homes : home;
+        if (task_home_on(task, home->instance) == NULL) {
+            task->homes[task->home_count++] = *home;
+        }
+    }
+}
+
+/* The first free place among the task's copies; -1 if there is none, or the instance has a copy. */
+static int32_t free_copy(const struct task_plan *plan, const struct planned_task *task,
+                         int32_t instance)
+{
+    int32_t copies = plan->input->stages[task->stage].is_stateful ? plan->copies : 1;
+    for (int32_t i = 0; i < copies && task->holders[i] != instance; i++) {
+        if (task->holders[i] < 0) {
+            return i;
         }
     }
     return -1;
 }
 
-static void give(struct planner *planner, struct uuid topic, int32_t partition, int32_t member)
+/* The standby tasks that each instance should get, so that the loads of all threads become even. */
+static int32_t *standby_quotas(struct planner *planner)
 {
-    int32_t place = place_for(planner, topic, partition, member);
-    assert(place >= 0);
-    holders_of(planner, task_subtopology(topic), partition)[place] = member;
-    planner->extra -= planner->loads[member] == planner->each;
-    planner->loads[member]++;
-    assigned_add(&planner->targets[member], topic, partition, 0);
-}
-
-/* Gives members the tasks that they had in the role `had`, one each in turn, up to their share. */
-static void keep(struct planner *planner, enum task_role had, enum task_role role)
-{
-    size_t *cursors = arena_take_unbounded(&planner->arena, planner->member_count, sizeof *cursors);
-    for (bool has_more = true; has_more;) {
-        has_more = false;
-        for (int32_t m = 0; m < planner->member_count; m++) {
-            const struct assignment *last = &planner->members[m]->target;
-            bool has_room = planner->loads[m] < planner->each + (planner->extra > 0);
-            bool has_taken = false;
-            while (has_room && !has_taken && cursors[m] < last->count) {
-                const struct assigned *item = &last->items[cursors[m]++];
-                struct uuid topic = task_with_role(item->topic, role);
-                has_taken =
-                    task_role(item->topic) == had && item->partition >= 0 &&
-                    item->partition < planner->topology->task_counts[task_subtopology(topic)] &&
-                    place_for(planner, topic, item->partition, m) >= 0;
-                if (has_taken) {
-                    give(planner, topic, item->partition, m);
-                }
-            }
-            has_more |= has_taken;
+    const struct task_plan *plan = &planner->plan;
+    int32_t *quotas = take_counts(planner, plan->instance_count);
+    int32_t *loads = take_counts(planner, plan->instance_count);
+    int32_t *own = take_counts(planner, plan->instance_count);  /* stateful active tasks */
+    int32_t *held = take_counts(planner, plan->instance_count); /* states of others' tasks */
+    int32_t stateful_count = 0;
+    for (const struct planned_task *task = plan->tasks; task < plan->tasks + plan->task_count;
+         task++) {
+        bool is_stateful = plan->input->stages[task->stage].is_stateful;
+        loads[task->holders[0]]++;
+        own[task->holders[0]] += is_stateful;
+        stateful_count += is_stateful;
+        for (int32_t i = 0; is_stateful && i < task->home_count; i++) {
+            held[task->homes[i].instance] += task->homes[i].instance != task->holders[0];
         }
     }
-}
-
-static bool give_to_lightest(struct planner *planner, struct uuid topic, int32_t partition)
-{
-    int32_t best = -1;
-    for (int32_t m = 0; m < planner->member_count; m++) {
-        if ((best < 0 || planner->loads[m] < planner->loads[best]) &&
-            place_for(planner, topic, partition, m) >= 0) {
-            best = m;
+    for (int64_t left = (int64_t)stateful_count * (plan->copies - 1); left > 0; left--) {
+        int32_t best = -1;
+        for (int32_t i = 0; i < plan->instance_count; i++) {
+            int64_t excess = best < 0 ? -1
+                                      : ((2LL * loads[i] + 1) * plan->weights[best]) -
+                                            ((2LL * loads[best] + 1) * plan->weights[i]);
+            bool is_better =
+                excess < 0 || (excess == 0 && held[i] - quotas[i] > held[best] - quotas[best]);
+            best = is_better && own[i] + quotas[i] < stateful_count ? i : best;
         }
+        assert(best >= 0);
+        quotas[best]++;
+        loads[best]++;
     }
-    if (best >= 0) {
-        give(planner, topic, partition, best);
-    }
-    return best >= 0;
+    return quotas;
 }
 
-static void place_all(struct planner *planner, enum task_role role, int64_t total)
+static void place_standby_tasks(struct planner *planner)
 {
-    assert(total >= planner->task_count);
-    planner->each = (int32_t)(total / planner->member_count);
-    planner->extra = (int32_t)(total % planner->member_count);
-    for (int32_t m = 0; m < planner->member_count; m++) {
-        planner->extra -= planner->loads[m] > planner->each;
-    }
-    keep(planner, role, role);
-    keep(planner, role == ROLE_ACTIVE ? ROLE_STANDBY : ROLE_ACTIVE, role);
-    for (int32_t s = 0; s < planner->topology->value.subtopologies_count; s++) {
-        int32_t last = role == ROLE_ACTIVE ? 0 : copies_of(planner, s) - 1;
-        for (int32_t p = 0; p < planner->topology->task_counts[s]; p++) {
-            bool has_taker = true;
-            while (has_taker && holders_of(planner, s, p)[last] < 0) {
-                has_taker = give_to_lightest(planner, task_topic(s, role), p);
+    const struct task_plan *plan = &planner->plan;
+    int32_t *quotas = standby_quotas(planner);
+    for (struct planned_task *task = plan->tasks; task < plan->tasks + plan->task_count; task++) {
+        for (const struct task_home *home = task->homes; home < task->homes + task->home_count;
+             home++) {
+            int32_t copy = free_copy(plan, task, home->instance);
+            if (copy > 0 && quotas[home->instance] > 0) {
+                task->holders[copy] = home->instance;
+                quotas[home->instance]--;
             }
         }
     }
-}
-
-static void plan(struct planner *planner, int64_t standby_replicas)
-{
-    assert(standby_replicas >= 0 && planner->task_count == 0);
-    int32_t subtopologies = planner->topology->value.subtopologies_count;
-    int64_t copies =
-        standby_replicas < planner->member_count ? standby_replicas + 1 : planner->member_count;
-    int64_t total = 0;
-    planner->copies = (int32_t)copies;
-    planner->first_task = arena_take_unbounded(&planner->arena, subtopologies, sizeof(int32_t));
-    for (int32_t s = 0; s < subtopologies; s++) {
-        planner->first_task[s] = planner->task_count;
-        planner->task_count += planner->topology->task_counts[s];
-        total += (int64_t)planner->topology->task_counts[s] * copies_of(planner, s);
-    }
-    int64_t places = planner->task_count * copies;
-    planner->holders = arena_take_unbounded(&planner->arena, places, sizeof(int32_t));
-    memset(planner->holders, 0xff, (size_t)places * sizeof(int32_t));
-    place_all(planner, ROLE_ACTIVE, planner->task_count);
-    if (total > planner->task_count) {
-        place_all(planner, ROLE_STANDBY, total);
+    for (struct planned_task *task = plan->tasks; task < plan->tasks + plan->task_count; task++) {
+        for (int32_t copy; (copy = free_copy(plan, task, plan->instance_count)) > 0;) {
+            int32_t best = -1;
+            for (int32_t i = 0; i < plan->instance_count; i++) {
+                best = (best < 0 || quotas[i] > quotas[best]) && free_copy(plan, task, i) > 0
+                           ? i
+                           : best;
+            }
+            assert(best >= 0);
+            task->holders[copy] = best;
+            quotas[best]--;
+        }
     }
 }
 
-void streams_assign(struct modern_group *group)
+/* A copy of a task on its instance. */
+struct copy {
+    const struct planned_task *task;
+    int32_t instance;
+    bool is_dealt;
+};
+
+/* By partition first, so that a thread which keeps only some tasks has a part of each stage. */
+static int compare_copies(const void *left, const void *right)
 {
-    int64_t count = (int64_t)modern_member_count(group);
-    struct planner planner = {.topology = &group->streams->topology};
-    arena_init_unbounded(&planner.arena);
-    planner.members = arena_take_unbounded(&planner.arena, count, sizeof(struct modern_member *));
-    planner.targets = arena_take_unbounded(&planner.arena, count, sizeof *planner.targets);
-    planner.loads = arena_take_unbounded(&planner.arena, count, sizeof *planner.loads);
-    for (struct modern_member *at = group->members; at != NULL; at = at->hh.next) {
-        planner.members[planner.member_count++] = at;
+    const struct copy *a = left;
+    const struct copy *b = right;
+    int32_t order = a->instance != b->instance ? a->instance - b->instance
+                                               : a->task->partition - b->task->partition;
+    return order != 0 ? order : a->task->stage - b->task->stage;
+}
+
+static void give(struct stream_thread *thread, struct copy *copy, enum task_role role)
+{
+    assigned_add(&thread->target, task_topic(copy->task->stage, role), copy->task->partition, 0);
+    copy->is_dealt = true;
+}
+
+/* Evens out the threads of one instance. A thread keeps its tasks up to its share. */
+static void deal_to_threads(struct planner *planner, struct copy *copies, size_t count,
+                            enum task_role role)
+{
+    int32_t instance = copies->instance;
+    struct stream_thread **threads = planner->threads + planner->first_threads[instance];
+    size_t thread_count = (size_t)planner->plan.weights[instance];
+    size_t total = count;
+    for (size_t t = 0; t < thread_count; t++) {
+        total += threads[t]->target.count;
     }
-    assert(planner.member_count > 0 && planner.topology->is_configured);
-    if (planner.topology->status == STREAMS_READY) {
-        plan(&planner, group->streams->standby_replicas);
+    size_t each = total / thread_count;
+    size_t extra = total % thread_count;
+    for (size_t t = 0; t < thread_count; t++) {
+        extra -= threads[t]->target.count > each;
     }
-    for (int32_t m = 0; m < planner.member_count; m++) {
-        modern_set_target(planner.members[m], &planner.targets[m]);
+    for (struct copy *copy = copies; copy < copies + count; copy++) {
+        const struct task_home *home = task_home_on(copy->task, instance);
+        struct stream_thread *last =
+            home != NULL && home->thread >= 0 ? planner->threads[home->thread] : NULL;
+        if (last != NULL && last->target.count < each + (extra > 0)) {
+            extra -= last->target.count == each;
+            give(last, copy, role);
+        }
     }
-    arena_free(&planner.arena);
+    for (struct copy *copy = copies; copy < copies + count; copy++) {
+        struct stream_thread *lightest = threads[0];
+        for (size_t t = 1; t < thread_count && !copy->is_dealt; t++) {
+            lightest = threads[t]->target.count < lightest->target.count ? threads[t] : lightest;
+        }
+        if (!copy->is_dealt) {
+            give(lightest, copy, role);
+        }
+    }
+}
+
+static void deal(struct planner *planner, enum task_role role)
+{
+    struct task_plan *plan = &planner->plan;
+    struct copy *copies = arena_take_unbounded(
+        &plan->arena, (int64_t)plan->task_count * plan->copies, sizeof *copies);
+    size_t count = 0;
+    for (const struct planned_task *task = plan->tasks; task < plan->tasks + plan->task_count;
+         task++) {
+        for (int32_t i = 0; i < plan->copies; i++) {
+            if (task->holders[i] >= 0 && (i == 0) == (role == ROLE_ACTIVE)) {
+                copies[count++] = (struct copy){task, task->holders[i]};
+            }
+        }
+    }
+    qsort(copies, count, sizeof *copies, compare_copies);
+    for (size_t start = 0, end = 0; start < count; start = end) {
+        while (end < count && copies[end].instance == copies[start].instance) {
+            end++;
+        }
+        deal_to_threads(planner, copies + start, end - start, role);
+    }
+}
+
+void assign_tasks(const struct task_input *input)
+{
+    struct planner planner = {{input}};
+    assert(input->thread_count > 0 && input->standby_replicas >= 0);
+    arena_init_unbounded(&planner.plan.arena);
+    list_instances(&planner);
+    list_tasks(&planner);
+    list_homes(&planner);
+    place_active_tasks(&planner.plan);
+    place_standby_tasks(&planner);
+    deal(&planner, ROLE_ACTIVE);
+    deal(&planner, ROLE_STANDBY);
+    arena_free(&planner.plan.arena);
 }

@@ -4,19 +4,9 @@
 #define OTTLA_BROKER_COORDINATOR_GROUP_STREAMS_STREAMS_H
 
 #include "broker/coordinator/group/modern/group.h"
+#include "broker/coordinator/group/streams/assignor.h"
 #include "broker/coordinator/group/streams/tasks.h"
 #include "broker/coordinator/group/streams/topology.h"
-
-struct task_offset {
-    int32_t subtopology;
-    int32_t partition;
-    int64_t offset;
-};
-
-struct task_offsets {
-    struct task_offset *items;
-    int32_t count;
-};
 
 struct streams_member {
     struct streams_group_member_metadata_value value; /* of modern_member.record */
@@ -50,9 +40,6 @@ void streams_member_free(struct modern_member *member);
 
 /* Members were removed. */
 void streams_members_left(struct modern_group *group);
-
-/* The sticky task assignor: modern_type.assign. */
-void streams_assign(struct modern_group *group);
 
 /* internal_topics.c: asks the controller for the missing internal topics, with the rights of the
  * call's sender, unless it was asked a moment ago. */

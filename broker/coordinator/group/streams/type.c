@@ -251,6 +251,36 @@ static void read_member(struct modern_member *member)
     member->process = subscriptions_hash(value->process_id, 0);
 }
 
+/* Members have no tasks until all topics of the topology are right. */
+static void assign(struct modern_group *group)
+{
+    const struct topology *topology = &group->streams->topology;
+    struct arena arena;
+    assert(topology->is_configured);
+    arena_init_unbounded(&arena);
+    int32_t count = topology->status == STREAMS_READY ? topology->value.subtopologies_count : 0;
+    struct task_stage *stages = arena_take_unbounded(&arena, count, sizeof *stages);
+    struct task_input input = {
+        stages, count,
+        arena_take_unbounded(&arena, (int64_t)modern_member_count(group), sizeof *input.threads),
+        .standby_replicas = group->streams->standby_replicas};
+    for (int32_t s = 0; s < count; s++) {
+        stages[s] =
+            (struct task_stage){topology->task_counts[s],
+                                topology->value.subtopologies[s].state_changelog_topics_count > 0};
+    }
+    for (const struct modern_member *at = group->members; at != NULL; at = at->hh.next) {
+        input.threads[input.thread_count++] = (struct stream_thread){
+            at->process, &at->target,
+            at->streams != NULL ? at->streams->offsets : (struct task_offsets){0}};
+    }
+    assign_tasks(&input);
+    for (struct modern_member *at = group->members; at != NULL; at = at->hh.next) {
+        modern_set_target(at, &input.threads++->target);
+    }
+    arena_free(&arena);
+}
+
 const struct modern_type streams_group_type = {
     .name = "streams",
     .title = "Streams",
@@ -268,6 +298,6 @@ const struct modern_type streams_group_type = {
     .read_member = read_member,
     .load = load,
     .refresh = refresh,
-    .assign = streams_assign,
+    .assign = assign,
     .call_done = streams_topics_created,
 };

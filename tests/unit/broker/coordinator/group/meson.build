@@ -18,6 +18,7 @@ foreach name : ['consumer_group', 'coordinator', 'offset_store', 'records', 'tim
 endforeach
 test('coordinator_assignors', executable('test_coordinator_assignors', 'test_assignors.c',
   dependencies: [coordinator_dep, check]), suite: ['unit', 'broker'], protocol: 'tap')
+executable('assign', 'assign.c', dependencies: coordinator_dep)
 sim_groups = executable('sim_groups', 'sim_groups.c', 'sim_group_clients.c',
   dependencies: coordinator_dep)
 test('sim_groups', sim_groups, args: ['1', '500'], suite: ['sim', 'broker'], timeout: 300)
