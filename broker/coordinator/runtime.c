@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/planted.h"
 #include "broker/coordinator/common/state_memory.h"
+#include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/hosted.h"
 #include "broker/coordinator/known_tails.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -38,38 +39,16 @@ struct hosting_group {
     bool is_led;
 };
 
-/* Java's String.hashCode. */
-static uint32_t hash_of(struct view key)
-{
-    uint32_t hash = 0;
-    size_t i = 0;
-    while (i < key.length) {
-        /* Java hashes UTF-16 units. */
-        uint32_t code = key.data[i];
-        size_t extra = code >= 0xf0 ? 3 : code >= 0xe0 ? 2 : code >= 0xc0 ? 1 : 0;
-        code = extra == 0 ? code : code & (0x3fu >> extra);
-        for (i++; extra > 0 && i < key.length; extra--, i++) {
-            code = code << 6 | (key.data[i] & 0x3fu);
-        }
-        if (code >= 0x10000) {
-            hash = hash * 31 + (0xd800 + ((code - 0x10000) >> 10));
-            code = 0xdc00 + ((code - 0x10000) & 0x3ff);
-        }
-        hash = hash * 31 + code;
-    }
-    return hash;
-}
-
 int32_t coordinator_partition_for(struct view group_id, int32_t partition_count)
 {
     assert(partition_count > 0);
-    return (int32_t)((hash_of(group_id) & INT32_MAX) % (uint32_t)partition_count);
+    return (int32_t)((coordinator_text_hash(group_id) & INT32_MAX) % (uint32_t)partition_count);
 }
 
 int32_t coordinator_partition_for_transaction(struct view id, int32_t partition_count)
 {
     assert(partition_count > 0);
-    uint32_t hash = hash_of(id);
+    uint32_t hash = coordinator_text_hash(id);
     uint32_t absolute = (hash > INT32_MAX ? 0 - hash : hash) & INT32_MAX;
     return (int32_t)(absolute % (uint32_t)partition_count);
 }

@@ -383,6 +383,68 @@ def test_a_streams_group_creates_its_topics_and_places_standbys():
         assert described[1]["stateChangelogTopics"][0]["partitions"] == 6
 
 
+def test_internal_topics_get_kafkas_counts_and_keep_those_that_they_have():
+    """The join's subtopology comes before the one that writes its repartition topic."""
+
+    def topology(name):
+        return [
+            {
+                "subtopologyId": "0",
+                "sourceTopics": ["users"],
+                "repartitionSourceTopics": [{"name": f"{name}-join"}],
+                "repartitionSinkTopics": [f"{name}-sum"],
+                "copartitionGroups": [{"sourceTopics": [0], "repartitionSourceTopics": [0]}],
+            },
+            {
+                "subtopologyId": "1",
+                "sourceTopics": ["t"],
+                "repartitionSinkTopics": [f"{name}-join"],
+            },
+            {
+                "subtopologyId": "2",
+                "repartitionSourceTopics": [{"name": f"{name}-sum"}],
+                "stateChangelogTopics": [{"name": f"{name}-log"}],
+            },
+        ]
+
+    with one_node() as (_, client):
+        for name, count in {"users": 2, "old-join": 2, "old-sum": 6, "old-log": 6}.items():
+            client.create_topic(name, count)
+        for name, count in (("new", 2), ("old", 6)):
+            member = StreamsMember(client, topology(name), groupId=name)
+            wait_for("all tasks", lambda m=member, n=count: len(m.beat()) == 2 + 6 + n)
+            assert len(client.metadata()[f"{name}-log"][1]) == count
+
+
+def test_a_task_goes_to_the_instance_that_reports_its_state():
+    def member(partitions):
+        offsets = [{"subtopologyId": "0", "partition": p, "offset": 9} for p in partitions]
+        return StreamsMember(client, [table], taskOffsets=offsets)
+
+    table = {"subtopologyId": "0", "sourceTopics": ["t"], "stateChangelogTopics": [CHANGELOG]}
+    with one_node() as (_, client):
+        client.create_topic("g-log", 6)
+        a, b = member([1, 2, 5, -1]), member([0, 3, 4, 6])
+        assert settle(a, b) == [3, 3] and a.owned == {("0", 1), ("0", 2), ("0", 5)}
+
+
+def test_a_subscription_may_claim_a_version_whose_fields_it_lacks():
+    """As that of kafka-go does."""
+    with one_node() as (_, client):
+        client.create_topic("former")
+        client.wait_commit("g", {("former", 0): 0, ("t", 0): 0})
+        protocol = {"name": "a", "metadata": b"\0\1\0\0\0\1\0\1t\xff\xff\xff\xff"}
+        fields = {"sessionTimeoutMs": 60000, "protocolType": "consumer", "protocols": [protocol]}
+        fields |= {"groupId": "g", "rebalanceTimeoutMs": 60000}
+        assert client.call("JoinGroup", 1, **fields)["errorCode"] == NONE
+        topics = [{"name": name, "partitions": [{}]} for name in ("former", "t")]
+        found = client.call("OffsetDelete", 0, groupId="g", topics=topics)["topics"]
+        assert {one["name"]: one["partitions"][0]["errorCode"] for one in found} == {
+            "former": NONE,
+            "t": 86,
+        }
+
+
 def test_a_streams_member_learns_what_is_wrong_with_its_topology():
     def joined(name, *subtopologies):
         member = StreamsMember(client, list(subtopologies), groupId=name)

@@ -53,3 +53,24 @@ void coordinator_text_quote(struct buffer *text, struct view view)
     }
     coordinator_text_print(text, "\"");
 }
+
+uint32_t coordinator_text_hash(struct view key)
+{
+    uint32_t hash = 0;
+    size_t i = 0;
+    while (i < key.length) {
+        /* Java hashes UTF-16 units. */
+        uint32_t code = key.data[i];
+        size_t extra = code >= 0xf0 ? 3 : code >= 0xe0 ? 2 : code >= 0xc0 ? 1 : 0;
+        code = extra == 0 ? code : code & (0x3fu >> extra);
+        for (i++; extra > 0 && i < key.length; extra--, i++) {
+            code = code << 6 | (key.data[i] & 0x3fu);
+        }
+        if (code >= 0x10000) {
+            hash = hash * 31 + (0xd800 + ((code - 0x10000) >> 10));
+            code = 0xdc00 + ((code - 0x10000) & 0x3ff);
+        }
+        hash = hash * 31 + code;
+    }
+    return hash;
+}

@@ -20,4 +20,7 @@ void coordinator_text_quote(struct buffer *text, struct view view);
 void coordinator_text_print(struct buffer *text, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Java's String.hashCode. */
+uint32_t coordinator_text_hash(struct view key);
+
 #endif

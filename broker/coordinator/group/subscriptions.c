@@ -45,14 +45,13 @@ static void list_topic(struct consumer_group *group, struct view name)
     }
 }
 
-static bool decode(struct view blob, struct arena *arena,
+static bool decode(struct view blob, int16_t newest, struct arena *arena,
                    struct consumer_protocol_subscription *subscription)
 {
     if (blob.length < 2) {
         return false;
     }
     int16_t version = (int16_t)load_be16(blob.data);
-    int16_t newest = consumer_protocol_subscription_type.last_version;
     if (version < consumer_protocol_subscription_type.first_version) {
         return false;
     }
@@ -66,7 +65,8 @@ bool subscription_owns_partitions(struct view blob)
     struct consumer_protocol_subscription subscription;
     struct arena arena;
     arena_init(&arena, SUBSCRIPTION_LIMIT_BYTES);
-    bool read = decode(blob, &arena, &subscription);
+    bool read =
+        decode(blob, consumer_protocol_subscription_type.last_version, &arena, &subscription);
     bool owns = false;
     for (int32_t i = 0; read && i < subscription.owned_partitions_count; i++) {
         owns |= subscription.owned_partitions[i].partitions_count > 0;
@@ -80,7 +80,8 @@ static bool read_subscription(struct consumer_group *group, struct view blob)
     struct consumer_protocol_subscription subscription;
     struct arena arena;
     arena_init(&arena, SUBSCRIPTION_LIMIT_BYTES);
-    bool read = decode(blob, &arena, &subscription);
+    /* Version 0 has the topics. Some clients claim a later one, and leave its fields out. */
+    bool read = decode(blob, 0, &arena, &subscription);
     for (int32_t i = 0; read && i < subscription.topics_count; i++) {
         list_topic(group, subscription.topics[i]);
     }

@@ -1,6 +1,6 @@
 /* Validates a topology and derives its partition counts, by the rules of KIP-1071: a repartition
- * topic is as wide as the widest input of its writer unless it is co-partitioned or fixed, and a
- * changelog has one partition for each task. */
+ * topic is as wide as the widest input of its writer unless it is co-partitioned, fixed or exists,
+ * and a changelog has one partition for each task. */
 #include "broker/coordinator/group/streams/topology.h"
 
 #include <assert.h>
@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "broker/config/topic_name.h"
+#include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/group/modern/subscriptions.h"
 
 #define COPARTITION_GROUP streams_group_topology_value_copartition_group
@@ -180,18 +181,40 @@ static int32_t widest_input(const struct deriver *deriver, const struct SUBTOPOL
     return widest;
 }
 
-static bool size_sinks(const struct deriver *deriver, bool needs_all)
+static int compare_places(const void *a, const void *b)
+{
+    return (*(const int64_t *)a > *(const int64_t *)b) -
+           (*(const int64_t *)a < *(const int64_t *)b);
+}
+
+/* Kafka sizes a topic by those inputs of its writer that it knows by then, and takes the writers in
+ * the order of a java.util.HashMap. With the same counts, an application can go back to Kafka. The
+ * low half of each place is the index of a subtopology. */
+static void order_as_kafka(const struct streams_group_topology_value *value, int64_t *places)
+{
+    uint32_t buckets = 16;
+    while (buckets / 4 * 3 < (uint32_t)value->subtopologies_count) {
+        buckets *= 2;
+    }
+    for (int32_t s = 0; s < value->subtopologies_count; s++) {
+        uint32_t hash = coordinator_text_hash(value->subtopologies[s].subtopology_id);
+        places[s] = (int64_t)((hash ^ (hash >> 16)) % buckets) << 32 | s;
+    }
+    qsort(places, (size_t)value->subtopologies_count, sizeof *places, compare_places);
+}
+
+static bool size_sinks(const struct deriver *deriver, const int64_t *places)
 {
     const struct streams_group_topology_value *value = &deriver->topology->value;
     bool has_progress = false;
     for (int32_t s = 0; s < value->subtopologies_count; s++) {
-        const struct SUBTOPOLOGY *at = &value->subtopologies[s];
+        const struct SUBTOPOLOGY *at = &value->subtopologies[(int32_t)places[s]];
         int32_t widest = -1;
         for (int32_t i = 0; i < at->repartition_sink_topics_count; i++) {
             struct internal_topic *sink =
                 topology_internal(deriver->topology, at->repartition_sink_topics[i]);
             if (sink != NULL && sink->is_repartition && sink->partition_count == 0) {
-                widest = widest < 0 ? widest_input(deriver, at, needs_all) : widest;
+                widest = widest < 0 ? widest_input(deriver, at, false) : widest;
                 sink->partition_count = widest;
                 has_progress |= widest > 0;
             }
@@ -207,10 +230,15 @@ static bool size_repartition_topics(const struct deriver *deriver)
     for (int32_t i = 0; i < topology->internal_count; i++) {
         topology->internal[i].partition_count = topology->internal[i].info->partitions;
     }
-    bool has_progress = true;
-    while (has_progress) {
-        has_progress = size_sinks(deriver, true) || size_sinks(deriver, false);
+    struct arena arena;
+    arena_init_unbounded(&arena);
+    int64_t *places =
+        arena_take_unbounded(&arena, topology->value.subtopologies_count, sizeof *places);
+    order_as_kafka(&topology->value, places);
+    for (bool has_progress = true; has_progress;) {
+        has_progress = size_sinks(deriver, places);
     }
+    arena_free(&arena);
     bool is_complete = true;
     for (int32_t s = 0; s < topology->value.subtopologies_count; s++) {
         is_complete &= widest_input(deriver, &topology->value.subtopologies[s], true) > 0;
@@ -346,6 +374,20 @@ static bool has_sources(const struct deriver *deriver)
     return has_none(topology, &missing, STREAMS_MISSING_SOURCE_TOPICS, "Source");
 }
 
+/* The classic protocol may have chosen another count. Any count works unless a rule ties it. */
+static void keep_existing_counts(const struct deriver *deriver)
+{
+    const struct topology *topology = deriver->topology;
+    for (int32_t i = 0; i < topology->internal_count; i++) {
+        struct internal_topic *at = &topology->internal[i];
+        struct coordinator_topic topic;
+        if (at->is_repartition && at->info->partitions == 0 &&
+            modern_topic(deriver->all, at->info->name, &topic)) {
+            at->partition_count = topic.partition_count;
+        }
+    }
+}
+
 /* Source topics and fixed repartition topics decide the count; without them, the widest does. */
 static bool copartition(const struct deriver *deriver, const struct SUBTOPOLOGY *at,
                         const struct COPARTITION_GROUP *group)
@@ -463,6 +505,7 @@ uint64_t topology_configure(struct topology *topology, const struct modern_group
     topology->topics_hash = hasher.hash;
     if (has_sources(&deriver)) {
         (void)size_repartition_topics(&deriver); /* topology_problem has checked it */
+        keep_existing_counts(&deriver);
         if (size_tasks(&deriver) && has_internal_topics(&deriver)) {
             topology->status = STREAMS_READY;
         }
