@@ -33,9 +33,9 @@ def documented(heading, language):
     return block
 
 
-def libraries(application):
+def libraries(application, pom_name="pom.xml"):
     """The folder with the application's jars."""
-    pom = HERE / application / "pom.xml"
+    pom = HERE / application / pom_name
     try:
         with toolchains.cached(f"app-{application}-jars", [pom]) as (folder, new):
             if new:
@@ -55,6 +55,20 @@ def java_command(application, main_class, *arguments):
             options = ["-proc:none", "-parameters", "-d", classes, "-cp", jars]
             subprocess.run(["javac", *options, *sources], check=True)
     return [*JAVA, "-cp", f"{classes}:{jars}", main_class, *map(str, arguments)]
+
+
+def old_java_command(application, main_class, *arguments):
+    """The same class with the libraries of pom-old.xml, on the Java of their time."""
+    jars, home = libraries(application, "pom-old.xml") + "/*", toolchains.java_17()
+    source = HERE / application / (main_class.split(".")[-1] + ".java")
+    inputs = [source, source.with_name("pom-old.xml")]
+    with toolchains.cached(f"app-{application}-old-{source.stem}", inputs) as (classes, new):
+        if new:
+            options = ["-proc:none", "-parameters", "--release", "17", "-d", classes, "-cp", jars]
+            subprocess.run(["javac", *options, source], check=True)
+    opened = [f"--add-opens=java.base/java.{one}=ALL-UNNAMED" for one in ("lang", "util")]
+    java = [f"{home}/bin/java", *JAVA[1:], *opened]
+    return [*java, "-cp", f"{classes}:{jars}", main_class, *map(str, arguments)]
 
 
 class Application:

@@ -13,9 +13,9 @@ TAGS = {"*": "slow"}
 RECORDS = 20000
 
 
-def run(broker, main_class, *arguments, result):
+def run(broker, main_class, *arguments, result, java=harness.java_command):
     """The groups of the pattern `result` in the program's output."""
-    command = harness.java_command("flink", main_class, broker.bootstrap, *arguments)
+    command = java("flink", main_class, broker.bootstrap, *arguments)
     with Application("flink-" + main_class, command) as application:
         return re.search(f"^{result}$", application.finish(), re.M).groups()
 
@@ -47,12 +47,20 @@ def test_commit_from_a_saved_producer_id_and_epoch():
 def test_job_recovers_from_checkpoints():
     with new_broker() as broker:
         harness.create_topics(broker, "output")
-        assert run(broker, "SinkJob", RECORDS, result=r"failures (\d+)") == ("2",)
+        assert run(broker, "SinkJob", RECORDS, 1, result=r"failures (\d+)") == ("2",)
         committed = sorted(map(int, read(broker.bootstrap, "output")))
         assert committed == list(range(RECORDS)), f"{len(committed)} records are committed"
         aborted = len(read(broker.bootstrap, "output", "read_uncommitted")) - RECORDS
         assert aborted > 0, "the failures aborted no record"
         return f"{aborted} records aborted"
+
+
+def test_flink_1_14_keeps_its_sequences_under_new_transactional_ids():
+    with new_broker() as broker:
+        harness.create_topics(broker, "output")
+        old = {"result": r"failures (\d+)", "java": harness.old_java_command}
+        assert run(broker, "SinkJob", RECORDS, 4, **old) == ("2",)
+        assert sorted(map(int, read(broker.bootstrap, "output"))) == list(range(RECORDS))
 
 
 if __name__ == "__main__":

@@ -16,17 +16,16 @@ ORDERS = [*GOOD[:10], *FLAKY, *GOOD[10:20], *POISON, *GOOD[20:]]
 ATTEMPTS = 3
 
 
-def start(broker, application, main_class, *settings):
+def start(broker, application, main_class, *settings, java=harness.java_command):
     arguments = [f"--spring.{one}" for one in settings]
     arguments += [f"--spring.kafka.bootstrap-servers={broker.bootstrap}"]
-    command = harness.java_command(application, "apps." + main_class, *arguments)
+    command = java(application, "apps." + main_class, *arguments)
     return Application("spring-" + main_class, command)
 
 
-def start_listener(broker, main_class, *settings):
-    return start(
-        broker, "spring_kafka", main_class, "kafka.consumer.auto-offset-reset=earliest", *settings
-    )
+def start_listener(broker, main_class, *settings, **options):
+    earliest = "kafka.consumer.auto-offset-reset=earliest"
+    return start(broker, "spring_kafka", main_class, earliest, *settings, **options)
 
 
 def test_transactions_with_a_dead_letter_topic():
@@ -53,6 +52,18 @@ def test_retry_and_dead_letter_topics():
             wait_for_values(application, broker.bootstrap, "invoices", GOOD + FLAKY)
         retried = Counter(read(broker.bootstrap, "orders-retry"))
         assert retried == Counter(FLAKY + POISON * (ATTEMPTS - 1)), retried
+
+
+def test_transactions_of_spring_kafka_3_0():
+    settings = ["kafka.producer.transaction-id-prefix=billing-"]
+    with new_broker() as broker:
+        harness.create_topics(broker, "orders", "orders.DLT", "invoices")
+        harness.write(broker.bootstrap, "orders", ORDERS)
+        with start_listener(
+            broker, "Transactions", *settings, java=harness.old_java_command
+        ) as old:
+            wait_for_values(old, broker.bootstrap, "orders.DLT", POISON)
+            wait_for_values(old, broker.bootstrap, "invoices", GOOD + FLAKY)
 
 
 def run_binder(*more):

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Kafka Streams: a word count with exactly_once_v2 through kill -9 of itself and of a broker."""
 
+import contextlib
 import random
 import re
 import signal
@@ -32,15 +33,15 @@ OPTIONS = None
 
 
 class WordCount:
-    def __init__(self, bootstrap):
-        self.bootstrap, self.expected = bootstrap, Counter()
+    def __init__(self, bootstrap, java=harness.java_command):
+        self.bootstrap, self.java, self.expected = bootstrap, java, Counter()
         self.random = random.Random(OPTIONS.seed)
 
     def start(self, name, state_dir, own=SETTINGS):
         page = harness.documented("Kafka Streams", "properties")
         settings = page.replace("localhost:9092", self.bootstrap).split()
         settings += [f"state.dir={state_dir}", *own]
-        return Application(name, harness.java_command("streams", "WordCount", *settings))
+        return Application(name, self.java("streams", "WordCount", *settings))
 
     def write(self, count):
         lines = [self.random.choices(WORDS, k=5) for _ in range(count)]
@@ -78,8 +79,8 @@ class WordCount:
         return False
 
 
-def count_words(bootstrap, crash_broker):
-    words = WordCount(bootstrap)
+def count_words(bootstrap, crash_broker, **options):
+    words = WordCount(bootstrap, **options)
     words.write(500)
     with tempfile.TemporaryDirectory() as state_dir, words.start("streams", state_dir) as first:
         first.wait_for("the first counts", words.is_complete)
@@ -164,6 +165,45 @@ def test_word_count_with_the_streams_protocol():
         records = dump(broker, "__consumer_offsets-*/*.log", "--offsets-decoder")
         assert {*re.findall(r'"type":"?(\d+)', records)} >= {"17", "19", "20", "21", "22", "23"}
         return f"{words.expected.total()} words"
+
+
+@cases.tag("slow")
+def test_word_count_of_kafka_streams_3_4():
+    with new_broker(overrides=BROKER_SETTINGS) as broker:
+        harness.create_topics(broker, "lines", "counts")
+        old = harness.old_java_command
+        return count_words(broker.bootstrap, lambda: harness.crash(broker), java=old)
+
+
+@cases.tag("slow")
+def test_two_instances_restore_nothing_after_a_restart_in_either_order():
+    own = ["group.protocol=streams", "statestore.cache.max.bytes=0"]
+    # The first assignment waits for the second instance's JVM.
+    settings = {"group.streams.initial.rebalance.delay.ms": 20000}
+    with new_broker(overrides=settings) as broker, tempfile.TemporaryDirectory() as state_dir:
+        harness.create_topics(broker, "lines", "counts")
+        words = WordCount(broker.bootstrap)
+
+        def member_count():
+            with Client(broker.port) as client:
+                (group,) = client.call("StreamsGroupDescribe", 1, groupIds=["wordcount"])["groups"]
+            return len(group["members"])
+
+        for number, order in enumerate(("ab", "ba", "ab")):
+            with contextlib.ExitStack() as stack:
+                instances = []
+                for count, name in enumerate(order, 1):
+                    instance = words.start(f"{name}{number}", f"{state_dir}/{name}", own)
+                    instances.append(stack.enter_context(instance))
+                    instance.wait_for("its member", lambda n=count: member_count() == n)
+                words.write(500)
+                instance.wait_for("the counts", words.is_complete)
+                for instance in instances:
+                    restored = re.findall(r"restored (\d+) records", instance.output())
+                    assert not any(map(int, restored)), (order, restored)
+                    instance.process.terminate()
+                for instance in instances:
+                    instance.process.wait(harness.WAIT_S)
 
 
 @cases.tag("slow")

@@ -3,6 +3,7 @@
 
 import os
 import sys
+import time
 from contextlib import contextmanager
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -11,7 +12,7 @@ import cases
 import checkpoint_files
 import delayed
 import tiering
-from client import NONE, batch, read_batches, wait_for, wait_log
+from client import NONE, batch, produce_one, read_batches, wait_for, wait_log
 from cluster import Cluster
 from faulty import HeldClock
 from past_producers import (
@@ -22,6 +23,7 @@ from past_producers import (
     new_producers,
     write_and_expire,
 )
+from transactional import TRANSACTIONAL, TransactionalProducer
 
 TOO_LARGE, OUT_OF_ORDER_SEQUENCE, INVALID_RECORD = 10, 45, 87
 TOPIC = 2
@@ -206,6 +208,31 @@ def test_a_first_batch_that_never_comes():
             clock.move(30000)
             assert client.produce("t", 0, second)[0] == OUT_OF_ORDER_SEQUENCE
         cluster.kill(1)
+
+
+@cases.tag("slow")
+def test_a_transaction_may_carry_sequences_unless_its_leader_is_new():
+    def first_write(cluster, topic):
+        with cluster.connect(1) as client:
+            producer = TransactionalProducer(client, topic)
+            wait_for("the partition", lambda: producer.add(topic, 0) == NONE)
+            data = batch([b"v"], (producer.id, producer.epoch), 5, flags=TRANSACTIONAL)
+            return produce_one(client, 9, topic, data, 0, transactionalId=topic)["errorCode"]
+
+    settings = {"transaction.state.log.num.partitions": 1}
+    with Cluster(2, SETTINGS | settings, voters=1) as cluster:
+        cluster.create_on("sole", [1])
+        for topic in ("new", "settled"):
+            cluster.create_on(topic, [1, 2])
+        since = time.monotonic()
+        with cluster.connect(1) as client:
+            client.call("FindCoordinator", 1, key="t", keyType=1)
+        cluster.wait_leader("__transaction_state")
+        cluster.give_lead("__transaction_state", 0, 1)
+        assert first_write(cluster, "sole") == NONE
+        assert first_write(cluster, "new") == NOT_ENOUGH_REPLICAS or time.monotonic() > since + 25
+        time.sleep(max(since + 31 - time.monotonic(), 0))
+        assert first_write(cluster, "settled") == NONE
 
 
 def test_a_producer_from_before_the_data_was_wiped():

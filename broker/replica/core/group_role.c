@@ -21,6 +21,7 @@
 #include "broker/replica/core/proposals.h"
 #include "broker/replica/transactions/gate.h"
 #include "broker/peer/peers.h"
+#include "io/clock.h"
 
 void group_tell_role(struct group *group)
 {
@@ -72,17 +73,22 @@ static void log_leader_change(const struct group *group, enum raft_step_down ste
     enum log_level level = group_is_replicated(group) ? LOG_INFO : LOG_DEBUG;
     uint64_t epoch = raft_term(group->raft);
     if (group->topic == NULL) {
-        log_at(level, "cluster", "This node is %s the active controller (leader of "
-               "__cluster_metadata) in epoch %" PRIu64 ".%s", group->leads ? "now" : "no longer",
-               epoch, step_down_texts[step_down]);
+        log_at(level, "cluster",
+               "This node is %s the active controller (leader of "
+               "__cluster_metadata) in epoch %" PRIu64 ".%s",
+               group->leads ? "now" : "no longer", epoch, step_down_texts[step_down]);
     } else if (!may_log_leader_change(group)) {
         return;
     } else if (group->leads) {
-        log_write(level, "replica", "This broker is now the leader of %s in leader epoch "
-                  "%" PRIu64 ", with ISR %s.", GROUP_LABEL(group), epoch, in_sync_text(group).text);
+        log_write(level, "replica",
+                  "This broker is now the leader of %s in leader epoch "
+                  "%" PRIu64 ", with ISR %s.",
+                  GROUP_LABEL(group), epoch, in_sync_text(group).text);
     } else {
-        log_write(level, "replica", "This broker is no longer the leader of %s; the leader epoch "
-                  "is %" PRIu64 ".%s", GROUP_LABEL(group), epoch, step_down_texts[step_down]);
+        log_write(level, "replica",
+                  "This broker is no longer the leader of %s; the leader epoch "
+                  "is %" PRIu64 ".%s",
+                  GROUP_LABEL(group), epoch, step_down_texts[step_down]);
     }
 }
 
@@ -92,6 +98,7 @@ static void begin_leading_log(struct partition *partition)
     bool keeps = planted(PLANT_OFFSETS_KEPT) && partition->next_offset > end;
     partition->next_offset = keeps ? partition->next_offset : end;
     partition->lead_offset = partition->next_offset;
+    partition->lead_ms = clock_monotonic_ms();
     if (!planted(PLANT_PROPOSED_KEPT)) {
         producer_state_forget_from(partition_log_producers(partition->log), partition->next_offset);
     }
@@ -119,8 +126,7 @@ static void begin_leading(struct group *group)
     group_tell_role(group);
     in_sync_begin(group);
     log_leader_change(group, RAFT_STAYS);
-    peers_tell_leader(group->shard, group->id, (int32_t)raft_term(group->raft),
-                      in_sync_lag(group));
+    peers_tell_leader(group->shard, group->id, (int32_t)raft_term(group->raft), in_sync_lag(group));
     if (group->machine != NULL) {
         group->machine->led(group, true);
     }
@@ -191,8 +197,9 @@ void group_role_changed(struct group *group, enum raft_role role, enum raft_step
     }
     log_debug("replica", "The replica of %s is %s in term %" PRIu64 "; the leader is %d.",
               GROUP_LABEL(group),
-              role == RAFT_LEADER ? "the leader"
-                                  : role == RAFT_FOLLOWER ? "a follower" : "a candidate",
+              role == RAFT_LEADER     ? "the leader"
+              : role == RAFT_FOLLOWER ? "a follower"
+                                      : "a candidate",
               raft_term(group->raft), leader);
     for (int32_t i = 0; i < group->partition_count && !group->leads; i++) {
         partition_wake(group->partitions[i]); /* a follower's readers know another epoch */

@@ -156,7 +156,7 @@ int16_t partition_error(const struct partition *partition)
 {
     if (partition->log == NULL || partition->damaged) {
         return group_is_closed(partition->group) ? KAFKA_UNKNOWN_TOPIC_OR_PARTITION
-                                        : KAFKA_KAFKA_STORAGE_ERROR;
+                                                 : KAFKA_KAFKA_STORAGE_ERROR;
     }
     return partition->group->is_restoring ? KAFKA_NOT_LEADER_OR_FOLLOWER
                                           : group_error(partition->group);
@@ -271,8 +271,8 @@ static void expect_again(struct append *append, enum append_cause cause)
     }
     struct producer_batch batch = producer_batch_of(&header, partition->next_offset);
     struct producer_answer answer = switched_check_producer(partition, &batch);
-    bool is_here = answer.verdict == PRODUCER_DUPLICATE ||
-                   answer.verdict == PRODUCER_DUPLICATE_PROPOSED;
+    bool is_here =
+        answer.verdict == PRODUCER_DUPLICATE || answer.verdict == PRODUCER_DUPLICATE_PROPOSED;
     if (!is_here) {
         refused_note(&partition->refused, &batch, cause, clock_monotonic_ms());
     }
@@ -368,6 +368,15 @@ static bool follows_final_error(const struct append *append)
                                append->partition->number, &header);
 }
 
+/* Flink 1.14 keeps a producer's sequences under each new transactional id. A transaction's first
+ * batch is awaited only while it may still be on its way back from a former leader. */
+static bool may_carry_sequence(const struct partition *partition,
+                               const struct producer_batch *batch)
+{
+    return batch->is_transactional && (!group_is_replicated(partition->group) ||
+                                       clock_monotonic_ms() - partition->lead_ms > REFUSED_MS);
+}
+
 static bool check_producer(struct append *append, const struct producer_batch *batch)
 {
     struct partition *partition = append->partition;
@@ -381,7 +390,8 @@ static bool check_producer(struct append *append, const struct producer_batch *b
         return false;
     }
     bool skips_first = answer.is_unverified && !append->starts_at_zero &&
-                       !past_producers_has(partition, batch->producer_id);
+                       !past_producers_has(partition, batch->producer_id) &&
+                       !may_carry_sequence(partition, batch);
     if (skips_first && follows_final_error(append)) {
         return true;
     }
@@ -463,8 +473,8 @@ static enum raft_result propose_batch(struct append *append, const struct batch_
                                       const struct producer_batch *producer)
 {
     struct partition *partition = append->partition;
-    uint8_t *payload = append->payload.block->bytes +
-                       (append->payload.data - append->payload.block->bytes);
+    uint8_t *payload =
+        append->payload.block->bytes + (append->payload.data - append->payload.block->bytes);
     int64_t offset = append->is_imported ? header->base_offset : partition->next_offset;
     enum payload_kind kind = offset > partition->next_offset ? PAYLOAD_GAP_BATCH : PAYLOAD_BATCH;
     assert(offset >= partition->next_offset);
@@ -498,8 +508,8 @@ void partition_append(struct partition *partition, struct append *append)
 {
     assert(append->done != NULL);
     assert(append->payload.length > GROUP_PAYLOAD_PREFIX);
-    bool is_draining = append->is_client &&
-                       claims_must_wait(&partition->group->claims, CLAIM_PROPOSE);
+    bool is_draining =
+        append->is_client && claims_must_wait(&partition->group->claims, CLAIM_PROPOSE);
     enum append_cause cause = is_draining ? CAUSE_NOT_LEADER : check_writable(partition, append);
     append->partition = partition;
     append->append_time_ms = -1;
@@ -579,8 +589,8 @@ static enum status append_to_log(struct partition *partition, struct slice batch
     const struct group *group = partition->group;
     int64_t end = partition_log_end(partition->log);
     /* A machine reads its log when it begins to lead. */
-    partition_log_expect_readers(partition->log, raft_role(group->raft) == RAFT_LEADER ||
-                                                     group->machine != NULL);
+    partition_log_expect_readers(partition->log,
+                                 raft_role(group->raft) == RAFT_LEADER || group->machine != NULL);
     enum status status = partition_log_append(partition->log, batch, now_ms);
     partition->group->written_bytes += batch.length;
     group->shard->counters.appended_bytes += batch.length;
@@ -640,9 +650,10 @@ static enum status skip_batch(struct partition *partition, const struct batch_he
         arrivals_note(partition->log, header, now_ms);
         return STATUS_OK;
     }
-    log_error("replica", "The log of %s-%d has another batch at offset %" PRId64 " than the "
-              "committed one.", topic_log_name(group), log_owner_of(partition->number),
-              header->base_offset);
+    log_error("replica",
+              "The log of %s-%d has another batch at offset %" PRId64 " than the "
+              "committed one.",
+              topic_log_name(group), log_owner_of(partition->number), header->base_offset);
     if (!group_is_replicated(group) || raft_role(group->raft) == RAFT_LEADER) {
         return STATUS_CORRUPT;
     }
@@ -669,9 +680,11 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
         return skip_batch(partition, &header, now_ms);
     }
     if (header.base_offset > partition_log_end(partition->log) && !follows_gap) {
-        log_error("replica", "The log of %s-%d has a gap: the next committed batch starts at "
+        log_error("replica",
+                  "The log of %s-%d has a gap: the next committed batch starts at "
                   "offset %" PRId64 ", but the log end offset is %" PRId64 ". The replica goes "
-                  "offline.", topic_log_name(partition->group), log_owner_of(partition->number),
+                  "offline.",
+                  topic_log_name(partition->group), log_owner_of(partition->number),
                   header.base_offset, partition_log_end(partition->log));
         return STATUS_CORRUPT;
     }
@@ -680,8 +693,8 @@ static enum status apply_batch(struct partition *partition, struct slice batch, 
     return status;
 }
 
-enum status partition_apply(struct partition *partition, enum payload_kind kind,
-                            struct slice body, int64_t now_ms)
+enum status partition_apply(struct partition *partition, enum payload_kind kind, struct slice body,
+                            int64_t now_ms)
 {
     if (partition->log == NULL) {
         return STATUS_CLOSED;

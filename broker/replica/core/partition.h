@@ -25,10 +25,11 @@ struct partition {
     struct group *group;
     int32_t number;
     struct partition_log *log;
-    int64_t next_offset;      /* leader: given to the next batch; at least the log's end */
-    int64_t lead_offset;      /* leader: where it began */
-    struct list watches;      /* struct watch */
-    struct refused *refused;  /* what producers are to send again; null as a rule */
+    int64_t next_offset;             /* leader: given to the next batch; at least the log's end */
+    int64_t lead_offset;             /* leader: where it began */
+    uint64_t lead_ms;                /* and when, by the monotonic clock */
+    struct list watches;             /* struct watch */
+    struct refused *refused;         /* what producers are to send again; null as a rule */
     struct id_ranges past_producers; /* producers/past_producers.h */
     struct partition_lost_tail lost_tail;
     struct gated_producer *gate; /* transactions/gate.h; null as a rule */

@@ -34,6 +34,7 @@ public final class WordCount implements StateRestoreListener {
         streams.setStateListener((state, before) -> {
             if (state == KafkaStreams.State.ERROR) Runtime.getRuntime().halt(1);
         });
+        Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();
     }
 
