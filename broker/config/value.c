@@ -58,6 +58,7 @@ bool config_real_parse(struct view text, double *real)
     copy[text.length] = '\0';
     char *end = copy;
     *real = strtod(copy, &end);
+    end += end > copy && *end != '\0' && strchr("dDfF", *end) != NULL; /* Java's type suffix */
     return end == copy + text.length && isfinite(*real);
 }
 
@@ -280,7 +281,7 @@ static bool is_throttled_list(const struct config_value *value)
         return true;
     }
     for (uint32_t i = 0; i < value->item_count; i++) {
-        if (!is_pair(value->items[i])) {
+        if (value->items[i].length > 0 && !is_pair(value->items[i])) {
             return false;
         }
     }

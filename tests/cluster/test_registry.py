@@ -9,6 +9,7 @@ import json
 import os
 import ssl
 import subprocess
+import socket
 import sys
 import threading
 import urllib.request
@@ -368,6 +369,10 @@ def test_its_own_port_follows_the_http_apis_rules():
         assert api.error("GET", "/metrics") == api.error("GET", "/api/v1/topics") == 404
         for header in ({"Origin": "http://other.invalid"}, {"Host": "other.invalid"}):
             assert Registry(port, "", header).error("GET", "/subjects") == 403
+        for headers, status in ((b"", b"200"), (b"Origin: http://other.invalid\r\n", b"403")):
+            with socket.create_connection(("127.0.0.1", port), 30) as check:  # a load balancer's
+                check.sendall(b"GET / HTTP/1.0\r\n" + headers + b"\r\n")
+                assert check.makefile("rb").readline().split()[1] == status
         broker.overrides["ottla.http.api.enable"] = "false"
         broker.restart()
         assert api.error("GET", "/subjects") == 403

@@ -42,6 +42,9 @@ def test_a_topic_that_cannot_be_read_is_deleted_with_its_files():
         broker.start()
         assert fetch(broker, "t").error == STORAGE_ERROR
         with Client(broker.port) as client:
+            topics = [{"topic": "t", "partitions": [{"partitionMaxBytes": 1000}]}]
+            (older,) = client.call("Fetch", 5, replicaId=-1, topics=topics)["responses"]
+            assert older["partitions"][0]["errorCode"] == 6  # NOT_LEADER_OR_FOLLOWER
             client.delete_topics(["t"])
         broker.heal()
         wait_for("the files of t leave their place",

@@ -312,7 +312,7 @@ class Client(wire.Conn):
 
     def fetch_many(self, parts, **options):
         """{(topic, partition): Fetched}"""
-        return read_fetch(self.answer(self.send_body(FETCH, 5, fetch_body(parts, **options),
+        return read_fetch(self.answer(self.send_body(FETCH, 6, fetch_body(parts, **options),
                                                      False)))
 
     def fetch(self, topic, partition, offset, **options):

@@ -16,7 +16,8 @@ def configs(*keys):
     return [("*.configs." + key,) for key in keys]
 
 
-# Only deliberate differences belong here, each as narrow as its reason.
+# Only deliberate differences belong here, each as narrow as its reason. Ottla rejects what Kafka
+# accepts only where accepting would lose, repeat or expose data, and the reason says how.
 KNOWN = [
     # ---- Features
     *group("Ottla has its own format level, one metadata version, and no eligible leader replicas.",
@@ -65,12 +66,13 @@ KNOWN = [
            ("*.configs.log.initial.task.delay.ms", "*", "'ABSENT'")),
     *group("Internal keys, set here so that Kafka assigns in the heartbeat.",
            ("*.configs.group.*.assignor.offload.enable", "*", "'ABSENT'")),
-    *group("Ottla rejects a change to a broker key that is unknown or not dynamic; Kafka "
-           "acknowledges it and changes nothing.",
+    *group("Kafka acknowledges a change to an unknown broker key, and changes nothing. If that "
+           "is a mistyped key for retention or access, records are deleted or exposed.",
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "broker {'name': 'nope'*"),
            ("IncrementalAlterConfigs.*.errorCode", "0", "42", "v* alter_broker_configs: *.name *"),
            ("DescribeConfigs.*.configs.nope", "*", "'ABSENT'")),
-    *group("Ottla reads these keys only at the start; Kafka can change them while it runs.", *[
+    *group("Ottla reads these keys only at the start. An accepted change would leave a port or a "
+           "login open that seems closed.", *[
         (f"DescribeConfigs.*.configs.{key}.readOnly", "False", "True")
         for key in ("listeners", "principal.builder.class", "sasl.*")]),
     *group("Kafka shows the value of an internal group key as it was sent, and any other parsed.",
@@ -82,10 +84,8 @@ KNOWN = [
            "a list, and a throttled replica that matches no partition.",
            ("IncrementalAlterConfigs.*.errorCode", "40", "0", "cleanup.policy=, operation 2"),
            ("CreateTopics.errorCode", "40", "0", "*.throttled.replicas=-1:1")),
-    *group("Accidents of Java's parsers: a type suffix, NaN within a range, a list of nothing.",
-           ("CreateTopics.errorCode", "0", "40", "min.cleanable.dirty.ratio=0.5d"),
-           ("CreateTopics.errorCode", "0", "40", "min.cleanable.dirty.ratio=NaN"),
-           ("CreateTopics.errorCode", "0", "40", "*.throttled.replicas=,")),
+    *group("With NaN nothing is ever compacted, so the values of deleted keys stay readable.",
+           ("CreateTopics.errorCode", "0", "40", "min.cleanable.dirty.ratio=NaN")),
 
     # ---- Fetch and ListOffsets
     *group("Kafka reads one segment at a time, so under a tight limit another partition may get "
@@ -125,7 +125,8 @@ KNOWN = [
            ("DescribeConfigs.results.length", "*", "*", "*Keys in a second element = *")),
     *group("An invalid entry fails alone in Ottla and fails the whole request in Kafka.",
            ("DescribeConfigs.*.errorCode", "42", "0", "*resourceType in a second element = *")),
-    *group("A topic that is named twice is never deleted, even if one entry is invalid.",
+    *group("A topic that is named twice is never deleted, even if one entry is invalid, because "
+           "its records would be lost by a request that may mean another topic.",
            ("DeleteTopics.*.errorCode", "0", "42", "*_by_id: *.name in a second element = *")),
 
     # ---- Consumer groups
@@ -151,7 +152,7 @@ KNOWN = [
 
     # ---- Share groups
     *group("Kafka stores state batches that no broker writes: negative or reversed offsets, unknown "
-           "states, negative delivery counts.",
+           "states, negative delivery counts. Jobs would then be dropped or repeated.",
            ("WriteShareGroupState.*.errorCode", "0", "42", "v* WriteShareGroupState: *Batches.0.*")),
     *group("Kafka throws an exception. Ottla responds for each partition, or names the fault.",
            ("DescribeShareGroupOffsets.*.errorCode", "-1", "0", "v* describe_share_offsets: *"),
@@ -170,7 +171,8 @@ KNOWN = [
              for value in ("0", "default")]),
     *group("Kafka reports two ranges from one offset if the batch size is not positive.",
            ("ShareFetch.*.acquiredRecords.length", "*", "*", "v* share_fetch: batchSize = *")),
-    *group("Overlapping acknowledgements and a negative offset are invalid; Kafka applies them.",
+    *group("Kafka applies overlapping acknowledgements and a negative offset. They could complete "
+           "a job that its member has released, or has never named.",
            *[("Share*.*rrorCode", "0", "42", "v* share_*acknowledge: " + change)
              for change in ("* twice", "*.firstOffset = -1")]),
     *group("A partition without acknowledgements gets a result too, which clients ignore.",
@@ -183,7 +185,7 @@ KNOWN = [
 
     # ---- Transactions
     *group("InitProducerId with a wrong epoch is fenced and changes nothing. Kafka first aborts "
-           "the open transaction, which belongs to the producer with the right epoch.",
+           "the open transaction, and so loses the records of the producer with the right epoch.",
            *[(*entry, note) for note in (
                "*, after * add: InitProducerId, epoch ?[12]",
                "*, after * write: InitProducerId, epoch ?[12]",
@@ -212,15 +214,13 @@ KNOWN = [
            ("WriteTxnMarkers.*.errorCode", "-1", "0", "*.producerId in a second element = -1"),
            ("AddPartitionsToTxn.*.topicResults.length", "*", "*", "*.topics in a second *")),
     *group("A marker with a negative producer id or epoch is rejected; Kafka writes some, and "
-           "throws an exception for others.",
+           "throws an exception for others. A consumer could take it for the end of a "
+           "transaction, and drop or show the wrong records.",
            ("WriteTxnMarkers.*.errorCode", "*", "[!0]*", "*: markers.0.producer* = -*")),
     *group("Only transaction version 2 changes the rules for a marker; Kafka throws for -1.",
            ("WriteTxnMarkers.*.errorCode", "-1", "0", "*.transactionVersion = -1")),
 
     # ---- Batches
-    *group("A new producer cannot skip its first batch, also in transaction version 1.",
-           *[(api, "*", "*", "generation 1, after init add: sequence [15]")
-             for api in ("Produce.*", "DescribeProducers.*")]),
     *group("With CreateTime the protocol asks for -1, also for a batch that was sent again.",
            ("Produce.*.logAppendTimeMs", "'NOW'", "-1", "epoch, sequence, count: *"),
            ("Produce.*.logAppendTimeMs", "'NOW'", "-1", "generation ?, * write*: sequence 0")),
@@ -230,7 +230,7 @@ KNOWN = [
     *group("The same bytes can never succeed, so the error is not the retriable CORRUPT_MESSAGE.",
            ("Produce.*.errorCode", "2", "87", "length * to *"),
            ("Produce.*.errorCode", "2", "87", "magic * to *")),
-    *group("Kafka drops bytes after the last batch without an error; Ottla rejects the request.",
+    *group("Kafka acknowledges bytes after the last batch, and so loses the records in them.",
            ("Produce.*.errorCode", "*", "87", "trailing to *"),
            ("Produce.*.recordErrors.length", "*", "[[]]", "trailing to compact")),
     *group("Kafka stores these, and consumers then get wrong offsets or cannot read on.",
@@ -238,12 +238,12 @@ KNOWN = [
                "none content: offset deltas *", "* content: record length *",
                "* content: value length -2 to *")]),
     *group("Kafka's reader stops at the last record and stores the rest unchecked, which a "
-           "stricter consumer may fail on.",
+           "stricter consumer may fail on. It then gets none of the records behind.",
            *[("Produce.*.errorCode", "0", "87", note) for note in (
                "* framing: garbage after the stream to *", "lz4 framing: second stream *",
                "lz4 framing: wrong content checksum to *")]),
-    *group("Kafka rebuilds the records that it recompresses. Ottla keeps their bytes, so a batch "
-           "is valid or not whatever the topic's codec.",
+    *group("Kafka rebuilds the records that it recompresses. Ottla keeps their bytes, so wrong "
+           "offset deltas would make consumers skip or repeat records.",
            ("Produce.*.errorCode", "0", "87", "* content: offset deltas * to recompressed"),
            ("Fetch.*.batches[[]].*", "*", "*", "* header key not UTF-8 to recompressed")),
     *group("Kafka fails to recompress negative timestamps, which it accepts otherwise.",

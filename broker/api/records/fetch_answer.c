@@ -17,7 +17,7 @@
 
 /* Version 12 has the field, but no endpoints. Kafka leaves it empty there, and kafka-python stops
  * fetching from a leader whose address it does not know yet. */
-enum { FIRST_LEADER_VERSION = 16 };
+enum { FIRST_STORAGE_ERROR_VERSION = 6, FIRST_LEADER_VERSION = 16 };
 
 static void fill_gap(struct request *request, size_t gap, struct evbuffer *out)
 {
@@ -41,16 +41,12 @@ static size_t records_bytes(const struct fetch_part *part)
     return part->read->batches.total_bytes;
 }
 
-/* The conversion has applied the limits. Legacy clients do not know KAFKA_STORAGE_ERROR, and retry
- * the error that replaces it. Returns the bytes of all partitions. */
+/* The conversion has applied the limits. Returns the bytes of all partitions. */
 static size_t finish_converted(struct fetch *fetch)
 {
     size_t total = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {
         struct fetch_part *part = &fetch->parts[i];
-        if (part->part.error == KAFKA_KAFKA_STORAGE_ERROR) {
-            part->part.error = KAFKA_NOT_LEADER_OR_FOLLOWER;
-        }
         if (part->part.error != KAFKA_NONE) {
             part->high_watermark = -1;
         }
@@ -104,8 +100,8 @@ static bool worth_telling(const struct fetch_part *part)
     const struct session_partition *remembered = part->remembered;
     bool has_bytes = part->read->batches.total_bytes > 0;
     return has_bytes || part->part.error != KAFKA_NONE || part->diverging.epoch >= 0 ||
-           part->preferred_replica >= 0 ||
-           remembered->sent_error || remembered->sent_high_watermark != part->high_watermark ||
+           part->preferred_replica >= 0 || remembered->sent_error ||
+           remembered->sent_high_watermark != part->high_watermark ||
            remembered->sent_log_start != part->log_start;
 }
 
@@ -130,6 +126,10 @@ static void fill_partition(struct fetch *fetch, const struct fetch_part *part,
     *out = fetch_response_partition_data_default;
     out->partition_index = part->asked.partition;
     out->error_code = part->part.error;
+    if (out->error_code == KAFKA_KAFKA_STORAGE_ERROR &&
+        fetch->request->api_version < FIRST_STORAGE_ERROR_VERSION) {
+        out->error_code = KAFKA_NOT_LEADER_OR_FOLLOWER; /* which older clients know, and retry */
+    }
     out->high_watermark = part->high_watermark;
     out->last_stable_offset = part->last_stable;
     out->log_start_offset = part->log_start;
@@ -231,8 +231,7 @@ static void count_traffic(const struct fetch *fetch)
         const struct fetch_part *part = &fetch->parts[i];
         if (part->topic != topic) {
             topic = part->topic;
-            counters =
-                topic != NULL ? topic_traffic_get(fetch->request->home, topic->id) : NULL;
+            counters = topic != NULL ? topic_traffic_get(fetch->request->home, topic->id) : NULL;
         }
         uint64_t fetches = new_fetches(part);
         if (counters != NULL) {
@@ -264,8 +263,7 @@ void fetch_answer(struct fetch *fetch)
         return;
     }
     count_traffic(fetch);
-    struct fetch_part **told =
-        request_take(request, (size_t)fetch->part_count + 1, sizeof *told);
+    struct fetch_part **told = request_take(request, (size_t)fetch->part_count + 1, sizeof *told);
     fetch->sent = request_take(request, (size_t)fetch->part_count + 1, sizeof *fetch->sent);
     int32_t told_count = 0;
     for (int32_t i = 0; i < fetch->part_count; i++) {

@@ -190,7 +190,8 @@ const char *exposure_check_host(const struct broker *broker, struct view address
                                 struct evhttp_request *request)
 {
     const char *host = evhttp_find_header(evhttp_request_get_input_headers(request), "Host");
-    return host != NULL && is_own_name(broker, address, host_of(view_text(host)))
+    /* A browser always names the host, and a load balancer's check may not. */
+    return host == NULL || is_own_name(broker, address, host_of(view_text(host)))
                ? NULL
                : "The Host header names no host of this node; add it to ottla.http.allowed.hosts.";
 }
@@ -201,10 +202,10 @@ const char *exposure_check_origin(struct evhttp_request *request)
     const char *host = evhttp_find_header(headers, "Host");
     const char *origin = evhttp_find_header(headers, "Origin");
     const char *site = evhttp_find_header(headers, "Sec-Fetch-Site");
-    assert(host != NULL);
     const char *authority = origin != NULL ? strstr(origin, "://") : NULL;
     bool is_foreign =
-        (origin != NULL && (authority == NULL || strcasecmp(authority + 3, host) != 0)) ||
+        (origin != NULL &&
+         (authority == NULL || host == NULL || strcasecmp(authority + 3, host) != 0)) ||
         (site != NULL && strcmp(site, "same-origin") != 0 && strcmp(site, "none") != 0);
     return is_foreign ? "Requests from other web pages are not allowed." : NULL;
 }
