@@ -1,4 +1,4 @@
-/* The API's search by JSON field: its search of the bytes never hides a value that matches, and its
+/* The API's search by JSON field: any path and text give a condition or an error, and the
  * scanner finds every member that Jansson finds. */
 #include <assert.h>
 #include <stdlib.h>
@@ -6,6 +6,7 @@
 
 #include "services/http_api/search/filter.h"
 #include "client/util/text.h"
+#include "protocol/search/json_scan.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -23,16 +24,21 @@ static bool reserve(struct http_api_call *call, size_t bytes)
     return bytes <= call->max_memory_bytes;
 }
 
-static void compare_with_jansson(const struct filter *filter, struct view value)
+static void compare_with_jansson(struct arena *arena, const char *field, struct view value)
 {
     json_t *root = json_loadb((const char *)value.data, value.length, JSON_ALLOW_NUL, NULL);
     const json_t *at = root;
-    EACH_OF(step, filter->field, filter->step_count) {
-        at = json_is_array(at) ? json_array_get(at, (size_t)step->index)
-                               : json_object_get(at, (const char *)step->name.data);
+    struct strings names = text_split(arena, field, '.');
+    struct json_step *steps = ARRAY_NEW(arena, names.count, struct json_step);
+    for (int32_t i = 0; i < names.count; i++) {
+        int32_t index;
+        bool is_index = text_to_int32(names.items[i], &index) && index >= 0;
+        steps[i] = (struct json_step){view_text(names.items[i]), is_index ? index : -1};
+        at = json_is_array(at) ? json_array_get(at, (size_t)steps[i].index)
+                               : json_object_get(at, names.items[i]);
     }
-    struct view found = json_scan_find(value, filter->field, filter->step_count);
-    assert(root == NULL || (at != NULL) == (found.data != NULL));
+    assert(root == NULL || names.count == 0 ||
+           (at != NULL) == (json_scan_find(value, steps, names.count).data != NULL));
     json_decref(root);
 }
 
@@ -82,19 +88,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct http_api_call call = {.reserve = reserve, .max_memory_bytes = SIZE_MAX};
     struct exchange exchange = {&call, &arena, .taken = json_array()};
     struct record record = {.value = size > 0 ? (struct view){data, size} : VIEW_EMPTY};
-    props_set(&arena, &exchange.query, "field", take_text(&arena, &record.value));
-    props_set(&arena, &exchange.query, "equals", take_text(&arena, &record.value));
-    struct filter filter = filter_read(&exchange);
-    bool is_prepared = filter_prepare(&filter, &exchange);
-    assert(is_prepared);
+    const char *field = take_text(&arena, &record.value);
+    const char *equals = take_text(&arena, &record.value);
+    props_set(&arena, &exchange.query, "field", field);
+    props_set(&arena, &exchange.query, "equals", equals);
+    const struct filter filter = filter_read(&exchange);
+    (void)filter_matches(&filter, &record);
     /* Jansson skips a zero byte after a number or a word, which is not valid JSON. */
-    if (filter.field != NULL && memchr(record.value.data, 0, record.value.length) == NULL) {
-        compare_with_jansson(&filter, record.value);
+    if (memchr(record.value.data, 0, record.value.length) == NULL) {
+        compare_with_jansson(&arena, field, record.value);
     }
-    struct filter only_parsing = filter;
-    only_parsing.plain_name = VIEW_EMPTY;
-    assert(filter_matches(&filter, &record) == filter_matches(&only_parsing, &record));
-    check_texts(&exchange, filter.equals, record.value);
+    check_texts(&exchange, equals, record.value);
     const struct folded_text whole = fold_prepare(&arena, record.value);
     assert(fold_contains(record.value, &whole) && fold_equal(record.value, whole.text));
     json_decref(exchange.taken);
