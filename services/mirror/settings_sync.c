@@ -324,7 +324,8 @@ static void compare_brokers(struct mirror_round *round, const struct resource_co
             losses_add(losses, "The source's brokers have %s, but here it is %s.",
                        entry->value != NULL ? text : text_format(arena, "no %s", entry->name),
                        here != NULL && here[0] != '\0' ? here : "not set");
-        } else if (is_set(entry) && entry->source != ADMIN_SOURCE_DEFAULT_BROKER) {
+        } else if ((is_set(entry) || keeps_identity(round)) &&
+                   entry->source != ADMIN_SOURCE_DEFAULT_BROKER) {
             strings_add(arena, &rest, text);
         }
     }

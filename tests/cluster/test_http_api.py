@@ -247,13 +247,14 @@ def test_a_field_search_agrees_with_a_json_parser():
 
     for _ in range(60):
         outer, inner = chance.choices(names, k=2)
-        wanted = spelled(chance.choice(leaves))
+        wanted = spelled(chance.choice(leaves[:-1]))
         found = values(api.read_all("fields", field=f"{outer}.{inner}", equals=wanted))
         assert found == [
             text
             for text, one in zip(texts, documents, strict=True)
             if inner in one.get(outer, {}) and spelled(one[outer][inner]) == wanted
         ], (outer, inner, wanted)
+    assert api.error("GET", "/topics/fields/records", field="a.a", equals='["a"]')[0] == 400
 
 
 def test_a_search_finds_text_that_json_has_escaped():
@@ -323,11 +324,11 @@ def test_where_compares_fields():
 
 def test_csv_has_no_formula():
     api = spread_topic("csv")
-    texts = ["=1+1", "+1", "-1", "@a", "\t=1", "\r=1", " =1", 'a,"b"\n=c', "plain"]
+    texts = ["=1+1", "+A1", "-1+1", "@a", "\t=1", "\r=1", " =1", 'a,"b"\n=c', "plain", "-12.5"]
     api.post("/topics/csv/records", records=[{"key": t, "value": t, "partition": 0} for t in texts])
     response = api.send("GET", "/topics/csv/records", format="csv")
     rows = list(csv.DictReader(io.StringIO(response.text, newline="")))
-    wanted = ["'" + text for text in texts[:-2]] + texts[-2:]
+    wanted = ["'" + text for text in texts[:-3]] + texts[-3:]
     assert [row["key"] for row in rows] == [row["value"] for row in rows] == wanted
 
 

@@ -5,6 +5,7 @@ import atexit
 import contextlib
 import functools
 import itertools
+import base64
 import os
 import sys
 import tempfile
@@ -372,7 +373,7 @@ def dead_letters(cluster, topic, count):
     return [(record["headers"], record["key"], record["value"]) for record in records]
 
 
-def test_dead_letters_have_the_headers_of_kafka():
+def test_dead_letters_have_the_headers_of_kafka_and_the_topic_id():
     broker().create_topic(
         "dlq.a", errors_deadletterqueue_group_enable="true", max_message_bytes=999
     )
@@ -392,9 +393,11 @@ def test_dead_letters_have_the_headers_of_kafka():
         assert member.acknowledge((2, 2, RELEASE)) == NONE
     queue.wait_start(4)
 
+    topic_id = base64.urlsafe_b64encode(queue.id).rstrip(b"=")
+
     def headers(offset, count, message):
-        names = ("topic", "partition", "offset", "group", "delivery.count", "message")
-        values = (b"letters", b"0", offset, b"letters-workers", count, message)
+        names = ("topic", "partition", "offset", "group", "delivery.count", "message", "topic.id")
+        values = (b"letters", b"0", offset, b"letters-workers", count, message, topic_id)
         return [(f"__dlq.errors.{name}", value) for name, value in zip(names, values, strict=True)]
 
     assert dead_letters(queue.cluster, "dlq.a", 3) == [

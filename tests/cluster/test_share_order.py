@@ -146,7 +146,8 @@ def test_only_an_ordered_group_gets_thinned_batches():
             response = member.fetch(maxWaitMs=LONG_WAIT_MS, maxRecords=2, shareAcquireMode=1)
             sent = wire.records_in(partitions_of(response)[0]["records"])
             assert {one["offset"]: one["value"] for one in sent} == {i: values[i] for i in offsets}
-            assert bool(waits(member.client, queue).get("waits")) == (queue is ordered)
+            listed = {one["offset"] for one in waits(member.client, queue)["waits"]}
+            assert listed == ({0, 3} if queue is ordered else {0, 1})
 
 
 def test_the_filter_reads_the_largest_compressed_record():

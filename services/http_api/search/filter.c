@@ -7,13 +7,16 @@
 #include "client/util/text.h"
 #include "protocol/search/json_scan.h"
 
-/* The path in the syntax of a condition. A name with a space needs no quotes here. */
+/* The path in the syntax of a condition. Here a name needs quotes only for a dot. */
 static const char *path_of(struct arena *arena, const char *field)
 {
+    if (*field == '"' || strstr(field, ".\"") != NULL) {
+        return field;
+    }
     struct strings names = text_split(arena, field, '.');
     EACH(name, names) {
-        bool is_syntax = strpbrk(*name, "[]*\"") != NULL || strcmp(*name, "$") == 0 || **name == 0;
-        *name = is_syntax || strchr(field, '"') != NULL ? *name : json_text_quote(arena, *name);
+        bool is_syntax = strpbrk(*name, "[]*") != NULL || strcmp(*name, "$") == 0 || **name == 0;
+        *name = is_syntax ? *name : json_text_quote(arena, *name);
     }
     return strings_join(arena, names, ".");
 }
