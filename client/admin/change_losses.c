@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/min_max.h"
+#include "client/admin/guards.h"
 #include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 #include "client/admin/usage/topic_usage.h"
@@ -270,7 +271,11 @@ static bool find_losses(struct client *client, const struct planned_change *chan
 {
     struct topic_infos topics;
     const char *name = change->name;
-    bool matters = change->partition_count > 0;
+    struct internal_topics internal;
+    /* The brokers reject more partitions for an internal topic. */
+    bool matters =
+        change->partition_count > 0 && !(guards_read_internal(client, losses->arena, &internal) &&
+                                         guards_is_internal(internal, name));
     for (int key = 0; key < KEYS && change->type != ADMIN_GROUP; key++) {
         matters = matters || touches(change, key);
     }

@@ -220,8 +220,6 @@ const char *guards_acl_fault(struct arena *arena, const struct binding *acl)
     } else if (!text_starts_with(acl->principal, "User:") &&
                !text_starts_with(acl->principal, "Group:")) {
         cause = "a principal starts with User: or Group:";
-    } else if (guards_name_fault(arena, strchr(acl->principal, ':') + 1) != NULL) {
-        cause = "the principal's name starts or ends with a space";
     } else if (strcmp(acl->host, "*") != 0 && !acl_host_is_range(view_text(acl->host))) {
         cause = "a host is '*', an IP address, or a CIDR range such as 10.0.0.0/8";
     }

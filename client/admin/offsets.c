@@ -282,7 +282,7 @@ bool admin_await_stable(struct client *client, struct partition_offsets ends, in
             admin_list_stable_offsets(client, &arena, ADMIN_KEYS(&arena, ends), &stable) &&
             admin_check_offsets(client, stable);
         *hidden_count = 0;
-        for (int32_t i = 0; is_read && i < ends.count; i++) {
+        for (int32_t i = 0; is_read && i < stable.count; i++) {
             *hidden_count += max_i64(ends.items[i].offset - stable.items[i].offset, 0);
         }
         arena_free(&arena);

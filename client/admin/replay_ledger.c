@@ -191,8 +191,10 @@ struct replay_mark replay_mark_advance(struct arena *arena, struct replay_mark m
 
 struct replay_mark replay_mark_add(struct arena *arena, struct replay_mark mark, int64_t offset)
 {
-    const struct offset_ranges one = {&(struct offset_range){offset, offset},
-                                      offset >= mark.offset};
+    struct offset_ranges one = {0};
+    if (offset >= mark.offset) {
+        offset_ranges_append(arena, &one, offset);
+    }
     mark.exceptions = splice(arena, mark.exceptions, offset, offset + 1, one);
     return mark;
 }

@@ -187,11 +187,11 @@ bool admin_fence_producer(struct client *client, struct arena *arena, const char
 /* The description also shows that the id exists; fencing would create it. */
 bool admin_abort_open(struct client *client, struct arena *arena, const char *id, int64_t start_ms)
 {
-    struct transaction_info now;
+    struct transaction_info now = {0};
     if (!admin_describe_transaction(client, arena, id, &now)) {
         return false;
     }
-    if (start_ms >= 0 && (strcmp(now.state, "Ongoing") != 0 || now.start_ms != start_ms)) {
+    if (start_ms >= 0 && (!view_is(view_text(now.state), "Ongoing") || now.start_ms != start_ms)) {
         return failure_set(client_last_failure(client), KAFKA_INVALID_TXN_STATE,
                            "That transaction has ended, so nothing is aborted.");
     }

@@ -245,6 +245,7 @@ static void deal_to_threads(struct planner *planner, struct copy *copies, size_t
     struct stream_thread **threads = planner->threads + planner->first_threads[instance];
     size_t thread_count = (size_t)planner->plan.weights[instance];
     size_t total = count;
+    assert(thread_count > 0);
     for (size_t t = 0; t < thread_count; t++) {
         total += threads[t]->target.count;
     }
