@@ -53,7 +53,7 @@ def write_and_erase(bootstrap, brokers):
         wait_for(topic, lambda value=value: all(holders(one, value) for one in brokers))
     for topic in ("compacted", "cached"):
         ottla("produce", topic, "--json", stdin='{"key": "45", "value": null}\n')
-    ottla("topic", "alter", "expired", "-c", "retention.ms=1")
+    ottla("topic", "alter", "expired", "-c", "retention.ms=1", "--accept-loss")
     ottla("topic", "truncate", "truncated", "--yes")
     ottla("topic", "delete", "deleted", "--yes")
 

@@ -99,7 +99,7 @@ def test_the_cause_of_a_deletion_outlasts_its_leader():
         delete(cluster, 4)
         for node in cluster:
             cluster.restart(node)
-        ottla(cluster, "topic", "alter", "t", "-c", "retention.ms=1")
+        ottla(cluster, "topic", "alter", "t", "-c", "retention.ms=1", "--accept-loss")
         with cluster.connect(cluster.wait_leader("t")) as client:
             until("retention", lambda: client.fetch("t", 0, 9).error == OUT_OF_RANGE)
         assert gaps(cluster) == [(2, 3, "delete_records"), (4, 9, "retention")]

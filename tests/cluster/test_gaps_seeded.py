@@ -102,7 +102,7 @@ class World:
     def expire_records(self):
         self.write()
         self.run("steady")
-        ottla(self.cluster, "topic", "alter", "t", "-c", "retention.ms=1")
+        ottla(self.cluster, "topic", "alter", "t", "-c", "retention.ms=1", "--accept-loss")
         self.starts = list(self.ends)
         until("retention", self.is_empty_everywhere)
         ottla(self.cluster, "topic", "alter", "t", "-c", "retention.ms=-1")

@@ -232,8 +232,9 @@ def test_dead_letters_are_replayed_once():
         found = [(one["value"], one["headers"]) for one in api.read_all("jobs")]
         assert found[2:] == [("a", trace), ("copy", [])]
         assert replay(api, group="g")[0] == counts(0)
-        assert replay(api, target="elsewhere")[0] == counts(3, 1, 1)
-        assert values(api, "elsewhere") == ["a", "b", "copy"]
+        assert replay(api, target="elsewhere")[0] == counts(1, 0, 1)
+        assert replay(api, target="elsewhere", again=True)[0] == counts(3, 1, 1)
+        assert values(api, "elsewhere") == ["b", "a", "b", "copy"]
 
         missing = (404, "UNKNOWN_TOPIC_OR_PARTITION")
         assert api.error("POST", "/topics/none/replay", {}) == missing
@@ -260,8 +261,8 @@ def test_dead_letters_of_frameworks_need_a_source_and_take_any_headers():
         for body in ({}, {"record": "0:0"}, {"record": "0:2"}, {"record": "x"}, {"source": "dlq"}):
             assert api.error("POST", "/topics/dlq/replay", body) == INVALID, body
         assert replay(api, source="orders", record="0:1")[0] == counts(1)
-        assert replay(api, source="orders")[0] == counts(2)
-        assert values(api, "orders") == ["a", "b", "b", "a", "b"]
+        assert replay(api, source="orders")[0] == counts(1)
+        assert values(api, "orders") == ["a", "b", "b", "a"]
 
         draw = random.Random(1)
         for _ in range(20):
@@ -444,7 +445,7 @@ def test_each_operation_needs_its_rights():
 
         grant(acls.acl("alice", acls.READ, acls.TOPIC, "dlq"))
         assert alice.error("POST", "/topics/dlq/replay") == GROUP_DENIED
-        grant(acls.acl("alice", acls.READ, acls.GROUP, "ottla-replay:dlq"))
+        grant(acls.acl("alice", acls.READ, acls.GROUP, "ottla-replay:dlq", acls.PREFIXED))
         assert alice.error("POST", "/topics/dlq/replay")[0] == 403
         assert values(admin, "t") == []
         grant(acls.acl("alice", acls.WRITE, acls.TOPIC, "t"))

@@ -97,7 +97,7 @@ def test_reads_stay_within_the_budget():
         before = broker.memory_bytes()
         queries = (
             {"field": "b", "equals": "1", "until": "0:1"},
-            {"field": "a", "equals": "[{}]", "until": "0:1"},
+            {"field": "a.*.b", "equals": "1", "until": "0:1"},
             {"offset": 1, "until": "0:10001", "limit": 10000},
             {"offset": 10001, "until": "0:10007"},
         )
