@@ -88,6 +88,11 @@ json_t *api_get_cluster(struct exchange *exchange)
     /* A denial would be audited. */
     admin_add_health(may_describe ? exchange->client : NULL, exchange->arena, counts, is_healthy,
                      report);
+    bool is_complete = !json_is_null(json_object_get(report, "healthy"));
+    json_object_set_new(report, "complete", json_boolean(is_complete));
+    if (!is_complete) {
+        json_object_set_new(report, "healthy", json_true());
+    }
     return report;
 }
 

@@ -37,7 +37,8 @@ def cluster_paths() -> Json:
     )
     cluster = members(
         id=TEXT,
-        healthy=about(nullable(FLAG), "Null if only Describe on the cluster could tell."),
+        healthy=FLAG,
+        complete=about(FLAG, "If false, `healthy` covers only the brokers, not the controllers."),
         controller_problems_=array(members(problem=TEXT)),
         topics=INT,
         internal_topics=about(INT, "A part of `topics`."),

@@ -93,6 +93,8 @@ def group_paths() -> Json:
     order = about(one_of("name lag lag_seconds"), "The highest lag comes first, with `details`.")
     query = {**PAGING, "details_": DETAILS, "sort_": order}
     query["active_"] = about(FLAG, "Only groups that have members.")
+    skip = body(topic=TEXT, partition=between(0), force_=FORCE, dry_run_=FLAG)
+    skip["properties"]["offset"] = about(OFFSET, "Only a dry run does without it, and finds it.")
     return {
         "/groups": {"get": operation("The groups.", groups, query=query)},
         "/topics/{topic}/groups": {
@@ -140,13 +142,7 @@ def group_paths() -> Json:
             "post": operation(
                 "Skips an open record of a share group, or the next record of another group.",
                 members(offset=INT),
-                takes=body(
-                    topic=TEXT,
-                    partition=between(0),
-                    offset_=about(OFFSET, "Only a dry run does without it, and finds it."),
-                    force_=FORCE,
-                    dry_run_=FLAG,
-                ),
+                takes=skip,
             )
         },
     }

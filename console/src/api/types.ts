@@ -36,8 +36,9 @@ export interface Broker {
 
 export interface Cluster {
   id: string;
-  /** Null if the state of the controllers is unknown. */
-  healthy: boolean | null;
+  healthy: boolean;
+  /** False if the state of the controllers is unknown. */
+  complete: boolean;
   controller_problems?: { problem: string }[];
   topics: number;
   internal_topics: number;

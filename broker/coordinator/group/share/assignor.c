@@ -9,6 +9,8 @@
 #include "broker/coordinator/group/modern/assignors.h"
 #include "broker/coordinator/group/share/share.h"
 
+enum { PASSES_MAX = 8 };
+
 struct spread {
     int32_t *bins;  /* of each item; -1: none yet */
     int32_t *loads; /* of each bin */
@@ -53,7 +55,7 @@ static struct tally **order_subscribers(struct assignor_input *input,
         arena_take_unbounded(&input->arena, topic->subscriber_count, sizeof(struct tally *));
     for (int32_t s = 0; s < topic->subscriber_count; s++) {
         struct tally *tally = order[s] = &tallies[topic->subscribers[s]];
-        const struct assignment *last = &input->members[topic->subscribers[s]]->target;
+        const struct assignment *last = tally->last;
         for (tally->first = tally->end; tally->end < last->count; tally->end++) {
             int place = memcmp(&last->items[tally->end].topic, &topic->id, UUID_BYTES);
             if (place > 0) {
@@ -63,7 +65,6 @@ static struct tally **order_subscribers(struct assignor_input *input,
         }
         tally->load = input->targets[topic->subscribers[s]].count + last->count - tally->end;
         tally->subscriber = s;
-        tally->last = last;
     }
     qsort((void *)order, (size_t)topic->subscriber_count, sizeof(struct tally *), compare_tallies);
     return order;
@@ -105,13 +106,40 @@ static void assign_topic(struct assignor_input *input, const struct assignor_top
     }
 }
 
-void assign_simple(struct assignor_input *input)
+/* `earlier` is the result of the last pass, or null. Returns whether the new one equals it. */
+static bool assign_topics(struct assignor_input *input, const struct assignment *earlier)
 {
     struct tally *tallies =
         arena_take_unbounded(&input->arena, input->member_count, sizeof *tallies);
+    bool is_same = true;
+    for (int32_t m = 0; m < input->member_count; m++) {
+        tallies[m].last = earlier != NULL ? &earlier[m] : &input->members[m]->target;
+    }
     for (int32_t t = 0; t < input->topic_count; t++) {
         if (input->topics[t].partition_count > 0) {
             assign_topic(input, &input->topics[t], tallies);
         }
+    }
+    for (int32_t m = 0; m < input->member_count; m++) {
+        assigned_sort(&input->targets[m]);
+        is_same = is_same && assigned_equal(&input->targets[m], tallies[m].last);
+    }
+    return is_same;
+}
+
+/* A pass judges the loads by the old partitions of later topics, so it is repeated until it
+ * holds. */
+void assign_simple(struct assignor_input *input)
+{
+    struct assignment *earlier =
+        arena_take_unbounded(&input->arena, input->member_count, sizeof *earlier);
+    for (int pass = 1; !assign_topics(input, pass > 1 ? earlier : NULL) && pass < PASSES_MAX;
+         pass++) {
+        for (int32_t m = 0; m < input->member_count; m++) {
+            assigned_move(&earlier[m], &input->targets[m]);
+        }
+    }
+    for (int32_t m = 0; m < input->member_count; m++) {
+        assigned_free(&earlier[m]);
     }
 }

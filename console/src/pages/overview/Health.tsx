@@ -19,7 +19,7 @@ export function problemsOf(cluster: Cluster): string[] {
 }
 
 function verdictOf(
-  { offline, healthy }: Cluster,
+  { offline, complete }: Cluster,
   problems: string[],
   findings: Finding[],
 ): string[] {
@@ -35,7 +35,7 @@ function verdictOf(
   if (findings.length > 0) {
     return ["warn", "Needs attention"];
   }
-  return healthy ? ["good", "Healthy"] : ["neutral", "Brokers healthy"];
+  return complete ? ["good", "Healthy"] : ["neutral", "Brokers healthy"];
 }
 
 interface HealthProps {
@@ -55,7 +55,7 @@ export function Health({ cluster, findings, isStale }: HealthProps) {
     ? ["The cluster's state cannot be read."]
     : [
         ...(problems.length > 0 ? problems : ["All brokers are up and in sync."]),
-        cluster.healthy === null && "The state of the controllers needs Describe on the cluster.",
+        !cluster.complete && "The state of the controllers needs Describe on the cluster.",
         findings.length > 0 && `${formatCount(findings.length, "finding")}, with the cause below.`,
       ].filter((line) => line !== false);
   return (
