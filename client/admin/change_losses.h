@@ -1,4 +1,4 @@
-/* What a change of settings or partitions would lose or stop, before it is made. `ottla` and the
+/* The losses of a change of settings or partitions, computed before it is made. `ottla` and the
  * HTTP API make such a change only when the caller has accepted that. */
 #ifndef OTTLA_CLIENT_ADMIN_CHANGE_LOSSES_H
 #define OTTLA_CLIENT_ADMIN_CHANGE_LOSSES_H

@@ -11,7 +11,7 @@ enum { DEAD_LETTER_TOPIC_MAX_BYTES = 249, DEAD_LETTER_TEXT_MAX_BYTES = 255 };
 
 struct dead_letter_dialect;
 
-/* What shows that a record is the original of a dead letter with a copy. */
+/* The evidence that a record is the original of a dead letter with a copy. */
 enum dead_letter_proof {
     PROOF_BYTES,     /* the copy has its bytes */
     PROOF_TIMESTAMP, /* the copy may be serialized again, but a header has the timestamp */

@@ -29,7 +29,7 @@ struct partition {
     int64_t lead_offset;             /* leader: where it began */
     uint64_t lead_ms;                /* and when, by the monotonic clock */
     struct list watches;             /* struct watch */
-    struct refused *refused;         /* what producers are to send again; null as a rule */
+    struct refused *refused;         /* batches that producers must resend; usually null */
     struct id_ranges past_producers; /* producers/past_producers.h */
     struct partition_lost_tail lost_tail;
     struct gated_producer *gate; /* transactions/gate.h; null as a rule */

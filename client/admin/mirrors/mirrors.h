@@ -65,7 +65,7 @@ const struct mirror_status *admin_describe_mirror(struct client *client, struct 
 const struct mirror_status *admin_check_mirror(struct client *client, struct arena *arena,
                                                const char *name, uint64_t wait_ms);
 
-/* What a deletion would leave behind, or a forced promotion. Without a check in the status, it
+/* The losses of a deletion or a forced promotion. Without a check in the status, it
  * names every partition, because the source may have more than it last reported. */
 struct losses mirror_left_behind(struct arena *arena, const struct mirror_status *mirror);
 

@@ -7,7 +7,7 @@ export class ApiError extends Error {
     readonly status: number,
     readonly code: string,
     message: string,
-    /** What the change would lose, if it was rejected for that. */
+    /** The losses for which the change was rejected. */
     readonly losses?: string[],
   ) {
     super(message);

@@ -34,7 +34,7 @@ export interface ReadResult extends Advance {
   scanned_bytes: number;
 }
 
-/** What is left to read of a selection, and what cannot be read. */
+/** The unread ranges of a selection, and its omissions. */
 export interface Scope {
   ranges: Range[];
   /** The size of the ranges at first. */
