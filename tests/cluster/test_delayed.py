@@ -20,6 +20,7 @@ import toolchains
 from client import NONE, wait_for
 from cluster import Cluster
 from delayed import AT, DELAY, ENABLED, HOUR_MS, after, at, batch, now_ms
+from faulty import HeldClock
 from kcat import kcat
 
 INVALID_RECORD, TOO_LARGE, OUT_OF_ORDER, INVALID_EPOCH = 87, 10, 45, 47
@@ -34,7 +35,11 @@ SETTINGS = {
 
 @contextlib.contextmanager
 def started(**configs):
-    with Cluster(1, {**SETTINGS, **metrics.listener()}) as cluster:
+    """A case that needs records to wait makes them due in an hour, and then sets `cluster.clock`
+    ahead. With a short delay, a slow machine would send them after their time."""
+    clock = HeldClock()
+    with Cluster(1, {**SETTINGS, **metrics.listener()}, env=clock.env) as cluster:
+        cluster.clock = clock
         cluster.create_topic("t", **{**ENABLED, **configs})
         yield cluster
 
@@ -42,13 +47,14 @@ def started(**configs):
 def test_kcat_produces_and_consumes():
     with started() as cluster:
         cluster.create_topic("plain", **dict.fromkeys(ENABLED, "false"))
-        due_ms = now_ms() + 3000
+        due_ms = now_ms() + HOUR_MS
         for topic in ("t", "plain"):
-            for value, header in (("far", f"{DELAY}={HOUR_MS}"), ("soon", f"{AT}={due_ms}")):
+            for value, header in (("far", f"{DELAY}={DAY_MS}"), ("soon", f"{AT}={due_ms}")):
                 kcat(cluster.bootstrap, "-P", "-t", topic, "-H", header, lines=[value])
         consume = ("-C", "-q", "-o", "beginning", "-f", "%o %s %h\n")
+        assert kcat(cluster.bootstrap, *consume, "-t", "t", "-e") == []
+        cluster.clock.set_wall(HOUR_MS)
         assert kcat(cluster.bootstrap, *consume, "-t", "t", "-c", "1") == [f"0 soon {AT}={due_ms}"]
-        assert now_ms() >= due_ms
         assert len(kcat(cluster.bootstrap, *consume, "-t", "t", "-e")) == 1
         assert len(kcat(cluster.bootstrap, *consume, "-t", "plain", "-e")) == 2
         delayed.wait_waiting(cluster, "t", 1)
@@ -122,7 +128,7 @@ def test_a_share_group_gets_delivered_records_and_passes_unused_offsets():
 def test_order_offsets_and_timestamps():
     with started() as cluster:
         producer = delayed.Producer(cluster, "t")
-        due_ms = now_ms() + 2000
+        due_ms = now_ms() + HOUR_MS
         mixed = [
             (b"third", [*at(due_ms + 1), *after(1)]),
             (b"plain", [("other", b"1")]),
@@ -131,12 +137,13 @@ def test_order_offsets_and_timestamps():
             (b"never", [*at(due_ms), *after(365 * DAY_MS), *after(0)]),
         ]
         assert producer.send(mixed, delayed.GZIP) == 0
+        cluster.clock.set_wall(HOUR_MS - 1000)
         records = delayed.wait_value(cluster, "t", b"third")
         assert [one["offset"] for one in records] == [1, 5, 6, 7]
         assert [one["value"] for one in records] == [b"plain", b"first", b"second", b"third"]
         assert (records[1]["key"], records[1]["headers"]) == (b"key", mixed[2][1])
         delayed.assert_none_early(records)
-        sent_ms = now_ms()
+        sent_ms = now_ms() + HOUR_MS - 1000
         assert producer.send([(b"past", at(1)), (None, after(0)), (b"last", after(300))]) == 8
         records = delayed.wait_value(cluster, "t", b"last", 8)
         assert [one["value"] for one in records] == [b"past", None, b"last"]
@@ -220,17 +227,18 @@ def test_waiting_records_outlive_retention_deletion_and_the_setting():
     with started(retention_ms=100, segment_ms=100) as cluster:
         producer = delayed.Producer(cluster, "t")
         producer.send([(b"old", [])])
-        producer.send([(b"far", after(HOUR_MS))])
+        producer.send([(b"far", after(DAY_MS))])
         wait_for("retention deletes the ordinary record", lambda: log_start(cluster) == 1, 60)
         intake = os.path.join(cluster[1].data_dir, "t-0", "delay-intake", "0" * 20 + ".log")
         wait_for("retention deletes the sorted batch", lambda: not os.path.exists(intake), 60)
         cluster.alter_configs(delayed.TOPIC_RESOURCE, "t", {"retention.ms": "-1"})
         cluster.restart(1)
-        assert producer.send([(b"deleted", []), (b"kept", after(1500))]) == 1
+        assert producer.send([(b"deleted", []), (b"kept", after(HOUR_MS))]) == 1
         with cluster.connect(1) as client:
             assert client.delete_records("t", 0, 3) == (3, NONE)
         cluster.alter_configs(delayed.TOPIC_RESOURCE, "t", {delayed.ENABLE: "false"})
         cluster.kill(1)
+        cluster.clock.set_wall(HOUR_MS)
         cluster.start(1)
         delayed.wait_value(cluster, "t", b"kept", 3)
         assert producer.send([(b"ignored", [(DELAY, b"any text")])]) == 4
@@ -273,12 +281,13 @@ def test_records_that_need_verifying_are_delivered_in_large_steps():
     """After a restart no stored batch counts as verified, as after an eviction from the cache."""
     values = [b"%04d" % number * 1000 for number in range(2000)]
     with started() as cluster:
-        producer, due = delayed.Producer(cluster, "t"), at(now_ms() + 6000)
+        producer, due = delayed.Producer(cluster, "t"), at(now_ms() + HOUR_MS)
         for first in range(0, len(values), 100):
             producer.send([(value, due) for value in values[first : first + 100]])
         producer.send([(b"sorted", after(0))])
         delayed.wait_value(cluster, "t", b"sorted")
         cluster.restart(1)
+        cluster.clock.set_wall(HOUR_MS)
         delayed.wait_waiting(cluster, "t", 0)
         records = delayed.wait_value(cluster, "t", values[-1])
         assert [one["value"] for one in records if one["value"] != b"sorted"] == values

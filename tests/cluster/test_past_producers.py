@@ -3,7 +3,6 @@
 
 import os
 import sys
-import time
 from contextlib import contextmanager
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
@@ -222,17 +221,14 @@ def test_a_transaction_may_carry_sequences_unless_its_leader_is_new():
     settings = {"transaction.state.log.num.partitions": 1}
     with Cluster(2, SETTINGS | settings, voters=1) as cluster:
         cluster.create_on("sole", [1])
-        for topic in ("new", "settled"):
-            cluster.create_on(topic, [1, 2])
-        since = time.monotonic()
         with cluster.connect(1) as client:
             client.call("FindCoordinator", 1, key="t", keyType=1)
         cluster.wait_leader("__transaction_state")
         cluster.give_lead("__transaction_state", 0, 1)
         assert first_write(cluster, "sole") == NONE
-        assert first_write(cluster, "new") == NOT_ENOUGH_REPLICAS or time.monotonic() > since + 25
-        time.sleep(max(since + 31 - time.monotonic(), 0))
-        assert first_write(cluster, "settled") == NONE
+        cluster.create_on("new", [1, 2])
+        assert first_write(cluster, "new") == NOT_ENOUGH_REPLICAS
+        wait_for("the leader is no longer new", lambda: first_write(cluster, "new") == NONE, 90, 1)
 
 
 def test_a_producer_from_before_the_data_was_wiped():
