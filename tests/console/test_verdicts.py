@@ -51,7 +51,7 @@ def test_a_setting_says_what_it_deletes(tab):
     assert cluster.configs(2, "aged", keys) == {keys[0]: str(30 * DAY_MS), keys[1]: "delete"}
     tab.fill({"Type the name to confirm": "aged"})
     tab.submit("Save anyway")
-    expect(tab.row().first).to_contain_text("86400000 1 d")
+    expect(tab.row("retention.ms", "86400000 1 d").first).to_contain_text("Reset")
 
 
 @flow(ONE)
