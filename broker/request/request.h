@@ -73,6 +73,7 @@ struct request {
     void (*audit)(struct request *request);   /* at home, once it is answered; may be null */
     int64_t **old_offsets; /* of a reset, by the message's topics and partitions; -1: none */
     bool begun;                               /* request_order.h */
+    bool is_with_coordinator;                 /* or on its way there, ahead of later requests */
     bool is_waiter;                           /* waiting.h */
     bool has_stale_names;                     /* broker/api/groups/topic_names.h */
     bool answered;

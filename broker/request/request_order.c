@@ -23,6 +23,9 @@ static bool holds_up(const struct request *before, const struct request *request
     if (before->api_key == API_PRODUCE && request->api_key == API_PRODUCE) {
         return list_contains(&before->parked); /* it could be overtaken */
     }
+    if (before->api_key == API_OFFSET_COMMIT && request->api_key == API_OFFSET_COMMIT) {
+        return !before->is_with_coordinator;
+    }
     return dispatcher->changes_state(before->api_key) ||
            !dispatcher->changes_state(request->api_key);
 }

@@ -2,8 +2,9 @@
  *
  * Kafka serves one request of a connection at a time, and clients rely on it: a request sees the
  * changes before it, and no response shows an older state than the previous one. So a request waits
- * for all earlier ones, with two exceptions. Produce requests follow each other at once, because
- * their partitions keep the order. A change does not wait for a read, such as a waiting Fetch.
+ * for all earlier ones, with two exceptions. Produce requests follow each other at once, and so do
+ * OffsetCommit requests, because their partitions and coordinators keep the order. A change does
+ * not wait for a read, such as a waiting Fetch.
  */
 #ifndef OTTLA_BROKER_REQUEST_REQUEST_ORDER_H
 #define OTTLA_BROKER_REQUEST_REQUEST_ORDER_H

@@ -210,6 +210,7 @@ void group_call(struct request *request, struct view group_id)
     group->partition_group = topic_image_group(topic, group->partition)->id;
     group->shard = broker_shard_of(broker, group->partition_group);
     request->state = group;
+    request->is_with_coordinator = true;
     if (request->api_key == API_SYNC_GROUP &&
         directory_get(broker->directory, group->partition_group).leader == broker->node_id) {
         request->connection->synced_partition_group = group->partition_group;
