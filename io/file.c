@@ -349,6 +349,11 @@ bool file_is_cached(struct file *file, uint64_t position, size_t length)
     return is_cached;
 }
 
+void file_evict_range(struct file *file, uint64_t position, uint64_t length)
+{
+    posix_fadvise(file->descriptor, (off_t)position, (off_t)length, POSIX_FADV_DONTNEED);
+}
+
 /* Queues reads without waiting for them; in chunks, because the kernel caps each request. */
 static void start_reading(const struct file *file, uint64_t position, size_t length)
 {

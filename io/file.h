@@ -84,6 +84,9 @@ MUST_USE enum status file_read_cached(struct file *file, uint64_t position, void
 /* Whether the whole range is in the page cache; true if the kernel does not say. */
 bool file_is_cached(struct file *file, uint64_t position, size_t length);
 
+/* Takes the clean pages of the range out of the page cache. */
+void file_evict_range(struct file *file, uint64_t position, uint64_t length);
+
 /* Reads the range into the page cache, and starts reading up to `readahead_bytes` after it. Blocks.
  * Turns the kernel's own readahead off for this handle. */
 MUST_USE enum status file_load(struct file *file, uint64_t position, size_t length,

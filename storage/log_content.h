@@ -122,7 +122,6 @@ struct log_content {
     struct list_link tail_use;
     int64_t last_append_ms;
     int64_t last_read_ms;      /* -1: never */
-    int64_t last_file_read_ms; /* of a read that the tail could not serve; -1: never */
     bool is_held;
     bool directory_made;
     bool metadata_durable;     /* partition.metadata was synced */
@@ -139,6 +138,7 @@ struct log_content {
     int64_t snapshots[LOG_SNAPSHOTS_KEPT]; /* offsets of those on the disk, newest first; -1 none */
     struct cleaner_state *cleaner; /* null until the log is cleaned */
     struct log_places *places; /* null until a batch is placed */
+    struct log_consumers *consumers; /* storage/page_reuse.h; null until one reads */
     struct list pins;          /* struct log_pin */
     struct log_cursor cursors[LOG_CURSORS];
     unsigned next_cursor;

@@ -243,6 +243,7 @@ static void note_start(struct log_read *read, const struct log_content *content,
     const struct log_segment *segment, uint64_t position, uint64_t stop)
 {
     assert(position <= stop && stop <= segment->size_bytes);
+    read->start = (struct log_position){segment->base_offset, position};
     read->available_bytes = stop - position;
     read->is_in_old_segment = segment != log_active(content);
 }
@@ -576,7 +577,6 @@ enum status partition_log_read_below(struct partition_log *log, int64_t offset, 
         return STATUS_OK;
     }
     struct first_batch first = {0};
-    content->last_file_read_ms = log->shard->now_ms;
     enum status status = locate(log, offset, limit_of(log, max_bytes, whole_first), &first);
     if (status == STATUS_NOT_FOUND && tail->count > 0) {
         read_tail(content, 0, below, max_bytes, whole_first, read); /* after a compaction gap */

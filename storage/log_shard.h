@@ -38,6 +38,11 @@ struct log_shard {
     size_t unwritten_bytes;    /* of those, not in files yet */
     int64_t now_ms;            /* of the last tick or append */
     struct log_shard_stats stats;
+    struct write_load {          /* storage/page_reuse.h */
+        int64_t since_ms;
+        uint64_t written_bytes; /* of the stats, at that time */
+        bool is_high;
+    } load;
     struct log_space space;
     struct producer_pool producers;
     struct log_prefetch *prefetch; /* of the non-blocking read in progress; null: reads block */

@@ -14,6 +14,7 @@
 #include "storage/compaction/cleaner_state.h"
 #include "storage/log_direct.h"
 #include "storage/log_shard.h"
+#include "storage/page_reuse.h"
 #include "storage/pending_deletions.h"
 #include "storage/flush/write_pacer.h"
 #include "storage/flush/writer_lane.h"
@@ -423,6 +424,7 @@ void log_shard_tick(struct log_shard *shard, int64_t now_ms)
     if (shard->unwritten_bytes > shard->settings.tail_budget_bytes) {
         write_pacer_hurry(shard->writer->shared.settings.pacer);
     }
+    page_reuse_tick(shard);
     log_space_tick(shard);
     log_shard_collect_jobs(shard);
     partition_log_write_due(shard);

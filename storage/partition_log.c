@@ -131,7 +131,6 @@ struct log_content *log_content_of(struct partition_log *log)
         content->synced_offset = log->next_offset;
         content->unsynced_since_ms = -1;
         content->last_read_ms = -1;
-        content->last_file_read_ms = -1;
         content->roll_snapshot_offset = -1;
         list_init(&content->waiters);
         list_init(&content->pins);
@@ -232,6 +231,7 @@ void log_content_free(struct partition_log *log)
     buffer_free(&content->arrivals);
     buffer_free(&content->roll_snapshot);
     buffer_free(&content->unsaved_snapshot);
+    memory_free(content->consumers);
     free(content->segments);
     free(content);
     log->content = NULL;

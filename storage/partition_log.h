@@ -223,6 +223,10 @@ struct log_read {
     size_t total_bytes;
     int64_t base_offset; /* of the first batch; it may be below the offset asked for */
     int64_t next_offset; /* at or above the end of the last batch; if none, the offset asked for */
+    struct log_position {
+        int64_t segment; /* base offset */
+        uint64_t position;
+    } start;             /* of the first batch */
     uint64_t available_bytes; /* from that batch to the end of its segment, whatever the limit */
     bool is_in_old_segment;   /* that batch is not in the active segment */
     struct log_part few[LOG_READ_PARTS_INLINE];

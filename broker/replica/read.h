@@ -17,6 +17,7 @@
 #include "protocol/gaps.h"
 #include "protocol/record_cursor.h"
 #include "storage/log_prefetch.h"
+#include "storage/page_reuse.h"
 #include "storage/partition_log.h"
 
 /* ---- Permission ----------------------------------------------------------------------------- */
@@ -162,6 +163,8 @@ struct read_request {
     /* If set, it gets every batch; only headers are read. Discard them unless the read is OK. */
     void (*each)(void *context, const struct read_batch *batch);
     void *context;
+
+    uintptr_t consumer; /* its id for storage/page_reuse.h; 0: the broker reads for itself */
 };
 
 /* It must not be moved. A zeroed result is empty. */

@@ -47,7 +47,6 @@ struct log_place_request {
     uint64_t index;
     struct log_location location; /* from log_place_plan, past the batches that come before */
     struct log_place_owner *owner;
-    bool is_loaded; /* the directory is under load */
     bool is_cached; /* the run is not synced (storage/cache/log_cache.h) */
 };
 

@@ -12,7 +12,7 @@
 #include "storage/log_content.h"
 #include "storage/log_direct.h"
 
-enum { FIRST_CAPACITY = 32, READING_ALONG_MS = 1000 };
+enum { FIRST_CAPACITY = 32 };
 
 struct place_job {
     struct log_job job;
@@ -93,19 +93,6 @@ static bool is_still_needed(struct log_job *log_job)
     return container_of(log_job, struct place_job, job)->log != NULL;
 }
 
-/* Filling the page cache is wasted if all consumers read from the tail. A leader without any keeps
- * its backlog there for those to come, although direct writes would be a tenth faster. */
-static bool needs_page_cache(const struct partition_log *log, bool is_loaded)
-{
-    const struct log_content *content = log->content;
-    int64_t now_ms = log->shard->now_ms;
-    bool is_read_along =
-        content->last_read_ms >= 0 && now_ms - content->last_read_ms < READING_ALONG_MS;
-    bool has_lagged = content->last_file_read_ms >= 0 &&
-                      now_ms - content->last_file_read_ms < log->shard->settings.read_lately_ms;
-    return log_has_readers(log) && (!is_loaded || !is_read_along || has_lagged);
-}
-
 /* A cached run is synced by the log writer, and so uses its file. `path` is set for other runs. */
 static enum status open_segment(struct partition_log *log, bool is_cached, char *path,
                                 struct file **file)
@@ -141,7 +128,7 @@ struct place_job *place_job_open(struct partition_log *log, const struct log_pla
                               .blocks = memory_new(FIRST_CAPACITY * sizeof(struct block *)),
                               .capacity = FIRST_CAPACITY,
                               .is_cached = first->is_cached};
-    if (!job->is_cached && !needs_page_cache(log, first->is_loaded) &&
+    if (!job->is_cached && !log_has_readers(log) &&
         file_open(path, FILE_WRITE | FILE_DIRECT, &job->direct) == STATUS_OK) {
         log_writer_count_file(log->shard->writer, job->direct);
     }

@@ -179,6 +179,13 @@ bool file_is_cached(struct file *file, uint64_t position, size_t length)
     return !is_unreadable(file, position, length) && sim_disk_random(CACHE_MISS_ONE_IN) != 0;
 }
 
+/* Any simulated page may be missing anyway. */
+void file_evict_range(struct file *file, uint64_t position, uint64_t length)
+{
+    (void)file;
+    assert(length > 0 && position + length > position);
+}
+
 enum status file_read_cached(struct file *file, uint64_t position, void *bytes, size_t length,
     size_t *got)
 {

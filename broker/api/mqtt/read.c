@@ -55,7 +55,8 @@ static bool read_batches(struct reading *reading, struct partition *partition, i
                                          .isolation = READ_COMMITTED,
                                          .max_bytes = MAX_BYTES,
                                          .whole_first = true,
-                                         .below = below > 0 && below < end ? below : end};
+                                         .below = below > 0 && below < end ? below : end,
+                                         .consumer = LOG_CONSUMER_ANYWHERE};
     enum read_outcome outcome = replica_read_copy(reader, partition, &request, &reading->copy);
     if (outcome != READ_PENDING || reader->error != KAFKA_NONE) {
         reading->base.part.error = reader->error;

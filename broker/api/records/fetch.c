@@ -102,7 +102,8 @@ static bool read_batches(struct fetch_part *part, struct partition *partition,
         .offset = part->asked.fetch_offset,
         .isolation = part->fetch->reads_committed ? READ_COMMITTED : READ_UNCOMMITTED,
         .max_bytes = limit < left ? limit : left,
-        .whole_first = whole_first};
+        .whole_first = whole_first,
+        .consumer = (uintptr_t)part->fetch->request->connection};
     struct replica_reader *reader = &leg->reader;
     enum read_outcome outcome = replica_read(reader, partition, &request, part->read);
     part->part.error = reader->error == KAFKA_OFFSET_OUT_OF_RANGE

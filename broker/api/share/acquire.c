@@ -192,7 +192,8 @@ static bool attempt(struct share_part *part, struct share_leader *leader,
                                          .whole_first = true,
                                          .below = below,
                                          .each = add_batch,
-                                         .context = &scan};
+                                         .context = &scan,
+                                         .consumer = LOG_CONSUMER_ANYWHERE};
     bool has_advanced = false;
     if (has_read(part, leader, partition,
                  replica_read(&part->reader, partition, &request, &part->read))) {

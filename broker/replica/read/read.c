@@ -167,6 +167,10 @@ enum read_outcome replica_read(struct replica_reader *reader, struct partition *
         enum status status = read_local(partition->log, request, offset, result);
         outcome = log_prefetch_submit(&reader->prefetch) ? READ_PENDING
                                                          : local_outcome(reader, partition, status);
+        /* An upload reads the segments of a tiered partition again. */
+        if (outcome != READ_FAILED && request->consumer != 0 && partition->tiers == NULL) {
+            page_reuse_note_read(partition->log, request->consumer, &result->batches);
+        }
     }
     sort_aborted(&result->aborted);
     if (outcome == READ_OK && request->each != NULL) {
