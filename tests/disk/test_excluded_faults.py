@@ -608,6 +608,31 @@ def test_a_snapshot_of_the_only_voter_of_two_leads_once_the_loss_is_accepted():
 
 
 @cases.tag("slow")
+def test_a_snapshot_from_before_a_reassignment_waits_for_the_new_replicas():
+    with volumes.new_cluster() as cluster:
+        cluster.create_on("t", [3])
+        assert cluster.reassign("t", [2]) == NONE  # so that its checkpoint names the only voter
+        cluster.wait_replicas("t", [2])
+        values = write(cluster, b"alone", 3)
+        snapshot(cluster, 2)
+        cluster.start(2)
+        assert cluster.reassign("t", [2, 3, 4]) == NONE
+        volumes.wait_equal(cluster, values)
+        values += write(cluster, b"on all", 3)
+        volumes.wait_equal(cluster, values)
+        for node in (2, 3, 4):
+            cluster.kill(node)
+        restore(cluster, 2)
+        cluster.start(2)
+        wait_equal(
+            "the survivor", lambda: [r["survivor"] for r in run(cluster, "cluster", "recover")], [2]
+        )
+        start(cluster, 3, 4)
+        volumes.wait_equal(cluster, values + write(cluster, b"new", 1))
+        assert not any(copies(cluster, node) for node in (2, 3, 4))
+
+
+@cases.tag("slow")
 def test_a_directory_fails_while_the_other_replica_is_corrupt():
     """The directory returns with the only good copy of one batch."""
     settings = {**volumes.SETTINGS, "ottla.log.dir.rebuild.delay.ms": 0}

@@ -26,6 +26,7 @@
 #include "io/problems.h"
 #include "messages/errors.h"
 #include "messages/peer.h"
+#include "raft/members.h"
 #include "storage/dirs/dir_table.h"
 #include "storage/log_dir.h"
 
@@ -63,6 +64,45 @@ static bool has_several_voters(const struct group *group, const struct group_sta
     }
     /* The target of a reassignment may be voters already. */
     return count > 1 || (group_place(group) != NULL && group_place(group)->replica_count > 1);
+}
+
+/* Those of the journal's last change, or else of the checkpoint. Returns their number. */
+static size_t latest_members(const struct group *group, const struct journal_boot *boot,
+                             struct raft_member members[RAFT_MEMBERS_MAX])
+{
+    size_t count;
+    for (size_t i = boot->count; i-- > 0;) {
+        const struct journal_record *record = &boot->records[i];
+        if (record->kind == JOURNAL_ENTRY && record->entry_kind == RAFT_ENTRY_CONFIGURATION &&
+            record->index > group->members.index &&
+            raft_members_decode(slice_view(record->payload), members, RAFT_MEMBERS_MAX, &count) ==
+                STATUS_OK) {
+            return count;
+        }
+    }
+    members[0] = (struct raft_member){.id = group->shard->broker->node_id, .flags = RAFT_VOTER};
+    for (uint32_t i = 0; i < group->members.count; i++) {
+        members[i] = group->members.items[i];
+    }
+    return group->members.count > 0 ? group->members.count : 1;
+}
+
+/* Whether it would elect itself without asking a replica that a later reassignment has added. */
+static bool overlooks_replica(const struct group *group, const struct journal_boot *boot)
+{
+    struct raft_member members[RAFT_MEMBERS_MAX];
+    size_t count = latest_members(group, boot, members);
+    const struct partition_group *place = group_place(group);
+    int32_t self = group->shard->broker->node_id;
+    bool is_sole = true;
+    bool overlooks = false;
+    for (size_t i = 0; i < count; i++) {
+        is_sole = is_sole && (members[i].id == self) == (members[i].flags != RAFT_LEARNER);
+    }
+    for (int32_t i = 0; place != NULL && i < place->replica_count; i++) {
+        overlooks = overlooks || raft_members_flags(members, count, place->replicas[i]) == 0;
+    }
+    return is_sole && overlooks;
 }
 
 static bool is_rebuilt(const struct group *group)
@@ -277,7 +317,7 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         hold_again(group, boot, is_older);
         return;
     }
-    if (boot != NULL) {
+    if (boot != NULL && !(is_older && overlooks_replica(group, boot))) {
         if (is_older) {
             lost_tail_suspect(group);
         } else if (group->topic == NULL) {
