@@ -164,11 +164,12 @@ def consumer_group(world):
 
 @with_plain_epochs
 def streams_group(world):
-    group, pair = world.fresh("streams"), world.pair
+    group, topic, pair = world.fresh("streams"), world.fresh("streams"), world.pair
+    world.create_all({topic: {}}, 2)  # a mutated request may have added partitions to the others
     tasks = {**NO_TASKS, "activeTasks": [{"subtopologyId": "0", "partitions": [0, 1]}]}
     other = joining(STREAMS, group, OTHER, "empty")["topology"]
     steps = (
-        lambda: join(world, STREAMS, group, userEndpoint={"host": "h", "port": 65000}),
+        lambda: join(world, STREAMS, group, topic=topic, userEndpoint={"host": "h", "port": 65000}),
         lambda: beat(world, STREAMS, group, **tasks),
         lambda: commit(world, group),
         lambda: commit(world, group, generationIdOrMemberEpoch=99),

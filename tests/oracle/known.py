@@ -44,6 +44,13 @@ KNOWN = [
     *group("After DeleteRecords up to the log end, Ottla frees the active segment at once. "
            "mutated_requests compares the size of a log with records.",
            ("DescribeLogDirs.*.partitionSize", "*", "0", "")),
+    *group("A repartition topic keeps its partition count when its source topic grows, and the "
+           "group goes on. Kafka stops the group until the topic is deleted.",
+           *[(where, kafka, ottla, f"StreamsGroupHeartbeat: {change}, with a repartition topic")
+             for change in ("added partitions", "a topic that is created again")
+             for where, kafka, ottla in (
+                 ("the settled member", "*'statuses': [[]2]*", "*'statuses': [[]]*"),
+                 ("the group's state", "'NotReady'", "'Stable'"))]),
 
     # ---- Settings
     *group("Keys that only Ottla has.", *[

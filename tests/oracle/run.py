@@ -56,6 +56,7 @@ SETTINGS = {"num.partitions": 2, "group.initial.rebalance.delay.ms": 0, "node.id
 SHARDS = {"ottla.shards": 3}  # a limit on a response must hold across shards
 KAFKA_4 = {  # the values that restore Kafka's defaults
     "ottla.legacy.versions.enable": "false",
+    "ottla.group.read.added.partitions": "false",
     "ottla.share.isolation.level": "read_uncommitted",
     "ottla.share.retry.backoff.ms": 0,
 }

@@ -295,12 +295,14 @@ def streams_shared_topics(world):
 def group_intervals(world):
     """A group's own intervals reach its settled member, and its other responses."""
     group_types.start_at(world, world.fresh("changing"), "empty")
+    topic = world.fresh("changing")
+    create(world, topic, 2)
     for api, keys in (
         (CONSUMER, ["consumer.heartbeat.interval.ms"]),
         (SHARE, ["share.heartbeat.interval.ms"]),
         (STREAMS, ["streams.heartbeat.interval.ms", "streams.task.offset.interval.ms"]),
     ):
-        group = Group(world, api, "plain")
+        group = Group(world, api, topic)
         group.compare("default intervals", 2)
         for key in keys:
             change = resource(group.id, key, "7000" if "heartbeat" in key else "70000")
