@@ -87,19 +87,23 @@ static size_t latest_members(const struct group *group, const struct journal_boo
     return group->members.count > 0 ? group->members.count : 1;
 }
 
-/* Whether it would elect itself without asking a replica that a later reassignment has added. */
+/* Whether it would elect itself without asking a replica that a reassignment has added. During
+ * one, the members differ from the replicas anyway, and the others may have nothing. */
 static bool overlooks_replica(const struct group *group, const struct journal_boot *boot)
 {
+    const struct partition_group *place = group_place(group);
+    if (place == NULL || partition_group_moves(place)) {
+        return false;
+    }
     struct raft_member members[RAFT_MEMBERS_MAX];
     size_t count = latest_members(group, boot, members);
-    const struct partition_group *place = group_place(group);
     int32_t self = group->shard->broker->node_id;
     bool is_sole = true;
     bool overlooks = false;
     for (size_t i = 0; i < count; i++) {
         is_sole = is_sole && (members[i].id == self) == (members[i].flags != RAFT_LEARNER);
     }
-    for (int32_t i = 0; place != NULL && i < place->replica_count; i++) {
+    for (int32_t i = 0; i < place->replica_count; i++) {
         overlooks = overlooks || raft_members_flags(members, count, place->replicas[i]) == 0;
     }
     return is_sole && overlooks;
