@@ -211,12 +211,12 @@ def test_a_first_batch_that_never_comes():
 
 @cases.tag("slow")
 def test_a_transaction_may_carry_sequences_unless_its_leader_is_new():
-    def first_write(cluster, topic):
-        with cluster.connect(1) as client:
-            producer = TransactionalProducer(client, topic)
-            wait_for("the partition", lambda: producer.add(topic, 0) == NONE)
-            data = batch([b"v"], (producer.id, producer.epoch), 5, flags=TRANSACTIONAL)
-            return produce_one(client, 9, topic, data, 0, transactionalId=topic)["errorCode"]
+    def first_write(client, topic):
+        """Returns a function that sends the transaction's first batch, and returns the error."""
+        producer = TransactionalProducer(client, topic)
+        wait_for("the partition", lambda: producer.add(topic, 0) == NONE)
+        data = batch([b"v"], (producer.id, producer.epoch), 5, flags=TRANSACTIONAL)
+        return lambda: produce_one(client, 9, topic, data, 0, transactionalId=topic)["errorCode"]
 
     settings = {"transaction.state.log.num.partitions": 1}
     with Cluster(2, SETTINGS | settings, voters=1) as cluster:
@@ -225,10 +225,12 @@ def test_a_transaction_may_carry_sequences_unless_its_leader_is_new():
             client.call("FindCoordinator", 1, key="t", keyType=1)
         cluster.wait_leader("__transaction_state")
         cluster.give_lead("__transaction_state", 0, 1)
-        assert first_write(cluster, "sole") == NONE
-        cluster.create_on("new", [1, 2])
-        assert first_write(cluster, "new") == NOT_ENOUGH_REPLICAS
-        wait_for("the leader is no longer new", lambda: first_write(cluster, "new") == NONE, 90, 1)
+        with cluster.connect(1) as client:
+            assert first_write(client, "sole")() == NONE
+            cluster.create_on("new", [1, 2])
+            send = first_write(client, "new")
+            assert send() == NOT_ENOUGH_REPLICAS
+            wait_for("the leader is no longer new", lambda: send() == NONE, 90, 1)
 
 
 def test_a_producer_from_before_the_data_was_wiped():
