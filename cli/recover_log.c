@@ -39,6 +39,20 @@ static void note_time(struct walk *walk, const struct batch_header *header)
     }
 }
 
+/* Skips corrupt bytes, which do no harm below the log start offset. */
+static bool next_valid(struct view *rest, struct view *batch, struct batch_header *header)
+{
+    for (; rest->length > 0; *rest = view_slice(*rest, 1, rest->length - 1)) {
+        struct view after = *rest;
+        if (batch_next(&after, batch, header) == STATUS_OK &&
+            batch_validate(*batch, header) == STATUS_OK) {
+            *rest = after;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A crash may have torn a segment after the checkpoint; the journal has those batches. */
 static bool verify_segment(void *context, const char *name, bool is_directory)
 {
@@ -53,8 +67,7 @@ static bool verify_segment(void *context, const char *name, bool is_directory)
     struct view rest = buffer_view(&bytes);
     struct view batch;
     struct batch_header header;
-    while (batch_next(&rest, &batch, &header) == STATUS_OK &&
-           batch_validate(batch, &header) == STATUS_OK) {
+    while (next_valid(&rest, &batch, &header)) {
         if (header.base_offset >= walk->covered.log_start &&
             header.base_offset < walk->covered.next_offset) {
             walk->valid_records += header.last_offset_delta + (int64_t)1;

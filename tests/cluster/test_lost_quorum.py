@@ -9,14 +9,16 @@ import signal
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lib"))
 
 import acls
 import cases
 import checkpoint_files
-from client import NONE, batch, read_batches, wait_for
+from client import NONE, batch, read_batches, wait_for, wait_log
 from cluster import NO_LEADER, Cluster, log_bytes, new_cluster_id
+from disk_files import flip
 from faulty import Triggered
 from histories import SNAPSHOTS, wait_stopped
 from separate_roles import SeparateRoles
@@ -483,6 +485,24 @@ def test_unfit_sources_and_nodes_are_rejected():
             file.write(b"\xff" * 8)
         check(1, "is corrupt", "--from", source)
         assert not os.path.exists(cluster[1].data_dir)
+
+
+@cases.tag("slow")
+def test_corruption_below_the_log_start_offset_is_no_obstacle():
+    with running(SeparateRoles(1, 1, SNAPSHOTS)) as cluster:
+        for number in range(100):
+            cluster.alter_configs(2, "t", {"retention.ms": str(10**9 + number)})
+        wait_log(cluster[1], "Wrote a metadata snapshot")
+        settle(cluster)
+        cluster.stop(2)
+        lose(cluster, [1])
+        segment = min(Path(cluster[2].data_dir, "__cluster_metadata-0").glob("*.log"))
+        starts = re.findall(r"offset of __cluster_metadata is (\d+)", cluster[1].log())
+        assert int(segment.stem) < int(starts[-1]), "the first batch is still needed"
+        flip(segment, 70)
+        rebuild(cluster, 1, 2)
+        start(cluster, [2])
+        check_serves(cluster, [1])
 
 
 def committed_values(cluster, topic):

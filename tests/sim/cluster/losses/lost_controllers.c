@@ -166,6 +166,7 @@ static void lose_controllers(void)
     run_for(world_random(MAX_WAIT_MS));
     if (copies) {
         copy_directory(source, journal, first);
+        first->has_had_flips |= source->has_had_flips; /* the files are copied as they are */
     }
     world_say("node %d is recovered%s", first->id, copies ? " from a broker" : "");
     run_command(first, copies ? COPY_PATH : NULL);
