@@ -159,7 +159,7 @@ void page_reuse_tick(struct log_shard *shard)
     int64_t passed_ms = shard->now_ms - load->since_ms;
     if (passed_ms >= LOAD_WINDOW_MS || passed_ms < 0) {
         uint64_t bytes = shard->stats.written_bytes - load->written_bytes;
-        *load = (struct write_load){shard->now_ms, shard->stats.written_bytes,
-                                  passed_ms > 0 && bytes / (uint64_t)passed_ms >= LOADED_BYTES_PER_MS};
+        bool is_high = passed_ms > 0 && bytes / (uint64_t)passed_ms >= LOADED_BYTES_PER_MS;
+        *load = (struct write_load){shard->now_ms, shard->stats.written_bytes, is_high};
     }
 }
