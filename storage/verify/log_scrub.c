@@ -86,7 +86,7 @@ static void step_done(struct log_job *job, enum status status)
         if (found->next_offset > scrub->user.log->start_offset) {
             segment_add_corruption(scrub->user.log, scrub->user.segment, found);
         } else {
-            status = STATUS_OK; /* deleted records, which are never repaired */
+            status = STATUS_OUT_OF_RANGE;
         }
     } else {
         leave_segment(scrub);

@@ -11,8 +11,9 @@
 struct log_scrub;
 struct partition_log;
 
-/* `status` is STATUS_CORRUPT for one corrupt range, new or known. After any other error the rest
- * of the file at `path` is skipped. */
+/* `status` is STATUS_CORRUPT for one corrupt range, new or known, and STATUS_OUT_OF_RANGE for one
+ * below the log start offset, which is never repaired. After any other error the rest of the file
+ * at `path` is skipped. */
 typedef void (*log_scrub_callback)(void *context, enum status status, uint64_t read_bytes,
                                    const char *path);
 

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "broker/replica/core/group_checkpoint.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/divergence/compare.h"
@@ -77,7 +78,13 @@ static void local_done(void *context, enum status status, uint64_t read_bytes, c
     struct group_scrub *scrub = context;
     assert(scrub->log != NULL);
     struct scrub_step step = {read_bytes, .is_corrupt = status == STATUS_CORRUPT};
-    if (status != STATUS_OK) {
+    if (status == STATUS_OUT_OF_RANGE) {
+        /* The journal may still refer to the deleted batch, and the next start would read it. */
+        struct group *group = replicas_group(scrub->shard->replicas, scrub->group_id);
+        if (group != NULL && group_is_online(group)) {
+            group_checkpoint(group);
+        }
+    } else if (status != STATUS_OK) {
         step.has_error = !step.is_corrupt;
         store_fail(&step.problem, status, "%s: %s", path,
                    step.is_corrupt ? "corrupt" : status_text(status));
