@@ -135,7 +135,12 @@ static void check_compatibility(struct task *task, const struct step *step, cons
     const struct doc *result = registry_find(
         task, step->apply->registry,
         task_format(task, "/compatibility/subjects/%s/versions?verbose=true", step->subject), body);
-    if (result != NULL && !doc_is_true(doc_get(task, result, "is_compatible"))) {
+    if (result == NULL || doc_is_true(doc_get(task, result, "is_compatible"))) {
+        return;
+    }
+    /* Another node that applies the file may have registered it meanwhile, and later versions. */
+    const char *path = task_format(task, "/subjects/%s", step->subject);
+    if (registry_find(task, step->apply->registry, path, body) == NULL) {
         struct vector messages = doc_items(doc_get(task, result, "messages"), DOC_ARRAY);
         const struct doc *first = messages.count > 0 ? messages.items[0] : NULL;
         task_reject(task, "The registry finds it incompatible. %s",
