@@ -489,7 +489,7 @@ def test_unfit_sources_and_nodes_are_rejected():
 
 @cases.tag("slow")
 def test_corruption_below_the_log_start_offset_is_no_obstacle():
-    with running(SeparateRoles(1, 1, SNAPSHOTS)) as cluster:
+    with running(SeparateRoles(1, 1, dict.fromkeys(SNAPSHOTS, 4000))) as cluster:
         for number in range(100):
             cluster.alter_configs(2, "t", {"retention.ms": str(10**9 + number)})
         wait_log(cluster[1], "Wrote a metadata snapshot")

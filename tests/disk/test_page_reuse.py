@@ -10,7 +10,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 
 import bulk
 import cases
-from client import NONE, PRODUCE, Client, batch, produce_body, read_produce, wait_for
+from client import NONE, PRODUCE, Client, batch, produce_body, read_produce, wait_equal, wait_for
 from disk_files import evict, skip_without_eviction
 from ottla import Broker
 
@@ -79,7 +79,8 @@ def check_reuse(settings):
                 log.write()
                 if log is not unread:
                     log.read(fast, log.mib - STEP_MIB, log.mib)
-        assert needed.evicted_mib(2) == 0 and unread.evicted_mib() == 0
+        # A file has a hole until the batches from the journal are written.
+        wait_equal("the evicted", lambda: (needed.evicted_mib(2), unread.evicted_mib()), (0, 0))
         assert cached_mib(skipped.path, 0, STEP_MIB) == STEP_MIB
         passed.read(paused, 0, passed.mib)
 
