@@ -76,6 +76,9 @@ void log_place_release(struct partition_log *log, uint64_t index);
 /* The percentage of their limit that the shard's places take. */
 unsigned log_place_used_percent(const struct log_shard *shard);
 
+/* Before a log is opened: whether it has segments, and all are later than the location. Blocks. */
+bool log_place_is_deleted(const struct log_identity *identity, struct log_location location);
+
 /* Before a log is opened: completes `batch`, which has its first `known_bytes` so far.
  * STATUS_CORRUPT if the bytes are missing or wrong. Blocks. */
 MUST_USE enum status log_place_read(const struct log_identity *identity,

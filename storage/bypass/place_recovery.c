@@ -5,6 +5,26 @@
 #include "storage/bypass/log_places.h"
 #include "storage/log_content.h"
 
+static bool note_first_segment(void *context, const char *name, bool is_directory)
+{
+    int64_t *first = context;
+    int64_t offset;
+    if (!is_directory && log_file_offset(name, log_file_suffix(LOG_FILE_LOG), &offset) &&
+        (*first < 0 || offset < *first)) {
+        *first = offset;
+    }
+    return true;
+}
+
+bool log_place_is_deleted(const struct log_identity *identity, struct log_location location)
+{
+    char directory[FILE_PATH_MAX];
+    int64_t first = -1;
+    log_directory_path(identity, directory);
+    return file_list(directory, note_first_segment, &first) == STATUS_OK &&
+           first > location.segment;
+}
+
 enum status log_place_read(const struct log_identity *identity, struct log_location location,
                            size_t known_bytes, uint8_t *batch, size_t length)
 {

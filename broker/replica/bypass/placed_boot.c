@@ -15,6 +15,7 @@
 #include "broker/replica/bypass/run_record.h"
 #include "broker/replica/core/group_journal.h"
 #include "broker/replica/core/topic_logs.h"
+#include "broker/replica/recovery/boot.h"
 #include "io/file_whole.h"
 #include "storage/log_epochs.h"
 
@@ -49,9 +50,43 @@ static enum status read_batch(struct group *group, struct journal_record *record
     return status;
 }
 
+/* A segment is deleted only after a checkpoint has covered its places. The mark that says so may
+ * have been lost with the power, and then only that checkpoint knew it. */
+static void skip_deleted(struct group *group, struct journal_boot *boot)
+{
+    struct run_reference checked = {.partition = -1};
+    bool is_deleted = false;
+    uint64_t covered = 0;
+    for (size_t i = 0; i < boot->count; i++) {
+        const struct journal_record *record = &boot->records[i];
+        struct run_reference reference;
+        if (!is_reference(record) || !run_reference_load(record, &reference)) {
+            continue;
+        }
+        if (reference.partition != checked.partition ||
+            reference.location.segment != checked.location.segment) {
+            const struct log_identity identity = topic_log_identity(
+                &(struct partition){.group = group, .number = reference.partition});
+            is_deleted = log_place_is_deleted(&identity, reference.location);
+            checked = reference;
+        }
+        covered = is_deleted ? record->index : covered;
+    }
+    if (covered > 0) {
+        log_warn("replica",
+                 "The journal of %s refers to a deleted segment. Its entries up to Raft index "
+                 "%" PRIu64 " are taken from the logs.",
+                 GROUP_LABEL(group), covered);
+        boot_raise_mark(boot, covered);
+    }
+}
+
 enum status placed_boot_read(struct group *group, struct journal_boot *boot,
                              uint64_t checkpoint_index)
 {
+    if (boot != NULL && boot->mark > 0 && checkpoint_index == 0 && group->members.count == 0) {
+        skip_deleted(group, boot);
+    }
     for (size_t i = 0; boot != NULL && i < boot->count; i++) {
         struct journal_record *record = &boot->records[i];
         struct boot_place place = {.index = record->index};

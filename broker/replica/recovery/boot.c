@@ -45,7 +45,7 @@ void boot_add(struct journal_boot *part, const struct journal_record *record)
 }
 
 /* Drops what a checkpoint covers. */
-static void apply_mark(struct journal_boot *part, uint64_t mark)
+void boot_raise_mark(struct journal_boot *part, uint64_t mark)
 {
     if (mark <= part->mark) {
         return;
@@ -257,7 +257,7 @@ void boot_replay(void *context, const struct journal_record *record)
         apply_vote(part, record);
         break;
     case JOURNAL_MARK:
-        apply_mark(part, record->index);
+        boot_raise_mark(part, record->index);
         break;
     case JOURNAL_FORGET:
         boot_forget(boot, record->group);

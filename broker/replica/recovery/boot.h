@@ -35,4 +35,7 @@ void boot_release(struct journal_boot *part);
 /* Drops the group's part, if there is one. While no group but that of the metadata is open. */
 void boot_forget(struct boot *boot, uint64_t group);
 
+/* Drops the entries that a checkpoint at this index has covered. */
+void boot_raise_mark(struct journal_boot *part, uint64_t mark);
+
 #endif
