@@ -6,6 +6,8 @@
 #include <stdio.h>
 
 #include "base/min_max.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/lost_tails.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "messages/errors.h"
@@ -41,6 +43,7 @@ struct commit {
     int64_t read_end;    /* the position at the first later cut; it has skipped nothing above */
     int32_t epoch;       /* -1: none */
     bool is_doubtful;    /* no response says whether it took effect */
+    bool may_be_moved;   /* it has no epoch, and its coordinator's metadata lacked a lost tail */
     bool is_unprotected; /* it may arrive after a cut, with no epoch or member to reveal that */
 };
 
@@ -152,8 +155,33 @@ static void committed(void *owner, const void *message)
     }
 }
 
+/* The epoch of the partition's latest lost tail in the node's metadata. */
+static int32_t known_tail(const struct sim_node *node, int partition)
+{
+    const struct metadata_cache *cache =
+        node->broker != NULL ? node->broker->shards[0].metadata : NULL;
+    const struct topic_image *topic =
+        cache != NULL ? metadata_topic(cache, VIEW_LITERAL(WORK_TOPIC)) : NULL;
+    return topic != NULL
+               ? lost_tails_find(cache->cluster->lost_tails, topic->id, partition, 0).epoch
+               : 0;
+}
+
+/* A coordinator can take over with older metadata than its predecessor, which the leader asked. */
+static bool has_late_coordinator(const struct reader *reader)
+{
+    const struct sim_node *own = node_find(reader->coordinator);
+    bool is_late = false;
+    for (int i = 0; i < cluster.count && own->broker != NULL && own->broker->serving; i++) {
+        is_late = is_late || known_tail(&cluster.nodes[i], reader->partition) >
+                                 known_tail(own, reader->partition);
+    }
+    return is_late;
+}
+
 static void commit(struct reader *reader)
 {
+    reader->next.may_be_moved = reader->next.epoch < 0 && has_late_coordinator(reader);
     struct offset_commit_request_offset_commit_request_partition partition = {
         reader->partition, reader->next.offset, reader->next.epoch, -1, VIEW_EMPTY};
     struct offset_commit_request_offset_commit_request_topic topic = {
@@ -195,7 +223,7 @@ static bool explains(const struct reader *reader, const struct commit *commit, i
                      bool allows_old)
 {
     int64_t cut = model_cut_offset(reader->partition, commit->cuts);
-    bool may_repeat = is_overdue && reader->kind != KIND_EPOCHS;
+    bool may_repeat = (is_overdue && reader->kind != KIND_EPOCHS) || commit->may_be_moved;
     bool may_skip = allows_old || commit->is_unprotected;
     return (may_repeat || offset >= min_i64(commit->offset, cut)) &&
            offset <=
