@@ -76,8 +76,8 @@ void log_place_release(struct partition_log *log, uint64_t index);
 /* The percentage of their limit that the shard's places take. */
 unsigned log_place_used_percent(const struct log_shard *shard);
 
-/* Before a log is opened: whether it has segments, and all are later than the location. Blocks. */
-bool log_place_is_deleted(const struct log_identity *identity, struct log_location location);
+/* Before a log is opened: the base offset of its first segment, or -1. Blocks. */
+MUST_USE enum status log_first_segment(const struct log_identity *identity, int64_t *first);
 
 /* Before a log is opened: completes `batch`, which has its first `known_bytes` so far.
  * STATUS_CORRUPT if the bytes are missing or wrong. Blocks. */

@@ -1,6 +1,7 @@
 /* Placed batches at startup: reading them, and giving a log its places back. */
 #include <assert.h>
 
+#include "io/file_whole.h"
 #include "protocol/crc32c.h"
 #include "storage/bypass/log_places.h"
 #include "storage/log_content.h"
@@ -16,13 +17,12 @@ static bool note_first_segment(void *context, const char *name, bool is_director
     return true;
 }
 
-bool log_place_is_deleted(const struct log_identity *identity, struct log_location location)
+enum status log_first_segment(const struct log_identity *identity, int64_t *first)
 {
     char directory[FILE_PATH_MAX];
-    int64_t first = -1;
+    *first = -1;
     log_directory_path(identity, directory);
-    return file_list(directory, note_first_segment, &first) == STATUS_OK &&
-           first > location.segment;
+    return file_list_if_present(directory, note_first_segment, first);
 }
 
 enum status log_place_read(const struct log_identity *identity, struct log_location location,

@@ -52,10 +52,10 @@ static enum status read_batch(struct group *group, struct journal_record *record
 
 /* A segment is deleted only after a checkpoint has covered its places. The mark that says so may
  * have been lost with the power, and then only that checkpoint knew it. */
-static void skip_deleted(struct group *group, struct journal_boot *boot)
+static enum status skip_deleted(struct group *group, struct journal_boot *boot)
 {
-    struct run_reference checked = {.partition = -1};
-    bool is_deleted = false;
+    int32_t listed = -1; /* the partition whose first segment is known */
+    int64_t first = -1;
     uint64_t covered = 0;
     for (size_t i = 0; i < boot->count; i++) {
         const struct journal_record *record = &boot->records[i];
@@ -63,14 +63,16 @@ static void skip_deleted(struct group *group, struct journal_boot *boot)
         if (!is_reference(record) || !run_reference_load(record, &reference)) {
             continue;
         }
-        if (reference.partition != checked.partition ||
-            reference.location.segment != checked.location.segment) {
-            const struct log_identity identity = topic_log_identity(
-                &(struct partition){.group = group, .number = reference.partition});
-            is_deleted = log_place_is_deleted(&identity, reference.location);
-            checked = reference;
+        if (reference.partition != listed) {
+            listed = reference.partition;
+            const struct log_identity identity =
+                topic_log_identity(&(struct partition){.group = group, .number = listed});
+            enum status status = log_first_segment(&identity, &first);
+            if (status != STATUS_OK) {
+                return status;
+            }
         }
-        covered = is_deleted ? record->index : covered;
+        covered = reference.location.segment < first ? record->index : covered;
     }
     if (covered > 0) {
         log_warn("replica",
@@ -79,13 +81,15 @@ static void skip_deleted(struct group *group, struct journal_boot *boot)
                  GROUP_LABEL(group), covered);
         boot_raise_mark(boot, covered);
     }
+    return STATUS_OK;
 }
 
 enum status placed_boot_read(struct group *group, struct journal_boot *boot,
                              uint64_t checkpoint_index)
 {
-    if (boot != NULL && boot->mark > 0 && checkpoint_index == 0 && group->members.count == 0) {
-        skip_deleted(group, boot);
+    if (boot != NULL && boot->mark > 0 && checkpoint_index == 0 && group->members.count == 0 &&
+        skip_deleted(group, boot) != STATUS_OK) {
+        return STATUS_IO;
     }
     for (size_t i = 0; boot != NULL && i < boot->count; i++) {
         struct journal_record *record = &boot->records[i];
