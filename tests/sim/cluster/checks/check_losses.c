@@ -288,7 +288,7 @@ static bool comes_by_move(const struct group *group)
     for (int32_t i = 0; i < count; i++) {
         was_here = was_here || original[i] == node_current()->id;
     }
-    return place != NULL && !was_here;
+    return place != NULL && !was_here && partition_group_has(place, node_current()->id);
 }
 
 /* Only a registration tells a disk that returns that its node has made promises without it. */
