@@ -15,20 +15,20 @@ from disk_files import evict, skip_without_eviction
 from ottla import Broker
 
 MIB = 1 << 20
+CACHESTAT = 451
 STEP_MIB, STEPS_MAX = 8, 40
 RECORD = batch([bytes(MIB // 2)])
 
 
-def cached_mib(path, start_mib, end_mib):
+def dropped_mib(path, start_mib, end_mib):
+    """The pages that are not cached, apart from those that the kernel has reclaimed by itself."""
     size = (end_mib - start_mib) * MIB
-    pages = (ctypes.c_ubyte * (size // mmap.PAGESIZE))()
-    with (
-        open(path, "rb") as file,
-        mmap.mmap(file.fileno(), size, access=mmap.ACCESS_COPY, offset=start_mib * MIB) as mapped,
-    ):
-        address = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(mapped)))
-        assert ctypes.CDLL(None).mincore(address, ctypes.c_size_t(size), pages) == 0
-    return sum(page & 1 for page in pages) * mmap.PAGESIZE / MIB
+    extent, counts = (ctypes.c_uint64 * 2)(start_mib * MIB, size), (ctypes.c_uint64 * 5)()
+    with open(path, "rb") as file:
+        if ctypes.CDLL(None).syscall(CACHESTAT, file.fileno(), extent, counts, 0) != 0:
+            raise cases.Skip("the kernel has no cachestat")
+    cached, _, _, reclaimed, _ = counts
+    return (size - (cached + reclaimed) * mmap.PAGESIZE) / MIB
 
 
 class Log:
@@ -52,7 +52,7 @@ class Log:
 
     def evicted_mib(self, start_mib=0):
         wait_for("the file", lambda: os.path.getsize(self.path) >= self.mib * MIB, 60)
-        return self.mib - start_mib - cached_mib(self.path, start_mib, self.mib)
+        return dropped_mib(self.path, start_mib, self.mib)
 
 
 def check_reuse(settings):
@@ -81,7 +81,7 @@ def check_reuse(settings):
                     log.read(fast, log.mib - STEP_MIB, log.mib)
         # A file has a hole until the batches from the journal are written.
         wait_equal("the evicted", lambda: (needed.evicted_mib(2), unread.evicted_mib()), (0, 0))
-        assert cached_mib(skipped.path, 0, STEP_MIB) == STEP_MIB
+        assert dropped_mib(skipped.path, 0, STEP_MIB) == 0
         passed.read(paused, 0, passed.mib)
 
 
