@@ -148,7 +148,7 @@ void page_reuse_note_read(struct partition_log *log, uintptr_t id, const struct 
         slowest = is_before(other, slowest) ? other : slowest;
     }
     if (consumers->mark.segment < 0) {
-        consumers->mark = slowest; /* nobody has passed the backlog before it */
+        consumers->mark = slowest; /* no consumer has read the records before it */
     }
     advance_mark(log, slowest);
 }
