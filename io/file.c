@@ -26,8 +26,15 @@
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "io/file_watch.h"
 #include "io/unsynced.h"
+
+/* A mapping for mincore, which is never read. It is kept, because munmap interrupts other cores. */
+struct probe_window {
+    uint8_t *pages;
+    uint64_t position;
+};
 
 struct file {
     atomic_uint references;
@@ -35,10 +42,14 @@ struct file {
     bool is_durable; /* each write is a sync */
     size_t direct_unit;
     atomic_size_t *counter; /* may be null */
+    struct probe_window *_Atomic window; /* null: none, or a thread is using it */
     char path[];
 };
 
-enum { LOAD_CHUNK_BYTES = 128 * 1024, PROBED_PAGES = 4096 };
+enum { LOAD_CHUNK_BYTES = 128 * 1024, MIN_PAGE_BYTES = 4096 };
+enum { WINDOW_BYTES = 8 * 1024 * 1024, MAX_WINDOWS = 4096 /* far below vm.max_map_count */ };
+
+static atomic_int window_count;
 
 /* System calls that may wait for the disk. */
 #define WATCHED(path, call) (file_watch_begin(path), file_watch_end(call, false))
@@ -235,7 +246,17 @@ enum status file_open(const char *path, unsigned flags, struct file **file)
     (*file)->direct_unit = direct_unit;
     memcpy((*file)->path, path, length);
     (*file)->counter = NULL;
+    atomic_init(&(*file)->window, NULL);
     return STATUS_OK;
+}
+
+static void window_free(struct probe_window *window)
+{
+    if (window != NULL) {
+        munmap(window->pages, WINDOW_BYTES);
+        free(window);
+        atomic_fetch_sub(&window_count, 1);
+    }
 }
 
 void file_count_in(struct file *file, atomic_size_t *counter)
@@ -261,6 +282,7 @@ void file_unref(struct file *file)
     unsigned before = atomic_fetch_sub_explicit(&file->references, 1, memory_order_acq_rel);
     assert(before > 0);
     if (before == 1) {
+        window_free(atomic_load(&file->window));
         (void)WATCHED(file->path, close(file->descriptor));
         if (file->counter != NULL) {
             atomic_fetch_sub_explicit(file->counter, 1, memory_order_relaxed);
@@ -325,24 +347,48 @@ enum status file_read_cached(struct file *file, uint64_t position, void *bytes, 
     return is_miss ? STATUS_BUSY : file_read(file, position, bytes, length, got);
 }
 
+/* The window around the position, for window_return. Null if the file cannot be mapped. */
+static struct probe_window *window_take(struct file *file, uint64_t position)
+{
+    struct probe_window *window = atomic_exchange(&file->window, NULL);
+    position -= position % WINDOW_BYTES;
+    if (window != NULL && window->position == position) {
+        return window;
+    }
+    window_free(window);
+    void *pages = mmap(NULL, WINDOW_BYTES, PROT_READ, MAP_SHARED, file->descriptor,
+        (off_t)position);
+    if (pages == MAP_FAILED) {
+        return NULL;
+    }
+    window = memory_new(sizeof *window);
+    *window = (struct probe_window){pages, position};
+    atomic_fetch_add(&window_count, 1);
+    return window;
+}
+
+static void window_return(struct file *file, struct probe_window *window)
+{
+    window_free(atomic_load(&window_count) > MAX_WINDOWS ? window
+                                                         : atomic_exchange(&file->window, window));
+}
+
 bool file_is_cached(struct file *file, uint64_t position, size_t length)
 {
     size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
     uint64_t end = position + length;
     bool is_cached = true;
     for (uint64_t at = position - position % page_bytes; at < end && is_cached;
-         at += PROBED_PAGES * page_bytes) {
-        unsigned char pages[PROBED_PAGES];
-        size_t count = (size_t)((end - at + page_bytes - 1) / page_bytes);
-        count = count < PROBED_PAGES ? count : PROBED_PAGES;
-        void *map = mmap(NULL, count * page_bytes, PROT_READ, MAP_SHARED, file->descriptor,
-            (off_t)at);
-        if (map == MAP_FAILED) {
+         at += WINDOW_BYTES - at % WINDOW_BYTES) {
+        unsigned char pages[WINDOW_BYTES / MIN_PAGE_BYTES];
+        size_t bytes = (size_t)min_u64(end - at, WINDOW_BYTES - at % WINDOW_BYTES);
+        struct probe_window *window = window_take(file, at);
+        if (window == NULL) {
             return true;
         }
-        bool is_known = mincore(map, count * page_bytes, pages) == 0;
-        munmap(map, count * page_bytes);
-        for (size_t i = 0; i < count && is_known; i++) {
+        bool is_known = mincore(window->pages + at % WINDOW_BYTES, bytes, pages) == 0;
+        window_return(file, window);
+        for (size_t i = 0; i * page_bytes < bytes && is_known; i++) {
             is_cached = is_cached && (pages[i] & 1) != 0;
         }
     }
