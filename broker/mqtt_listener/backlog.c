@@ -89,6 +89,7 @@ static void cut_starts(struct mqtt_client *client)
             struct lost_tail tail = mqtt_lost_tail(client->hub->shard, start->topic_id,
                                                    start->partition, start->tail_epoch);
             start->offset = min_i64(start->offset, tail.end_offset);
+            mqtt_subscription_touch(at);
         }
     }
 }

@@ -57,6 +57,7 @@ struct mqtt_client_session {
     bool holds_output;
     bool is_awaited; /* a packet waits for the saves to end, so no new one is caused */
     bool has_new_subscriptions;
+    uint8_t *changed_parts; /* MQTT_PARTS bits; null while the list is stored whole */
     bool has_stale_marks; /* the stored subscriptions still need retained messages that were sent */
     bool has_shared;      /* has had a shared subscription, so even a clean session is stored */
     bool is_attached;
@@ -265,7 +266,14 @@ bool mqtt_handle_unsubscribe(struct mqtt_client *client, const struct mqtt_packe
 
 /* The subscriptions as MqttSubscriptions. */
 void mqtt_subscriptions_restore(struct mqtt_client *client, struct view stored);
-struct view mqtt_subscriptions_encode(struct mqtt_client *client, struct arena *arena);
+void mqtt_subscriptions_encode(struct mqtt_client *client, struct arena *arena,
+                               struct mqtt_state_request_operation *request);
+
+/* Every change of a subscription's item needs this, so that the next save has it. */
+void mqtt_subscription_touch(const struct mqtt_subscription *subscription);
+
+/* Whether the scan's position would belong to the same subscription after a restore. */
+bool mqtt_subscriptions_keep_scan(const struct mqtt_client *client);
 void mqtt_subscriptions_free(struct mqtt_client *client);
 
 /* Frees the starts of the unshared ones, once the client has no backlog. */

@@ -74,6 +74,7 @@ void mqtt_scan_mark(struct mqtt_subscription *subscription, bool is_needed)
         }
     }
     subscription->item.needs_retained = is_needed;
+    mqtt_subscription_touch(subscription);
     /* A long list is not stored again for each window, so a crash repeats its retained messages. */
     if (!is_needed && client->out.pending_scans > 0 && client->stored_bytes > HUB_SMALL_BYTES) {
         client->session.has_stale_marks = true;

@@ -136,7 +136,9 @@ static struct view encode_progress(struct mqtt_client *client, struct arena *are
         .deliveries = (void *)client->out.deliveries.data,
         .deliveries_count = (int32_t)(client->out.deliveries.length / sizeof *progress.deliveries),
         .received = buffer_view(&client->in.received),
-        .retained_after = client->session.has_stale_marks ? VIEW_EMPTY : mqtt_scan_position(client),
+        .retained_after = client->session.has_stale_marks || !mqtt_subscriptions_keep_scan(client)
+                              ? VIEW_EMPTY
+                              : mqtt_scan_position(client),
         .last_packet_id = client->out.last_packet_id,
         .may_have_reset = client->in.may_have_reset,
         .intent = client->in.intent};
@@ -187,6 +189,10 @@ static void save(struct mqtt_client *client, enum mqtt_operation_kind kind)
         .name = client->id};
     session->has_new_subscriptions |= session->has_stale_marks && kind == MQTT_DETACH;
     session->has_stale_marks &= !session->has_new_subscriptions;
+    if (session->is_resumed && session->has_new_subscriptions &&
+        (kind == MQTT_SAVE || is_stored(client))) {
+        mqtt_subscriptions_encode(client, &call->arena, request);
+    }
     if (session->is_resumed && is_stored(client)) {
         request->body = encode_progress(client, &call->arena);
         mqtt_shares_offer(client, &call->arena, request);
@@ -197,10 +203,6 @@ static void save(struct mqtt_client *client, enum mqtt_operation_kind kind)
         request->body = is_behind(client) ? encode_progress(client, &call->arena) : VIEW_EMPTY;
     }
     session->generation = client->hub->feeds.generation - is_behind(client);
-    if (session->is_resumed && session->has_new_subscriptions &&
-        (kind == MQTT_SAVE || is_stored(client))) {
-        request->subscriptions = mqtt_subscriptions_encode(client, &call->arena);
-    }
     call->covered_bytes = client->socket.output.length;
     session->holds_output = session->must_save;
     session->must_save = session->has_new_subscriptions = false;

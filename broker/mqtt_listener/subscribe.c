@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "broker/metadata/cache/metadata_cache.h"
+#include "broker/metadata/format_level.h"
 #include "broker/mqtt_listener/client.h"
 #include "io/problems.h"
 #include "protocol/mqtt/topic.h"
@@ -14,6 +16,9 @@ enum { STORED_ITEM_BYTES = 16, STORED_START_BYTES = 29 };
 
 /* So many are searched directly: in the tree, thousands of clients may share their filters. */
 enum { FEW_SUBSCRIPTIONS = 16 };
+
+/* Each part's key has the client id, and one batch may have all parts. */
+enum { MAX_WHOLE_SUBSCRIPTIONS = 32, MAX_SPLIT_ID_BYTES = 1024 };
 
 struct match {
     const struct mqtt_client *client;
@@ -39,6 +44,15 @@ static uint32_t stored_size_of(const struct mqtt_subscriptions_item *item)
 {
     return STORED_ITEM_BYTES + (uint32_t)item->filter.length +
            (uint32_t)item->starts_count * STORED_START_BYTES;
+}
+
+void mqtt_subscription_touch(const struct mqtt_subscription *subscription)
+{
+    uint8_t *parts = subscription->client->session.changed_parts;
+    uint8_t part = mqtt_part_of(subscription->item.serial);
+    if (parts != NULL) {
+        parts[part / 8] |= (uint8_t)(1U << part % 8);
+    }
 }
 
 static struct mqtt_subscription *add(struct mqtt_client *client,
@@ -202,6 +216,7 @@ static uint8_t subscribe(struct mqtt_client *client, struct view filter, uint8_t
     }
     subscription->item.options = (int8_t)options;
     subscription->item.identifier = identifier;
+    mqtt_subscription_touch(subscription);
     if (gets_retained && subscription->share == NULL) {
         mqtt_scan_mark(subscription, true);
         mqtt_status_start(subscription);
@@ -289,16 +304,46 @@ void mqtt_subscriptions_restore(struct mqtt_client *client, struct view stored)
     hold_topics(client);
 }
 
-struct view mqtt_subscriptions_encode(struct mqtt_client *client, struct arena *arena)
+/* The first save in parts has all of them, because the stored list may have either form. */
+void mqtt_subscriptions_encode(struct mqtt_client *client, struct arena *arena,
+                               struct mqtt_state_request_operation *request)
 {
-    struct mqtt_subscriptions all = {
-        .items = arena_take(arena, client->subscription_count + 1, sizeof *all.items)};
-    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
-        all.items[all.items_count++] = at->item;
+    uint8_t *parts = client->session.changed_parts;
+    if (parts == NULL && client->subscription_count > MAX_WHOLE_SUBSCRIPTIONS &&
+        client->id.length <= MAX_SPLIT_ID_BYTES &&
+        client->hub->shard->metadata->cluster->format_level >= FORMAT_LEVEL_MQTT_PARTS) {
+        parts = client->session.changed_parts =
+            memset(memory_new(MQTT_PARTS / 8), 0xff, MQTT_PARTS / 8);
     }
-    assert((uint32_t)all.items_count == client->subscription_count);
-    return arena_copy(arena,
-                      mqtt_data_encode(&mqtt_subscriptions_type, &all, &client->hub->scratch));
+    struct buffer items = {0};
+    LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+        if (parts == NULL || mqtt_has_part(parts, mqtt_part_of(at->item.serial))) {
+            buffer_append(&items, &at->item, sizeof at->item);
+        }
+    }
+    const struct mqtt_subscriptions all = {(void *)items.data,
+                                           (int32_t)(items.length / sizeof *all.items)};
+    request->subscriptions =
+        arena_copy(arena, mqtt_data_encode(&mqtt_subscriptions_type, &all, &client->hub->scratch));
+    buffer_free(&items);
+    if (parts != NULL) {
+        request->parts = arena_copy(arena, (struct view){parts, MQTT_PARTS / 8});
+        memset(parts, 0, MQTT_PARTS / 8);
+    }
+}
+
+/* A list in parts is restored in the order of its serials. */
+bool mqtt_subscriptions_keep_scan(const struct mqtt_client *client)
+{
+    const struct mqtt_subscription *scanning = client->out.scanning;
+    if (scanning != NULL && client->session.changed_parts != NULL) {
+        LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
+            if (at->item.needs_retained && at->item.serial < scanning->item.serial) {
+                return false;
+            }
+        }
+    }
+    return true;
 }
 
 void mqtt_subscriptions_free(struct mqtt_client *client)
@@ -307,6 +352,8 @@ void mqtt_subscriptions_free(struct mqtt_client *client)
         drop(client, at);
     }
     hold_topics(client);
+    free(client->session.changed_parts);
+    client->session.changed_parts = NULL;
     assert(client->subscription_bytes == 0 && list_is_empty(&client->out.cursors));
 }
 
@@ -317,7 +364,8 @@ void mqtt_subscriptions_drop_starts(struct mqtt_client *client)
     }
     client->has_starts = false;
     LIST_EACH(struct mqtt_subscription, at, &client->subscriptions, link) {
-        if (at->share == NULL) {
+        if (at->share == NULL && at->item.starts_count > 0) {
+            mqtt_subscription_touch(at);
             client->subscription_bytes -= (size_t)at->item.starts_count * sizeof *at->item.starts;
             client->stored_bytes -= (uint32_t)at->item.starts_count * STORED_START_BYTES;
             free(at->item.starts);

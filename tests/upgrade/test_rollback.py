@@ -14,6 +14,7 @@ import level7
 import level8
 import level9
 import level10
+import mqtt
 import releases
 import state
 import tiering
@@ -71,6 +72,25 @@ def snapshot_parts(release):
         scenario.check_rules()
 
 
+def long_subscriptions(release):
+    """At level 11 they would be stored in parts, which the release skips."""
+    cluster = SingleNode(HELD)
+    patterns = [f"plant/{number}" for number in range(100)]
+    mqtt.enable(cluster[1])
+    with use(cluster, release):
+        for binary in None, release, None:
+            restart_all(cluster, Cluster.kill, binary)
+            gateway = mqtt.connect(cluster[1], "gateway", **mqtt.STORED)
+            if gateway.connack.present:
+                mqtt.connect(cluster[1]).publish_all([(one, one) for one in patterns[::9]])
+                expect(gateway.payloads(12), patterns[::9])
+            else:
+                expect(binary, None)
+                for pattern in patterns:
+                    gateway.subscribe(pattern)
+            gateway.disconnect()
+
+
 def backup(release):
     """The release restores a cluster from nothing but a backup of today's build."""
     with (
@@ -89,6 +109,7 @@ def backup(release):
 
 if __name__ == "__main__":
     chosen = {"backup": backup, "snapshot_parts": snapshot_parts, "one_node_level5": older_kinds}
+    chosen["long_subscriptions"] = long_subscriptions
     for one in (level6, level7, level8, level9, level10):
         chosen[f"one_node_{one.__name__}"] = partial(newer_kinds, one, 1)
         chosen[f"three_nodes_{one.__name__}"] = partial(newer_kinds, one, 3)

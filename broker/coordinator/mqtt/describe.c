@@ -54,9 +54,7 @@ static struct describe_mqtt_response_row session_row(const struct session *sessi
                                                      struct arena *arena)
 {
     const struct mqtt_session *state = &session->state;
-    struct mqtt_subscriptions all;
-    mqtt_data_decode(&mqtt_subscriptions_type, stored_view(session->values[KEY_SUBSCRIPTIONS]),
-                     arena, &all);
+    const struct mqtt_subscriptions all = mqtt_stored_subscriptions(session, arena);
     struct describe_mqtt_response_row row = {
         .user = state->user,
         .address = state->address,
@@ -122,8 +120,7 @@ void mqtt_machine_describe(struct mqtt_machine *machine,
         response->message = arena_copy(arena, stored_view(retained->value));
     } else if (page.count > 0 && request->kind == MQTT_ONE_SESSION) {
         const struct session *session = page.rows[0].item;
-        response->subscriptions =
-            arena_copy(arena, stored_view(session->values[KEY_SUBSCRIPTIONS]));
+        response->subscriptions = mqtt_stored_subscriptions_copy(machine, session, arena);
         response->progress = arena_copy(arena, stored_view(session->values[KEY_PROGRESS]));
     }
 }

@@ -153,11 +153,9 @@ static void join(struct mqtt_machine *machine, struct session *session,
 
 void mqtt_groups_update(struct mqtt_machine *machine, struct session *session)
 {
-    struct mqtt_subscriptions all;
     struct arena arena;
     arena_init(&arena, SIZE_MAX);
-    mqtt_data_decode(&mqtt_subscriptions_type, stored_view(session->values[KEY_SUBSCRIPTIONS]),
-                     &arena, &all);
+    const struct mqtt_subscriptions all = mqtt_stored_subscriptions(session, &arena);
     LIST_EACH(struct membership, member, &session->memberships, in_session) {
         bool stays = false;
         for (int32_t i = 0; i < all.items_count && !stays; i++) {

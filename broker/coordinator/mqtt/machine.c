@@ -178,7 +178,7 @@ bool mqtt_machine_replay(struct mqtt_machine *machine, struct view key, struct v
         return false;
     }
     struct view name = view_slice(key, 1, key.length - 1);
-    if (key.data[0] <= KEY_PROGRESS) {
+    if (key.data[0] <= KEY_PROGRESS || (key.data[0] == KEY_SUBSCRIPTIONS_PART && name.length > 1)) {
         return mqtt_sessions_replay(machine, key.data[0], name, value);
     }
     if (key.data[0] == KEY_WILL && name.length == sizeof(int64_t)) {

@@ -35,6 +35,20 @@ enum {
     MQTT_ONE_RETAINED
 };
 
+/* A long list of subscriptions is stored in parts, so that a change writes only its own. */
+enum { MQTT_PARTS = 256, MQTT_PART_SERIALS = 16 };
+
+static inline uint8_t mqtt_part_of(uint32_t serial)
+{
+    return (uint8_t)(serial / MQTT_PART_SERIALS % MQTT_PARTS);
+}
+
+/* In a set of MQTT_PARTS bits. */
+static inline bool mqtt_has_part(const uint8_t *parts, uint8_t part)
+{
+    return (parts[part / 8] >> part % 8 & 1) != 0;
+}
+
 struct mqtt_machine;
 
 /* Also the type of the limits, where `clients` is unused. */

@@ -62,6 +62,9 @@ static void forget(struct mqtt_machine *machine, struct session *session)
     for (enum mqtt_key kind = KEY_SESSION; kind <= KEY_PROGRESS; kind++) {
         set_value(machine, session, kind, VIEW_NULL);
     }
+    for (int part = 0; session->parts != NULL; part++) {
+        mqtt_set_part(machine, session, (uint8_t)part, VIEW_NULL);
+    }
     coordinator_timer_stop(&machine->timers, &session->timer);
     HASH_DEL(machine->sessions, session);
     machine->usage.session_bytes -= sizeof *session + session->id.length;
@@ -98,8 +101,7 @@ static void end(struct mqtt_machine *machine, struct session *session)
     release_will(machine, session);
     mqtt_groups_release(machine, session, true);
     mqtt_session_write(machine, session, KEY_PROGRESS, VIEW_NULL);
-    mqtt_session_write(machine, session, KEY_SUBSCRIPTIONS, VIEW_NULL);
-    mqtt_groups_update(machine, session);
+    mqtt_write_subscriptions(machine, session, VIEW_NULL, VIEW_NULL);
     mqtt_session_write(machine, session, KEY_SESSION, VIEW_NULL);
     forget(machine, session);
 }
@@ -223,7 +225,7 @@ static enum mqtt_reason save(struct mqtt_machine *machine, struct session *sessi
     /* Progress may exceed the limit by half, so that existing sessions go on at the limit. */
     size_t slack = machine->host.limits.session_bytes / 2;
     size_t old_bytes = session->values[KEY_PROGRESS].length;
-    if (!has_room(machine, session->values[KEY_SUBSCRIPTIONS].length,
+    if (!has_room(machine, mqtt_replaced_bytes(session, operation->parts),
                   operation->subscriptions.length) ||
         (operation->body.length > old_bytes && machine->usage.session_bytes > 3 * slack)) {
         return MQTT_QUOTA_EXCEEDED;
@@ -235,8 +237,7 @@ static enum mqtt_reason save(struct mqtt_machine *machine, struct session *sessi
         mqtt_session_write(machine, session, KEY_PROGRESS, operation->body);
     }
     if (operation->subscriptions.data != NULL) {
-        mqtt_session_write(machine, session, KEY_SUBSCRIPTIONS, operation->subscriptions);
-        mqtt_groups_update(machine, session);
+        mqtt_write_subscriptions(machine, session, operation->subscriptions, operation->parts);
     }
     return MQTT_OK;
 }
@@ -254,8 +255,7 @@ enum mqtt_reason mqtt_session_run(struct mqtt_machine *machine, struct lease *le
             session = find(machine, operation->name);
             assert(session != NULL);
             result->is_present = session->state.was_present;
-            result->subscriptions =
-                arena_copy(arena, stored_view(session->values[KEY_SUBSCRIPTIONS]));
+            result->subscriptions = mqtt_stored_subscriptions_copy(machine, session, arena);
             result->body = arena_copy(arena, stored_view(session->values[KEY_PROGRESS]));
         }
         return reason;
@@ -311,13 +311,18 @@ void mqtt_lease_timeout(struct mqtt_machine *machine, struct lease *lease)
 }
 
 /* After compaction, a session's other records can precede its own. */
-bool mqtt_sessions_replay(struct mqtt_machine *machine, enum mqtt_key kind, struct view id,
+bool mqtt_sessions_replay(struct mqtt_machine *machine, enum mqtt_key kind, struct view name,
                           struct view value)
 {
+    bool is_part = kind == KEY_SUBSCRIPTIONS_PART;
+    struct view id = is_part ? view_slice(name, 1, name.length - 1) : name;
     struct session *session = find(machine, id);
     session = session != NULL ? session : add(machine, id);
-    bool is_valid = set_value(machine, session, kind, value);
-    if (session->values[KEY_SESSION].data == NULL &&
+    bool is_valid = is_part || set_value(machine, session, kind, value);
+    if (is_part) {
+        mqtt_set_part(machine, session, name.data[0], value);
+    }
+    if (session->values[KEY_SESSION].data == NULL && session->parts == NULL &&
         session->values[KEY_SUBSCRIPTIONS].data == NULL &&
         session->values[KEY_PROGRESS].data == NULL) {
         forget(machine, session);

@@ -9,8 +9,16 @@
 #include "broker/coordinator/mqtt/machine.h"
 #include "protocol/mqtt/record.h"
 
-/* The first byte of a record's key; a name follows. */
-enum mqtt_key { KEY_SESSION, KEY_SUBSCRIPTIONS, KEY_PROGRESS, KEY_GROUP, KEY_WILL, KEY_RETAINED };
+/* The first byte of a record's key; a name follows. That of a part starts with its number. */
+enum mqtt_key {
+    KEY_SESSION,
+    KEY_SUBSCRIPTIONS,
+    KEY_PROGRESS,
+    KEY_GROUP,
+    KEY_WILL,
+    KEY_RETAINED,
+    KEY_SUBSCRIPTIONS_PART
+};
 
 enum { TIMER_LEASE, TIMER_SESSION, TIMER_RETAINED };
 
@@ -34,8 +42,9 @@ struct session {
     UT_hash_handle hh;
     struct view id;
     struct stored values[KEY_PROGRESS + 1];
-    struct mqtt_session state; /* decoded from values[KEY_SESSION] */
-    struct lease *lease;       /* null: offline */
+    struct subscription_parts *parts; /* in place of values[KEY_SUBSCRIPTIONS]; may be null */
+    struct mqtt_session state;        /* decoded from values[KEY_SESSION] */
+    struct lease *lease;              /* null: offline */
     struct list_link link;
     struct list memberships;
     struct coordinator_timer timer;
@@ -87,7 +96,7 @@ void mqtt_flush_if_large(struct mqtt_machine *machine);
 void mqtt_will_is_due(struct mqtt_machine *machine, int64_t id, struct view will);
 
 /* sessions.c: the machine's events, for sessions and leases. */
-bool mqtt_sessions_replay(struct mqtt_machine *machine, enum mqtt_key kind, struct view id,
+bool mqtt_sessions_replay(struct mqtt_machine *machine, enum mqtt_key kind, struct view name,
                           struct view value);
 void mqtt_sessions_loaded(struct mqtt_machine *machine);
 void mqtt_sessions_free(struct mqtt_machine *machine);
@@ -101,6 +110,25 @@ enum mqtt_reason mqtt_session_run(struct mqtt_machine *machine, struct lease *le
 /* Changes one of the session's records, unless it has that value. */
 void mqtt_session_write(struct mqtt_machine *machine, struct session *session, enum mqtt_key kind,
                         struct view value);
+
+/* subscriptions.c. The session's list, which points into the session and the arena. */
+struct mqtt_subscriptions mqtt_stored_subscriptions(const struct session *session,
+                                                    struct arena *arena);
+
+/* The same, encoded in the arena. The null view if none was stored. */
+struct view mqtt_stored_subscriptions_copy(struct mqtt_machine *machine,
+                                           const struct session *session, struct arena *arena);
+
+/* The stored bytes that the operation's subscriptions replace. */
+size_t mqtt_replaced_bytes(const struct session *session, struct view parts);
+
+/* Replaces these parts of the list; without parts all of it. Updates the session's groups. */
+void mqtt_write_subscriptions(struct mqtt_machine *machine, struct session *session,
+                              struct view subscriptions, struct view parts);
+
+/* Changes a part without a record. */
+void mqtt_set_part(struct mqtt_machine *machine, struct session *session, uint8_t part,
+                   struct view value);
 
 /* groups.c: the machine's events, for shared subscriptions. */
 bool mqtt_groups_replay(struct mqtt_machine *machine, struct view name, struct view value);
