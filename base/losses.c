@@ -55,3 +55,13 @@ void losses_add(struct losses *losses, const char *format, ...)
     }
     losses->items[losses->count - 1] = text;
 }
+
+void losses_append(struct losses *losses, const struct losses *more)
+{
+    for (int32_t i = 0; i < more->count - (more->omitted > 0); i++) {
+        losses_add(losses, "%.*s", VIEW_PRINT(more->items[i]));
+    }
+    for (int64_t i = 0; i < more->omitted; i++) {
+        losses_add(losses, "A further loss cannot be listed.");
+    }
+}

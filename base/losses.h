@@ -22,4 +22,7 @@ struct losses {
 void losses_add(struct losses *losses, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Adds the sentences of another list, and counts those that it has omitted. */
+void losses_append(struct losses *losses, const struct losses *more);
+
 #endif

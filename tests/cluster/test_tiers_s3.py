@@ -11,6 +11,7 @@ import ssl
 import subprocess
 import sys
 import tempfile
+import threading
 from contextlib import ExitStack
 from pathlib import Path
 from urllib.parse import unquote
@@ -328,6 +329,31 @@ def test_https_needs_a_trusted_certificate():
             settings = s3.settings("tls") | {"ottla.remote.s3.endpoint": url}
             expect("certificate", settings)
             expect("is available", settings | {"ottla.remote.s3.ca.location": f"{home}/ca"})
+
+
+def test_a_verification_and_a_restore_read_several_partitions_at_once():
+    s3 = server()
+    with new_cluster(1, s3.settings("overlap")) as cluster:
+        for topic, partitions in [("wide", 8), *((f"t{number}", 1) for number in range(8))]:
+            cluster.create_topic(topic, partitions)
+            for partition in range(partitions):
+                cluster.produce(topic, partition, batch([b"x"]))
+        ottla(cluster, "backup", "create")
+        for words, folder in (
+            (("backup", "verify"), r"/t\d[^/]*/0/"),
+            (("restore", "wide", "--as", "copy", "--dry-run"), r"/wide[^/]*/\d/"),
+        ):
+            together, seen = threading.Barrier(8, timeout=30), set()
+
+            def meet(_method, path, folder=folder, together=together, seen=seen):
+                """The first request for each partition waits for those of the others."""
+                if (found := re.search(folder, unquote(path))) and found[0] not in seen:
+                    seen.add(found[0])
+                    together.wait()
+
+            s3.fault = meet
+            ottla(cluster, *words)
+            assert len(seen) == 8 and not together.broken, seen
 
 
 if __name__ == "__main__":

@@ -13,9 +13,11 @@ struct inspection {
     struct losses *losses;
     _Atomic int64_t *read_bytes; /* null: only looks whether the segments are there */
     bool marks_corrupt;          /* so that the next backup replaces them */
-    uint64_t pause_ms;           /* the monotonic time at which it pauses; 0: never */
+    uint64_t pause_ms;           /* the monotonic time at which it pauses; 0: never, and it reads
+                                  * several partitions at once */
 
-    /* Its position in the topic, which is zero again at the end. */
+    /* Its position. The partition and the segment are zero again at a topic's end. */
+    int32_t topic; /* of inspect_backup */
     int32_t partition;
     size_t segment;
     bool is_paused;
@@ -36,5 +38,10 @@ struct restore_source inspect_source(const struct backup_summary *summary,
 MUST_USE enum status inspect_topic(struct inspection *inspection,
                                    const struct backup_metadata_topic *topic,
                                    const struct restore_source *source);
+
+/* The same for a backup's topics, from the position on. */
+MUST_USE enum status inspect_backup(struct inspection *inspection,
+                                    const struct backup_summary *summary,
+                                    const struct backup_metadata *metadata);
 
 #endif
