@@ -16,16 +16,26 @@ static int32_t stored_count(const struct stored_group *stored,
 }
 
 /* Unlike for the expiry of offsets, a subscription that is not known does not count. */
+static bool is_modern_subscribed(const struct modern_group *group, struct view topic)
+{
+    return group->members != NULL && modern_has_offsets(group) && !group->is_ending &&
+           modern_is_subscribed(group, topic);
+}
+
+static bool is_classic_subscribed(const struct consumer_group *group, struct view topic)
+{
+    return group->member_count > 0 && group->subscribed_known &&
+           consumer_group_is_subscribed(group, topic);
+}
+
 static bool is_subscribed(const struct coordinator *coordinator, struct view id, struct view topic)
 {
     const struct modern_group *modern = modern_find(coordinator->modern, id);
     if (modern != NULL) {
-        return modern_has_offsets(modern) && !modern->is_ending && modern->members != NULL &&
-               modern_is_subscribed(modern, topic);
+        return is_modern_subscribed(modern, topic);
     }
     const struct consumer_group *classic = coordinator_group(coordinator, id);
-    return classic != NULL && classic->member_count > 0 && classic->subscribed_known &&
-           consumer_group_is_subscribed(classic, topic);
+    return classic != NULL && is_classic_subscribed(classic, topic);
 }
 
 int32_t added_partitions_first_count(const struct coordinator *coordinator,
@@ -88,7 +98,7 @@ static void store_for(struct coordinator *coordinator, struct view id,
                       const struct coordinator_topic *topic, int32_t old_count)
 {
     const struct stored_group *stored = offset_store_group(&coordinator->store, id);
-    if (!is_subscribed(coordinator, id, topic->name) || stored_count(stored, topic) > 0 ||
+    if (stored_count(stored, topic) > 0 ||
         offset_store_find(stored, topic->name, old_count, NULL) ||
         offset_store_is_open(&coordinator->store, id, topic->name, old_count)) {
         return;
@@ -112,13 +122,16 @@ void added_partitions_store(struct coordinator *coordinator, const struct coordi
     }
     for (struct list_link *link = list_first(&coordinator->running); link != NULL;
          link = list_next(&coordinator->running, link)) {
-        struct view id = container_of(link, struct consumer_group, by_use)->id;
-        if (modern_find(coordinator->modern, id) == NULL) {
-            store_for(coordinator, id, topic, old_count);
+        const struct consumer_group *group = container_of(link, struct consumer_group, by_use);
+        if (is_classic_subscribed(group, topic->name) &&
+            modern_find(coordinator->modern, group->id) == NULL) {
+            store_for(coordinator, group->id, topic, old_count);
         }
     }
     for (const struct modern_group *at = coordinator->modern->groups; at != NULL;
          at = at->hh.next) {
-        store_for(coordinator, at->id, topic, old_count);
+        if (is_modern_subscribed(at, topic->name)) {
+            store_for(coordinator, at->id, topic, old_count);
+        }
     }
 }
