@@ -24,3 +24,14 @@ size_t utf8_character_length(const uint8_t *bytes, size_t length)
     return code < min_code[count] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff) ? 0
                                                                                            : count;
 }
+
+bool utf8_is_valid(const uint8_t *bytes, size_t length)
+{
+    for (size_t at = 0, step; at < length; at += step) {
+        step = bytes[at] < 0x80 ? 1 : utf8_character_length(bytes + at, length - at);
+        if (step == 0) {
+            return false;
+        }
+    }
+    return true;
+}

@@ -2,6 +2,7 @@
 #ifndef OTTLA_BASE_UTF8_H
 #define OTTLA_BASE_UTF8_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -10,5 +11,8 @@
 /* The length of the character at the start of `length` > 0 bytes. 0 if it is truncated, overlong,
  * a surrogate or above U+10FFFF (RFC 3629). */
 size_t utf8_character_length(const uint8_t *bytes, size_t length);
+
+/* Whether the bytes are whole characters. */
+bool utf8_is_valid(const uint8_t *bytes, size_t length);
 
 #endif

@@ -56,6 +56,7 @@ struct printer {
     bool shows_decoded;        /* otherwise only `where` sees the decoded value */
     int64_t undecoded;         /* values with a schema id that `where` could not read */
     struct consume_records *run;
+    struct buffer line;
 };
 
 static void write_raw(FILE *out, struct view bytes)
@@ -72,13 +73,15 @@ static void write_escaped(FILE *out, struct view bytes)
     arena_free(&arena);
 }
 
-static void write_record(const struct printer *printer, const struct consumed *consumed)
+static void write_record(struct printer *printer, const struct consumed *consumed)
 {
     if (printer->format != NULL) {
         record_format_write(stdout, printer->format, consumed, printer->write_bytes);
     } else {
-        json_print_and_free(record_json_of(consumed), JSON_COMPACT);
-        putchar('\n');
+        printer->line.length = 0;
+        record_json_append(consumed, &printer->line);
+        buffer_append_text(&printer->line, "\n");
+        write_raw(stdout, buffer_view(&printer->line));
     }
 }
 
@@ -373,6 +376,7 @@ static int run(struct command *command)
     typed_records_init(&printer.typed);
     int code = consume(command, &printer, &limits);
     typed_records_free(&printer.typed);
+    buffer_free(&printer.line);
     arena_free(&limits.arena);
     return code;
 }

@@ -2,49 +2,73 @@
  * would round its numbers. */
 #include "client/records/record_json.h"
 
-#include <assert.h>
 #include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/json_escape.h"
 #include "base/utf8.h"
 #include "client/util/json_span.h"
 #include "protocol/search/json_scan.h"
 
-static void set_bytes(json_t *object, const char *key, const char *base64_key, struct view bytes)
+/* False, with a part appended, if the bytes are not UTF-8. */
+static bool append_string(struct buffer *out, struct view bytes)
 {
-    json_t *text =
-        bytes.data != NULL ? json_stringn((const char *)bytes.data, bytes.length) : json_null();
-    json_object_set_new(object, text != NULL ? key : base64_key,
-                        text != NULL ? text : json_of_bytes(bytes));
+    size_t length = 1;
+    buffer_append_text(out, "\"");
+    while (bytes.length > 0 && length > 0) {
+        size_t room = bytes.length + bytes.length / 4 + JSON_ESCAPE_MIN_ROOM;
+        length = json_escape(&bytes, buffer_extend(out, room), room);
+        out->length -= room - length;
+    }
+    buffer_append_text(out, "\"");
+    return bytes.length == 0;
 }
 
-static void set_pair(json_t *object, struct view key, struct view value)
+/* `name` has its opening quote and what comes before that. */
+static void append_bytes(struct buffer *out, const char *name, struct view bytes)
 {
-    assert(json_is_object(object));
-    set_bytes(object, "key", "key_base64", key);
-    set_bytes(object, "value", "value_base64", value);
+    buffer_append_text(out, name);
+    size_t name_end = out->length;
+    buffer_append_text(out, bytes.data != NULL ? "\":" : "\":null");
+    if (bytes.data != NULL && !append_string(out, bytes)) {
+        out->length = name_end;
+        buffer_append_text(out, "_base64\":\"");
+        base64_encode(bytes, out);
+        buffer_append_text(out, "\"");
+    }
 }
 
-json_t *record_json_of(const struct consumed *consumed)
+void record_json_append_headers(const struct record *record, struct buffer *out)
 {
-    const struct record *record = &consumed->record;
-    json_t *object =
-        json_pack("{sosisIsI}", "topic", json_of_text(view_text(consumed->topic)), "partition",
-                  consumed->partition, "offset", (json_int_t)record->offset, "timestamp",
-                  (json_int_t)record->timestamp);
-    set_pair(object, record->key, record->value);
-    json_t *headers = json_array();
     struct view rest = record->headers;
     struct record_header header;
+    buffer_append_text(out, "[");
     for (int32_t i = 0; i < record->header_count && record_next_header(&rest, &header) == STATUS_OK;
          i++) {
-        json_t *pair = json_object();
-        set_pair(pair, header.key, header.value);
-        json_array_append_new(headers, pair);
+        append_bytes(out, i > 0 ? ",{\"key" : "{\"key", header.key);
+        append_bytes(out, ",\"value", header.value);
+        buffer_append_text(out, "}");
     }
-    json_object_set_new(object, "headers", headers);
-    return object;
+    buffer_append_text(out, "]");
+}
+
+void record_json_append(const struct consumed *consumed, struct buffer *out)
+{
+    const struct record *record = &consumed->record;
+    char numbers[128];
+    snprintf(numbers, sizeof numbers,
+             ",\"partition\":%d,\"offset\":%" PRId64 ",\"timestamp\":%" PRId64,
+             (int)consumed->partition, record->offset, record->timestamp);
+    append_bytes(out, "{\"topic", view_text(consumed->topic));
+    buffer_append_text(out, numbers);
+    append_bytes(out, ",\"key", record->key);
+    append_bytes(out, ",\"value", record->value);
+    buffer_append_text(out, ",\"headers\":");
+    record_json_append_headers(record, out);
+    buffer_append_text(out, "}");
 }
 
 /* The members of a record or a header. Each has the text of its value, or the null view. */
@@ -66,13 +90,7 @@ static struct view unquote(struct arena *arena, struct view quoted)
     }
     uint8_t *bytes = arena_take(arena, rest.length + 4, 1);
     size_t length = json_scan_unescape(&rest, bytes, rest.length + 4);
-    for (size_t at = 0, step; at < length; at += step) {
-        step = bytes[at] < 0x80 ? 1 : utf8_character_length(bytes + at, length - at);
-        if (step == 0) {
-            return VIEW_NULL;
-        }
-    }
-    return (struct view){bytes, length};
+    return utf8_is_valid(bytes, length) ? (struct view){bytes, length} : VIEW_NULL;
 }
 
 /* A valid JSON value without the white space between its tokens. */

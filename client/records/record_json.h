@@ -11,8 +11,11 @@
 #include "client/records/producer.h"
 #include "client/util/json.h"
 
-/* A new object. */
-json_t *record_json_of(const struct consumed *consumed);
+/* Appends the object, without a line break. */
+void record_json_append(const struct consumed *consumed, struct buffer *out);
+
+/* Appends the array of its "headers". */
+void record_json_append_headers(const struct record *record, struct buffer *out);
 
 /* Sets the fields that the object has, other than topic and offset. They point into the text and
  * the arena. A key or value that is not a string stands for its JSON text, with the digits that it

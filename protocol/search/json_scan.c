@@ -94,6 +94,26 @@ static bool skip_escape(struct scanner *scanner)
     return true;
 }
 
+/* Passes the ASCII characters that stand for themselves, eight at a time where it can. */
+static void skip_plain(struct scanner *scanner)
+{
+    const uint64_t ones = UINT64_MAX / 255;
+    const uint8_t *at = scanner->at;
+    for (uint64_t word; scanner->end - at >= (ptrdiff_t)sizeof word; at += sizeof word) {
+        memcpy(&word, at, sizeof word);
+        /* Each term has the high bit of some byte set if a byte is of its kind. */
+        if (((word | (word - ones * ' ') | ((word ^ ones * '"') - ones) |
+              ((word ^ ones * '\\') - ones)) &
+             ones * 0x80) != 0) {
+            break;
+        }
+    }
+    while (at < scanner->end && *at >= ' ' && *at < 0x80 && *at != '"' && *at != '\\') {
+        at++;
+    }
+    scanner->at = at;
+}
+
 static bool skip_string(struct scanner *scanner)
 {
     bool is_valid = take(scanner, '"');
@@ -102,7 +122,7 @@ static bool skip_string(struct scanner *scanner)
             is_valid = skip_escape(scanner);
         } else if (peek(scanner) < 0x80) {
             is_valid = peek(scanner) >= ' ';
-            scanner->at += is_valid;
+            skip_plain(scanner);
         } else {
             size_t length =
                 utf8_character_length(scanner->at, (size_t)(scanner->end - scanner->at));

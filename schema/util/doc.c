@@ -1,20 +1,19 @@
-/* Building, reading and printing JSON documents. jansson escapes the strings. */
+/* Building, reading and printing JSON documents. */
 #include "schema/util/doc.h"
 
 #include <assert.h>
 #include <errno.h>
+#include <float.h>
 #include <inttypes.h>
-#include <jansson.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_escape.h"
 #include "base/utf8.h"
 
-#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
-
-enum { UNINDEXED_MAX = 8, ESCAPED_RUN_BYTES = 1024 };
+enum { UNINDEXED_MAX = 8, ESCAPED_RUN_BYTES = 1024, REAL_BYTES = 40 };
 
 struct doc *doc_new(struct task *task, enum doc_kind kind, const char *text)
 {
@@ -73,27 +72,49 @@ struct doc *doc_boolean(struct task *task, bool value)
     return doc_new(task, DOC_BOOLEAN, value ? "true" : "false");
 }
 
+/* The fewest digits that read as the number, and at least two. Returns the exponent of the first.
+ * A normal number that needs fewer digits than its type's precision has zeros behind them. */
+static int shortest_digits(struct task *task, double number, bool is_float, char digits[REAL_BYTES])
+{
+    bool is_normal = number >= (is_float ? FLT_MIN : DBL_MIN);
+    int decimals = !is_normal ? 1 : is_float ? FLT_DIG - 1 : DBL_DIG - 1;
+    for (;; decimals++) {
+        task_step(task, 8);
+        snprintf(digits, REAL_BYTES, "%.*E", decimals, number);
+        if (decimals == DBL_DECIMAL_DIG - 1 ||
+            (is_float ? strtof(digits, NULL) : strtod(digits, NULL)) == number) {
+            break;
+        }
+    }
+    int exponent = (int)strtol(digits + decimals + strlen("0.E"), NULL, 10);
+    memmove(digits + 1, digits + 2, (size_t)decimals);
+    while (decimals > 1 && digits[decimals] == '0') {
+        decimals--;
+    }
+    digits[decimals + 1] = 0;
+    return exponent;
+}
+
 struct doc *doc_real(struct task *task, double number, bool is_float)
 {
-    char text[40];
-    int decimals = 0;
+    char digits[REAL_BYTES];
     if (!isfinite(number)) {
         return doc_string(task, isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity");
     }
-    do {
-        task_step(task, 8);
-        snprintf(text, sizeof text, "%.*E", ++decimals, number);
-    } while (decimals < 16 && (is_float ? strtof(text, NULL) : strtod(text, NULL)) != number);
-    char *mark = strchr(text, 'E');
-    assert(mark != NULL);
-    int exponent = (int)strtol(mark + 1, NULL, 10);
+    int exponent = shortest_digits(task, fabs(number), is_float, digits);
+    struct sink out = {task};
+    sink_text(&out, signbit(number) ? "-" : "");
     if (exponent < -3 || exponent >= 7) {
-        return doc_new(task, DOC_NUMBER,
-                       task_format(task, "%.*sE%d", (int)(mark - text), text, exponent));
+        sink_format(&out, "%c.%sE%d", digits[0], digits + 1, exponent);
+        return doc_new(task, DOC_NUMBER, sink_string(&out));
     }
-    decimals -= exponent + (mark[-1] == '0');
-    return doc_new(task, DOC_NUMBER,
-                   task_format(task, "%.*f", decimals > 0 ? decimals : 1, number));
+    int count = (int)strlen(digits);
+    count -= digits[count - 1] == '0';
+    for (int i = exponent < 0 ? exponent : 0; i < count || i < exponent + 2; i++) {
+        sink_byte(&out, i >= 0 && i < count ? (unsigned)digits[i] : '0');
+        sink_text(&out, i == exponent ? "." : "");
+    }
+    return doc_new(task, DOC_NUMBER, sink_string(&out));
 }
 
 static struct doc_member *find_member(struct task *task, const struct doc *object, const char *name)
@@ -197,37 +218,19 @@ bool doc_to_integer(const struct doc *doc, int64_t min, int64_t max, int64_t *nu
     return true;
 }
 
-static void print_run(struct sink *out, const char *text, size_t length)
-{
-    if (length < ESCAPED_RUN_BYTES && strspn(text, PLAIN_CHARACTERS) == length) {
-        sink_bytes(out, text, length);
-        return;
-    }
-    char escaped[6 * (ESCAPED_RUN_BYTES + 4) + 2];
-    json_t *string = json_stringn_nocheck(text, length);
-    size_t size = json_dumpb(string, escaped, sizeof escaped, JSON_ENCODE_ANY);
-    json_decref(string);
-    assert(size >= 2 && size <= sizeof escaped);
-    sink_bytes(out, escaped + 1, size - 2);
-}
-
-/* Not inlined, so that the buffer above is in no frame of the recursion. */
+/* Not inlined, so that its buffer is in no frame of the recursion. */
 __attribute__((noinline)) static void print_string(struct sink *out, const char *text)
 {
+    uint8_t escaped[ESCAPED_RUN_BYTES];
     sink_byte(out, '"');
-    for (const char *end = text + strlen(text); text < end;) {
-        const char *at = text;
-        size_t length = 1;
-        for (; at < end && length > 0 && at - text < ESCAPED_RUN_BYTES; at += length) {
-            length = utf8_character_length((const uint8_t *)at, (size_t)(end - at));
-        }
-        print_run(out, text, (size_t)(at - text));
+    for (struct view rest = view_text(text); rest.length > 0;) {
+        size_t length = json_escape(&rest, escaped, sizeof escaped);
+        sink_bytes(out, escaped, length);
         if (length == 0) {
-            bool is_nul = strncmp(at, DOC_NUL, 2) == 0;
-            sink_text(out, is_nul ? "\\u0000" : UTF8_REPLACEMENT);
-            at += is_nul ? 2 : 1;
+            size_t skipped = view_starts_with(rest, VIEW_LITERAL(DOC_NUL)) ? 2 : 1;
+            sink_text(out, skipped == 2 ? "\\u0000" : UTF8_REPLACEMENT);
+            rest = view_slice(rest, skipped, rest.length - skipped);
         }
-        text = at;
     }
     sink_byte(out, '"');
 }

@@ -3,13 +3,17 @@
 #include "services/http_api/export.h"
 
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const columns[] = {"topic", "partition",  "offset",       "timestamp", "key",
-                                      "value", "key_base64", "value_base64", "headers"};
+#include "base/base64.h"
+#include "base/memory.h"
+#include "base/utf8.h"
+#include "client/records/record_json.h"
 
-enum { COLUMNS = sizeof columns / sizeof *columns };
+#define COLUMNS "topic,partition,offset,timestamp,key,value,key_base64,value_base64,headers\r\n"
 
 static int append_bytes(const char *bytes, size_t length, void *buffer)
 {
@@ -24,80 +28,101 @@ void export_json(const json_t *value, struct buffer *out)
     (void)result;
 }
 
-static bool is_formula(const char *text, size_t length)
+static bool is_number(struct view text)
 {
-    size_t first = strspn(text, " ");
+    char *copy = memory_new_zero(1, text.length + 1);
     char *end;
-    if (first == length || text[first] == 0 || strchr("=+-@\t\r\n", text[first]) == NULL) {
-        return false;
-    }
-    (void)strtod(text, &end);
-    return end != text + length || strspn(text, "+-.0123456789eE") != length;
+    (void)strtod(memcpy(copy, text.data, text.length), &end);
+    bool is_whole = end == copy + text.length && strspn(copy, "+-.0123456789eE") == text.length;
+    free(copy);
+    return is_whole;
 }
 
-static void append_quoted(const char *text, size_t length, struct buffer *out)
+static bool is_formula(struct view text)
 {
-    buffer_append(out, "\"'", is_formula(text, length) ? 2 : 1);
-    for (size_t i = 0; i < length; i++) {
-        buffer_append(out, text[i] == '"' ? "\"\"" : &text[i], text[i] == '"' ? 2 : 1);
+    size_t first = 0;
+    while (first < text.length && text.data[first] == ' ') {
+        first++;
     }
-    buffer_append(out, "\"", 1);
+    return first < text.length && text.data[first] != 0 &&
+           strchr("=+-@\t\r\n", text.data[first]) != NULL && !is_number(text);
 }
 
-static void append_field(const json_t *value, struct buffer *out)
+/* The null view is an empty field. */
+static void append_quoted(struct view text, const char *end, struct buffer *out)
 {
-    if (json_is_string(value)) {
-        append_quoted(json_string_value(value), json_string_length(value), out);
-    } else if (json_is_integer(value)) {
-        export_json(value, out);
-    } else if (json_array_size(value) > 0) {
-        char *text = json_dumps(value, JSON_COMPACT);
-        assert(text != NULL);
-        append_quoted(text, strlen(text), out);
-        free(text);
+    if (text.data != NULL) {
+        buffer_append_text(out, is_formula(text) ? "\"'" : "\"");
+        uint8_t *at = buffer_extend(out, 2 * text.length + 1);
+        for (size_t i = 0; i < text.length; i++) {
+            at[0] = text.data[i];
+            at[1] = '"';
+            at += text.data[i] == '"' ? 2 : 1;
+        }
+        *at = '"';
+        out->length = (size_t)(at + 1 - out->data);
     }
-}
-
-static void end_field(size_t column, struct buffer *out)
-{
-    buffer_append(out, column + 1 < COLUMNS ? "," : "\r\n", column + 1 < COLUMNS ? 1 : 2);
+    buffer_append_text(out, end);
 }
 
 void export_start(enum export_format format, struct buffer *out)
 {
-    if (format == EXPORT_JSON) {
-        buffer_append(out, "{\"items\":[", strlen("{\"items\":["));
-    }
-    for (size_t c = 0; c < COLUMNS && format == EXPORT_CSV; c++) {
-        buffer_append(out, columns[c], strlen(columns[c]));
-        end_field(c, out);
-    }
+    buffer_append_text(out, format == EXPORT_JSON  ? "{\"items\":["
+                            : format == EXPORT_CSV ? COLUMNS
+                                                   : "");
 }
 
 /* A decoded key or value replaces the stored one. */
-static const json_t *cell_of(const json_t *record, const char *column)
+static struct view cell_of(struct view stored, const json_t *decoded)
 {
-    bool is_key = strncmp(column, "key", strlen("key")) == 0;
-    bool is_data = is_key || strncmp(column, "value", strlen("value")) == 0;
-    const json_t *decoded = json_object_get(record, is_key ? "key_decoded" : "value_decoded");
-    const json_t *text = is_data ? json_object_get(decoded, "json") : NULL;
-    if (text == NULL) {
-        return json_object_get(record, column);
-    }
-    return strchr(column, '_') == NULL ? text : NULL;
+    const json_t *text = json_object_get(decoded, "json");
+    return text != NULL
+               ? (struct view){(const uint8_t *)json_string_value(text), json_string_length(text)}
+               : stored;
 }
 
-void export_record(enum export_format format, const json_t *record, bool is_first,
-                   struct buffer *out)
+static void append_row(const struct consumed *one, const json_t *more, struct buffer *out)
 {
-    if (format != EXPORT_CSV) {
-        buffer_append(out, ",", format == EXPORT_JSON && !is_first);
-        export_json(record, out);
-        buffer_append(out, "\n", format == EXPORT_JSON_LINES);
+    const struct record *record = &one->record;
+    const struct view data[] = {cell_of(record->key, json_object_get(more, "key_decoded")),
+                                cell_of(record->value, json_object_get(more, "value_decoded"))};
+    const bool is_text[] = {utf8_is_valid(data[0].data, data[0].length),
+                            utf8_is_valid(data[1].data, data[1].length)};
+    struct buffer scratch = {0};
+    char numbers[80];
+    snprintf(numbers, sizeof numbers, ",%d,%" PRId64 ",%" PRId64 ",", (int)one->partition,
+             record->offset, record->timestamp);
+    append_quoted(view_text(one->topic), numbers, out);
+    for (int i = 0; i < 2; i++) {
+        append_quoted(is_text[i] ? data[i] : VIEW_NULL, ",", out);
+    }
+    for (int i = 0; i < 2; i++) {
+        if (!is_text[i]) {
+            base64_encode(data[i], &scratch);
+        }
+        append_quoted(is_text[i] ? VIEW_NULL : buffer_view(&scratch), ",", out);
+        scratch.length = 0;
+    }
+    if (record->header_count > 0) {
+        record_json_append_headers(record, &scratch);
+    }
+    append_quoted(record->header_count > 0 ? buffer_view(&scratch) : VIEW_NULL, "\r\n", out);
+    buffer_free(&scratch);
+}
+
+void export_record(enum export_format format, const struct consumed *one, const json_t *more,
+                   bool is_first, struct buffer *out)
+{
+    if (format == EXPORT_CSV) {
+        append_row(one, more, out);
         return;
     }
-    for (size_t c = 0; c < COLUMNS; c++) {
-        append_field(cell_of(record, columns[c]), out);
-        end_field(c, out);
+    buffer_append(out, ",", format == EXPORT_JSON && !is_first);
+    record_json_append(one, out);
+    if (json_object_size(more) > 0) { /* a comma replaces the braces between the two objects */
+        size_t joint = --out->length;
+        export_json(more, out);
+        out->data[joint] = ',';
     }
+    buffer_append(out, "\n", format == EXPORT_JSON_LINES);
 }

@@ -6,7 +6,6 @@
 #include "base/list.h"
 #include "base/memory.h"
 #include "client/admin/replay_ledger.h"
-#include "client/records/record_json.h"
 #include "io/clock.h"
 #include "services/http_api/export.h"
 #include "services/http_api/handlers.h"
@@ -72,12 +71,12 @@ static bool take(struct reading *reading, const struct consumed *one)
     if (!api_reserve(reading->exchange, bytes + tree_bytes + decoded_bytes)) {
         return false;
     }
-    json_t *item = record_json_of(one);
+    json_t *item = json_object();
     conversions_describe(&reading->conversions, item);
     if (format == EXPORT_JSON) {
         add_origin(response, one, item);
     }
-    export_record(format, item, reading->count == 0, &reading->exchange->call->response);
+    export_record(format, one, item, reading->count == 0, &reading->exchange->call->response);
     json_decref(item);
     reading->result_bytes += bytes;
     return true;
