@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "base/min_max.h"
 #include "client/admin/offsets.h"
 #include "client/util/text.h"
 #include "io/clock.h"
@@ -17,8 +18,8 @@ enum {
     FIRST_LIMIT_BYTES = 128 * 1024, /* of fetched_limit; it grows with its reservation */
     RESULT_PART = 8,                /* of the request's memory, if that is less */
     FETCH_PART = 64,
-    BROWSE_FETCH_BYTES = 128 * 1024,
-    SEARCH_FETCH_BYTES = 2 * 1024 * 1024,
+    FETCH_MAX_BYTES = 2 * 1024 * 1024, /* of a request */
+    RECORD_GUESS_BYTES = 512,
     LAST_FETCH_WITH_NAMES = 12,
 };
 
@@ -28,6 +29,9 @@ struct lane {
     int64_t end;    /* at most that */
     bool is_stuck;  /* an open transaction or a quota holds the rest back */
     bool is_hidden; /* it is a transaction */
+    int32_t leader;
+    size_t fetch_bytes; /* it doubles when a response is used up; 0: not yet */
+    struct fetch_response_partition_data *fetched; /* for this turn; may be null */
 };
 
 /* Where a read begins: at most one of the first four is given. */
@@ -250,23 +254,54 @@ static bool scan(struct reading *reading, int32_t index, int64_t share,
     return status == STATUS_OK || status == STATUS_NOT_FOUND;
 }
 
-static bool read_partition(struct reading *reading, int32_t index, int64_t share,
-                           struct arena *arena)
+static bool has_more(const struct lane *lane)
+{
+    return lane->position < lane->end && !lane->is_stuck;
+}
+
+/* The bytes that the share probably takes, and at least a batch. */
+static size_t fetch_size(const struct reading *reading, const struct lane *lane, int64_t share)
+{
+    size_t record_bytes = reading->scanned_records > 0
+                              ? (size_t)(reading->scanned_bytes / reading->scanned_records) + 1
+                              : RECORD_GUESS_BYTES;
+    size_t bytes = min_u64((uint64_t)share, FETCH_MAX_BYTES) * record_bytes + reading->batch_bytes;
+    return min_u64(max_u64(bytes, lane->fetch_bytes),
+                   within_memory(reading, FETCH_MAX_BYTES, FETCH_PART));
+}
+
+/* The lane, and those of its leader behind it that this turn will probably reach. */
+static void choose_lanes(struct reading *reading, int32_t index, int64_t share, struct arena *arena,
+                         struct fetch_request_fetch_topic *topic)
+{
+    size_t room = within_memory(reading, FETCH_MAX_BYTES, FETCH_PART);
+    int64_t wanted = reading->limit - reading->count;
+    for (int32_t i = index; i < reading->partitions.count && wanted > 0; i++) {
+        const struct lane *lane = &reading->lanes[i];
+        size_t bytes = fetch_size(reading, lane, share);
+        wanted -= has_more(lane) ? min_i64(share, lane->end - lane->position) : 0;
+        if (has_more(lane) && lane->fetched == NULL &&
+            lane->leader == reading->lanes[index].leader && bytes <= room) {
+            struct fetch_request_fetch_partition *partition = ADMIN_PUSH(arena, topic->partitions);
+            *partition = fetch_request_fetch_partition_default;
+            partition->partition = reading->partitions.items[i].partition;
+            partition->fetch_offset = lane->position;
+            partition->partition_max_bytes = (int32_t)bytes;
+            room -= bytes;
+        }
+    }
+}
+
+/* Only the first partition of a request gets a batch that exceeds its size, and retries. So another
+ * one that has no records is asked for again. */
+static bool fetch_lanes(struct reading *reading, int32_t index, int64_t share, struct arena *arena)
 {
     struct client *client = reading->exchange->client;
-    struct lane *lane = &reading->lanes[index];
     struct topic_partition key = reading->partitions.items[index];
-    struct fetch_request_fetch_partition wanted = fetch_request_fetch_partition_default;
-    wanted.partition = key.partition;
-    wanted.fetch_offset = lane->position;
-    wanted.partition_max_bytes =
-        filter_is_set(&reading->filter) || share > READING_LIMIT_DEFAULT
-            ? (int32_t)within_memory(reading, SEARCH_FETCH_BYTES, FETCH_PART)
-            : BROWSE_FETCH_BYTES;
-    struct fetch_request_fetch_topic topic = {
-        .topic = view_text(key.topic), .partitions = &wanted, .partitions_count = 1};
+    struct fetch_request_fetch_topic topic = {.topic = view_text(key.topic)};
     struct fetch_request request = fetch_request_default;
     struct fetch_response response;
+    choose_lanes(reading, index, share, arena, &topic);
     request.isolation_level = (int8_t)reading->reads_committed;
     request.topics = &topic;
     request.topics_count = 1;
@@ -274,26 +309,79 @@ static bool read_partition(struct reading *reading, int32_t index, int64_t share
                               {API_FETCH, &request, 0, LAST_FETCH_WITH_NAMES},
                               &response,
                               arena};
-    if (!client_call(client, &call) || !client_check(client, response.error_code, VIEW_NULL)) {
+    bool is_done = topic.partitions_count > 1 &&
+                   client_call_once(client, &call, client_retry_start(client).deadline);
+    topic.partitions_count = 1;
+    if ((!is_done && (reading->exchange->lacks_memory || !client_call(client, &call))) ||
+        !client_check(client, response.error_code, VIEW_NULL)) {
         return false;
     }
-    if (response.responses_count != 1 || response.responses->partitions_count != 1) {
+    EACH_FIELD(of_topic, response.responses) {
+        EACH_FIELD(data, of_topic->partitions) {
+            const struct topic_partition *found = ADMIN_FIND(
+                reading->partitions, ((struct topic_partition){key.topic, data->partition_index}));
+            struct batch_header header;
+            bool has_records = data->records.bytes.length > 0 &&
+                               batch_read_header(data->records.bytes, &header) == STATUS_OK;
+            if (found != NULL && (has_records || found->partition == key.partition)) {
+                reading->lanes[found - reading->partitions.items].fetched = data;
+                reading->batch_bytes =
+                    max_u64(reading->batch_bytes, has_records ? batch_size_bytes(&header) : 0);
+            }
+        }
+    }
+    return true;
+}
+
+static void drop_responses(struct reading *reading, struct arena *arena)
+{
+    EACH_OF(lane, reading->lanes, reading->partitions.count) {
+        lane->fetched = NULL;
+    }
+    arena_free(arena);
+}
+
+static bool read_partition(struct reading *reading, int32_t index, int64_t share,
+                           struct arena *arena)
+{
+    struct lane *lane = &reading->lanes[index];
+    if (lane->fetched == NULL &&
+        arena->used_bytes > within_memory(reading, FETCH_MAX_BYTES, FETCH_PART)) {
+        drop_responses(reading, arena);
+    }
+    if (lane->fetched == NULL && !fetch_lanes(reading, index, share, arena)) {
+        return false;
+    }
+    if (lane->fetched == NULL) {
         lane->is_stuck = true; /* a throttled response is empty */
         return true;
     }
-    if (!client_check(client, response.responses->partitions->error_code, VIEW_NULL)) {
+    if (!client_check(reading->exchange->client, lane->fetched->error_code, VIEW_NULL)) {
         return false;
     }
+    int64_t position = lane->position;
+    int64_t count = reading->count;
     bool is_read = (reading->fetched.cursor.max_record_bytes > 0 || hold_first_limit(reading)) &&
-                   scan(reading, index, share, response.responses->partitions);
-    lane->is_stuck = is_read && lane->position == wanted.fetch_offset && !is_full(reading);
+                   scan(reading, index, share, lane->fetched);
+    lane->fetch_bytes =
+        reading->count - count < share ? 2 * lane->fetched->records.bytes.length : 0;
+    lane->is_stuck = is_read && lane->position == position && !is_full(reading);
     lane->is_hidden = lane->is_stuck && lane->position >= reading->fetched.stable_offset;
     return is_read;
 }
 
-static bool has_more(const struct lane *lane)
+/* A partition whose leader is not known has -1. */
+static void find_leaders(struct reading *reading)
 {
-    return lane->position < lane->end && !lane->is_stuck;
+    struct client *client = reading->exchange->client;
+    const struct topic_info *topic =
+        client_topic(client, reading->exchange->name, client_retry_start(client).deadline);
+    for (int32_t i = 0; i < reading->partitions.count; i++) {
+        const struct partition_info *partition =
+            topic != NULL ? client_find_partition(topic, reading->partitions.items[i].partition)
+                          : NULL;
+        reading->lanes[i].leader = partition != NULL ? partition->leader : -1;
+    }
 }
 
 static bool may_go_on(const struct reading *reading)
@@ -314,18 +402,21 @@ static bool read_available(struct reading *reading)
             open += has_more(lane);
         }
         int64_t share = open > 0 ? (reading->limit - reading->count + open - 1) / open : 0;
-        for (int32_t i = 0; i < count && (is_first || may_go_on(reading)); i++) {
-            if (!has_more(&reading->lanes[i])) {
-                continue;
+        struct arena arena;
+        bool is_read = true;
+        array_arena_init(&arena);
+        if (open > 0) {
+            find_leaders(reading);
+        }
+        for (int32_t i = 0; i < count && is_read && (is_first || may_go_on(reading)); i++) {
+            if (has_more(&reading->lanes[i])) {
+                is_read = read_partition(reading, i, share, &arena);
+                is_first = false;
             }
-            struct arena arena;
-            array_arena_init(&arena);
-            bool is_read = read_partition(reading, i, share, &arena);
-            arena_free(&arena);
-            is_first = false;
-            if (!is_read) { /* without memory, a page that has made progress ends early */
-                return reading->exchange->lacks_memory && reading->scanned_records > 0;
-            }
+        }
+        drop_responses(reading, &arena);
+        if (!is_read) { /* without memory, a page that has made progress ends early */
+            return reading->exchange->lacks_memory && reading->scanned_records > 0;
         }
     }
     return true;

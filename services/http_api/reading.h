@@ -31,6 +31,7 @@ struct reading {
     struct lane *lanes;
     struct fetched fetched;
     uint64_t end_ms;
+    size_t batch_bytes; /* the largest first batch of a response */
 };
 
 /* Reads the parameters, calls api_ready and finds the offsets. reading_free must follow. */
