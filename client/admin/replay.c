@@ -15,10 +15,12 @@
 #include "client/admin/topics.h"
 #include "client/records/partition_reader.h"
 #include "client/util/json.h"
+#include "protocol/partitioner.h"
 
 enum {
     HEADERS_MAX = 32768,
     COMMIT_RECORDS = 1000,
+    KEYLESS_RUN = 16, /* letters without a key that share a partition */
     LETTER_FETCH_BYTES = 1024 * 1024,
     ORIGINAL_FETCH_BYTES = 64 * 1024,
 };
@@ -36,7 +38,7 @@ struct replay {
     struct topic_infos topics;
     struct strings destinations; /* whose cleanup.policy was looked up */
     struct partition_reader letters;
-    struct partition_reader originals;
+    struct partition_readers originals;
     struct replay_writer writer;
 };
 
@@ -47,14 +49,20 @@ static bool commit(struct replay *replay, struct arena *arena, struct reset_plan
                                 false);
 }
 
-/* An advance adds no single letter to the mark, so it fits. */
+/* A mark that is too full for the letters behind a failure forgets some, which are then
+ * repeated. */
 static bool commit_up_to(struct replay *replay, int64_t offset)
 {
     struct arena arena;
     struct reset_step step;
     array_arena_init(&arena);
-    replay_mark_encode(&arena, replay_mark_advance(&arena, replay->mark, offset, replay->skipped),
-                       &step);
+    struct replay_mark mark = replay_mark_advance(&arena, replay->mark, offset, replay->skipped);
+    EACH(range, replay->writer.written_later) {
+        for (int64_t letter = range->first; letter <= range->last; letter++) {
+            mark = replay_mark_add(&arena, mark, letter);
+        }
+    }
+    replay_mark_encode(&arena, mark, &step);
     bool is_done = commit(replay, &arena, (struct reset_plan){&step, 1});
     arena_free(&arena);
     return is_done;
@@ -101,7 +109,7 @@ static enum status read_original(struct replay *replay, const struct record *rec
         (letter->is_of_framework && replay->request->source == NULL)) {
         return STATUS_NOT_FOUND;
     }
-    enum status status = partition_reader_read(
+    enum status status = partition_readers_read(
         &replay->originals, source->name, (int32_t)letter->partition, letter->offset, original);
     if (status != STATUS_OK) {
         bool is_denied = client_failure(replay->client).code == KAFKA_TOPIC_AUTHORIZATION_FAILED;
@@ -148,6 +156,28 @@ static void check_compaction(struct replay *replay, const char *name)
     arena_free(&arena);
 }
 
+/* As the producer would choose, so that the writer knows the record's batch. -1: it cannot. */
+static int32_t partition_for(const struct replay *replay, const struct topic_info *destination,
+                             const struct dead_letter *letter, const struct replayed_record *out)
+{
+    const struct producer_settings *settings = &replay->request->settings;
+    int32_t count = destination->partitions.count;
+    if (count == 1) {
+        return 0;
+    }
+    if (replay->request->target == NULL && has_place(letter) && letter->partition < count) {
+        return (int32_t)letter->partition;
+    }
+    if (count == 0 || settings->ignores_keys || settings->is_round_robin) {
+        return -1;
+    }
+    if (out->record.key.data != NULL) {
+        return partition_of_key(out->record.key, count);
+    }
+    int32_t partition = (int32_t)(out->letter_offset / KEYLESS_RUN % count);
+    return destination->partitions.items[partition].leader >= 0 ? partition : -1;
+}
+
 static bool write_letter(struct replay *replay, const struct record *record,
                          const struct dead_letter *letter)
 {
@@ -172,12 +202,7 @@ static bool write_letter(struct replay *replay, const struct record *record,
     if (destination == NULL || destination->is_internal) {
         return skip(replay, record, "its source topic does not exist; see --target");
     }
-    if (destination->partitions.count == 1) {
-        out.partition = 0;
-    } else if (target == NULL && has_place(letter) &&
-               letter->partition < destination->partitions.count) {
-        out.partition = (int32_t)letter->partition;
-    }
+    out.partition = partition_for(replay, destination, letter, &out);
     check_compaction(replay, destination->name);
     if (replay->request->is_dry_run) {
         replay->writer.written++;
@@ -224,8 +249,8 @@ static bool replay_letter(struct replay *replay, const struct record *record)
         result->other_sources++;
         return true;
     }
-    bool is_replayed = false;
-    if (record->offset >= replay->mark.again_end &&
+    bool is_replayed = replay_mark_covers(replay->mark, record->offset);
+    if (!is_replayed && record->offset >= replay->mark.again_end &&
         !replay_ledger_has(&replay->ledger, replay->partition, record->offset, &letter,
                            &is_replayed)) {
         return false;
@@ -486,18 +511,18 @@ bool admin_replay(struct client *client, struct arena *arena, const struct repla
             ? replay_ledger_group(&replay.ledger, request->source, request->group)
             : replay_ledger_group(&replay.ledger, NULL, NULL);
     partition_reader_init(&replay.letters, client, LETTER_FETCH_BYTES);
-    partition_reader_init(&replay.originals, client, ORIGINAL_FETCH_BYTES);
+    replay.originals =
+        (struct partition_readers){client, ORIGINAL_FETCH_BYTES, request->max_record_bytes};
     replay_writer_init(&replay.writer, client, request->settings);
     replay.letters.reads_committed = true;
     fetched_limit(&replay.letters.fetched, request->max_record_bytes);
-    fetched_limit(&replay.originals.fetched, request->max_record_bytes);
     bool is_fine = request->record != NULL ? replay_one(&replay, keys) : replay_all(&replay, keys);
     result->is_complete = is_fine && !replay.is_stopped;
     result->replayed = replay.writer.written;
     result->copies = replay.writer.copies;
     replay_writer_free(&replay.writer);
     partition_reader_free(&replay.letters);
-    partition_reader_free(&replay.originals);
+    partition_readers_free(&replay.originals);
     return is_fine;
 }
 

@@ -117,7 +117,7 @@ bool replay_ledger_read(struct replay_ledger *ledger, struct view source, struct
     return found != NULL;
 }
 
-static bool covers(struct replay_mark mark, int64_t offset)
+bool replay_mark_covers(struct replay_mark mark, int64_t offset)
 {
     bool is_exception = false;
     EACH(range, mark.exceptions) {
@@ -140,7 +140,7 @@ bool replay_ledger_has(struct replay_ledger *ledger, int32_t partition, int64_t 
                                     by_group ? group : VIEW_NULL, partition, &mark)) {
                 return false;
             }
-            *is_replayed = covers(mark, offset);
+            *is_replayed = replay_mark_covers(mark, offset);
         }
     }
     return true;

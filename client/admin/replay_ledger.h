@@ -49,6 +49,9 @@ MUST_USE bool replay_ledger_read(struct replay_ledger *ledger, struct view sourc
 MUST_USE bool replay_ledger_has(struct replay_ledger *ledger, int32_t partition, int64_t offset,
                                 const struct dead_letter *letter, bool *is_replayed);
 
+/* Whether this mark's runs have replayed the letter. */
+bool replay_mark_covers(struct replay_mark mark, int64_t offset);
+
 /* Adds an offset that is above all others. */
 void offset_ranges_append(struct arena *arena, struct offset_ranges *ranges, int64_t offset);
 

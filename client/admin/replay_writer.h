@@ -1,22 +1,30 @@
-/* Writes the records of a replay in their order, and none behind one that is rejected. */
+/* Writes the records of a replay in their order within each partition, where none follows one that
+ * is rejected. Other partitions may have later ones by then. */
 #ifndef OTTLA_CLIENT_ADMIN_REPLAY_WRITER_H
 #define OTTLA_CLIENT_ADMIN_REPLAY_WRITER_H
 
+#include "client/admin/replay_ledger.h"
 #include "client/records/dead_letter.h"
 #include "client/records/producer.h"
 
 struct replayed_record {
     struct record record;
-    int32_t partition;                         /* -1: by the key */
+    int32_t partition;                         /* -1: the producer's choice */
     const struct dead_letter_dialect *dropped; /* its headers are left out; may be null */
     int64_t letter_offset;
     bool is_copy;
+
+    /* The writer's. */
+    const char *topic;
+    size_t bytes;
+    bool is_written;
 };
 
 struct replay_writer {
     int64_t written; /* acknowledged records */
     int64_t copies;  /* among them */
-    int64_t failed;  /* the letter_offset of the record that could not be written; else -1 */
+    int64_t failed;  /* the lowest letter_offset that could not be written; else -1 */
+    struct offset_ranges written_later; /* those above it that were written */
 
     /* Private. */
     struct client *client;
@@ -30,6 +38,7 @@ struct replay_writer {
     } pending;
     size_t pending_bytes;
     struct last_failure undelivered; /* code 0: every batch was acknowledged */
+    uint64_t undelivered_tag;
 };
 
 /* replay_writer_free releases the writer, and drops the records that were not flushed. */

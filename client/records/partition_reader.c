@@ -3,11 +3,14 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/memory.h"
 #include "client/util/text.h"
 
 enum { LAST_FETCH_WITH_NAMES = 12 };
+enum { MAX_READERS = 256, DEFAULT_BUDGET_BYTES = 64 * 1024 * 1024, CODEC_BYTES = 512 * 1024 };
 
 void partition_reader_init(struct partition_reader *reader, struct client *client,
                            int32_t max_bytes)
@@ -78,12 +81,17 @@ static enum status fetch(struct partition_reader *reader, const char *topic, int
     return STATUS_OK;
 }
 
+static bool is_at(const struct partition_reader *reader, const char *topic, int32_t partition)
+{
+    return reader->topic != NULL && reader->partition == partition &&
+           strcmp(reader->topic, topic) == 0;
+}
+
 enum status partition_reader_read(struct partition_reader *reader, const char *topic,
                                   int32_t partition, int64_t offset, struct record *record)
 {
     assert(offset >= 0 && topic != reader->topic);
-    bool has_response = reader->topic != NULL && strcmp(reader->topic, topic) == 0 &&
-                        reader->partition == partition && reader->position <= offset;
+    bool has_response = is_at(reader, topic, partition) && reader->position <= offset;
     for (;; has_response = false) {
         enum status status = has_response ? STATUS_OK : fetch(reader, topic, partition, offset);
         if (status != STATUS_OK) {
@@ -102,4 +110,64 @@ enum status partition_reader_read(struct partition_reader *reader, const char *t
         }
         offset = reader->position; /* behind control batches, or the response was used up */
     }
+}
+
+static size_t memory_of(const struct partition_reader *reader)
+{
+    const struct record_cursor *cursor = &reader->fetched.cursor;
+    return reader->arena.used_bytes + cursor->plain.capacity + cursor->decompressor.block.capacity +
+           (cursor->plain.capacity > 0 ? CODEC_BYTES + cursor->decompressor.window_bytes : 0);
+}
+
+/* Keeps the first readers, as far as they fit the budget and the count. Returns their number. */
+static size_t keep_readers(struct partition_readers *readers, size_t budget_bytes, size_t max_count)
+{
+    struct partition_reader **all = (void *)readers->readers.data;
+    size_t kept = 0;
+    size_t bytes = 0;
+    for (size_t i = 0; i < readers->readers.length / sizeof(void *); i++) {
+        bytes += memory_of(all[i]);
+        if (bytes < budget_bytes && kept < max_count && all[i]->topic != NULL) {
+            all[kept++] = all[i];
+        } else {
+            partition_reader_free(all[i]);
+            free(all[i]);
+        }
+    }
+    readers->readers.length = kept * sizeof(void *);
+    return kept;
+}
+
+void partition_readers_free(struct partition_readers *readers)
+{
+    keep_readers(readers, 0, 0);
+    buffer_free(&readers->readers);
+}
+
+/* The partition's reader does not count against the budget, and becomes the last one. */
+enum status partition_readers_read(struct partition_readers *readers, const char *topic,
+                                   int32_t partition, int64_t offset, struct record *record)
+{
+    struct partition_reader **all = (void *)readers->readers.data;
+    size_t count = readers->readers.length / sizeof(void *);
+    struct partition_reader *reader = NULL;
+    for (size_t i = 0; i < count; i++) {
+        if (is_at(all[i], topic, partition)) {
+            reader = all[i];
+            memmove((void *)&all[i], (void *)&all[i + 1], (count - i - 1) * sizeof(void *));
+            readers->readers.length -= sizeof(void *);
+            break;
+        }
+    }
+    keep_readers(readers,
+                 readers->max_record_bytes > 0 ? readers->max_record_bytes / 4
+                                               : DEFAULT_BUDGET_BYTES,
+                 MAX_READERS);
+    if (reader == NULL) {
+        reader = memory_new(sizeof *reader);
+        partition_reader_init(reader, readers->client, readers->max_bytes);
+        fetched_limit(&reader->fetched, readers->max_record_bytes);
+    }
+    buffer_append(&readers->readers, (const void *)&reader, sizeof(void *));
+    return partition_reader_read(reader, topic, partition, offset, record);
 }

@@ -29,4 +29,22 @@ MUST_USE enum status partition_reader_read(struct partition_reader *reader, cons
                                            int32_t partition, int64_t offset,
                                            struct record *record);
 
+/* A reader for each partition, for offsets that alternate between partitions. Set the first three
+ * members. Above their budget, the readers that were used last are dropped, as the others are
+ * due. */
+struct partition_readers {
+    struct client *client;
+    int32_t max_bytes;       /* of a fetch */
+    size_t max_record_bytes; /* for fetched_limit, and four times the budget; 0: the defaults */
+    struct buffer readers;   /* struct partition_reader * */
+};
+
+/* Releases the readers. */
+void partition_readers_free(struct partition_readers *readers);
+
+/* As partition_reader_read. */
+MUST_USE enum status partition_readers_read(struct partition_readers *readers, const char *topic,
+                                            int32_t partition, int64_t offset,
+                                            struct record *record);
+
 #endif
