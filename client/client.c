@@ -119,6 +119,16 @@ bool client_check(struct client *client, int code, struct view message)
                        (const char *)message.data);
 }
 
+bool client_check_failure(struct client *client, struct failure failure)
+{
+    return client_check(client, failure.code, view_text(failure.message));
+}
+
+struct failure client_copy_failure(const struct client *client, struct arena *arena)
+{
+    return failure_of(arena, client->failure.code, view_text(client->failure.message));
+}
+
 bool client_check_results(struct client *client, int32_t count, int32_t expected)
 {
     return count == expected ||
@@ -283,9 +293,8 @@ static bool is_routing_error(enum target_kind kind, int code)
     }
 }
 
-/* The first routing error among the errorCode fields of a decoded struct, at any depth. */
-static int find_routing_error(enum target_kind kind, const struct message_struct *shape,
-                              const uint8_t *message)
+int client_routing_error(enum target_kind kind, const struct message_struct *shape,
+                         const uint8_t *message)
 {
     assert(message != NULL);
     int code = KAFKA_NONE;
@@ -299,8 +308,8 @@ static int find_routing_error(enum target_kind kind, const struct message_struct
             const uint8_t *elements = *(const uint8_t *const *)value;
             int32_t count = *(const int32_t *)(value + sizeof elements);
             for (int32_t k = 0; k < count && code == KAFKA_NONE; k++) {
-                code = find_routing_error(kind, field->structure,
-                                          elements + (size_t)k * field->structure->size_bytes);
+                code = client_routing_error(kind, field->structure,
+                                            elements + (size_t)k * field->structure->size_bytes);
             }
         }
     }
@@ -351,7 +360,7 @@ bool client_call_once(struct client *client, const struct call *call, uint64_t d
     }
     const struct message_struct *shape = api_find(call->request.api)->response->body;
     note_throttle(client, shape, call->response);
-    int code = find_routing_error(call->target.kind, shape, call->response);
+    int code = client_routing_error(call->target.kind, shape, call->response);
     if (code != KAFKA_NONE) {
         client->needs_real_controller |= code == KAFKA_NOT_CONTROLLER;
         client_forget(client, call->target);

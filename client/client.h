@@ -78,6 +78,16 @@ struct last_failure *client_last_failure(struct client *client);
 /* True for KAFKA_NONE; otherwise stores the code and the message (or the default one). */
 bool client_check(struct client *client, int code, struct view message);
 
+/* The same for the outcome of one item. */
+bool client_check_failure(struct client *client, struct failure failure);
+
+/* The most recent failure, with its message in the arena. */
+struct failure client_copy_failure(const struct client *client, struct arena *arena);
+
+/* The first error code in a decoded struct, at any depth, after which client_call retries. */
+int client_routing_error(enum target_kind kind, const struct message_struct *shape,
+                         const uint8_t *message);
+
 /* Fails unless a response has a result for each item of its request. */
 bool client_check_results(struct client *client, int32_t count, int32_t expected);
 
