@@ -9,6 +9,7 @@
 
 #include "cli/command/command.h"
 #include "cli/records/line_splitter.h"
+#include "client/admin/configs.h"
 #include "client/util/interrupt.h"
 
 enum { READ_BYTES = 64 * 1024, REPORTED_FAILURES_MAX = 100 };
@@ -119,11 +120,20 @@ static bool send_input(struct session *session, struct view input)
     return true;
 }
 
+/* The margin is for compression, which can add bytes. */
+static void grow_batches(struct session *session)
+{
+    int32_t bytes = admin_max_batch_bytes(session->client, session->run->topic);
+    producer_allow_batches(session->producer, (size_t)(bytes - bytes / 16));
+    session->run->grows_batches = false;
+}
+
 static void send_stdin(struct session *session)
 {
     struct produce_lines *run = session->run;
     bool prompts = run->prompt != NULL && isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
     uint8_t bytes[READ_BYTES];
+    size_t total_bytes = 0;
     for (ssize_t count = -1; count != 0;) {
         if (prompts) {
             fputs(run->prompt, stdout);
@@ -141,6 +151,10 @@ static void send_stdin(struct session *session)
         struct view input = count > 0 ? (struct view){bytes, (size_t)count} : VIEW_NULL;
         if (count >= 0 && !send_input(session, input)) {
             return;
+        }
+        total_bytes += input.length;
+        if (run->grows_batches && total_bytes >= READ_BYTES) {
+            grow_batches(session);
         }
         if (run->progress != NULL) {
             run->progress(run);

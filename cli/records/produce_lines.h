@@ -14,6 +14,7 @@ struct produce_lines {
     const char *(*convert)(void *converter, struct producer_record *record);
     void *converter;
     bool skips_blank_lines;
+    bool grows_batches;          /* a long input gets batches as large as the topic takes */
     bool repartitions;           /* the partition that a line names does not count */
     struct producer_record base; /* the fields that a line does not set */
     struct strings values;       /* if there are any, they replace stdin */

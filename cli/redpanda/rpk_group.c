@@ -7,7 +7,7 @@
 #include "client/admin/group_offsets.h"
 #include "io/clock.h"
 
-enum { LOOKUP_MS = 3000, LAG_COLUMNS = 9 };
+enum { LAG_COLUMNS = 9 };
 
 static const char *number_or_dash(struct rpk_call *call, int64_t number)
 {
@@ -25,10 +25,7 @@ int rpk_group_list(struct rpk_call *call)
         return rpk_fail(call, "list groups");
     }
     EACH(group, groups) {
-        const struct node_info *node =
-            client_coordinator(call->client, group->id, clock_monotonic_ms() + LOOKUP_MS);
-        RPK_ROW(call, &cells, number_or_dash(call, node != NULL ? node->id : -1), group->id,
-                group->state);
+        RPK_ROW(call, &cells, number_or_dash(call, group->coordinator), group->id, group->state);
     }
     rpk_print_table(cells, 3);
     return groups.is_complete
@@ -37,31 +34,13 @@ int rpk_group_list(struct rpk_call *call)
 }
 
 /* Returns the total lag, or -1. */
-static int64_t add_lags(struct rpk_call *call, const struct group_description *group,
-                        struct strings *cells)
+static int64_t add_lags(struct rpk_call *call, struct partition_lags lags, struct strings *cells)
 {
-    struct partition_lags lags;
-    struct partition_offsets starts;
-    struct topic_partitions led = {0};
     int64_t total = 0;
-    if (!admin_group_lag(call->client, call->arena, group, &lags)) {
-        return -1;
-    }
-    EACH(row, lags) {
-        if (row->log_end >= 0) {
-            *ARRAY_PUSH(call->arena, led) = row->key;
-        }
-    }
-    admin_sort_unique(&led);
-    if (!admin_list_offsets(call->client, call->arena, led, ADMIN_EARLIEST, &starts)) {
-        return -1;
-    }
     EACH(row, lags) {
         static const struct group_member nobody = {"", "", "", ""};
         const struct group_member *member = row->member != NULL ? row->member : &nobody;
-        const struct partition_offset *found =
-            admin_find_partition(starts.items, starts.count, sizeof *found, row->key);
-        int64_t start = found != NULL ? found->offset : -1;
+        int64_t start = row->log_start;
         int64_t lag =
             start < 0 ? -1 : row->log_end - (row->committed > start ? row->committed : start);
         total += lag > 0 ? lag : 0;
@@ -80,21 +59,23 @@ int rpk_group_describe(struct rpk_call *call)
     if (!rpk_expect_words(call, true) || !rpk_connect(call)) {
         return 1;
     }
-    EACH(id, call->words) {
-        struct group_description group;
+    const struct group_description *groups =
+        admin_describe_groups(call->client, call->arena, call->words);
+    const struct partition_lags *lags =
+        admin_group_lags(call->client, call->arena, groups, call->words.count, true);
+    for (int32_t i = 0; i < call->words.count; i++) {
+        const struct group_description group = groups[i];
         struct strings summary = {0};
         struct strings cells = text_split(call->arena,
                                           "TOPIC,PARTITION,CURRENT-OFFSET,LOG-START-OFFSET,LOG-END-"
                                           "OFFSET,LAG,MEMBER-ID,CLIENT-ID,HOST",
                                           ',');
-        int64_t lag = admin_describe_group(call->client, call->arena, *id, &group)
-                          ? add_lags(call, &group, &cells)
-                          : -1;
-        if (lag < 0) {
+        if (!client_check_failure(call->client, lags[i].failure)) {
             return rpk_fail(call, "describe the group");
         }
+        int64_t lag = add_lags(call, lags[i], &cells);
         if (wants_summary || !wants_commits) {
-            RPK_ROW(call, &summary, "GROUP", *id, "COORDINATOR",
+            RPK_ROW(call, &summary, "GROUP", group.id, "COORDINATOR",
                     number_or_dash(call, group.coordinator.id), "STATE", group.state, "BALANCER",
                     group.assignor, "MEMBERS", number_or_dash(call, group.members.count),
                     "TOTAL-LAG", number_or_dash(call, lag));
@@ -115,10 +96,11 @@ int rpk_group_delete(struct rpk_call *call)
     if (!rpk_expect_words(call, true) || !rpk_connect(call)) {
         return 1;
     }
+    const struct list_result *results = admin_delete_groups(call->client, call->arena, call->words);
     EACH(id, call->words) {
-        bool is_done = admin_delete_group(call->client, call->arena, *id);
-        RPK_ROW(call, &cells, *id, is_done ? "OK" : client_failure(call->client).message);
-        code |= !is_done;
+        struct failure failure = results[id - call->words.items].failure;
+        RPK_ROW(call, &cells, *id, failure.code == KAFKA_NONE ? "OK" : failure.message);
+        code |= failure.code != KAFKA_NONE;
     }
     rpk_print_table(cells, 2);
     return code;

@@ -104,6 +104,7 @@ static const char *read_flags(struct rpk_call *call, struct writing *writing)
         }
     }
     writing->typed.is_avro_json = true;
+    writing->run.grows_batches = true;
     writing->has_tombstones = rpk_switch(call, "tombstone|Z");
     rpk_values(call, "allow-auto-topic-creation");
     props_set(arena, &props, "acks", rpk_value(call, "acks", "-1"));

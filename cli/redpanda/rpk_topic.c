@@ -15,7 +15,8 @@
 #define LIST_COLUMNS "NAME,PARTITIONS,REPLICAS"
 
 struct topic_change {
-    bool (*apply)(struct rpk_call *call, const struct topic_change *change, const char *name);
+    struct list_result *(*apply)(struct rpk_call *call, const struct topic_change *change,
+                                 struct strings names);
     struct new_topic topic;
     struct strings deleted_keys;
     bool may_exist;
@@ -73,13 +74,20 @@ static int change_topics(struct rpk_call *call, const struct topic_change *chang
         (!rpk_match_topics(call) || !guards_read_internal(call->client, call->arena, &internal))) {
         return rpk_fail(call, "match the topics");
     }
+    struct strings due = {0};
+    EACH(name, call->words) {
+        if (!change->has_patterns || !guards_is_internal(internal, *name)) {
+            strings_add(call->arena, &due, *name);
+        }
+    }
+    const struct list_result *next = change->apply(call, change, due);
     EACH(name, call->words) {
         if (change->has_patterns && guards_is_internal(internal, *name)) {
             RPK_ROW(call, &cells, *name, "KEPT: delete the Schema Registry's topic by its name");
             continue;
         }
-        bool is_done = change->apply(call, change, *name);
-        struct failure failure = client_failure(call->client);
+        struct failure failure = next++->failure;
+        bool is_done = client_check_failure(call->client, failure);
         const char *status = "OK";
         if (!is_done &&
             (failure.code <= FAILURE_INTERRUPTED || failure.code == KAFKA_REQUEST_TIMED_OUT)) {
@@ -113,16 +121,20 @@ static void take_configs(struct rpk_call *call, const char *flags, struct props 
     }
 }
 
-static bool create_one(struct rpk_call *call, const struct topic_change *change, const char *name)
+static struct list_result *create_all(struct rpk_call *call, const struct topic_change *change,
+                                      struct strings names)
 {
-    struct new_topic topic = change->topic;
-    topic.name = name;
-    return guarded_create(call->client, call->arena, &topic, CONSENT_BY_NAME);
+    struct new_topic *topics = ARRAY_NEW(call->arena, names.count, struct new_topic);
+    for (int32_t i = 0; i < names.count; i++) {
+        topics[i] = change->topic;
+        topics[i].name = names.items[i];
+    }
+    return admin_create_topics(call->client, call->arena, topics, names.count);
 }
 
 int rpk_topic_create(struct rpk_call *call)
 {
-    struct topic_change change = {create_one, .may_exist = rpk_switch(call, "if-not-exists")};
+    struct topic_change change = {create_all, .may_exist = rpk_switch(call, "if-not-exists")};
     int64_t partitions = -1;
     int64_t replicas = -1;
     if (!text_to_int64(rpk_value(call, "partitions|p", "-1"), -1, INT32_MAX, &partitions) ||
@@ -139,39 +151,65 @@ int rpk_topic_create(struct rpk_call *call)
 }
 
 /* Redpanda's command has no flag and no question, so a topic's name confirms its deletion. */
-static bool delete_one(struct rpk_call *call, const struct topic_change *change, const char *name)
+static struct list_result *delete_all(struct rpk_call *call, const struct topic_change *change,
+                                      struct strings names)
 {
-    return guarded_delete(call->client, call->arena, name,
-                          change->has_patterns ? CONSENT_NONE : CONSENT_CONFIRMED);
+    return guarded_delete_all(call->client, call->arena, names,
+                              change->has_patterns ? CONSENT_NONE : CONSENT_CONFIRMED,
+                              (struct strings){0});
 }
 
 int rpk_topic_delete(struct rpk_call *call)
 {
     return change_topics(
-        call, &(struct topic_change){delete_one, .has_patterns = rpk_switch(call, "regex|r")});
+        call, &(struct topic_change){delete_all, .has_patterns = rpk_switch(call, "regex|r")});
 }
 
-static bool alter_one(struct rpk_call *call, const struct topic_change *change, const char *name)
+static struct list_result *alter_all(struct rpk_call *call, const struct topic_change *change,
+                                     struct strings names)
 {
-    return guarded_alter(call->client, call->arena, name, change->topic.configs,
-                         change->deleted_keys,
-                         change->is_confirmed ? CONSENT_CONFIRMED : CONSENT_BY_NAME);
+    struct config_changes changes = {0};
+    EACH(name, names) {
+        *ARRAY_PUSH(call->arena, changes) =
+            (struct config_change){*name, change->topic.configs, change->deleted_keys};
+    }
+    return guarded_alter_all(call->client, call->arena, changes,
+                             change->is_confirmed ? CONSENT_CONFIRMED : CONSENT_BY_NAME);
 }
 
 int rpk_topic_alter_config(struct rpk_call *call)
 {
-    struct topic_change change = {alter_one, .deleted_keys = rpk_values(call, "delete|d"),
+    struct topic_change change = {alter_all, .deleted_keys = rpk_values(call, "delete|d"),
                                   .is_confirmed = rpk_switch(call, "no-confirm")};
     take_configs(call, "set|s", &change.topic.configs);
     return change_topics(call, &change);
 }
 
-static bool grow_one(struct rpk_call *call, const struct topic_change *change, const char *name)
+static struct list_result *grow_all(struct rpk_call *call, const struct topic_change *change,
+                                    struct strings names)
 {
-    struct topic_partitions old = {0};
-    return rpk_find_partitions(call, (struct strings){&name, 1}, (struct strings){0}, &old) &&
-           admin_create_partitions(call->client, call->arena, name,
-                                   old.count + change->topic.partitions, NULL);
+    struct list_result *results = ARRAY_NEW(call->arena, names.count, struct list_result);
+    struct topic_growth *growths = ARRAY_NEW(call->arena, names.count, struct topic_growth);
+    struct ints places = {0};
+    struct topic_infos topics;
+    bool is_read = client_fetch_topics(call->client, &names, call->arena, &topics);
+    for (int32_t i = 0; i < names.count; i++) {
+        const struct topic_info *topic = is_read ? ARRAY_FIND(topics, names.items[i]) : NULL;
+        int code = topic != NULL ? topic->error_code : KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+        results[i].failure = is_read ? failure_of(call->arena, code, VIEW_NULL)
+                                     : client_copy_failure(call->client, call->arena);
+        if (topic != NULL && code == KAFKA_NONE) {
+            growths[places.count] = (struct topic_growth){
+                topic->name, topic->partitions.count + change->topic.partitions};
+            ints_add(call->arena, &places, i);
+        }
+    }
+    const struct list_result *next =
+        admin_grow_topics(call->client, call->arena, growths, places.count);
+    EACH(place, places) {
+        results[*place] = *next++;
+    }
+    return results;
 }
 
 int rpk_topic_add_partitions(struct rpk_call *call)
@@ -181,7 +219,7 @@ int rpk_topic_add_partitions(struct rpk_call *call)
         return command_error("--num must be the number of partitions to add");
     }
     return change_topics(call,
-                         &(struct topic_change){grow_one, .topic.partitions = (int32_t)added});
+                         &(struct topic_change){grow_all, .topic.partitions = (int32_t)added});
 }
 
 int rpk_topic_trim_prefix(struct rpk_call *call)

@@ -7,8 +7,8 @@
 #include "client/admin/any_group.h"
 #include "cli/shortcuts/position_offsets.h"
 #include "cli/shortcuts/report.h"
-#include "client/admin/steering/ages.h"
 #include "client/admin/steering/gaps.h"
+#include "client/admin/steering/group_totals.h"
 #include "client/admin/steering/open_transactions.h"
 #include "client/admin/steering/queue.h"
 #include "client/admin/steering/skip.h"
@@ -43,52 +43,64 @@ static void add_lag(const struct command *command, struct total_lag lag, json_t 
     }
 }
 
+/* The groups behind a part with a failure are not read, because each part may take a timeout. */
+static int read_totals(struct command *command, struct group_listings groups,
+                       struct group_totals *totals)
+{
+    struct totals_reader reader = {command->client, command->arena,
+                                   options_values(command->options, "topic")};
+    int code = 0;
+    int32_t read = 0;
+    for (int32_t i = 0; i < groups.count; i++) {
+        if (i == read && code == 0) {
+            people_progress("Reading the lag of group %d of %d", i + 1, groups.count);
+            read += admin_read_totals(&reader, &groups.items[i], groups.count - i, &totals[i]);
+        }
+        if (i >= read) {
+            totals[i] = GROUP_TOTALS_UNKNOWN;
+        } else if (code == 0 && totals[i].failure.code != KAFKA_GROUP_ID_NOT_FOUND &&
+                   !client_check_failure(command->client, totals[i].failure)) {
+            code = people_error(command, "read the lag of group %s",
+                                text_printable(command->arena, view_text(groups.items[i].id)));
+        }
+    }
+    people_progress("%s", "");
+    return code;
+}
+
 static int list(struct command *command)
 {
     struct group_listings groups;
-    struct strings topics = options_values(command->options, "topic");
+    struct group_listings shown = {0};
     if (!people_connect(command)) {
         return 1;
     }
     if (!admin_list_groups(command->client, command->arena, false, &groups)) {
         return people_error(command, "list the groups");
     }
-    json_t *rows = json_array();
-    struct silent_brokers silent = {0};
-    int code = 0;
     EACH(listing, groups) {
-        struct group_status status;
-        if (!people_matches(command, listing->id) ||
-            (admin_is_replay_group(listing->id) && !options_has(command->options, "all"))) {
+        if (people_matches(command, listing->id) &&
+            (!admin_is_replay_group(listing->id) || options_has(command->options, "all"))) {
+            *ARRAY_PUSH(command->arena, shown) = *listing;
+        }
+    }
+    struct group_totals *totals = ARRAY_NEW(command->arena, shown.count, struct group_totals);
+    int code = read_totals(command, shown, totals);
+    json_t *rows = json_array();
+    EACH(listing, shown) {
+        const struct group_totals *figures = &totals[listing - shown.items];
+        if (figures->state != NULL && !figures->has_topics) {
             continue;
         }
-        people_progress("Reading the lag of group %d of %d", (int)(listing - groups.items) + 1,
-                        groups.count);
-        bool is_known =
-            code == 0 && admin_group_status(command->client, command->arena, listing->id,
-                                            admin_group_type(listing), &status);
-        if (code == 0 && !is_known &&
-            client_failure(command->client).code != KAFKA_GROUP_ID_NOT_FOUND) {
-            code = people_error(command, "read the lag of group %s",
-                                text_printable(command->arena, view_text(listing->id)));
-        }
-        if (is_known && topics.count > 0 && !admin_keep_topics(&status, topics)) {
-            continue;
-        }
-        int64_t seconds =
-            is_known
-                ? admin_group_ages(command->client, command->arena, &status, &silent).max_seconds
-                : -1;
         json_t *row =
             json_pack("{sosssososo}", "group", json_of_string(listing->id), "type",
                       admin_group_type_name(admin_group_type(listing)), "protocol",
                       json_of_string(listing->protocol), "state", json_of_string(listing->state),
-                      "members", json_of_number(is_known ? status.group.members.count : -1));
-        add_lag(command, is_known ? admin_total_lag(&status) : TOTAL_LAG_UNKNOWN, row);
-        json_object_set_new(row, "lag_seconds", json_of_number(seconds));
+                      "members", json_of_number(figures->members));
+        add_lag(command, figures->lag, row);
+        json_object_set_new(row, "lag_seconds", json_of_number(figures->lag_seconds));
         json_array_append_new(rows, row);
     }
-    people_progress("%s", "");
     report_print(command, rows, groups.is_complete ? "No groups." : "No groups are reachable.");
     command_warn_if_partial(groups.is_complete, "groups");
     return groups.is_complete ? code : 1;
@@ -194,7 +206,7 @@ static int describe(struct command *command)
                             "lag", json_of_number(offset->lag)));
     }
     struct group_ages ages =
-        admin_group_ages(command->client, command->arena, &status, &(struct silent_brokers){0});
+        *admin_group_ages(command->client, command->arena, &status, 1, &(struct silent_brokers){0});
     for (size_t i = 0; i < json_array_size(rows); i++) {
         json_object_set_new(json_array_get(rows, i), "lag_seconds",
                             json_of_number(ages.seconds[i]));
@@ -361,8 +373,9 @@ static int delete_groups(struct command *command)
     }
     json_t *rows = json_array();
     struct strings deleted = {0};
+    const struct list_result *results = admin_delete_groups(command->client, command->arena, ids);
     EACH(id, ids) {
-        if (admin_delete_group(command->client, command->arena, *id)) {
+        if (client_check_failure(command->client, results[id - ids.items].failure)) {
             json_array_append_new(rows, json_of_string(*id));
             strings_add(command->arena, &deleted, *id);
         } else {

@@ -78,6 +78,7 @@ static const char *read_options(struct command *command, struct produce_lines *l
     if (props_take(&command->props, "max.block.ms") == NULL) {
         props_set(command->arena, &command->props, "max.block.ms", "10000");
     }
+    lines->grows_batches = props_take(&command->props, "batch.size") == NULL;
     lines->skips_blank_lines = options_has(given, "json|key-separator");
     lines->repartitions = options_has(given, "repartition");
     if (options_has(given, "tombstone") &&

@@ -14,6 +14,7 @@
 #include "client/admin/topics.h"
 #include "client/admin/health.h"
 #include "cli/shortcuts/balance.h"
+#include "base/min_max.h"
 #include "cli/shortcuts/position_offsets.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/usage/topic_usage.h"
@@ -249,19 +250,23 @@ static int create(struct command *command)
     if (code != 0) {
         return code;
     }
+    struct strings names = command->options->words;
     struct strings created = {0};
-    EACH(name, command->options->words) {
-        topic.name = *name;
-        people_progress("Creating topic %d of %d", (int)(name - command->options->words.items) + 1,
-                        command->options->words.count);
-        if (guarded_create(command->client, command->arena, &topic, CONSENT_BY_NAME)) {
+    struct new_topic *topics = ARRAY_NEW(command->arena, names.count, struct new_topic);
+    for (int32_t i = 0; i < names.count; i++) {
+        topics[i] = topic;
+        topics[i].name = names.items[i];
+    }
+    const struct list_result *results =
+        admin_create_topics(command->client, command->arena, topics, names.count);
+    EACH(name, names) {
+        if (client_check_failure(command->client, results[name - names.items].failure)) {
             strings_add(command->arena, &created, *name);
         } else if (client_failure(command->client).code != KAFKA_TOPIC_ALREADY_EXISTS ||
                    !options_has(command->options, "if-not-exists")) {
             code = people_error(command, "create topic %s", *name);
         }
     }
-    people_progress("%s", "");
     if (code == 0 || created.count > 0) {
         report_names(command, "created", created);
     }
@@ -314,7 +319,7 @@ static int alter(struct command *command)
     }
     if (options_has(given, "partitions") &&
         !admin_create_partitions(command->client, command->arena, name,
-                                 (int32_t)options_number(given, "partitions", 0), NULL)) {
+                                 (int32_t)options_number(given, "partitions", 0))) {
         return people_error(command, "add partitions to topic %s", name);
     }
     if (options_has(given, "replication-factor") &&
@@ -347,31 +352,51 @@ static bool wants_counts(const struct command *command)
     return people_asks(command) || options_has(command->options, "dry-run");
 }
 
+/* The offsets between each topic's log starts and ends; -1 if they are not known. */
+static int64_t *count_records(struct command *command, struct strings names)
+{
+    struct arena *arena = command->arena;
+    int64_t *counts = ARRAY_NEW(arena, names.count, int64_t);
+    struct topic_infos topics = {0};
+    struct topic_infos online = {0};
+    struct partition_offsets starts;
+    struct partition_offsets ends;
+    bool is_read = client_fetch_topics(command->client, &names, arena, &topics);
+    EACH(topic, topics) {
+        struct partition_counts partitions = {0};
+        partition_counts_add(&partitions, topic);
+        if (topic->error_code == KAFKA_NONE && partitions.offline == 0) {
+            *ARRAY_PUSH(arena, online) = *topic;
+        }
+    }
+    struct topic_partitions keys = admin_partitions_of(arena, online);
+    admin_sort_unique(&keys);
+    is_read = is_read && admin_list_offsets(command->client, arena, keys, ADMIN_LATEST, &ends) &&
+              admin_list_offsets(command->client, arena, keys, ADMIN_EARLIEST, &starts);
+    for (int32_t i = 0; i < names.count; i++) {
+        const struct topic_info *topic = is_read ? ARRAY_FIND(online, names.items[i]) : NULL;
+        counts[i] = topic != NULL ? 0 : -1;
+        for (int32_t k = 0; counts[i] >= 0 && topic != NULL && k < topic->partitions.count; k++) {
+            const struct topic_partition key = {topic->name, topic->partitions.items[k].index};
+            const struct partition_offset *start = ADMIN_FIND(starts, key);
+            const struct partition_offset *end = ADMIN_FIND(ends, key);
+            bool is_known = start->failure.code == KAFKA_NONE && end->failure.code == KAFKA_NONE;
+            counts[i] = is_known ? counts[i] + max_i64(end->offset - start->offset, 0) : -1;
+        }
+    }
+    return counts;
+}
+
 /* A topic that cannot be counted may still be deleted. */
 static bool confirm_deletion(struct command *command, struct strings names)
 {
     struct arena *arena = command->arena;
     struct strings parts = {0};
-    for (int32_t i = 0; i < names.count && wants_counts(command); i++) {
-        struct topic_infos topics;
-        struct partition_offsets ends;
-        struct partition_counts counts = {0};
-        int64_t count = 0;
-        bool is_known = admin_describe_topics(command->client, arena,
-                                              (struct strings){&names.items[i], 1}, &topics) &&
-                        topics.count == 1;
-        if (is_known) {
-            struct topic_partitions partitions = admin_partitions_of(arena, topics);
-            admin_sort_unique(&partitions);
-            partition_counts_add(&counts, topics.items);
-            is_known =
-                counts.offline == 0 &&
-                position_offsets(command, partitions, (struct position){POSITION_LAST}, &ends) &&
-                position_count_before(command, ends, &count);
-        }
+    const int64_t *counts = wants_counts(command) ? count_records(command, names) : NULL;
+    EACH_OF(count, counts, names.count) {
         strings_add(arena, &parts,
-                    text_format(arena, "%s (%s)", names.items[i],
-                                is_known ? describe_count(command, count) : "size unknown"));
+                    text_format(arena, "%s (%s)", names.items[count - counts],
+                                *count >= 0 ? describe_count(command, *count) : "size unknown"));
     }
     return confirm(command,
                    text_format(arena, "%s with all records", strings_join(arena, parts, ", ")));
@@ -384,10 +409,24 @@ static int delete_topics(struct command *command)
     if (code != 0 || !confirm_deletion(command, names)) {
         return code != 0 ? code : !options_has(command->options, "dry-run");
     }
+    struct internal_topics internal = {0};
+    struct strings confirmed = {0};
     struct strings deleted = {0};
+    if (people_asks(command) &&
+        !guards_read_named(command->client, command->arena, names, &internal)) {
+        return people_error(command, "delete topic %s", names.items[0]);
+    }
     EACH(name, names) {
-        if (guarded_delete(command->client, command->arena, *name,
-                           consent_to(command, *name, GUARDED_DELETION))) {
+        if (guards_is_internal(internal, *name) &&
+            consent_to(command, *name, GUARDED_DELETION) == CONSENT_CONFIRMED) {
+            strings_add(command->arena, &confirmed, *name);
+        }
+    }
+    const struct list_result *results = guarded_delete_all(
+        command->client, command->arena, names,
+        options_has(command->options, "yes") ? CONSENT_CONFIRMED : CONSENT_BY_NAME, confirmed);
+    EACH(name, names) {
+        if (client_check_failure(command->client, results[name - names.items].failure)) {
             strings_add(command->arena, &deleted, *name);
         } else {
             code = people_error(command, "delete topic %s", *name);

@@ -59,11 +59,21 @@ static int list(struct command *command)
         return people_error(command, "list the transactions");
     }
     int code = all.is_complete ? 0 : 1;
+    struct strings open = {0};
     EACH(listed, all) {
+        if (is_open(listed)) {
+            strings_add(command->arena, &open, listed->id);
+        }
+    }
+    const struct transaction_info *next =
+        admin_describe_transactions(command->client, command->arena, open);
+    EACH(listed, all) {
+        const struct transaction_info *described = is_open(listed) ? next++ : NULL;
         struct transaction_info whole = *listed;
         whole.start_ms = -1;
-        if (is_open(listed) &&
-            !admin_describe_transaction(command->client, command->arena, listed->id, &whole)) {
+        if (described != NULL && client_check_failure(command->client, described->failure)) {
+            whole = *described;
+        } else if (described != NULL) {
             code = people_error(command, "describe transaction %s",
                                 text_printable(command->arena, view_text(listed->id)));
         }

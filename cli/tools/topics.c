@@ -167,21 +167,20 @@ static bool alter_topics(struct command *command)
         return false;
     }
     int32_t total = (int32_t)options_number(command->options, "partitions", 0);
-    struct last_failure first = {0};
+    struct topic_growth *growths = ARRAY_NEW(command->arena, topics.count, struct topic_growth);
     EACH(topic, topics) {
-        struct replica_lists added = {0};
+        struct replica_lists *added = ARRAY_NEW(command->arena, 1, struct replica_lists);
         EACH(replicas, assignment) {
             if (replicas - assignment.items >= topic->partitions.count) {
-                *ARRAY_PUSH(command->arena, added) = *replicas;
+                *ARRAY_PUSH(command->arena, *added) = *replicas;
             }
         }
-        if (!admin_create_partitions(command->client, command->arena, topic->name, total,
-                                     assignment.count > 0 ? &added : NULL) &&
-            first.code == KAFKA_NONE) {
-            first = *client_last_failure(command->client);
-        }
+        growths[topic - topics.items] =
+            (struct topic_growth){topic->name, total, assignment.count > 0 ? added : NULL};
     }
-    return client_check(command->client, first.code, view_text(first.message));
+    return admin_check_list(
+        command->client, admin_grow_topics(command->client, command->arena, growths, topics.count),
+        topics.count);
 }
 
 static bool delete_topics(struct command *command)
@@ -189,7 +188,9 @@ static bool delete_topics(struct command *command)
     assert(options_has(command->options, "topic"));
     struct strings names;
     return select_topics(command, true, &names) &&
-           admin_delete_topics(command->client, command->arena, names);
+           admin_check_list(command->client,
+                            admin_delete_topics(command->client, command->arena, names),
+                            names.count);
 }
 
 struct description {

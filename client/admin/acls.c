@@ -121,25 +121,25 @@ void admin_warn_of_groups(struct client *client, struct arena *arena, struct bin
     *client_last_failure(client) = before;
 }
 
-bool admin_create_acls(struct client *client, struct arena *arena, struct bindings acls)
+struct list_result *admin_add_acls(struct client *client, struct arena *arena, struct bindings acls)
 {
     struct create_acls_request request = {0};
-    struct create_acls_response response;
     EACH(acl, acls) {
         assert(acl->name != NULL && acl->principal != NULL && acl->host != NULL);
         *ARRAY_PUSH_TO(arena, request.creations, request.creations_count) =
             (struct create_acls_request_acl_creation)FIELDS_OF(acl);
     }
-    if (!client_request(client, TO_CONTROLLER, API_CREATE_ACLS, &request, arena, &response)) {
-        return false;
+    struct list_result *results = admin_call_list(
+        client, arena, TO_CONTROLLER, (struct channel_request){API_CREATE_ACLS, &request});
+    if (acls.count > 0 && results->failure.code == KAFKA_NONE) {
+        admin_warn_of_groups(client, arena, acls);
     }
-    EACH_FIELD(result, response.results) {
-        if (!client_check(client, result->error_code, result->error_message)) {
-            return false;
-        }
-    }
-    admin_warn_of_groups(client, arena, acls);
-    return client_check_results(client, response.results_count, acls.count);
+    return results;
+}
+
+bool admin_create_acls(struct client *client, struct arena *arena, struct bindings acls)
+{
+    return admin_check_list(client, admin_add_acls(client, arena, acls), acls.count);
 }
 
 bool admin_delete_acls(struct client *client, struct arena *arena, struct bindings filters)

@@ -2,7 +2,7 @@
 #ifndef OTTLA_CLIENT_ADMIN_ACLS_H
 #define OTTLA_CLIENT_ADMIN_ACLS_H
 
-#include "client/client.h"
+#include "client/admin/list_call.h"
 
 /* The numbers of the protocol that the tools need by name. 1 is "any" in each field of a filter. */
 enum { BINDING_ANY = 1, BINDING_LITERAL = 3, BINDING_DENY = 2, BINDING_ALLOW = 3 };
@@ -42,8 +42,12 @@ MUST_USE bool admin_describe_acls(struct client *client, struct arena *arena,
                                   const struct binding *filter, struct bindings *found);
 
 /* In a tool, warns once if any of them is for a group and the broker takes no groups from tokens.
- * admin_create_acls calls it. */
+ * admin_add_acls calls it. */
 void admin_warn_of_groups(struct client *client, struct arena *arena, struct bindings acls);
+
+/* A result for each ACL. */
+struct list_result *admin_add_acls(struct client *client, struct arena *arena,
+                                   struct bindings acls);
 
 /* Each fails with the first error of the response. */
 MUST_USE bool admin_create_acls(struct client *client, struct arena *arena, struct bindings acls);

@@ -78,55 +78,107 @@ bool admin_is_replay_group(const char *id)
     return text_starts_with(id, REPLAY_GROUP_PREFIX);
 }
 
-static bool describe_as(struct client *client, struct arena *arena, const char *id,
-                        enum group_type type, struct group_description *group)
+static struct group_description *describe_as(struct client *client, struct arena *arena,
+                                             struct strings ids, enum group_type type)
 {
-    struct streams_description streams;
     switch (type) {
     case GROUP_TYPE_CLASSIC:
-        return admin_describe_classic_group(client, arena, id, group);
+        return admin_describe_classic_groups(client, arena, ids);
     case GROUP_TYPE_CONSUMER:
-        return admin_describe_group(client, arena, id, group);
+        return admin_describe_groups(client, arena, ids);
     case GROUP_TYPE_SHARE:
-        return admin_describe_share_group(client, arena, id, group);
+        return admin_describe_share_groups(client, arena, ids);
     case GROUP_TYPE_STREAMS:
         break;
     }
-    if (!admin_describe_streams_group(client, arena, id, false, &streams)) {
-        return false;
+    const struct streams_description *streams =
+        admin_describe_streams_groups(client, arena, ids, false);
+    struct group_description *groups = ARRAY_NEW(arena, ids.count, struct group_description);
+    for (int32_t i = 0; i < ids.count; i++) {
+        groups[i] = streams[i].group;
     }
-    *group = streams.group;
-    return true;
+    return groups;
 }
 
-static bool describe_any(struct client *client, struct arena *arena, const char *id,
-                         enum group_type first, struct group_description *group)
+/* FAILURE_ARGUMENT: a classic group of another protocol, such as Kafka Connect's. */
+static bool may_have_other_type(const struct group_description *group)
 {
-    for (int i = 0; i < TYPE_COUNT; i++) {
-        if (describe_as(client, arena, id, (enum group_type)((first + i) % TYPE_COUNT), group)) {
-            return true;
+    int code = group->failure.code;
+    return code == KAFKA_GROUP_ID_NOT_FOUND || code == KAFKA_UNSUPPORTED_VERSION ||
+           code == FAILURE_ARGUMENT;
+}
+
+static struct group_description *describe_any(struct client *client, struct arena *arena,
+                                              const struct group_listing *listings, int32_t count)
+{
+    struct group_description *groups = ARRAY_NEW(arena, count, struct group_description);
+    enum group_type *first = ARRAY_NEW(arena, count, enum group_type);
+    for (int32_t i = 0; i < count; i++) {
+        groups[i].failure.code = KAFKA_GROUP_ID_NOT_FOUND;
+        first[i] = admin_group_type(&listings[i]);
+    }
+    for (int step = 0; step < TYPE_COUNT * TYPE_COUNT; step++) {
+        int type = step % TYPE_COUNT;
+        struct strings ids = {0};
+        struct ints places = {0};
+        for (int32_t i = 0; i < count; i++) {
+            if (may_have_other_type(&groups[i]) &&
+                ((int)first[i] + step / TYPE_COUNT) % TYPE_COUNT == type) {
+                strings_add(arena, &ids, listings[i].id);
+                ints_add(arena, &places, i);
+            }
         }
-        int code = client_failure(client).code;
-        /* FAILURE_ARGUMENT: a classic group of another protocol, such as Kafka Connect's. */
-        if (code != KAFKA_GROUP_ID_NOT_FOUND && code != KAFKA_UNSUPPORTED_VERSION &&
-            code != FAILURE_ARGUMENT) {
-            return false;
+        const struct group_description *found =
+            describe_as(client, arena, ids, (enum group_type)type);
+        EACH(place, places) {
+            groups[*place] = *found++;
         }
     }
-    return failure_set(client_last_failure(client), KAFKA_GROUP_ID_NOT_FOUND, "Group %s not found.",
-                       id);
+    EACH_OF(group, groups, count) {
+        if (may_have_other_type(group)) {
+            group->failure = (struct failure){KAFKA_GROUP_ID_NOT_FOUND,
+                                              text_format(arena, "Group %s not found.", group->id)};
+        }
+    }
+    return groups;
+}
+
+static bool has_share_offsets(const struct group_description *group)
+{
+    return group->failure.code == KAFKA_NONE && group->type == GROUP_TYPE_SHARE;
+}
+
+struct group_status *admin_group_statuses(struct client *client, struct arena *arena,
+                                          const struct group_listing *groups, int32_t count)
+{
+    const struct group_description *described = describe_any(client, arena, groups, count);
+    const struct partition_lags *lags = admin_group_lags(client, arena, described, count, false);
+    struct strings share_ids = {0};
+    EACH_OF(group, described, count) {
+        if (has_share_offsets(group)) {
+            strings_add(arena, &share_ids, group->id);
+        }
+    }
+    const struct share_offsets *shared = admin_list_share_offsets(client, arena, share_ids);
+    struct group_status *statuses = ARRAY_NEW(arena, count, struct group_status);
+    for (int32_t i = 0; i < count; i++) {
+        struct group_status *status = &statuses[i];
+        *status = (struct group_status){described[i], lags[i]};
+        status->group.failure = lags[i].failure;
+        if (has_share_offsets(&described[i])) {
+            status->shared = *shared++;
+            status->group.failure = status->shared.failure;
+        }
+    }
+    return statuses;
 }
 
 bool admin_group_status(struct client *client, struct arena *arena, const char *id,
                         enum group_type likely, struct group_status *status)
 {
-    *status = (struct group_status){0};
-    if (!describe_any(client, arena, id, likely, &status->group)) {
-        return false;
-    }
-    return status->group.type == GROUP_TYPE_SHARE
-               ? admin_share_offsets(client, arena, id, &status->shared)
-               : admin_group_lag(client, arena, &status->group, &status->lags);
+    *status =
+        *admin_group_statuses(client, arena, &(struct group_listing){id, type_names[likely]}, 1);
+    return client_check_failure(client, status->group.failure);
 }
 
 static bool choose_partitions(struct client *client, struct arena *arena, struct strings names,
@@ -174,9 +226,10 @@ static bool plan_seek(struct client *client, struct arena *arena, const struct g
 bool admin_seek_group(struct client *client, struct arena *arena, struct group_seek *seek,
                       struct reset_plan *plan)
 {
-    struct group_description group;
+    const struct group_listing listing = {seek->id, type_names[GROUP_TYPE_CONSUMER]};
+    const struct group_description group = *describe_any(client, arena, &listing, 1);
     struct partition_offsets offsets = {0};
-    bool exists = describe_any(client, arena, seek->id, GROUP_TYPE_CONSUMER, &group);
+    bool exists = client_check_failure(client, group.failure);
     if (!exists && client_failure(client).code != KAFKA_GROUP_ID_NOT_FOUND) {
         return false;
     }

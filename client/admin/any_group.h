@@ -5,7 +5,7 @@
 #include "client/admin/share_groups.h"
 #include "client/util/json.h"
 
-/* A share group has `shared`, any other group `lags`. */
+/* A share group has `shared`, any other group `lags`. A failure of either is the description's. */
 struct group_status {
     struct group_description group;
     struct partition_lags lags;
@@ -31,7 +31,11 @@ const char *admin_group_type_name(enum group_type type);
 /* The type of a listed group. */
 enum group_type admin_group_type(const struct group_listing *listing);
 
-/* Tries each type, beginning with `likely`. A missing group is KAFKA_GROUP_ID_NOT_FOUND. */
+/* Tries each type, beginning with the listed one. A missing group is KAFKA_GROUP_ID_NOT_FOUND. */
+struct group_status *admin_group_statuses(struct client *client, struct arena *arena,
+                                          const struct group_listing *groups, int32_t count);
+
+/* The same for one group, whose failure becomes the client's. */
 MUST_USE bool admin_group_status(struct client *client, struct arena *arena, const char *id,
                                  enum group_type likely, struct group_status *status);
 

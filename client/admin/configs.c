@@ -6,6 +6,7 @@
 #include "messages/describe_configs.h"
 #include "messages/incremental_alter_configs.h"
 #include "messages/list_config_resources.h"
+#include "messages/metadata.h"
 
 enum { OPERATION_SET = 0, OPERATION_DELETE = 1, OPERATION_APPEND = 2, OPERATION_SUBTRACT = 3 };
 
@@ -101,49 +102,90 @@ const char *admin_config_value(const struct resource_config *config, const char 
     return entry != NULL ? entry->value : NULL;
 }
 
-static bool send_changes(struct client *client, struct arena *arena, const char *name,
-                         struct incremental_alter_configs_request_alter_configs_resource resource,
-                         bool validates_only)
+/* Unlike a denied DescribeConfigs, this question leaves nothing in the audit log. */
+static bool may_describe_configs(struct client *client, struct arena *arena, const char *topic)
 {
-    enum admin_resource type = (enum admin_resource)resource.resource_type;
-    const struct incremental_alter_configs_request request = {&resource, 1, validates_only};
-    struct incremental_alter_configs_response response;
-    int32_t id = 0;
-    bool is_local =
-        names_node(type, name, &id) &&
-        (type == ADMIN_BROKER_LOGGER || !client_settings(client)->bootstraps_controllers);
-    if (!client_request(client, is_local ? TO_NODE(id) : TO_CONTROLLER,
-                        API_INCREMENTAL_ALTER_CONFIGS, &request, arena, &response)) {
-        return false;
-    }
-    return client_check_results(client, response.responses_count, 1) &&
-           client_check(client, response.responses[0].error_code,
-                        response.responses[0].error_message);
+    enum { FIRST_WITH_OPERATIONS = 8, DESCRIBE_CONFIGS_BIT = 1 << 10 };
+    struct metadata_request request = metadata_request_default;
+    struct metadata_response response;
+    request.topics = &(struct metadata_request_metadata_request_topic){.name = view_text(topic)};
+    request.topics_count = 1;
+    request.allow_auto_topic_creation = false;
+    request.include_topic_authorized_operations = true;
+    const struct call call = {
+        TO_ANY, {API_METADATA, &request, FIRST_WITH_OPERATIONS}, &response, arena};
+    return client_call_once(client, &call, client_retry_start(client).deadline) &&
+           response.topics_count == 1 &&
+           (response.topics->topic_authorized_operations & DESCRIBE_CONFIGS_BIT) != 0;
 }
 
-static bool alter(struct client *client, struct arena *arena, enum admin_resource type,
-                  const char *name, struct props set, struct strings deleted, bool validates_only)
+int32_t admin_max_batch_bytes(struct client *client, const char *topic)
 {
-    assert(name != NULL);
-    struct incremental_alter_configs_request_alter_configs_resource resource = {(int8_t)type,
-                                                                                view_text(name)};
-    EACH(key, deleted) {
-        *ADMIN_PUSH(arena, resource.configs) =
-            (struct incremental_alter_configs_request_alterable_config){
-                view_text(*key), OPERATION_DELETE, VIEW_EMPTY};
+    struct arena arena;
+    struct resource_configs configs;
+    int32_t bytes = 0;
+    int32_t segment_bytes = INT32_MAX;
+    array_arena_init(&arena);
+    if (may_describe_configs(client, &arena, topic) &&
+        admin_describe_configs(client, &arena, ADMIN_TOPIC, (struct strings){&topic, 1}, false,
+                               &configs)) {
+        const char *message = admin_config_value(configs.items, "max.message.bytes");
+        const char *segment = admin_config_value(configs.items, "segment.bytes");
+        bytes = message != NULL && text_to_int32(message, &bytes) && bytes > 0 ? bytes : 0;
+        if (segment != NULL && text_to_int32(segment, &segment_bytes) && segment_bytes < bytes) {
+            bytes = segment_bytes > 0 ? segment_bytes : 0;
+        }
     }
-    EACH(prop, set) {
-        *ADMIN_PUSH(arena, resource.configs) =
-            (struct incremental_alter_configs_request_alterable_config){
-                view_text(prop->key), OPERATION_SET, view_text(prop->value)};
+    arena_free(&arena);
+    return bytes;
+}
+
+/* The first resource decides where the request goes. */
+static struct list_result *send_changes(struct client *client, struct arena *arena,
+                                        const struct incremental_alter_configs_request *request)
+{
+    struct target target = TO_CONTROLLER;
+    EACH_OF(resource, request->resources, request->resources_count > 0 ? 1 : 0) {
+        enum admin_resource type = (enum admin_resource)resource->resource_type;
+        int32_t id;
+        if (names_node(type, text_of(arena, resource->resource_name), &id) &&
+            (type == ADMIN_BROKER_LOGGER || !client_settings(client)->bootstraps_controllers)) {
+            assert(request->resources_count == 1);
+            target = TO_NODE(id);
+        }
     }
-    return send_changes(client, arena, name, resource, validates_only);
+    return admin_call_list(client, arena, target,
+                           (struct channel_request){API_INCREMENTAL_ALTER_CONFIGS, request});
+}
+
+struct list_result *admin_alter_configs(struct client *client, struct arena *arena,
+                                        enum admin_resource type, struct config_changes changes)
+{
+    struct incremental_alter_configs_request request = {.validate_only = changes.validates_only};
+    EACH(change, changes) {
+        assert(change->name != NULL);
+        struct incremental_alter_configs_request_alter_configs_resource resource = {
+            (int8_t)type, view_text(change->name)};
+        EACH(key, change->deleted) {
+            *ADMIN_PUSH(arena, resource.configs) =
+                (struct incremental_alter_configs_request_alterable_config){
+                    view_text(*key), OPERATION_DELETE, VIEW_EMPTY};
+        }
+        EACH(prop, change->set) {
+            *ADMIN_PUSH(arena, resource.configs) =
+                (struct incremental_alter_configs_request_alterable_config){
+                    view_text(prop->key), OPERATION_SET, view_text(prop->value)};
+        }
+        *ADMIN_PUSH(arena, request.resources) = resource;
+    }
+    return send_changes(client, arena, &request);
 }
 
 bool admin_alter_config(struct client *client, struct arena *arena, enum admin_resource type,
                         const char *name, struct props set, struct strings deleted)
 {
-    return alter(client, arena, type, name, set, deleted, false);
+    const struct config_changes changes = {&(struct config_change){name, set, deleted}, 1};
+    return admin_check_list(client, admin_alter_configs(client, arena, type, changes), 1);
 }
 
 bool admin_alter_default_list(struct client *client, struct arena *arena, const char *key,
@@ -151,15 +193,17 @@ bool admin_alter_default_list(struct client *client, struct arena *arena, const 
 {
     struct incremental_alter_configs_request_alterable_config change = {
         view_text(key), adds ? OPERATION_APPEND : OPERATION_SUBTRACT, view_text(items)};
-    const struct incremental_alter_configs_request_alter_configs_resource resource = {
+    struct incremental_alter_configs_request_alter_configs_resource resource = {
         ADMIN_BROKER, VIEW_EMPTY, &change, 1};
-    return send_changes(client, arena, "", resource, false);
+    const struct incremental_alter_configs_request request = {&resource, 1};
+    return admin_check_list(client, send_changes(client, arena, &request), 1);
 }
 
 bool admin_validate_config(struct client *client, struct arena *arena, enum admin_resource type,
                            const char *name, struct props set)
 {
-    return alter(client, arena, type, name, set, (struct strings){0}, true);
+    const struct config_changes changes = {&(struct config_change){name, set}, 1, true};
+    return admin_check_list(client, admin_alter_configs(client, arena, type, changes), 1);
 }
 
 bool admin_list_config_resources(struct client *client, struct arena *arena,

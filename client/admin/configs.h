@@ -3,6 +3,7 @@
 #ifndef OTTLA_CLIENT_ADMIN_CONFIGS_H
 #define OTTLA_CLIENT_ADMIN_CONFIGS_H
 
+#include "client/admin/list_call.h"
 #include "client/admin/partitions.h"
 
 /* The values are those of the protocol. */
@@ -51,6 +52,18 @@ struct resource_configs {
     int32_t count;
 };
 
+struct config_change {
+    const char *name; /* of the resource */
+    struct props set;
+    struct strings deleted;
+};
+
+struct config_changes {
+    struct config_change *items;
+    int32_t count;
+    bool validates_only;
+};
+
 /* "DYNAMIC_TOPIC_CONFIG" */
 const char *admin_config_source_name(int source);
 
@@ -62,7 +75,14 @@ MUST_USE bool admin_describe_configs(struct client *client, struct arena *arena,
 /* The value of a key, or null. */
 const char *admin_config_value(const struct resource_config *config, const char *key);
 
-/* Sets and deletes keys of one resource with IncrementalAlterConfigs. */
+/* The largest batch that the topic takes; 0 if the client cannot learn that. */
+int32_t admin_max_batch_bytes(struct client *client, const char *topic);
+
+/* Sets and deletes keys with IncrementalAlterConfigs. A single broker needs a call of its own. */
+struct list_result *admin_alter_configs(struct client *client, struct arena *arena,
+                                        enum admin_resource type, struct config_changes changes);
+
+/* The same for one resource, whose failure becomes the client's. */
 MUST_USE bool admin_alter_config(struct client *client, struct arena *arena,
                                  enum admin_resource type, const char *name, struct props set,
                                  struct strings deleted);

@@ -9,6 +9,7 @@ struct committed_offset {
     int64_t offset;
     struct view metadata;
     int16_t error;
+    int32_t leader_epoch;
 };
 
 struct group_commits {
@@ -20,8 +21,8 @@ struct group_commits {
     int32_t count;
 };
 
-/* A result for each of the sorted groups, in their order. Groups that a batch does not serve are
- * asked for one by one, until three have timed out. */
+/* A result for each of the groups, in their order. Before Kafka 3.0 they are asked for one by one,
+ * until three have timed out. */
 struct group_commits *admin_read_commits(struct client *client, struct arena *arena,
                                          struct strings groups);
 

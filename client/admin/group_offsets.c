@@ -1,4 +1,5 @@
-/* OffsetFetch, OffsetCommit and OffsetDelete, in the versions that name topics and one group. */
+/* The lag and the resets of groups, with OffsetCommit and OffsetDelete in versions that name
+ * topics. */
 #include "client/admin/group_offsets.h"
 
 #include <assert.h>
@@ -6,39 +7,33 @@
 #include "client/admin/topics.h"
 #include "messages/offset_commit.h"
 #include "messages/offset_delete.h"
-#include "messages/offset_fetch.h"
 
-enum { LAST_SINGLE_GROUP_OFFSET_FETCH = 7, LAST_OFFSET_COMMIT_BY_NAME = 9 };
+enum { LAST_OFFSET_COMMIT_BY_NAME = 9 };
+
+struct partition_offsets admin_offsets_of(struct arena *arena, const struct group_commits *commits)
+{
+    struct partition_offsets offsets = {0};
+    EACH(found, *commits) {
+        if (found->error == KAFKA_NONE && found->offset >= 0) {
+            *ARRAY_PUSH(arena, offsets) = (struct partition_offset){
+                found->key,
+                found->offset,
+                found->leader_epoch,
+                .metadata = found->metadata.length > 0 ? text_of(arena, found->metadata) : NULL,
+            };
+        }
+    }
+    return offsets;
+}
 
 bool admin_committed_offsets(struct client *client, struct arena *arena, const char *group,
                              struct partition_offsets *offsets)
 {
     assert(group != NULL);
-    const struct offset_fetch_request request = {view_text(group), NULL, -1};
-    struct offset_fetch_response response;
-    const struct call call = {TO_COORDINATOR(group),
-                              {API_OFFSET_FETCH, &request, 2, LAST_SINGLE_GROUP_OFFSET_FETCH},
-                              &response,
-                              arena};
-    if (!client_call(client, &call) || !client_check(client, response.error_code, VIEW_NULL)) {
-        return false;
-    }
-    *offsets = (struct partition_offsets){0};
-    EACH_FIELD(topic, response.topics) {
-        const char *name = text_of(arena, topic->name);
-        EACH_FIELD(found, topic->partitions) {
-            if (found->error_code == KAFKA_NONE && found->committed_offset >= 0) {
-                *ARRAY_PUSH(arena, *offsets) = (struct partition_offset){
-                    {name, found->partition_index},
-                    found->committed_offset,
-                    found->committed_leader_epoch,
-                    .metadata = found->metadata.length > 0 ? text_of(arena, found->metadata) : NULL,
-                };
-            }
-        }
-    }
-    ARRAY_SORT(*offsets, admin_compare_partitions);
-    return true;
+    const struct group_commits *commits =
+        admin_read_commits(client, arena, (struct strings){&group, 1});
+    *offsets = admin_offsets_of(arena, commits);
+    return client_check_failure(client, commits->failure);
 }
 
 static const struct partition_info *find_partition(struct topic_infos topics,
@@ -54,14 +49,16 @@ static int64_t offset_of(struct partition_offsets offsets, struct topic_partitio
     return found != NULL && found->offset >= 0 ? found->offset : -1;
 }
 
-/* The log end offsets of those partitions that have a leader. */
-static bool list_log_ends(struct client *client, struct arena *arena, struct topic_partitions keys,
-                          struct partition_offsets *ends)
+/* The offsets of those partitions that have a leader. `starts` may be null. */
+static bool list_log_offsets(struct client *client, struct arena *arena,
+                             struct topic_partitions keys, struct partition_offsets *starts,
+                             struct partition_offsets *ends)
 {
+    admin_sort_unique(&keys);
     struct strings names = admin_topic_names(arena, keys);
-    struct topic_infos topics;
+    struct topic_infos topics = {0};
     struct topic_partitions led = {0};
-    if (!client_fetch_topics(client, &names, arena, &topics)) {
+    if (names.count > 0 && !client_fetch_topics(client, &names, arena, &topics)) {
         return false;
     }
     EACH(key, keys) {
@@ -70,44 +67,87 @@ static bool list_log_ends(struct client *client, struct arena *arena, struct top
             *ARRAY_PUSH(arena, led) = *key;
         }
     }
-    admin_sort_unique(&led);
-    return admin_require_offsets(client, arena, led, ADMIN_LATEST, ends);
+    return admin_list_offsets(client, arena, led, ADMIN_LATEST, ends) &&
+           (starts == NULL || admin_list_offsets(client, arena, led, ADMIN_EARLIEST, starts));
 }
 
-bool admin_group_lag(struct client *client, struct arena *arena,
-                     const struct group_description *group, struct partition_lags *lags)
+/* The rows without the offsets of the logs. */
+static struct partition_lags rows_of(struct arena *arena, const struct group_description *group,
+                                     const struct group_commits *commits)
 {
-    assert(group->state != NULL);
-    struct partition_offsets committed;
-    struct partition_offsets ends;
-    if (!admin_committed_offsets(client, arena, group->id, &committed)) {
-        return false;
-    }
-    *lags = (struct partition_lags){0};
+    struct partition_offsets committed = admin_offsets_of(arena, commits);
+    struct partition_lags lags = {.failure = commits->failure};
     EACH(member, group->members) {
         EACH(key, member->assignment) {
-            *ARRAY_PUSH(arena, *lags) = (struct partition_lag){*key, .member = member};
+            *ARRAY_PUSH(arena, lags) = (struct partition_lag){*key, .member = member};
         }
     }
-    ARRAY_SORT(*lags, admin_compare_partitions);
-    const struct partition_lags assigned = *lags;
+    ARRAY_SORT(lags, admin_compare_partitions);
+    const struct partition_lags assigned = lags;
     EACH(offset, committed) {
         if (ADMIN_FIND(assigned, offset->key) == NULL) {
-            ARRAY_PUSH(arena, *lags)->key = offset->key;
+            ARRAY_PUSH(arena, lags)->key = offset->key;
         }
     }
-    ARRAY_SORT(*lags, admin_compare_partitions);
-    if (!list_log_ends(client, arena, ADMIN_KEYS(arena, *lags), &ends)) {
-        return false;
-    }
-    EACH(lag, *lags) {
+    ARRAY_SORT(lags, admin_compare_partitions);
+    EACH(lag, lags) {
         const struct partition_offset *offset = ADMIN_FIND(committed, lag->key);
-        assert(offset != NULL || lag->member != NULL);
         lag->committed = offset != NULL ? offset->offset : -1;
         lag->leader_epoch = offset != NULL ? offset->leader_epoch : -1;
-        lag->log_end = offset_of(ends, lag->key);
     }
-    return true;
+    return lags;
+}
+
+/* A partition's failure becomes that of each group that reads it. */
+static int64_t log_offset(struct partition_offsets offsets, struct topic_partition key,
+                          struct failure *failure)
+{
+    const struct partition_offset *found = ADMIN_FIND(offsets, key);
+    if (found != NULL && failure->code == KAFKA_NONE) {
+        *failure = found->failure;
+    }
+    return found != NULL && found->offset >= 0 ? found->offset : -1;
+}
+
+static bool has_commits(const struct group_description *group)
+{
+    return group->failure.code == KAFKA_NONE && group->type != GROUP_TYPE_SHARE;
+}
+
+struct partition_lags *admin_group_lags(struct client *client, struct arena *arena,
+                                        const struct group_description *groups, int32_t count,
+                                        bool with_log_starts)
+{
+    struct partition_lags *all = ARRAY_NEW(arena, count, struct partition_lags);
+    struct strings ids = {0};
+    struct topic_partitions keys = {0};
+    EACH_OF(group, groups, count) {
+        if (has_commits(group)) {
+            strings_add(arena, &ids, group->id);
+        }
+    }
+    const struct group_commits *commits = admin_read_commits(client, arena, ids);
+    for (int32_t i = 0; i < count; i++) {
+        all[i] = has_commits(&groups[i]) ? rows_of(arena, &groups[i], commits++)
+                                         : (struct partition_lags){.failure = groups[i].failure};
+        EACH(lag, all[i]) {
+            *ARRAY_PUSH(arena, keys) = lag->key;
+        }
+    }
+    struct partition_offsets starts = {0};
+    struct partition_offsets ends = {0};
+    struct failure failure =
+        list_log_offsets(client, arena, keys, with_log_starts ? &starts : NULL, &ends)
+            ? (struct failure){0}
+            : client_copy_failure(client, arena);
+    EACH_OF(lags, all, count) {
+        EACH(lag, *lags) {
+            lags->failure = lags->failure.code != KAFKA_NONE ? lags->failure : failure;
+            lag->log_end = log_offset(ends, lag->key, &lags->failure);
+            lag->log_start = log_offset(starts, lag->key, &lags->failure);
+        }
+    }
+    return all;
 }
 
 static bool check_partitions(struct client *client, struct arena *arena,
@@ -164,22 +204,24 @@ static void complete_step(struct reset_step *step, enum reset_kind kind, int64_t
     }
 }
 
-bool admin_plan_reset(struct client *client, struct arena *arena,
-                      struct partition_offsets committed, enum reset_kind kind, int64_t value,
-                      struct reset_plan plan)
+bool admin_read_bounds(struct client *client, struct arena *arena, struct topic_partitions keys,
+                       struct reset_bounds *bounds)
 {
-    assert(kind != RESET_TO_TIME || value >= 0);
-    struct topic_partitions keys = ADMIN_KEYS(arena, plan);
-    struct partition_offsets starts;
-    struct partition_offsets ends;
-    struct partition_offsets timed = {0};
+    assert(bounds->kind != RESET_TO_TIME || bounds->value >= 0);
+    admin_sort_unique(&keys);
     /* The end comes before the time, so that a record that arrives in between is not skipped. */
-    if (!check_partitions(client, arena, keys) ||
-        !admin_require_offsets(client, arena, keys, ADMIN_EARLIEST, &starts) ||
-        !admin_require_offsets(client, arena, keys, ADMIN_LATEST, &ends) ||
-        (kind == RESET_TO_TIME && !admin_require_offsets(client, arena, keys, value, &timed))) {
-        return false;
-    }
+    return check_partitions(client, arena, keys) &&
+           admin_require_offsets(client, arena, keys, ADMIN_EARLIEST, &bounds->starts) &&
+           admin_require_offsets(client, arena, keys, ADMIN_LATEST, &bounds->ends) &&
+           (bounds->kind != RESET_TO_TIME ||
+            admin_require_offsets(client, arena, keys, bounds->value, &bounds->timed));
+}
+
+bool admin_complete_reset(struct client *client, struct arena *arena,
+                          const struct reset_bounds *bounds, struct partition_offsets committed,
+                          struct reset_plan plan)
+{
+    enum reset_kind kind = bounds->kind;
     EACH(step, plan) {
         step->committed = offset_of(committed, step->key);
         if (kind == RESET_SHIFT_BY && step->committed < 0) {
@@ -189,11 +231,21 @@ bool admin_plan_reset(struct client *client, struct arena *arena,
                                admin_partition_name(arena, step->key));
         }
         if (kind == RESET_TO_TIME) {
-            step->requested = offset_of(timed, step->key);
+            step->requested = offset_of(bounds->timed, step->key);
         }
-        complete_step(step, kind, value, offset_of(starts, step->key), offset_of(ends, step->key));
+        complete_step(step, kind, bounds->value, offset_of(bounds->starts, step->key),
+                      offset_of(bounds->ends, step->key));
     }
     return true;
+}
+
+bool admin_plan_reset(struct client *client, struct arena *arena,
+                      struct partition_offsets committed, enum reset_kind kind, int64_t value,
+                      struct reset_plan plan)
+{
+    struct reset_bounds bounds = {kind, value};
+    return admin_read_bounds(client, arena, ADMIN_KEYS(arena, plan), &bounds) &&
+           admin_complete_reset(client, arena, &bounds, committed, plan);
 }
 
 bool admin_execute_reset(struct client *client, struct arena *arena, const char *group,

@@ -2,6 +2,7 @@
 #ifndef OTTLA_CLIENT_ADMIN_GROUP_OFFSETS_H
 #define OTTLA_CLIENT_ADMIN_GROUP_OFFSETS_H
 
+#include "client/admin/group_batches.h"
 #include "client/admin/groups.h"
 #include "client/admin/offsets.h"
 
@@ -11,11 +12,13 @@ struct partition_lag {
     int32_t leader_epoch;              /* of the committed offset; -1: unknown */
     int64_t log_end;                   /* -1: the partition has no leader or does not exist */
     const struct group_member *member; /* null: not assigned */
+    int64_t log_start;                 /* -1: as above, or it was not asked for */
 };
 
 struct partition_lags {
     struct partition_lag *items;
     int32_t count;
+    struct failure failure;
 };
 
 enum reset_kind {
@@ -41,16 +44,38 @@ struct reset_plan {
     int32_t count;
 };
 
+/* The committed offsets of a group, as admin_read_commits has read them. */
+struct partition_offsets admin_offsets_of(struct arena *arena, const struct group_commits *commits);
+
 /* All committed offsets of the group. */
 MUST_USE bool admin_committed_offsets(struct client *client, struct arena *arena, const char *group,
                                       struct partition_offsets *offsets);
 
-/* A row for each partition that is assigned or has a committed offset. */
-MUST_USE bool admin_group_lag(struct client *client, struct arena *arena,
-                              const struct group_description *group, struct partition_lags *lags);
+/* For each group, a row for each partition that is assigned or has a committed offset. The failure
+ * of a description is also that of its rows. A share group has none. */
+struct partition_lags *admin_group_lags(struct client *client, struct arena *arena,
+                                        const struct group_description *groups, int32_t count,
+                                        bool with_log_starts);
 
-/* Completes a plan whose steps have sorted, distinct keys, for a group with these offsets. Changes
- * nothing on the brokers. Fails if a partition does not exist or has no leader. */
+/* The log offsets that the resets of several groups need. */
+struct reset_bounds {
+    enum reset_kind kind;
+    int64_t value;
+    struct partition_offsets starts;
+    struct partition_offsets ends;
+    struct partition_offsets timed;
+};
+
+/* Fills the offsets for these partitions. Fails if one does not exist or has no leader. */
+MUST_USE bool admin_read_bounds(struct client *client, struct arena *arena,
+                                struct topic_partitions keys, struct reset_bounds *bounds);
+
+/* Completes a plan whose steps have sorted, distinct keys, for a group with these offsets. */
+MUST_USE bool admin_complete_reset(struct client *client, struct arena *arena,
+                                   const struct reset_bounds *bounds,
+                                   struct partition_offsets committed, struct reset_plan plan);
+
+/* Both of the above, for one group. Changes nothing on the brokers. */
 MUST_USE bool admin_plan_reset(struct client *client, struct arena *arena,
                                struct partition_offsets committed, enum reset_kind kind,
                                int64_t value, struct reset_plan plan);

@@ -2,7 +2,6 @@
  * knows the group, and with DescribeGroups otherwise. */
 #include "client/admin/groups.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <string.h>
 
@@ -53,7 +52,8 @@ static bool list_on(void *context, struct node_infos brokers)
             if (!listing->only_consumers || is_consumer_protocol(group->protocol_type)) {
                 *ARRAY_PUSH(arena, listing->all) = (struct group_listing){
                     text_of(arena, group->group_id), capitalized(arena, group->group_type),
-                    text_of(arena, group->protocol_type), text_of(arena, group->group_state)};
+                    text_of(arena, group->protocol_type), text_of(arena, group->group_state),
+                    node->id};
             }
         }
     }
@@ -100,31 +100,16 @@ assignment_of(struct arena *arena, const struct consumer_group_describe_response
     return partitions;
 }
 
-bool admin_check_one_group(struct client *client, int32_t count)
+static void take_consumer(struct arena *arena,
+                          const struct consumer_group_describe_response_described_group *found,
+                          struct group_description *group)
 {
-    return count == 1 || client_check(client, FAILURE_PROTOCOL,
-                                      VIEW_LITERAL("The response has no result for the group."));
-}
-
-static bool describe_consumer(struct client *client, struct arena *arena,
-                              struct group_description *group)
-{
-    assert(group->members.count == 0);
-    struct view id = view_text(group->id);
-    const struct consumer_group_describe_request request = {&id, 1};
-    struct consumer_group_describe_response response;
-    if (!client_request(client, TO_COORDINATOR(group->id), API_CONSUMER_GROUP_DESCRIBE, &request,
-                        arena, &response) ||
-        !admin_check_one_group(client, response.groups_count) ||
-        !client_check(client, response.groups->error_code, response.groups->error_message)) {
-        return false;
-    }
     group->type = GROUP_TYPE_CONSUMER;
-    group->state = text_of(arena, response.groups->group_state);
-    group->assignor = text_of(arena, response.groups->assignor_name);
-    group->epoch = response.groups->group_epoch;
-    group->assignment_epoch = response.groups->assignment_epoch;
-    EACH_FIELD(member, response.groups->members) {
+    group->state = text_of(arena, found->group_state);
+    group->assignor = text_of(arena, found->assignor_name);
+    group->epoch = found->group_epoch;
+    group->assignment_epoch = found->assignment_epoch;
+    EACH_FIELD(member, found->members) {
         *ARRAY_PUSH(arena, group->members) = (struct group_member){
             text_of(arena, member->member_id),
             text_of(arena, member->instance_id),
@@ -136,7 +121,7 @@ static bool describe_consumer(struct client *client, struct arena *arena,
             member->member_type,
         };
     }
-    return true;
+    ARRAY_SORT(group->members, array_compare_names);
 }
 
 /* The group's leader wrote these bytes, and the broker does not check them. Every version starts
@@ -166,30 +151,22 @@ static struct topic_partitions decode_assignment(struct arena *arena, struct vie
     return partitions;
 }
 
-static bool describe_classic(struct client *client, struct arena *arena, bool only_consumers,
-                             struct group_description *group)
+static void take_classic(struct arena *arena,
+                         const struct describe_groups_response_described_group *found,
+                         bool only_consumers, struct group_description *group)
 {
-    assert(group->members.count == 0);
-    struct view id = view_text(group->id);
-    const struct describe_groups_request request = {&id, 1};
-    struct describe_groups_response response;
-    if (!client_request(client, TO_COORDINATOR(group->id), API_DESCRIBE_GROUPS, &request, arena,
-                        &response) ||
-        !admin_check_one_group(client, response.groups_count) ||
-        !client_check(client, response.groups->error_code, response.groups->error_message)) {
-        return false;
-    }
-    bool consumes = is_consumer_protocol(response.groups->protocol_type);
+    bool consumes = is_consumer_protocol(found->protocol_type);
     if (only_consumers && !consumes) {
-        return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
-                           "GroupId %s is not a consumer group (%.*s).", group->id,
-                           VIEW_PRINT(response.groups->protocol_type));
+        group->failure = (struct failure){
+            FAILURE_ARGUMENT, text_format(arena, "GroupId %s is not a consumer group (%.*s).",
+                                          group->id, VIEW_PRINT(found->protocol_type))};
+        return;
     }
     int32_t room = ASSIGNED_PARTITIONS_MAX;
     group->type = GROUP_TYPE_CLASSIC;
-    group->state = text_of(arena, response.groups->group_state);
-    group->assignor = text_of(arena, response.groups->protocol_data);
-    EACH_FIELD(member, response.groups->members) {
+    group->state = text_of(arena, found->group_state);
+    group->assignor = text_of(arena, found->protocol_data);
+    EACH_FIELD(member, found->members) {
         *ARRAY_PUSH(arena, group->members) = (struct group_member){
             text_of(arena, member->member_id),
             text_of(arena, member->group_instance_id),
@@ -200,61 +177,90 @@ static bool describe_classic(struct client *client, struct arena *arena, bool on
             .protocol = -1,
         };
     }
-    return true;
+    ARRAY_SORT(group->members, array_compare_names);
+}
+
+static struct group_description *describe_classic(struct client *client, struct arena *arena,
+                                                  struct strings ids, bool only_consumers)
+{
+    const struct describe_groups_request request = {text_views(arena, ids), ids.count};
+    const struct list_result *results =
+        admin_call_list(client, arena, TO_COORDINATOR(NULL),
+                        (struct channel_request){API_DESCRIBE_GROUPS, &request});
+    struct group_description *groups = ARRAY_NEW(arena, ids.count, struct group_description);
+    for (int32_t i = 0; i < ids.count; i++) {
+        groups[i] = admin_begin_description(ids.items[i], &results[i]);
+        if (results[i].item != NULL) {
+            take_classic(arena, results[i].item, only_consumers, &groups[i]);
+        }
+    }
+    return groups;
+}
+
+struct group_description *admin_describe_groups(struct client *client, struct arena *arena,
+                                                struct strings ids)
+{
+    const struct consumer_group_describe_request request = {text_views(arena, ids), ids.count};
+    const struct list_result *results =
+        admin_call_list(client, arena, TO_COORDINATOR(NULL),
+                        (struct channel_request){API_CONSUMER_GROUP_DESCRIBE, &request});
+    struct group_description *groups = ARRAY_NEW(arena, ids.count, struct group_description);
+    struct strings others = {0};
+    struct ints places = {0};
+    for (int32_t i = 0; i < ids.count; i++) {
+        int code = results[i].failure.code;
+        groups[i] = admin_begin_description(ids.items[i], &results[i]);
+        if (results[i].item != NULL) {
+            take_consumer(arena, results[i].item, &groups[i]);
+        } else if (code == KAFKA_UNSUPPORTED_VERSION || code == KAFKA_GROUP_ID_NOT_FOUND) {
+            strings_add(arena, &others, ids.items[i]);
+            ints_add(arena, &places, i);
+        }
+    }
+    const struct group_description *classic = describe_classic(client, arena, others, true);
+    for (int32_t i = 0; i < places.count; i++) {
+        /* For a group of another type, the first message is the one that fits the tool. */
+        if (classic[i].failure.code != groups[places.items[i]].failure.code) {
+            groups[places.items[i]] = classic[i];
+        }
+    }
+    return groups;
 }
 
 bool admin_describe_group(struct client *client, struct arena *arena, const char *id,
                           struct group_description *group)
 {
-    assert(id != NULL);
-    *group = (struct group_description){.id = id};
-    if (!describe_consumer(client, arena, group)) {
-        const struct last_failure first = *client_last_failure(client);
-        if (first.code != KAFKA_UNSUPPORTED_VERSION && first.code != KAFKA_GROUP_ID_NOT_FOUND) {
-            return false;
-        }
-        if (!describe_classic(client, arena, true, group)) {
-            /* For a group of another type, the first message is the one that fits the tool. */
-            if (client_failure(client).code == first.code) {
-                *client_last_failure(client) = first;
-            }
+    *group = *admin_describe_groups(client, arena, (struct strings){&id, 1});
+    return client_check_failure(client, group->failure);
+}
+
+struct group_description *admin_describe_classic_groups(struct client *client, struct arena *arena,
+                                                        struct strings ids)
+{
+    return describe_classic(client, arena, ids, false);
+}
+
+struct group_description admin_begin_description(const char *id, const struct list_result *result)
+{
+    return (struct group_description){id, .coordinator = result->coordinator,
+                                      .failure = result->failure};
+}
+
+bool admin_check_groups(struct client *client, const struct group_description *groups,
+                        int32_t count)
+{
+    EACH_OF(group, groups, count) {
+        if (!client_check_failure(client, group->failure)) {
             return false;
         }
     }
-    admin_finish_description(client, arena, group);
     return true;
 }
 
-bool admin_describe_classic_group(struct client *client, struct arena *arena, const char *id,
-                                  struct group_description *group)
+struct list_result *admin_delete_groups(struct client *client, struct arena *arena,
+                                        struct strings ids)
 {
-    assert(id != NULL);
-    *group = (struct group_description){.id = id};
-    if (!describe_classic(client, arena, false, group)) {
-        return false;
-    }
-    admin_finish_description(client, arena, group);
-    return true;
-}
-
-void admin_finish_description(struct client *client, struct arena *arena,
-                              struct group_description *group)
-{
-    ARRAY_SORT(group->members, array_compare_names);
-    const struct node_info *coordinator = client_coordinator(client, group->id, 0);
-    assert(coordinator != NULL); /* cached by the successful call */
-    group->coordinator = *coordinator;
-    group->coordinator.address.host = text_of(arena, view_text(coordinator->address.host));
-}
-
-bool admin_delete_group(struct client *client, struct arena *arena, const char *id)
-{
-    assert(id != NULL);
-    struct view name = view_text(id);
-    const struct delete_groups_request request = {&name, 1};
-    struct delete_groups_response response;
-    return client_request(client, TO_COORDINATOR(id), API_DELETE_GROUPS, &request, arena,
-                          &response) &&
-           admin_check_one_group(client, response.results_count) &&
-           client_check(client, response.results->error_code, response.results->error_message);
+    const struct delete_groups_request request = {text_views(arena, ids), ids.count};
+    return admin_call_list(client, arena, TO_COORDINATOR(NULL),
+                           (struct channel_request){API_DELETE_GROUPS, &request});
 }

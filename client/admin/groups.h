@@ -3,6 +3,7 @@
 #ifndef OTTLA_CLIENT_ADMIN_GROUPS_H
 #define OTTLA_CLIENT_ADMIN_GROUPS_H
 
+#include "client/admin/list_call.h"
 #include "client/admin/partitions.h"
 
 struct group_listing {
@@ -10,6 +11,7 @@ struct group_listing {
     const char *type;     /* "Classic", "Consumer", "Share", "Streams"; "" from an old broker */
     const char *protocol; /* "consumer", "connect"; "" for a group that only commits offsets */
     const char *state;    /* "Stable"; "" from an old broker */
+    int32_t coordinator;  /* the broker that has listed it */
 };
 
 struct group_listings {
@@ -42,35 +44,41 @@ struct group_description {
     struct {
         struct group_member *items;
         int32_t count;
-    } members;             /* sorted by id */
-    bool lacks_partitions; /* a classic member's assignment is too large to show whole */
+    } members;              /* sorted by id */
+    bool lacks_partitions;  /* a classic member's assignment is too large to show whole */
+    struct failure failure; /* if there is one, only the id is set */
 };
 
 /* The groups of all brokers; with `only_consumers` those of the protocol "consumer" or none. */
 MUST_USE bool admin_list_groups(struct client *client, struct arena *arena, bool only_consumers,
                                 struct group_listings *groups);
 
-/* Describes a consumer group. A missing group is KAFKA_GROUP_ID_NOT_FOUND, or the state "Dead" on
- * a broker older than Kafka 4. */
+/* Describes consumer groups, in their order. A missing group is KAFKA_GROUP_ID_NOT_FOUND, or the
+ * state "Dead" on a broker older than Kafka 4. */
+struct group_description *admin_describe_groups(struct client *client, struct arena *arena,
+                                                struct strings ids);
+
+/* The same for one group, whose failure becomes the client's. */
 MUST_USE bool admin_describe_group(struct client *client, struct arena *arena, const char *id,
                                    struct group_description *group);
 
-/* Describes a classic group of any protocol type. Only consumers have an assignment. */
-MUST_USE bool admin_describe_classic_group(struct client *client, struct arena *arena,
-                                           const char *id, struct group_description *group);
+/* Describes classic groups of any protocol type. Only consumers have an assignment. */
+struct group_description *admin_describe_classic_groups(struct client *client, struct arena *arena,
+                                                        struct strings ids);
 
-/* Sorts the members and adds the coordinator, after a successful request to it. */
-void admin_finish_description(struct client *client, struct arena *arena,
-                              struct group_description *group);
+/* True if none has a failure; otherwise the first one becomes the client's. */
+MUST_USE bool admin_check_groups(struct client *client, const struct group_description *groups,
+                                 int32_t count);
 
-/* Fails unless a response has exactly one result. */
-MUST_USE bool admin_check_one_group(struct client *client, int32_t count);
+/* The part of a description that every type has. */
+struct group_description admin_begin_description(const char *id, const struct list_result *result);
 
 /* Appends these partitions of a topic. */
 void admin_add_partitions(struct arena *arena, struct view topic, struct ints indexes,
                           struct topic_partitions *partitions);
 
-/* Deletes a group that has no members, with its offsets. */
-MUST_USE bool admin_delete_group(struct client *client, struct arena *arena, const char *id);
+/* Deletes groups that have no members, with their offsets. */
+struct list_result *admin_delete_groups(struct client *client, struct arena *arena,
+                                        struct strings ids);
 
 #endif

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "client/admin/cluster.h"
-#include "client/admin/configs.h"
 #include "client/admin/plans/balance.h"
 #include "client/admin/steering/topic_use.h"
 #include "io/acl_host.h"
@@ -28,8 +27,8 @@ static const struct {
 };
 
 /* A client that may not describe the registry's topic learns of it only by naming it. */
-static bool read_internal(struct client *client, struct arena *arena, struct strings names,
-                          struct internal_topics *internal)
+bool guards_read_named(struct client *client, struct arena *arena, struct strings names,
+                       struct internal_topics *internal)
 {
     const struct describe_topic_use_request request = {text_views(arena, names), names.count};
     struct describe_topic_use_response response;
@@ -44,7 +43,7 @@ static bool read_internal(struct client *client, struct arena *arena, struct str
 bool guards_read_internal(struct client *client, struct arena *arena,
                           struct internal_topics *internal)
 {
-    return read_internal(client, arena, (struct strings){0}, internal);
+    return guards_read_named(client, arena, (struct strings){0}, internal);
 }
 
 /* `_schemas` counts beside a configured name, because a registry process defaults to it. */
@@ -105,23 +104,59 @@ static bool check_unprotected(struct client *client, struct arena *arena, const 
                        "The topic is protected. Set " PROTECTION_KEY "=false first.");
 }
 
+/* One topic of a change. */
+struct guarded_topic {
+    const char *name;
+    enum guarded_change change;
+    enum consent consent;
+};
+
+/* Gives each topic that is kept from its change a failure. */
+static struct list_result *screen(struct client *client, struct arena *arena,
+                                  const struct guarded_topic *topics, int32_t count)
+{
+    struct list_result *results = ARRAY_NEW(arena, count, struct list_result);
+    struct strings names = {0};
+    struct internal_topics internal = {0};
+    EACH_OF(topic, topics, count) {
+        if (topic->consent < rules[topic->change].needed) {
+            strings_add(arena, &names, topic->name);
+        }
+    }
+    bool is_read = names.count == 0 || guards_read_named(client, arena, names, &internal);
+    EACH_OF(topic, topics, count) {
+        enum consent needed = rules[topic->change].needed;
+        struct failure *failure = &results[topic - topics].failure;
+        if (topic->consent < needed && !is_read) {
+            *failure = client_copy_failure(client, arena);
+        } else if (topic->consent < needed && guards_is_internal(internal, topic->name)) {
+            *failure = (struct failure){
+                KAFKA_INVALID_TOPIC_EXCEPTION,
+                text_format(arena, "%s is an internal topic. To have it %s, use `ottla topic`%s.",
+                            topic->name, rules[topic->change].participle,
+                            needed == CONSENT_CONFIRMED ? " with --yes" : "")};
+        }
+    }
+    return results;
+}
+
+/* `passed` has the results of the topics that the screen has let through. */
+static struct list_result *merge(struct list_result *screened, int32_t count,
+                                 const struct list_result *passed)
+{
+    EACH_OF(result, screened, count) {
+        *result = result->failure.code == KAFKA_NONE ? *passed++ : *result;
+    }
+    return screened;
+}
+
 /* The controller protects a topic from deletion. Its DeleteRecords must work for Kafka Streams. */
 bool guards_check(struct client *client, struct arena *arena, const char *topic,
                   enum guarded_change change, enum consent consent)
 {
-    struct internal_topics internal;
-    if (consent < rules[change].needed) {
-        if (!read_internal(client, arena, (struct strings){&topic, 1}, &internal)) {
-            return false;
-        }
-        if (guards_is_internal(internal, topic)) {
-            return failure_set(client_last_failure(client), KAFKA_INVALID_TOPIC_EXCEPTION,
-                               "%s is an internal topic. To have it %s, use `ottla topic`%s.",
-                               topic, rules[change].participle,
-                               rules[change].needed == CONSENT_CONFIRMED ? " with --yes" : "");
-        }
-    }
-    return change != GUARDED_TRUNCATION || check_unprotected(client, arena, topic);
+    const struct guarded_topic guarded = {topic, change, consent};
+    return admin_check_list(client, screen(client, arena, &guarded, 1), 1) &&
+           (change != GUARDED_TRUNCATION || check_unprotected(client, arena, topic));
 }
 
 bool guarded_create(struct client *client, struct arena *arena, const struct new_topic *topic,
@@ -131,11 +166,30 @@ bool guarded_create(struct client *client, struct arena *arena, const struct new
            admin_create_topic(client, arena, topic);
 }
 
+struct list_result *guarded_alter_all(struct client *client, struct arena *arena,
+                                      struct config_changes changes, enum consent consent)
+{
+    struct guarded_topic *guarded = ARRAY_NEW(arena, changes.count, struct guarded_topic);
+    struct config_changes passed = {.validates_only = changes.validates_only};
+    EACH(change, changes) {
+        guarded[change - changes.items] = (struct guarded_topic){
+            change->name, guards_config_change(change->name, change->set, change->deleted),
+            consent};
+    }
+    struct list_result *results = screen(client, arena, guarded, changes.count);
+    for (int32_t i = 0; i < changes.count; i++) {
+        if (results[i].failure.code == KAFKA_NONE) {
+            *ARRAY_PUSH(arena, passed) = changes.items[i];
+        }
+    }
+    return merge(results, changes.count, admin_alter_configs(client, arena, ADMIN_TOPIC, passed));
+}
+
 bool guarded_alter(struct client *client, struct arena *arena, const char *topic, struct props set,
                    struct strings deleted, enum consent consent)
 {
-    return guards_check(client, arena, topic, guards_config_change(topic, set, deleted), consent) &&
-           admin_alter_config(client, arena, ADMIN_TOPIC, topic, set, deleted);
+    const struct config_changes changes = {&(struct config_change){topic, set, deleted}, 1};
+    return admin_check_list(client, guarded_alter_all(client, arena, changes, consent), 1);
 }
 
 bool guarded_truncate(struct client *client, struct arena *arena, const char *topic,
@@ -145,11 +199,32 @@ bool guarded_truncate(struct client *client, struct arena *arena, const char *to
            admin_delete_records(client, arena, offsets) && admin_check_offsets(client, offsets);
 }
 
+struct list_result *guarded_delete_all(struct client *client, struct arena *arena,
+                                       struct strings topics, enum consent consent,
+                                       struct strings confirmed)
+{
+    struct guarded_topic *guarded = ARRAY_NEW(arena, topics.count, struct guarded_topic);
+    struct strings passed = {0};
+    EACH(name, topics) {
+        guarded[name - topics.items] =
+            (struct guarded_topic){*name, GUARDED_DELETION,
+                                   strings_contain(confirmed, *name) ? CONSENT_CONFIRMED : consent};
+    }
+    struct list_result *results = screen(client, arena, guarded, topics.count);
+    for (int32_t i = 0; i < topics.count; i++) {
+        if (results[i].failure.code == KAFKA_NONE) {
+            strings_add(arena, &passed, topics.items[i]);
+        }
+    }
+    return merge(results, topics.count, admin_delete_topics(client, arena, passed));
+}
+
 bool guarded_delete(struct client *client, struct arena *arena, const char *topic,
                     enum consent consent)
 {
-    return guards_check(client, arena, topic, GUARDED_DELETION, consent) &&
-           admin_delete_topics(client, arena, (struct strings){&topic, 1});
+    const struct strings one = {&topic, 1};
+    return admin_check_list(
+        client, guarded_delete_all(client, arena, one, consent, (struct strings){0}), 1);
 }
 
 const char *guards_name_fault(struct arena *arena, const char *name)

@@ -5,6 +5,7 @@
 #define OTTLA_CLIENT_ADMIN_GUARDS_H
 
 #include "client/admin/acls.h"
+#include "client/admin/configs.h"
 #include "client/admin/offsets.h"
 #include "client/admin/topics.h"
 
@@ -16,6 +17,10 @@ struct internal_topics {
 /* Apache Kafka leaves it unknown. */
 MUST_USE bool guards_read_internal(struct client *client, struct arena *arena,
                                    struct internal_topics *internal);
+
+/* The same for a client that may describe only these topics. */
+MUST_USE bool guards_read_named(struct client *client, struct arena *arena, struct strings names,
+                                struct internal_topics *internal);
 
 /* Whether a coordinator, the consumption archive or a Schema Registry keeps its state there. */
 bool guards_is_internal(struct internal_topics internal, const char *topic);
@@ -46,9 +51,13 @@ enum guarded_change guards_config_change(const char *topic, struct props set,
 MUST_USE bool guards_check(struct client *client, struct arena *arena, const char *topic,
                            enum guarded_change change, enum consent consent);
 
-/* As admin_create_topic. */
+/* As admin_create_topic. A front end that takes a topic's name for consent needs no guard. */
 MUST_USE bool guarded_create(struct client *client, struct arena *arena,
                              const struct new_topic *topic, enum consent consent);
+
+/* As admin_alter_configs. */
+struct list_result *guarded_alter_all(struct client *client, struct arena *arena,
+                                      struct config_changes changes, enum consent consent);
 
 /* As admin_alter_config. */
 MUST_USE bool guarded_alter(struct client *client, struct arena *arena, const char *topic,
@@ -58,7 +67,12 @@ MUST_USE bool guarded_alter(struct client *client, struct arena *arena, const ch
 MUST_USE bool guarded_truncate(struct client *client, struct arena *arena, const char *topic,
                                struct partition_offsets offsets, enum consent consent);
 
-/* As admin_delete_topics. */
+/* As admin_delete_topics. The topics of `confirmed` have CONSENT_CONFIRMED. */
+struct list_result *guarded_delete_all(struct client *client, struct arena *arena,
+                                       struct strings topics, enum consent consent,
+                                       struct strings confirmed);
+
+/* The same for one topic, whose failure becomes the client's. */
 MUST_USE bool guarded_delete(struct client *client, struct arena *arena, const char *topic,
                              enum consent consent);
 

@@ -62,21 +62,35 @@ const char *admin_find_log_dir(struct log_dir_infos dirs, struct topic_partition
     return NULL;
 }
 
-bool admin_move_log(struct client *client, struct arena *arena, int32_t broker,
-                    struct topic_partition key, const char *path)
+bool admin_move_logs(struct client *client, struct arena *arena, int32_t broker,
+                     struct log_targets targets)
 {
-    assert(key.topic != NULL && path != NULL);
-    struct alter_replica_log_dirs_request_alter_replica_log_dir_topic topic = {view_text(key.topic),
-                                                                               &key.partition, 1};
-    struct alter_replica_log_dirs_request_alter_replica_log_dir dir = {view_text(path), &topic, 1};
-    const struct alter_replica_log_dirs_request request = {&dir, 1};
+    struct alter_replica_log_dirs_request request = {0};
     struct alter_replica_log_dirs_response response;
+    EACH(target, targets) {
+        assert(target->key.topic != NULL && target->path != NULL);
+        if (target->code != KAFKA_NONE) {
+            struct alter_replica_log_dirs_request_alter_replica_log_dir *dir =
+                REQUEST_TOPIC(arena, request.dirs, path, target->path);
+            struct alter_replica_log_dirs_request_alter_replica_log_dir_topic *topic =
+                REQUEST_TOPIC(arena, dir->topics, name, target->key.topic);
+            *ADMIN_PUSH(arena, topic->partitions) = target->key.partition;
+            target->code = FAILURE_PROTOCOL;
+        }
+    }
     if (!client_request(client, TO_NODE(broker), API_ALTER_REPLICA_LOG_DIRS, &request, arena,
                         &response)) {
         return false;
     }
-    bool has_result = response.results_count == 1 && response.results->partitions_count == 1;
-    return client_check(client,
-                        has_result ? response.results->partitions->error_code : FAILURE_PROTOCOL,
-                        VIEW_NULL);
+    EACH_FIELD(topic, response.results) {
+        const char *name = text_of(arena, topic->topic_name);
+        EACH_FIELD(result, topic->partitions) {
+            struct log_target *target =
+                ADMIN_FIND(targets, ((struct topic_partition){name, result->partition_index}));
+            if (target != NULL) {
+                target->code = result->error_code;
+            }
+        }
+    }
+    return true;
 }

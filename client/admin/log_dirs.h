@@ -41,8 +41,19 @@ MUST_USE bool admin_describe_logs(struct client *client, struct arena *arena, in
 const char *admin_find_log_dir(struct log_dir_infos dirs, struct topic_partition key,
                                bool is_future);
 
-/* Starts to move a replica. KAFKA_REPLICA_NOT_AVAILABLE: the broker has no such replica yet. */
-MUST_USE bool admin_move_log(struct client *client, struct arena *arena, int32_t broker,
-                             struct topic_partition key, const char *path);
+struct log_target {
+    struct topic_partition key;
+    const char *path;
+    int code; /* the result. KAFKA_REPLICA_NOT_AVAILABLE: the broker has no such replica yet */
+};
+
+struct log_targets {
+    struct log_target *items;
+    int32_t count;
+};
+
+/* Starts to move those of a broker's sorted replicas whose code is not KAFKA_NONE. */
+MUST_USE bool admin_move_logs(struct client *client, struct arena *arena, int32_t broker,
+                              struct log_targets targets);
 
 #endif

@@ -2,45 +2,8 @@
 #include "client/admin/many_calls.h"
 
 #include "io/clock.h"
-#include "messages/find_coordinator.h"
 
-enum { LANE = 1000, FIRST_BATCHED_VERSION = 4, KEY_TYPE_TRANSACTION = 1 };
-
-struct found_key {
-    const char *key;
-    int32_t node;
-};
-
-int32_t *admin_find_coordinators(struct client *client, struct arena *arena, enum target_kind kind,
-                                 struct strings keys)
-{
-    struct find_coordinator_request request = find_coordinator_request_default;
-    struct find_coordinator_response response = {0};
-    struct {
-        struct found_key *items;
-        int32_t count;
-    } found = {0};
-    request.key_type = kind == TARGET_TRANSACTION ? KEY_TYPE_TRANSACTION : 0;
-    request.coordinator_keys = text_views(arena, keys);
-    request.coordinator_keys_count = keys.count;
-    uint64_t deadline = client_retry_start(client).deadline;
-    struct channel *channel = keys.count > 0 ? client_connect(client, TO_ANY, 0, deadline) : NULL;
-    const struct channel_request call = {API_FIND_COORDINATOR, &request, FIRST_BATCHED_VERSION};
-    if (channel != NULL && channel_send(channel, &call) &&
-        channel_receive(channel, deadline, arena, &response)) {
-        EACH_FIELD(one, response.coordinators) {
-            *ARRAY_PUSH(arena, found) = (struct found_key){
-                text_of(arena, one->key), one->error_code == KAFKA_NONE ? one->node_id : -1};
-        }
-    }
-    ARRAY_SORT(found, array_compare_names);
-    int32_t *nodes = ARRAY_NEW(arena, keys.count, int32_t);
-    for (int32_t i = 0; i < keys.count; i++) {
-        const struct found_key *one = ARRAY_FIND(found, keys.items[i]);
-        nodes[i] = one != NULL ? one->node : -1;
-    }
-    return nodes;
-}
+enum { LANE = 1000 };
 
 struct pipe {
     struct channel *channel; /* null after a failure */

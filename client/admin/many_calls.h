@@ -1,5 +1,5 @@
-/* Requests for many groups or transactional ids, without a round trip for each. Every request gets
- * one attempt, so the caller repeats the failed ones with client_call. */
+/* Requests that take no list, without a round trip for each. Every request gets one attempt, so the
+ * caller repeats the failed ones with client_call. */
 #ifndef OTTLA_CLIENT_ADMIN_MANY_CALLS_H
 #define OTTLA_CLIENT_ADMIN_MANY_CALLS_H
 
@@ -16,11 +16,6 @@ struct piped_calls {
     struct piped_call *items;
     int32_t count;
 };
-
-/* For each key the id of its coordinator, or -1. `kind` is TARGET_COORDINATOR or
- * TARGET_TRANSACTION. Before Kafka 3.0 all are -1. */
-int32_t *admin_find_coordinators(struct client *client, struct arena *arena, enum target_kind kind,
-                                 struct strings keys);
 
 /* Pipelines the requests, to all nodes at once. A node's first failure ends its requests. */
 void admin_call_many(struct client *client, struct arena *arena, struct piped_calls calls);

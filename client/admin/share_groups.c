@@ -8,26 +8,16 @@
 #include "messages/describe_share_group_offsets.h"
 #include "messages/share_group_describe.h"
 
-bool admin_describe_share_group(struct client *client, struct arena *arena, const char *id,
-                                struct group_description *group)
+static void take_group(struct arena *arena,
+                       const struct share_group_describe_response_described_group *described,
+                       struct group_description *group)
 {
-    assert(id != NULL);
-    struct view name = view_text(id);
-    const struct share_group_describe_request request = {&name, 1};
-    struct share_group_describe_response response;
-    if (!client_request(client, TO_COORDINATOR(id), API_SHARE_GROUP_DESCRIBE, &request, arena,
-                        &response) ||
-        !admin_check_one_group(client, response.groups_count) ||
-        !client_check(client, response.groups->error_code, response.groups->error_message)) {
-        return false;
-    }
-    *group = (struct group_description){.id = id,
-                                        .type = GROUP_TYPE_SHARE,
-                                        .state = text_of(arena, response.groups->group_state),
-                                        .assignor = text_of(arena, response.groups->assignor_name),
-                                        .epoch = response.groups->group_epoch,
-                                        .assignment_epoch = response.groups->assignment_epoch};
-    EACH_FIELD(found, response.groups->members) {
+    group->type = GROUP_TYPE_SHARE;
+    group->state = text_of(arena, described->group_state);
+    group->assignor = text_of(arena, described->assignor_name);
+    group->epoch = described->group_epoch;
+    group->assignment_epoch = described->assignment_epoch;
+    EACH_FIELD(found, described->members) {
         struct group_member *member = ARRAY_PUSH(arena, group->members);
         *member = (struct group_member){.id = text_of(arena, found->member_id),
                                         .instance_id = "",
@@ -41,26 +31,33 @@ bool admin_describe_share_group(struct client *client, struct arena *arena, cons
         }
         admin_sort_unique(&member->assignment);
     }
-    admin_finish_description(client, arena, group);
-    return true;
+    ARRAY_SORT(group->members, array_compare_names);
 }
 
-bool admin_share_offsets(struct client *client, struct arena *arena, const char *group,
-                         struct share_offsets *offsets)
+struct group_description *admin_describe_share_groups(struct client *client, struct arena *arena,
+                                                      struct strings ids)
 {
-    assert(group != NULL);
-    struct describe_share_group_offsets_request_describe_share_group_offsets_request_group all = {
-        view_text(group), NULL, -1};
-    const struct describe_share_group_offsets_request request = {&all, 1};
-    struct describe_share_group_offsets_response response;
-    if (!client_request(client, TO_COORDINATOR(group), API_DESCRIBE_SHARE_GROUP_OFFSETS, &request,
-                        arena, &response) ||
-        !admin_check_one_group(client, response.groups_count) ||
-        !client_check(client, response.groups->error_code, response.groups->error_message)) {
-        return false;
+    const struct share_group_describe_request request = {text_views(arena, ids), ids.count};
+    const struct list_result *results =
+        admin_call_list(client, arena, TO_COORDINATOR(NULL),
+                        (struct channel_request){API_SHARE_GROUP_DESCRIBE, &request});
+    struct group_description *groups = ARRAY_NEW(arena, ids.count, struct group_description);
+    for (int32_t i = 0; i < ids.count; i++) {
+        groups[i] = admin_begin_description(ids.items[i], &results[i]);
+        if (results[i].item != NULL) {
+            take_group(arena, results[i].item, &groups[i]);
+        }
     }
-    *offsets = (struct share_offsets){0};
-    EACH_FIELD(topic, response.groups->topics) {
+    return groups;
+}
+
+static void take_offsets(
+    struct arena *arena,
+    const struct describe_share_group_offsets_response_describe_share_group_offsets_response_group
+        *group,
+    struct share_offsets *offsets)
+{
+    EACH_FIELD(topic, group->topics) {
         const char *name = text_of(arena, topic->topic_name);
         EACH_FIELD(found, topic->partitions) {
             struct share_offset *offset = ARRAY_PUSH(arena, *offsets);
@@ -75,7 +72,36 @@ bool admin_share_offsets(struct client *client, struct arena *arena, const char 
         }
     }
     ARRAY_SORT(*offsets, admin_compare_partitions);
-    return true;
+}
+
+struct share_offsets *admin_list_share_offsets(struct client *client, struct arena *arena,
+                                               struct strings groups)
+{
+    struct describe_share_group_offsets_request request = {0};
+    EACH(group, groups) {
+        *ADMIN_PUSH(arena, request.groups) =
+            (struct
+             describe_share_group_offsets_request_describe_share_group_offsets_request_group){
+                view_text(*group), NULL, -1};
+    }
+    const struct list_result *results =
+        admin_call_list(client, arena, TO_COORDINATOR(NULL),
+                        (struct channel_request){API_DESCRIBE_SHARE_GROUP_OFFSETS, &request});
+    struct share_offsets *offsets = ARRAY_NEW(arena, groups.count, struct share_offsets);
+    for (int32_t i = 0; i < groups.count; i++) {
+        offsets[i].failure = results[i].failure;
+        if (results[i].item != NULL) {
+            take_offsets(arena, results[i].item, &offsets[i]);
+        }
+    }
+    return offsets;
+}
+
+bool admin_share_offsets(struct client *client, struct arena *arena, const char *group,
+                         struct share_offsets *offsets)
+{
+    *offsets = *admin_list_share_offsets(client, arena, (struct strings){&group, 1});
+    return client_check_failure(client, offsets->failure);
 }
 
 bool admin_share_start_offsets(struct client *client, struct arena *arena, const char *group,

@@ -17,13 +17,18 @@ struct share_offset {
 struct share_offsets {
     struct share_offset *items;
     int32_t count;
+    struct failure failure;
 };
 
 /* ShareGroupDescribe. A missing group, or one of another type, is KAFKA_GROUP_ID_NOT_FOUND. */
-MUST_USE bool admin_describe_share_group(struct client *client, struct arena *arena, const char *id,
-                                         struct group_description *group);
+struct group_description *admin_describe_share_groups(struct client *client, struct arena *arena,
+                                                      struct strings ids);
 
-/* The state of each partition of the group. A partition with an error has no figures. */
+/* The state of each partition of each group. A partition with an error has no figures. */
+struct share_offsets *admin_list_share_offsets(struct client *client, struct arena *arena,
+                                               struct strings groups);
+
+/* The same for one group, whose failure becomes the client's. */
 MUST_USE bool admin_share_offsets(struct client *client, struct arena *arena, const char *group,
                                   struct share_offsets *offsets);
 

@@ -84,37 +84,40 @@ static void collect_members(struct arena *arena, struct streams_description *str
     }
 }
 
-bool admin_describe_streams_group(struct client *client, struct arena *arena, const char *id,
-                                  bool with_nodes, struct streams_description *streams)
+static void take_group(struct arena *arena,
+                       struct streams_group_describe_response_described_group *found,
+                       struct streams_description *streams)
 {
-    assert(id != NULL);
-    struct view name = view_text(id);
-    const struct streams_group_describe_request request = {&name, 1, false, with_nodes};
-    struct streams_group_describe_response response;
-    const struct call call = {TO_COORDINATOR(id),
-                              {API_STREAMS_GROUP_DESCRIBE, &request, .min_version = with_nodes},
-                              &response,
-                              arena};
-    if (!client_call(client, &call) || !admin_check_one_group(client, response.groups_count) ||
-        !client_check(client, response.groups->error_code, response.groups->error_message)) {
-        return false;
-    }
-    struct streams_group_describe_response_described_group *found = response.groups;
     array_sort(found->members, found->members_count, sizeof *found->members, compare_members);
-    *streams =
-        (struct streams_description){.group = {.id = id,
-                                               .type = GROUP_TYPE_STREAMS,
-                                               .state = text_of(arena, found->group_state),
-                                               .assignor = text_of(arena, found->assignor_name),
-                                               .epoch = found->group_epoch,
-                                               .assignment_epoch = found->assignment_epoch},
-                                     .response = found};
+    streams->group.type = GROUP_TYPE_STREAMS;
+    streams->group.state = text_of(arena, found->group_state);
+    streams->group.assignor = text_of(arena, found->assignor_name);
+    streams->group.epoch = found->group_epoch;
+    streams->group.assignment_epoch = found->assignment_epoch;
+    streams->response = found;
     if (found->topology != NULL) {
         collect_topics(arena, streams);
     }
     collect_members(arena, streams);
-    admin_finish_description(client, arena, &streams->group);
-    return true;
+}
+
+struct streams_description *admin_describe_streams_groups(struct client *client,
+                                                          struct arena *arena, struct strings ids,
+                                                          bool with_nodes)
+{
+    const struct streams_group_describe_request request = {text_views(arena, ids), ids.count, false,
+                                                           with_nodes};
+    const struct list_result *results = admin_call_list(
+        client, arena, TO_COORDINATOR(NULL),
+        (struct channel_request){API_STREAMS_GROUP_DESCRIBE, &request, .min_version = with_nodes});
+    struct streams_description *all = ARRAY_NEW(arena, ids.count, struct streams_description);
+    for (int32_t i = 0; i < ids.count; i++) {
+        all[i].group = admin_begin_description(ids.items[i], &results[i]);
+        if (results[i].item != NULL) {
+            take_group(arena, results[i].item, &all[i]);
+        }
+    }
+    return all;
 }
 
 bool admin_is_streams_internal(struct arena *arena, const char *application, const char *topic)

@@ -16,9 +16,9 @@ struct streams_description {
 
 /* StreamsGroupDescribe; `with_nodes` also asks for the topology description. A missing group, or
  * one of another type, is KAFKA_GROUP_ID_NOT_FOUND. */
-MUST_USE bool admin_describe_streams_group(struct client *client, struct arena *arena,
-                                           const char *id, bool with_nodes,
-                                           struct streams_description *streams);
+struct streams_description *admin_describe_streams_groups(struct client *client,
+                                                          struct arena *arena, struct strings ids,
+                                                          bool with_nodes);
 
 /* Whether the topic has a name that Kafka Streams gives to this application's internal topics. */
 bool admin_is_streams_internal(struct arena *arena, const char *application, const char *topic);

@@ -26,7 +26,7 @@ static bool alter_brokers(struct client *client, struct arena *arena, struct int
 }
 
 /* The moves are those of one topic. */
-static bool throttle_topic(struct client *client, struct arena *arena, struct reassignments moves)
+static struct config_change throttle_topic(struct arena *arena, struct reassignments moves)
 {
     assert(moves.count > 0);
     struct strings sources = {0};
@@ -39,10 +39,16 @@ static bool throttle_topic(struct client *client, struct arena *arena, struct re
     }
     strings_sort_unique(&sources);
     strings_sort_unique(&destinations);
-    struct prop lists[] = {{LEADER_REPLICAS, strings_join(arena, sources, ",")},
-                           {FOLLOWER_REPLICAS, strings_join(arena, destinations, ",")}};
-    return admin_alter_config(client, arena, ADMIN_TOPIC, moves.items->key.topic,
-                              (struct props){lists, 2}, (struct strings){0});
+    struct config_change change = {moves.items->key.topic};
+    props_set(arena, &change.set, LEADER_REPLICAS, strings_join(arena, sources, ","));
+    props_set(arena, &change.set, FOLLOWER_REPLICAS, strings_join(arena, destinations, ","));
+    return change;
+}
+
+static bool alter_topics(struct client *client, struct arena *arena, struct config_changes changes)
+{
+    return admin_check_list(client, admin_alter_configs(client, arena, ADMIN_TOPIC, changes),
+                            changes.count);
 }
 
 bool admin_throttle_moves(struct client *client, struct arena *arena, struct reassignments moves,
@@ -50,6 +56,7 @@ bool admin_throttle_moves(struct client *client, struct arena *arena, struct rea
 {
     assert(bytes_per_second >= 0);
     struct ints brokers = {0};
+    struct config_changes topics = {0};
     int32_t first = 0;
     for (int32_t i = 0; i < moves.count; i++) {
         EACH(replica, moves.items[i].replicas) {
@@ -57,17 +64,16 @@ bool admin_throttle_moves(struct client *client, struct arena *arena, struct rea
         }
         if (i + 1 == moves.count ||
             strcmp(moves.items[i].key.topic, moves.items[i + 1].key.topic) != 0) {
-            if (!throttle_topic(client, arena,
-                                (struct reassignments){&moves.items[first], i + 1 - first})) {
-                return false;
-            }
+            *ARRAY_PUSH(arena, topics) =
+                throttle_topic(arena, (struct reassignments){&moves.items[first], i + 1 - first});
             first = i + 1;
         }
     }
     ints_sort_unique(&brokers);
     const char *rate = text_number(arena, bytes_per_second);
     struct prop rates[] = {{LEADER_RATE, rate}, {FOLLOWER_RATE, rate}};
-    return alter_brokers(client, arena, brokers, (struct props){rates, 2}, (struct strings){0});
+    return alter_topics(client, arena, topics) &&
+           alter_brokers(client, arena, brokers, (struct props){rates, 2}, (struct strings){0});
 }
 
 bool admin_throttle_log_dirs(struct client *client, struct arena *arena, struct ints brokers,
@@ -87,11 +93,9 @@ bool admin_clear_broker_throttles(struct client *client, struct arena *arena, st
 bool admin_clear_topic_throttles(struct client *client, struct arena *arena, struct strings topics)
 {
     const char *keys[] = {LEADER_REPLICAS, FOLLOWER_REPLICAS};
+    struct config_changes changes = {0};
     EACH(topic, topics) {
-        if (!admin_alter_config(client, arena, ADMIN_TOPIC, *topic, (struct props){0},
-                                (struct strings){keys, 2})) {
-            return false;
-        }
+        *ARRAY_PUSH(arena, changes) = (struct config_change){*topic, .deleted = {keys, 2}};
     }
-    return true;
+    return alter_topics(client, arena, changes);
 }

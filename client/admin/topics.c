@@ -155,7 +155,8 @@ int32_t admin_replication_factor(const struct topic_info *topic)
     return min;
 }
 
-bool admin_create_topic(struct client *client, struct arena *arena, const struct new_topic *topic)
+static struct create_topics_request_creatable_topic creation_of(struct arena *arena,
+                                                                const struct new_topic *topic)
 {
     assert(topic->assignment.count == 0 ||
            (topic->partitions == -1 && topic->replication_factor == -1));
@@ -172,69 +173,88 @@ bool admin_create_topic(struct client *client, struct arena *arena, const struct
         *ADMIN_PUSH(arena, entry.configs) = (struct create_topics_request_creatable_topic_config){
             view_text(config->key), view_text(config->value)};
     }
-    struct create_topics_request request = {&entry, 1, client_settings(client)->request_timeout_ms,
-                                            topic->validates_only};
-    struct create_topics_response response;
-    bool is_done =
-        client_request(client, TO_CONTROLLER, API_CREATE_TOPICS, &request, arena, &response) &&
-        client_check_results(client, response.topics_count, 1) &&
-        client_check(client, response.topics[0].error_code, response.topics[0].error_message);
-    if (is_done && !topic->validates_only) {
-        await_propagation(client, arena, topic->name, 1);
+    return entry;
+}
+
+/* A broker applies the changes in their order, so the last one is the one to wait for. -1: none. */
+static int32_t last_success(const struct list_result *results, int32_t count)
+{
+    while (count > 0 && results[count - 1].failure.code != KAFKA_NONE) {
+        count--;
     }
-    return is_done;
+    return count - 1;
+}
+
+struct list_result *admin_create_topics(struct client *client, struct arena *arena,
+                                        const struct new_topic *topics, int32_t count)
+{
+    struct create_topics_request request = {.timeout_ms =
+                                                client_settings(client)->request_timeout_ms,
+                                            .validate_only = count > 0 && topics->validates_only};
+    EACH_OF(topic, topics, count) {
+        *ADMIN_PUSH(arena, request.topics) = creation_of(arena, topic);
+    }
+    struct list_result *results = admin_call_list(
+        client, arena, TO_CONTROLLER, (struct channel_request){API_CREATE_TOPICS, &request});
+    int32_t last = last_success(results, count);
+    if (last >= 0 && !request.validate_only) {
+        await_propagation(client, arena, topics[last].name, 1);
+    }
+    return results;
+}
+
+bool admin_create_topic(struct client *client, struct arena *arena, const struct new_topic *topic)
+{
+    return admin_check_list(client, admin_create_topics(client, arena, topic, 1), 1);
+}
+
+struct list_result *admin_grow_topics(struct client *client, struct arena *arena,
+                                      const struct topic_growth *topics, int32_t count)
+{
+    struct create_partitions_request request = {.timeout_ms =
+                                                    client_settings(client)->request_timeout_ms};
+    EACH_OF(topic, topics, count) {
+        struct create_partitions_request_create_partitions_topic entry = {
+            view_text(topic->name), topic->total,
+            .assignments_count = topic->added != NULL ? 0 : -1};
+        for (int32_t i = 0; topic->added != NULL && i < topic->added->count; i++) {
+            struct ints replicas = topic->added->items[i];
+            *ADMIN_PUSH(arena, entry.assignments) =
+                (struct create_partitions_request_create_partitions_assignment){replicas.items,
+                                                                                replicas.count};
+        }
+        *ADMIN_PUSH(arena, request.topics) = entry;
+    }
+    struct list_result *results = admin_call_list(
+        client, arena, TO_CONTROLLER, (struct channel_request){API_CREATE_PARTITIONS, &request});
+    int32_t last = last_success(results, count);
+    if (last >= 0 && topics[last].total > 0) {
+        await_propagation(client, arena, topics[last].name, topics[last].total);
+    }
+    return results;
 }
 
 bool admin_create_partitions(struct client *client, struct arena *arena, const char *topic,
-                             int32_t total, const struct replica_lists *added)
+                             int32_t total)
 {
-    assert(topic != NULL);
-    struct create_partitions_request_create_partitions_topic entry = {
-        view_text(topic), total, .assignments_count = added != NULL ? 0 : -1};
-    for (int32_t i = 0; added != NULL && i < added->count; i++) {
-        *ADMIN_PUSH(arena, entry.assignments) =
-            (struct create_partitions_request_create_partitions_assignment){added->items[i].items,
-                                                                            added->items[i].count};
-    }
-    struct create_partitions_request request = {&entry, 1,
-                                                client_settings(client)->request_timeout_ms};
-    struct create_partitions_response response;
-    bool is_done =
-        client_request(client, TO_CONTROLLER, API_CREATE_PARTITIONS, &request, arena, &response) &&
-        client_check_results(client, response.results_count, 1) &&
-        client_check(client, response.results[0].error_code, response.results[0].error_message);
-    if (is_done && total > 0) {
-        await_propagation(client, arena, topic, total);
-    }
-    return is_done;
+    const struct topic_growth growth = {topic, total};
+    return admin_check_list(client, admin_grow_topics(client, arena, &growth, 1), 1);
 }
 
-bool admin_delete_topics(struct client *client, struct arena *arena, struct strings names)
+struct list_result *admin_delete_topics(struct client *client, struct arena *arena,
+                                        struct strings names)
 {
-    if (names.count == 0) {
-        return true;
+    const struct delete_topics_request request = {.topic_names = text_views(arena, names),
+                                                  .topic_names_count = names.count,
+                                                  .timeout_ms =
+                                                      client_settings(client)->request_timeout_ms};
+    struct list_result *results =
+        admin_call_list(client, arena, TO_CONTROLLER,
+                        (struct channel_request){API_DELETE_TOPICS, &request,
+                                                 .max_version = LAST_DELETE_TOPICS_BY_NAME});
+    int32_t last = last_success(results, names.count);
+    if (last >= 0) {
+        await_propagation(client, arena, names.items[last], 0);
     }
-    struct delete_topics_request request = {.topic_names = text_views(arena, names),
-                                            .topic_names_count = names.count,
-                                            .timeout_ms =
-                                                client_settings(client)->request_timeout_ms};
-    struct delete_topics_response response;
-    const struct call call = {
-        TO_CONTROLLER,
-        {API_DELETE_TOPICS, &request, .max_version = LAST_DELETE_TOPICS_BY_NAME},
-        &response,
-        arena};
-    if (!client_call(client, &call)) {
-        return false;
-    }
-    EACH_FIELD(result, response.responses) {
-        if (!client_check(client, result->error_code, result->error_message)) {
-            return false;
-        }
-    }
-    if (!client_check_results(client, response.responses_count, names.count)) {
-        return false;
-    }
-    await_propagation(client, arena, names.items[names.count - 1], 0);
-    return true;
+    return results;
 }

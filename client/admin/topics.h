@@ -2,6 +2,7 @@
 #ifndef OTTLA_CLIENT_ADMIN_TOPICS_H
 #define OTTLA_CLIENT_ADMIN_TOPICS_H
 
+#include "client/admin/list_call.h"
 #include "client/admin/partitions.h"
 
 /* The replicas of consecutive partitions. */
@@ -18,6 +19,12 @@ struct new_topic {
     struct props configs;
     bool validates_only;
     bool may_have_fewer; /* Ottla then adds the other replicas when it has the brokers */
+};
+
+struct topic_growth {
+    const char *name;
+    int32_t total;                     /* of partitions */
+    const struct replica_lists *added; /* the replicas of the new partitions; may be null */
 };
 
 /* The names of all topics. */
@@ -37,15 +44,25 @@ MUST_USE bool admin_describe_topics_paged(struct client *client, struct arena *a
 /* The fewest replicas of any partition, since a reassignment adds some for a while. */
 int32_t admin_replication_factor(const struct topic_info *topic);
 
-/* Creates a topic, and waits until the bootstrap broker lists it. */
+/* Creates topics, and waits until the bootstrap broker lists them. The first one's `validates_only`
+ * holds for all. */
+struct list_result *admin_create_topics(struct client *client, struct arena *arena,
+                                        const struct new_topic *topics, int32_t count);
+
+/* The same for one topic, whose failure becomes the client's. */
 MUST_USE bool admin_create_topic(struct client *client, struct arena *arena,
                                  const struct new_topic *topic);
 
-/* Raises the partition count. `added` holds the replicas of the new partitions, or is null. */
-MUST_USE bool admin_create_partitions(struct client *client, struct arena *arena, const char *topic,
-                                      int32_t total, const struct replica_lists *added);
+/* Raises partition counts, and waits likewise. */
+struct list_result *admin_grow_topics(struct client *client, struct arena *arena,
+                                      const struct topic_growth *topics, int32_t count);
 
-/* Deletes the topics. The first topic error fails the operation; the others are still deleted. */
-MUST_USE bool admin_delete_topics(struct client *client, struct arena *arena, struct strings names);
+/* The same for one topic, whose failure becomes the client's. */
+MUST_USE bool admin_create_partitions(struct client *client, struct arena *arena, const char *topic,
+                                      int32_t total);
+
+/* Deletes topics, and waits likewise. */
+struct list_result *admin_delete_topics(struct client *client, struct arena *arena,
+                                        struct strings names);
 
 #endif

@@ -68,33 +68,15 @@ bool admin_list_transactions(struct client *client, struct arena *arena,
                                       &transactions->is_complete);
 }
 
-bool admin_describe_transaction(struct client *client, struct arena *arena, const char *id,
-                                struct transaction_info *transaction)
+static void take_state(struct arena *arena,
+                       const struct describe_transactions_response_transaction_state *found,
+                       struct transaction_info *transaction)
 {
-    struct view name = view_text(id);
-    const struct describe_transactions_request request = {&name, 1};
-    struct describe_transactions_response response;
-    if (!client_request(client, TO_TRANSACTION(id), API_DESCRIBE_TRANSACTIONS, &request, arena,
-                        &response)) {
-        return false;
-    }
-    if (response.transaction_states_count != 1) {
-        return lacks_result(client, "DescribeTransactions");
-    }
-    const struct describe_transactions_response_transaction_state *found =
-        response.transaction_states;
-    const struct node_info *coordinator =
-        client_coordinator_of(client, TO_TRANSACTION(id), client_retry_start(client).deadline);
-    if (coordinator == NULL || !client_check(client, found->error_code, VIEW_NULL)) {
-        return false;
-    }
-    *transaction = (struct transaction_info){.id = id,
-                                             .coordinator = coordinator->id,
-                                             .producer_id = found->producer_id,
-                                             .state = text_of(arena, found->transaction_state),
-                                             .producer_epoch = found->producer_epoch,
-                                             .timeout_ms = found->transaction_timeout_ms,
-                                             .start_ms = found->transaction_start_time_ms};
+    transaction->producer_id = found->producer_id;
+    transaction->state = text_of(arena, found->transaction_state);
+    transaction->producer_epoch = found->producer_epoch;
+    transaction->timeout_ms = found->transaction_timeout_ms;
+    transaction->start_ms = found->transaction_start_time_ms;
     EACH_FIELD(topic, found->topics) {
         EACH_FIELD(partition, topic->partitions) {
             *ARRAY_PUSH(arena, transaction->partitions) =
@@ -102,7 +84,47 @@ bool admin_describe_transaction(struct client *client, struct arena *arena, cons
         }
     }
     admin_sort_unique(&transaction->partitions);
-    return true;
+}
+
+struct transaction_info *admin_describe_transactions(struct client *client, struct arena *arena,
+                                                     struct strings ids)
+{
+    const struct describe_transactions_request request = {text_views(arena, ids), ids.count};
+    const struct list_result *results =
+        admin_call_list(client, arena, TO_TRANSACTION(NULL),
+                        (struct channel_request){API_DESCRIBE_TRANSACTIONS, &request});
+    struct transaction_info *all = ARRAY_NEW(arena, ids.count, struct transaction_info);
+    for (int32_t i = 0; i < ids.count; i++) {
+        all[i] = (struct transaction_info){ids.items[i], results[i].coordinator.id,
+                                           .failure = results[i].failure};
+        if (results[i].item != NULL) {
+            take_state(arena, results[i].item, &all[i]);
+        }
+    }
+    return all;
+}
+
+bool admin_describe_transaction(struct client *client, struct arena *arena, const char *id,
+                                struct transaction_info *transaction)
+{
+    *transaction = *admin_describe_transactions(client, arena, (struct strings){&id, 1});
+    return client_check_failure(client, transaction->failure);
+}
+
+static void add_producers(struct arena *arena, struct topic_partition key,
+                          const struct describe_producers_response_partition_response *partition,
+                          struct producer_infos *producers)
+{
+    EACH_FIELD(found, partition->active_producers) {
+        *ARRAY_PUSH(arena, *producers) = (struct producer_info){
+            .key = key,
+            .id = found->producer_id,
+            .epoch = found->producer_epoch,
+            .coordinator_epoch = found->coordinator_epoch < 0 ? -1 : found->coordinator_epoch,
+            .last_sequence = found->last_sequence,
+            .last_timestamp_ms = found->last_timestamp,
+            .transaction_start_offset = found->current_txn_start_offset};
+    }
 }
 
 bool admin_describe_producers(struct client *client, struct arena *arena,
@@ -123,17 +145,78 @@ bool admin_describe_producers(struct client *client, struct arena *arena,
     }
     const struct describe_producers_response_partition_response *partition =
         response.topics[0].partitions;
-    EACH_FIELD(found, partition->active_producers) {
-        *ARRAY_PUSH(arena, *producers) = (struct producer_info){
-            .key = key,
-            .id = found->producer_id,
-            .epoch = found->producer_epoch,
-            .coordinator_epoch = found->coordinator_epoch < 0 ? -1 : found->coordinator_epoch,
-            .last_sequence = found->last_sequence,
-            .last_timestamp_ms = found->last_timestamp,
-            .transaction_start_offset = found->current_txn_start_offset};
-    }
+    add_producers(arena, key, partition, producers);
     return client_check(client, partition->error_code, partition->error_message);
+}
+
+/* One partition of admin_list_producers. */
+struct producers_query {
+    struct topic_partition key;
+    int32_t node; /* -1: not known, or asked already */
+    const struct describe_producers_response_partition_response *result;
+};
+
+struct producers_queries {
+    struct producers_query *items;
+    int32_t count;
+};
+
+/* One attempt for all partitions of the node. */
+static void ask_node(struct client *client, struct arena *arena, struct producers_queries queries,
+                     int32_t node)
+{
+    struct describe_producers_request request = {0};
+    struct describe_producers_response response = {0};
+    EACH(query, queries) {
+        if (query->node == node) {
+            struct describe_producers_request_topic_request *topic =
+                REQUEST_TOPIC(arena, request.topics, name, query->key.topic);
+            *ADMIN_PUSH(arena, topic->partition_indexes) = query->key.partition;
+            query->node = -1;
+        }
+    }
+    const struct call call = {TO_NODE(node), {API_DESCRIBE_PRODUCERS, &request}, &response, arena};
+    if (!client_call_once(client, &call, client_retry_start(client).deadline)) {
+        return;
+    }
+    EACH_FIELD(topic, response.topics) {
+        const char *name = text_of(arena, topic->name);
+        EACH_FIELD(result, topic->partitions) {
+            struct producers_query *query =
+                ADMIN_FIND(queries, ((struct topic_partition){name, result->partition_index}));
+            if (query != NULL && result->error_code == KAFKA_NONE) {
+                query->result = result;
+            }
+        }
+    }
+}
+
+/* A partition that has no result from its node is asked for alone, with retries. */
+const struct topic_partition *admin_list_producers(struct client *client, struct arena *arena,
+                                                   struct topic_partitions keys, int32_t broker,
+                                                   struct producer_infos *producers)
+{
+    struct producers_queries queries = {0};
+    uint64_t deadline = client_retry_start(client).deadline;
+    EACH(key, keys) {
+        const struct topic_info *topic =
+            broker < 0 ? client_topic(client, key->topic, deadline) : NULL;
+        const struct partition_info *partition =
+            topic != NULL ? client_find_partition(topic, key->partition) : NULL;
+        *ARRAY_PUSH(arena, queries) =
+            (struct producers_query){*key, partition != NULL ? partition->leader : broker};
+    }
+    EACH(query, queries) {
+        if (query->node >= 0) {
+            ask_node(client, arena, queries, query->node);
+        }
+        if (query->result != NULL) {
+            add_producers(arena, query->key, query->result, producers);
+        } else if (!admin_describe_producers(client, arena, query->key, broker, producers)) {
+            return &query->key;
+        }
+    }
+    return NULL;
 }
 
 bool admin_abort_transaction(struct client *client, struct arena *arena,

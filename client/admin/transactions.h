@@ -2,6 +2,7 @@
 #ifndef OTTLA_CLIENT_ADMIN_TRANSACTIONS_H
 #define OTTLA_CLIENT_ADMIN_TRANSACTIONS_H
 
+#include "client/admin/list_call.h"
 #include "client/admin/partitions.h"
 
 struct transaction_filter {
@@ -21,6 +22,7 @@ struct transaction_info {
     int32_t timeout_ms;
     int64_t start_ms; /* negative: none */
     struct topic_partitions partitions;
+    struct failure failure; /* of a description, which then has only the id */
 };
 
 struct transaction_infos {
@@ -50,7 +52,11 @@ MUST_USE bool admin_list_transactions(struct client *client, struct arena *arena
                                       const struct transaction_filter *filter,
                                       struct transaction_infos *transactions);
 
-/* The state of one transactional id. */
+/* The state of each transactional id. */
+struct transaction_info *admin_describe_transactions(struct client *client, struct arena *arena,
+                                                     struct strings ids);
+
+/* The same for one, whose failure becomes the client's. */
 MUST_USE bool admin_describe_transaction(struct client *client, struct arena *arena, const char *id,
                                          struct transaction_info *transaction);
 
@@ -58,6 +64,11 @@ MUST_USE bool admin_describe_transaction(struct client *client, struct arena *ar
 MUST_USE bool admin_describe_producers(struct client *client, struct arena *arena,
                                        struct topic_partition key, int32_t broker,
                                        struct producer_infos *producers);
+
+/* The same for the sorted partitions. Returns the first one that fails, or null. */
+const struct topic_partition *admin_list_producers(struct client *client, struct arena *arena,
+                                                   struct topic_partitions keys, int32_t broker,
+                                                   struct producer_infos *producers);
 
 /* Writes an abort marker to the producer's partition, without its coordinator. */
 MUST_USE bool admin_abort_transaction(struct client *client, struct arena *arena,

@@ -142,7 +142,7 @@ static void update_layout(struct apply *apply, const struct manifest_topic *topi
         apply_outcome(apply,
                       apply->is_check ||
                           admin_create_partitions(apply->client, apply->arena, topic->name,
-                                                  topic->partitions, NULL),
+                                                  topic->partitions),
                       topic->place, "give topic %s %d partitions instead of %d", topic->name,
                       topic->partitions, partitions);
     } else if (topic->partitions > 0 && topic->partitions < partitions && apply->keeps_partitions) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "protocol/partitioner.h"
 #include "client/records/producer_state.h"
 #include "io/clock.h"
@@ -26,6 +27,7 @@ struct producer *producer_new(struct client *client, const char *topic,
                                   .delivered = delivered,
                                   .context = context,
                                   .sticky_partition = -1,
+                                  .max_batch_bytes = (size_t)settings->batch_bytes,
                                   .producer_id = -1};
     return producer;
 }
@@ -193,9 +195,7 @@ static struct produce_batch *open_batch(struct producer *producer, struct produc
                                         size_t bytes, bool *has_closed)
 {
     const struct producer_settings *settings = &producer->settings;
-    size_t limit =
-        (size_t)(settings->batch_bytes < settings->max_request_bytes ? settings->batch_bytes
-                                                                     : settings->max_request_bytes);
+    size_t limit = min_u64(producer->max_batch_bytes, (uint64_t)settings->max_request_bytes);
     if (!list_is_empty(&queue->batches)) {
         struct produce_batch *last =
             container_of(list_last(&queue->batches), struct produce_batch, link);
@@ -217,6 +217,11 @@ static struct produce_batch *open_batch(struct producer *producer, struct produc
         (int16_t)(settings->compression | (settings->transactional_id ? BATCH_TRANSACTIONAL : 0));
     list_push_back(&queue->batches, &batch->link);
     return batch;
+}
+
+void producer_allow_batches(struct producer *producer, size_t max_bytes)
+{
+    producer->max_batch_bytes = max_u64(producer->max_batch_bytes, max_bytes);
 }
 
 int32_t producer_partition_count(struct producer *producer)

@@ -51,6 +51,9 @@ struct producer_identity producer_pass_on(const struct producer *producer);
 /* Blocks for up to max.block.ms for the topic's metadata. 0 after a failure. */
 int32_t producer_partition_count(struct producer *producer);
 
+/* Lets batches grow beyond batch.size. Records without a key still change their partition there. */
+void producer_allow_batches(struct producer *producer, size_t max_bytes);
+
 /* Copies the record into a batch. Blocks for up to max.block.ms for metadata or buffer space. If it
  * fails, the record is not sent. */
 MUST_USE bool producer_send(struct producer *producer, const struct producer_record *record);

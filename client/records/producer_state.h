@@ -48,6 +48,7 @@ struct producer {
     int32_t queue_count;
     int32_t sticky_partition; /* of records without a key; -1: none is chosen */
     size_t sticky_bytes;
+    size_t max_batch_bytes; /* batch.size, or more */
     size_t buffered_bytes;
     size_t
         rejected_bytes;  /* of the smallest batch of several records that was too large; 0: none */

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "client/admin/any_group.h"
-#include "client/admin/steering/ages.h"
 #include "client/admin/steering/gaps.h"
+#include "client/admin/steering/group_totals.h"
 #include "client/admin/steering/open_transactions.h"
 #include "client/admin/steering/queue.h"
 #include "client/admin/steering/skip.h"
@@ -14,70 +14,64 @@
 
 enum { SORT_MS = 10000 };
 
-/* -1 for a group that cannot be described, or once the time for details is over. */
-struct group_figures {
-    int32_t members;
-    struct total_lag lag;
-    int64_t lag_seconds;
-};
-
-static struct group_figures figures_of(struct exchange *exchange, const struct group_listing *group,
-                                       uint64_t end_ms, struct silent_brokers *silent)
+/* Unknown for a group that cannot be described, or once the time is over. */
+static struct group_totals *totals_of(struct exchange *exchange, struct group_listings groups,
+                                      struct strings topics, int32_t limit_ms)
 {
-    struct group_figures figures = {-1, TOTAL_LAG_UNKNOWN, -1};
-    struct group_status status;
-    struct arena arena;
-    array_arena_init(&arena);
-    if (clock_monotonic_ms() < end_ms &&
-        admin_group_status(exchange->client, &arena, group->id, admin_group_type(group), &status)) {
-        figures = (struct group_figures){
-            status.group.members.count, admin_total_lag(&status),
-            admin_group_ages(exchange->client, &arena, &status, silent).max_seconds};
+    struct totals_reader reader = {exchange->client, exchange->arena, topics};
+    struct group_totals *totals = ARRAY_NEW(exchange->arena, groups.count, struct group_totals);
+    uint64_t end_ms = api_limit_time(exchange, limit_ms);
+    int32_t at = 0;
+    while (at < groups.count && clock_monotonic_ms() < end_ms &&
+           !atomic_load(&exchange->call->is_abandoned)) {
+        at += admin_read_totals(&reader, &groups.items[at], groups.count - at, &totals[at]);
     }
-    arena_free(&arena);
-    return figures;
+    for (; at < groups.count; at++) {
+        totals[at] = GROUP_TOTALS_UNKNOWN;
+    }
+    return totals;
 }
 
-/* `figures` may be null. */
-static json_t *summary_of(const struct group_listing *group, const struct group_figures *figures)
+static json_t *summary_of(const struct group_listing *group)
 {
-    json_t *item =
-        json_pack("{sosssoso}", "id", json_of_string(group->id), "type",
-                  admin_group_type_name(admin_group_type(group)), "protocol",
-                  json_of_string(group->protocol), "state", json_of_string(group->state));
-    if (figures != NULL) {
-        json_object_set_new(item, "members", json_of_number(figures->members));
-        total_lag_to_json(figures->lag, item);
-        json_object_set_new(item, "lag_seconds", json_of_number(figures->lag_seconds));
-    }
-    return item;
+    return json_pack("{sosssoso}", "id", json_of_string(group->id), "type",
+                     admin_group_type_name(admin_group_type(group)), "protocol",
+                     json_of_string(group->protocol), "state", json_of_string(group->state));
 }
 
-/* No request gives the lag of many groups, so each one that matches the search is described. */
+static json_t *add_totals(json_t *summary, const struct group_totals *totals)
+{
+    json_object_set_new(summary, "members", json_of_number(totals->members));
+    total_lag_to_json(totals->lag, summary);
+    json_object_set_new(summary, "lag_seconds", json_of_number(totals->lag_seconds));
+    return summary;
+}
+
+/* No request sorts by lag, so each group that matches the search is described. */
 static json_t *list_by_lag(struct page *page, struct group_listings groups, bool in_seconds)
 {
-    struct silent_brokers silent = {0};
     struct exchange *exchange = page->exchange;
-    struct group_figures *figures = ARRAY_NEW(exchange->arena, groups.count, struct group_figures);
-    struct ranked *ranks = ARRAY_NEW(exchange->arena, groups.count, struct ranked);
-    uint64_t end_ms = api_limit_time(exchange, SORT_MS);
-    int32_t count = 0;
-    int32_t unsorted = 0;
+    struct group_listings matches = {0};
     assert(page->total == 0);
-    for (int32_t i = 0; i < groups.count; i++) {
-        if (page_matches(page, groups.items[i].id)) {
-            end_ms = atomic_load(&exchange->call->is_abandoned) ? 0 : end_ms;
-            figures[i] = figures_of(exchange, &groups.items[i], end_ms, &silent);
-            unsorted += figures[i].members < 0;
-            int64_t lag = figures[i].lag.has_offsets ? figures[i].lag.at_least : -1;
-            ranks[count++] = (struct ranked){
-                page_rank(page, in_seconds ? figures[i].lag_seconds : lag, groups.items[i].id), i};
+    EACH(group, groups) {
+        if (page_matches(page, group->id)) {
+            *ARRAY_PUSH(exchange->arena, matches) = *group;
         }
     }
-    array_sort(ranks, count, sizeof *ranks, array_compare_names);
-    EACH_OF(rank, ranks, count) {
+    const struct group_totals *figures = totals_of(exchange, matches, (struct strings){0}, SORT_MS);
+    struct ranked *ranks = ARRAY_NEW(exchange->arena, matches.count, struct ranked);
+    int32_t unsorted = 0;
+    for (int32_t i = 0; i < matches.count; i++) {
+        unsorted += figures[i].members < 0;
+        int64_t lag = figures[i].lag.has_offsets ? figures[i].lag.at_least : -1;
+        ranks[i] = (struct ranked){
+            page_rank(page, in_seconds ? figures[i].lag_seconds : lag, matches.items[i].id), i};
+    }
+    array_sort(ranks, matches.count, sizeof *ranks, array_compare_names);
+    EACH_OF(rank, ranks, matches.count) {
         if (page_takes_key(page, rank->key)) {
-            page_add(page, summary_of(&groups.items[rank->index], &figures[rank->index]));
+            page_add(page,
+                     add_totals(summary_of(&matches.items[rank->index]), &figures[rank->index]));
         }
     }
     json_t *result = page_finish_partial(page, groups.is_complete);
@@ -106,7 +100,6 @@ json_t *api_list_groups(struct exchange *exchange)
 {
     enum { BY_NAME, BY_LAG, BY_LAG_SECONDS };
     static const char *const orders[] = {"name", "lag", "lag_seconds", NULL};
-    struct silent_brokers silent = {0};
     struct page page = api_page(exchange);
     bool has_details = api_page_details(exchange, &page);
     int order = api_choice(exchange, "sort", api_query(exchange, "sort"), orders, BY_NAME);
@@ -118,12 +111,18 @@ json_t *api_list_groups(struct exchange *exchange)
     if (order != BY_NAME) {
         return list_by_lag(&page, groups, order == BY_LAG_SECONDS);
     }
-    uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
+    struct group_listings taken = {0};
     EACH(group, groups) {
         if (page_takes(&page, group->id)) {
-            struct group_figures figures =
-                figures_of(exchange, group, has_details ? end_ms : 0, &silent);
-            page_add(&page, summary_of(group, has_details ? &figures : NULL));
+            *ARRAY_PUSH(exchange->arena, taken) = *group;
+            page_add(&page, summary_of(group));
+        }
+    }
+    if (has_details) {
+        const struct group_totals *totals =
+            totals_of(exchange, taken, (struct strings){0}, API_DETAILS_MS);
+        for (int32_t i = 0; i < taken.count; i++) {
+            add_totals(json_array_get(page.items, (size_t)i), &totals[i]);
         }
     }
     return page_finish_partial(&page, groups.is_complete);
@@ -137,28 +136,21 @@ json_t *api_list_topic_groups(struct exchange *exchange)
         !list_groups(exchange, false, &groups)) {
         return NULL;
     }
-    uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
+    const struct group_totals *totals =
+        totals_of(exchange, groups, (struct strings){&exchange->name, 1}, API_DETAILS_MS);
     json_t *items = json_array();
     bool is_complete = groups.is_complete;
-    struct silent_brokers silent = {0};
     EACH(group, groups) {
-        struct group_status status;
-        struct arena arena;
-        array_arena_init(&arena);
-        enum group_type type = admin_group_type(group);
-        bool is_known = clock_monotonic_ms() < end_ms &&
-                        admin_group_status(exchange->client, &arena, group->id, type, &status);
-        if (is_known && admin_keep_topics(&status, (struct strings){&exchange->name, 1})) {
-            struct group_ages ages = admin_group_ages(exchange->client, &arena, &status, &silent);
-            json_t *item = json_pack(
-                "{sosssosiso}", "id", json_of_string(group->id), "type",
-                admin_group_type_name(type), "state", json_of_string(status.group.state), "members",
-                status.group.members.count, "lag_seconds", json_of_number(ages.max_seconds));
-            total_lag_to_json(admin_total_lag(&status), item);
+        const struct group_totals *figures = &totals[group - groups.items];
+        if (figures->state != NULL && figures->has_topics) {
+            json_t *item = json_pack("{sosssosiso}", "id", json_of_string(group->id), "type",
+                                     admin_group_type_name(admin_group_type(group)), "state",
+                                     json_of_string(figures->state), "members", figures->members,
+                                     "lag_seconds", json_of_number(figures->lag_seconds));
+            total_lag_to_json(figures->lag, item);
             json_array_append_new(items, item);
         }
-        is_complete = is_complete && is_known;
-        arena_free(&arena);
+        is_complete = is_complete && figures->state != NULL;
     }
     return json_pack("{sosb}", "items", items, "complete", is_complete);
 }
@@ -211,8 +203,8 @@ json_t *api_get_group(struct exchange *exchange)
     EACH(offset, status.shared) {
         add_offset(offsets, offset->key, offset->start, offset->lag);
     }
-    struct group_ages ages =
-        admin_group_ages(exchange->client, exchange->arena, &status, &(struct silent_brokers){0});
+    struct group_ages ages = *admin_group_ages(exchange->client, exchange->arena, &status, 1,
+                                               &(struct silent_brokers){0});
     struct holders holders = {0};
     for (size_t i = 0; i < json_array_size(offsets); i++) {
         json_t *offset = json_array_get(offsets, i);
@@ -239,7 +231,10 @@ json_t *api_get_group(struct exchange *exchange)
 json_t *api_delete_group(struct exchange *exchange)
 {
     return api_ready(exchange) &&
-                   admin_delete_group(exchange->client, exchange->arena, exchange->name)
+                   client_check_failure(exchange->client,
+                                        admin_delete_groups(exchange->client, exchange->arena,
+                                                            (struct strings){&exchange->name, 1})
+                                            ->failure)
                ? json_object()
                : NULL;
 }

@@ -308,7 +308,7 @@ json_t *api_add_partitions(struct exchange *exchange)
     if (!api_ready(exchange) || !api_accept_change(exchange, &change, consent, &result)) {
         return result;
     }
-    return admin_create_partitions(exchange->client, exchange->arena, exchange->name, total, NULL)
+    return admin_create_partitions(exchange->client, exchange->arena, exchange->name, total)
                ? json_object()
                : NULL;
 }

@@ -5,7 +5,6 @@
 
 #include "client/admin/steering/open_transactions.h"
 #include "services/http_api/handlers.h"
-#include "io/clock.h"
 
 static json_t *summary_of(const struct transaction_info *transaction)
 {
@@ -44,16 +43,22 @@ json_t *api_list_transactions(struct exchange *exchange)
     }
     struct known_writers writers = {.is_listed =
                                         !has_details || !api_may_describe_cluster(exchange)};
-    uint64_t end_ms = api_limit_time(exchange, API_DETAILS_MS);
+    struct strings ids = {0};
+    api_limit_time(exchange, API_DETAILS_MS);
     ARRAY_SORT(all, array_compare_names);
     EACH(one, all) {
         if ((!only_open || strcmp(one->state, "Ongoing") == 0) && page_takes(&page, one->id)) {
-            struct transaction_info whole;
-            bool is_described =
-                has_details && clock_monotonic_ms() < end_ms &&
-                admin_describe_transaction(exchange->client, exchange->arena, one->id, &whole);
-            page_add(&page,
-                     is_described ? description_of(exchange, &whole, &writers) : summary_of(one));
+            page_add(&page, summary_of(one));
+            strings_add(exchange->arena, &ids, one->id);
+        }
+    }
+    ids.count = has_details ? ids.count : 0;
+    const struct transaction_info *described =
+        admin_describe_transactions(exchange->client, exchange->arena, ids);
+    for (int32_t i = 0; i < ids.count; i++) {
+        if (described[i].failure.code == KAFKA_NONE) {
+            json_array_set_new(page.items, (size_t)i,
+                               description_of(exchange, &described[i], &writers));
         }
     }
     return page_finish_partial(&page, all.is_complete);

@@ -167,12 +167,13 @@ static bool check_configs(struct client *client, struct arena *arena,
 /* Without the offsets topic there is no group, and asking for one would create that topic. */
 static bool check_group(struct client *client, struct arena *arena, const char *id)
 {
-    struct group_description group;
     if (client_topic(client, "__consumer_offsets", client_retry_start(client).deadline) == NULL &&
         client_failure(client).code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION) {
         return true;
     }
-    if (!admin_describe_classic_group(client, arena, id, &group)) {
+    const struct group_description group =
+        *admin_describe_classic_groups(client, arena, (struct strings){&id, 1});
+    if (!client_check_failure(client, group.failure)) {
         return client_failure(client).code == KAFKA_GROUP_ID_NOT_FOUND;
     }
     return group.members.count == 0 ||

@@ -65,9 +65,16 @@ MUST_USE const char *groups_parse_reset(struct reset *reset, const char *topic_o
 MUST_USE bool groups_resolve_scope(struct command *command, const struct reset_scope *scope,
                                    struct topic_partitions *keys, struct partition_results *failed);
 
-/* Fills the empty plan for a group with these offsets, and warns of adjusted offsets. */
-MUST_USE bool groups_plan_reset(const struct reset *reset, const char *group,
-                                struct partition_offsets committed, struct reset_plan *plan);
+/* Whether the group may be reset. Prints the error if it may not. */
+bool groups_is_inactive(const struct group_description *group);
+
+/* Fills the empty plan of each group, which has these offsets, and warns of adjusted offsets. */
+MUST_USE bool groups_plan_resets(const struct reset *reset, struct strings groups,
+                                 const struct partition_offsets *committed,
+                                 struct reset_plan *plans);
+
+/* The committed offsets of each group. Null after a failure. */
+struct partition_offsets *groups_read_offsets(struct command *command, struct strings groups);
 
 /* Prints the plan of each group as a table, or with --export as CSV. */
 void groups_print_plans(struct command *command, struct strings groups,

@@ -42,11 +42,11 @@ static int compare_lags(const void *a, const void *b)
     return order != 0 ? order : left < right ? -1 : 1;
 }
 
-static bool print_offsets(struct command *command, const struct group_description *group)
+static bool print_offsets(struct command *command, const struct group_description *group,
+                          struct partition_lags lags)
 {
     struct arena *arena = command->arena;
-    struct partition_lags lags;
-    if (!admin_group_lag(command->client, arena, group, &lags)) {
+    if (!client_check_failure(command->client, lags.failure)) {
         return false;
     }
     if (!note_state(group) || lags.count == 0) {
@@ -172,20 +172,20 @@ static void print_state(struct command *command, const struct group_description 
 int consumer_groups_describe(struct command *command, struct strings groups)
 {
     assert(options_has(command->options, "describe"));
-    struct group_description *described =
-        ARRAY_NEW(command->arena, groups.count, struct group_description);
-    for (int32_t i = 0; i < groups.count; i++) {
-        if (!admin_describe_group(command->client, command->arena, groups.items[i],
-                                  &described[i])) {
-            return consumer_groups_fail(command, true);
-        }
+    const struct group_description *described =
+        admin_describe_groups(command->client, command->arena, groups);
+    if (!admin_check_groups(command->client, described, groups.count)) {
+        return consumer_groups_fail(command, true);
     }
+    const struct partition_lags *lags =
+        admin_group_lags(command->client, command->arena, described,
+                         options_has(command->options, "members|state") ? 0 : groups.count, false);
     EACH_OF(group, described, groups.count) {
         if (options_has(command->options, "members")) {
             print_members(command, group);
         } else if (options_has(command->options, "state")) {
             print_state(command, group);
-        } else if (!print_offsets(command, group)) {
+        } else if (!print_offsets(command, group, lags[group - described])) {
             return consumer_groups_fail(command, true);
         }
     }

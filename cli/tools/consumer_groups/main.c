@@ -138,15 +138,16 @@ static int delete_groups(struct command *command, struct strings groups)
     struct strings deleted = {0};
     struct strings failed = {0};
     int code = 0;
+    const struct list_result *results = admin_delete_groups(command->client, arena, groups);
     EACH(group, groups) {
-        if (code == 0 && admin_delete_group(command->client, arena, *group)) {
+        if (client_check_failure(command->client, results[group - groups.items].failure)) {
             strings_add(arena, &deleted, text_format(arena, "'%s'", *group));
             continue;
         }
         strings_add(arena, &failed,
                     text_format(arena, "* Group '%s' could not be deleted due to: %s", *group,
                                 failure_text(arena, client_failure(command->client))));
-        code = consumer_groups_exit_code(command);
+        code |= consumer_groups_exit_code(command);
     }
     assert(deleted.count + failed.count == groups.count);
     if (failed.count == 0) {

@@ -151,14 +151,13 @@ bool groups_resolve_scope(struct command *command, const struct reset_scope *sco
     return true;
 }
 
-static bool select_steps(const struct reset *reset, const char *group,
+/* `keys` are the partitions of the scope. */
+static void select_steps(const struct reset *reset, const char *group, struct topic_partitions keys,
                          struct partition_offsets committed, struct reset_plan *plan)
 {
     assert(plan->count == 0);
     struct command *command = reset->command;
     struct arena *arena = command->arena;
-    struct topic_partitions keys = {0};
-    struct partition_results failed = {0};
     if (options_has(command->options, "from-file")) {
         EACH(entry, reset->file) {
             if (strcmp(entry->group, group) == 0) {
@@ -171,14 +170,10 @@ static bool select_steps(const struct reset *reset, const char *group,
     } else if (reset->has_all_topics) {
         keys = ADMIN_KEYS(arena, committed);
         admin_sort_unique(&keys);
-    } else if (!groups_resolve_scope(command, &reset->scope, &keys, &failed)) {
-        return false;
     }
     EACH(key, keys) {
         *ARRAY_PUSH(arena, *plan) = (struct reset_step){*key, reset->value};
     }
-    return failed.count == 0 ||
-           client_check(command->client, failed.items->failure.code, VIEW_NULL);
 }
 
 static void print_adjustments(const struct reset *reset, struct reset_plan plan)
@@ -204,41 +199,92 @@ static void print_adjustments(const struct reset *reset, struct reset_plan plan)
     }
 }
 
-bool groups_plan_reset(const struct reset *reset, const char *group,
-                       struct partition_offsets committed, struct reset_plan *plan)
+bool groups_plan_resets(const struct reset *reset, struct strings groups,
+                        const struct partition_offsets *committed, struct reset_plan *plans)
 {
-    if (!select_steps(reset, group, committed, plan) ||
-        !admin_plan_reset(reset->command->client, reset->command->arena, committed, reset->kind,
-                          reset->value, *plan)) {
+    struct command *command = reset->command;
+    struct topic_partitions scope = {0};
+    struct topic_partitions all = {0};
+    struct partition_results failed = {0};
+    if (groups.count > 0 && !reset->has_all_topics && !options_has(command->options, "from-file") &&
+        (!groups_resolve_scope(command, &reset->scope, &scope, &failed) ||
+         (failed.count > 0 &&
+          !client_check(command->client, failed.items->failure.code, VIEW_NULL)))) {
         return false;
     }
-    print_adjustments(reset, *plan);
+    for (int32_t i = 0; i < groups.count; i++) {
+        select_steps(reset, groups.items[i], scope, committed[i], &plans[i]);
+        EACH(step, plans[i]) {
+            *ARRAY_PUSH(command->arena, all) = step->key;
+        }
+    }
+    struct reset_bounds bounds = {reset->kind, reset->value};
+    if (!admin_read_bounds(command->client, command->arena, all, &bounds)) {
+        return false;
+    }
+    for (int32_t i = 0; i < groups.count; i++) {
+        if (!admin_complete_reset(command->client, command->arena, &bounds, committed[i],
+                                  plans[i])) {
+            return false;
+        }
+        print_adjustments(reset, plans[i]);
+    }
     return true;
 }
 
-static bool reset_group(const struct reset *reset, const char *group, struct reset_plan *plan)
+struct partition_offsets *groups_read_offsets(struct command *command, struct strings groups)
+{
+    const struct group_commits *commits =
+        admin_read_commits(command->client, command->arena, groups);
+    struct partition_offsets *offsets =
+        ARRAY_NEW(command->arena, groups.count, struct partition_offsets);
+    for (int32_t i = 0; i < groups.count; i++) {
+        if (!client_check_failure(command->client, commits[i].failure)) {
+            return NULL;
+        }
+        offsets[i] = admin_offsets_of(command->arena, &commits[i]);
+    }
+    return offsets;
+}
+
+bool groups_is_inactive(const struct group_description *group)
+{
+    if (strcmp(group->state, "Empty") == 0 || strcmp(group->state, "Dead") == 0) {
+        return true;
+    }
+    printf("\nError: Assignments can only be reset if the group '%s' is inactive, but the current "
+           "state is %s.\n",
+           group->id, group->state);
+    return false;
+}
+
+/* Every plan is complete before the first one is committed. An active group gets none. */
+static bool reset_groups(const struct reset *reset, struct strings groups, struct reset_plan *plans)
 {
     struct client *client = reset->command->client;
     struct arena *arena = reset->command->arena;
-    struct group_description description;
-    assert(plan->count == 0);
-    if (!admin_describe_group(client, arena, group, &description)) {
-        if (client_failure(client).code != KAFKA_GROUP_ID_NOT_FOUND) {
+    const struct group_description *described = admin_describe_groups(client, arena, groups);
+    struct strings due = {0};
+    struct ints places = {0};
+    EACH_OF(group, described, groups.count) {
+        bool is_missing = group->failure.code == KAFKA_GROUP_ID_NOT_FOUND;
+        if (!is_missing && !client_check_failure(client, group->failure)) {
             return false;
         }
-    } else if (strcmp(description.state, "Empty") != 0 && strcmp(description.state, "Dead") != 0) {
-        printf("\nError: Assignments can only be reset if the group '%s' is inactive, but the "
-               "current state is %s.\n",
-               group, description.state);
-        return true;
+        if (is_missing || groups_is_inactive(group)) {
+            strings_add(arena, &due, group->id);
+            ints_add(arena, &places, (int32_t)(group - described));
+        }
     }
-    struct partition_offsets committed;
-    if (!admin_committed_offsets(client, arena, group, &committed) ||
-        !groups_plan_reset(reset, group, committed, plan)) {
-        return false;
+    const struct partition_offsets *committed = groups_read_offsets(reset->command, due);
+    struct reset_plan *planned = ARRAY_NEW(arena, due.count, struct reset_plan);
+    bool is_done = committed != NULL && groups_plan_resets(reset, due, committed, planned);
+    for (int32_t i = 0; i < due.count && is_done; i++) {
+        plans[places.items[i]] = planned[i];
+        is_done = !options_has(reset->command->options, "execute") ||
+                  admin_execute_reset(client, arena, due.items[i], planned[i]);
     }
-    return !options_has(reset->command->options, "execute") ||
-           admin_execute_reset(client, arena, group, *plan);
+    return is_done;
 }
 
 void groups_print_plans(struct command *command, struct strings groups,
@@ -283,12 +329,10 @@ int consumer_groups_reset(struct command *command, struct strings groups)
         command_error("WARN: No action will be performed as the --execute option is missing.");
     }
     struct reset_plan *plans = ARRAY_NEW(command->arena, groups.count, struct reset_plan);
-    for (int32_t i = 0; i < groups.count; i++) {
-        if (!reset_group(&reset, groups.items[i], &plans[i])) {
-            struct failure failure = client_failure(command->client);
-            return failure.code == FAILURE_ARGUMENT ? command_error("%s", failure.message)
-                                                    : consumer_groups_fail(command, false);
-        }
+    if (!reset_groups(&reset, groups, plans)) {
+        struct failure failure = client_failure(command->client);
+        return failure.code == FAILURE_ARGUMENT ? command_error("%s", failure.message)
+                                                : consumer_groups_fail(command, false);
     }
     groups_print_plans(command, groups, plans, false);
     return 0;

@@ -60,11 +60,10 @@ static void note_state(const struct group_description *group)
     }
 }
 
-static bool print_offsets(struct command *command, const char *group)
+static bool print_offsets(struct command *command, const char *group, struct share_offsets offsets)
 {
     struct arena *arena = command->arena;
-    struct share_offsets offsets;
-    if (!admin_share_offsets(command->client, arena, group, &offsets)) {
+    if (!client_check_failure(command->client, offsets.failure)) {
         return false;
     }
     if (offsets.count == 0) {
@@ -136,20 +135,20 @@ static void print_state(struct command *command, const struct group_description 
 
 static int describe(struct command *command, struct strings groups)
 {
-    struct group_description *described =
-        ARRAY_NEW(command->arena, groups.count, struct group_description);
-    for (int32_t i = 0; i < groups.count; i++) {
-        if (!admin_describe_share_group(command->client, command->arena, groups.items[i],
-                                        &described[i])) {
-            return fail(command, true);
-        }
+    const struct group_description *described =
+        admin_describe_share_groups(command->client, command->arena, groups);
+    if (!admin_check_groups(command->client, described, groups.count)) {
+        return fail(command, true);
     }
+    const struct share_offsets *offsets = admin_list_share_offsets(
+        command->client, command->arena,
+        options_has(command->options, "members|state") ? (struct strings){0} : groups);
     EACH_OF(group, described, groups.count) {
         if (options_has(command->options, "members")) {
             print_members(command, group);
         } else if (options_has(command->options, "state")) {
             print_state(command, group);
-        } else if (!print_offsets(command, group->id)) {
+        } else if (!print_offsets(command, group->id, offsets[group - described])) {
             return fail(command, false);
         }
     }
@@ -167,10 +166,10 @@ static int reset_offsets(struct command *command, struct strings groups)
     if (error != NULL) {
         return command_usage_error(command, "%s", error);
     }
-    struct group_description group;
+    const struct group_description group = *admin_describe_share_groups(client, arena, groups);
     struct partition_offsets starts = {0};
     struct reset_plan plan = {0};
-    bool exists = admin_describe_share_group(client, arena, id, &group);
+    bool exists = client_check_failure(client, group.failure);
     if (!exists && client_failure(client).code != KAFKA_GROUP_ID_NOT_FOUND) {
         return command_error("%s", client_failure(client).message);
     }
@@ -178,7 +177,7 @@ static int reset_offsets(struct command *command, struct strings groups)
         return command_error("Share group '%s' is not empty.", id);
     }
     if ((exists && !admin_share_start_offsets(client, arena, id, &starts)) ||
-        !groups_plan_reset(&reset, id, starts, &plan) ||
+        !groups_plan_resets(&reset, groups, &starts, &plan) ||
         (options_has(command->options, "execute") &&
          !admin_alter_share_offsets(client, arena, id, plan))) {
         return fail(command, false);

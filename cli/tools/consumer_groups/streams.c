@@ -97,7 +97,9 @@ static void delete_after_reset(struct command *command, const struct streams_des
                                 ? deletable_topics(command->arena, streams)
                                 : options_values(command->options, DELETE_ONE);
     strings_sort_unique(&topics);
-    if (topics.count == 0 || admin_delete_topics(command->client, command->arena, topics)) {
+    if (admin_check_list(command->client,
+                         admin_delete_topics(command->client, command->arena, topics),
+                         topics.count)) {
         return;
     }
     struct failure failure = client_failure(command->client);
@@ -118,30 +120,24 @@ static bool is_of_group(struct reset_plan plan, struct partition_offsets committ
     return true;
 }
 
-static bool reset_group(const struct reset *reset, const char *group, struct reset_plan *plan)
+/* Null after a failure. */
+static const struct streams_description *describe_all(struct command *command,
+                                                      struct strings groups)
 {
-    struct command *command = reset->command;
-    struct client *client = command->client;
-    struct arena *arena = command->arena;
-    struct streams_description streams;
-    struct partition_offsets committed;
-    assert(plan->count == 0);
-    if (!admin_describe_streams_group(client, arena, group, false, &streams)) {
-        return false;
+    const struct streams_description *all =
+        admin_describe_streams_groups(command->client, command->arena, groups, false);
+    EACH_OF(streams, all, groups.count) {
+        if (!client_check_failure(command->client, streams->group.failure)) {
+            return NULL;
+        }
     }
-    const char *state = streams.group.state;
-    if (strcmp(state, "Empty") != 0 && strcmp(state, "Dead") != 0) {
-        printf("\nError: Assignments can only be reset if the group '%s' is inactive, but the "
-               "current state is %s.\n",
-               group, state);
-        return true;
-    }
-    if (!admin_committed_offsets(client, arena, group, &committed) ||
-        !groups_plan_reset(
-            reset, group,
-            reset->has_all_topics ? input_offsets(arena, &streams, committed) : committed, plan)) {
-        return false;
-    }
+    return all;
+}
+
+static bool finish_reset(struct command *command, const struct streams_description *streams,
+                         struct partition_offsets committed, struct reset_plan *plan)
+{
+    const char *group = streams->group.id;
     if (options_has(command->options, "input-topic") && !is_of_group(*plan, committed)) {
         printf("\nError: One or more topics are not part of the group '%s'.\n", group);
         plan->count = 0;
@@ -150,11 +146,45 @@ static bool reset_group(const struct reset *reset, const char *group, struct res
     if (!options_has(command->options, "execute")) {
         return true;
     }
-    if (!admin_execute_reset(client, arena, group, *plan)) {
+    if (!admin_execute_reset(command->client, command->arena, group, *plan)) {
         return false;
     }
-    delete_after_reset(command, &streams);
+    delete_after_reset(command, streams);
     return true;
+}
+
+static bool reset_groups(const struct reset *reset, struct strings groups, struct reset_plan *plans)
+{
+    struct command *command = reset->command;
+    struct arena *arena = command->arena;
+    const struct streams_description *all = describe_all(command, groups);
+    struct strings due = {0};
+    struct ints places = {0};
+    EACH_OF(streams, all, groups.count) {
+        if (groups_is_inactive(&streams->group)) {
+            strings_add(arena, &due, streams->group.id);
+            ints_add(arena, &places, (int32_t)(streams - all));
+        }
+    }
+    const struct partition_offsets *committed =
+        all != NULL ? groups_read_offsets(command, due) : NULL;
+    if (committed == NULL) {
+        return false;
+    }
+    struct partition_offsets *chosen = ARRAY_NEW(arena, due.count, struct partition_offsets);
+    struct reset_plan *planned = ARRAY_NEW(arena, due.count, struct reset_plan);
+    for (int32_t i = 0; i < due.count; i++) {
+        chosen[i] = reset->has_all_topics
+                        ? input_offsets(arena, &all[places.items[i]], committed[i])
+                        : committed[i];
+    }
+    bool is_done = groups_plan_resets(reset, due, chosen, planned);
+    for (int32_t i = 0; i < due.count && is_done; i++) {
+        plans[places.items[i]] = planned[i];
+        is_done =
+            finish_reset(command, &all[places.items[i]], committed[i], &plans[places.items[i]]);
+    }
+    return is_done;
 }
 
 static int reset_offsets(struct command *command, struct strings groups)
@@ -165,10 +195,8 @@ static int reset_offsets(struct command *command, struct strings groups)
         return command_usage_error(command, "%s", error);
     }
     struct reset_plan *plans = ARRAY_NEW(command->arena, groups.count, struct reset_plan);
-    for (int32_t i = 0; i < groups.count; i++) {
-        if (!reset_group(&reset, groups.items[i], &plans[i])) {
-            return fail(command, false);
-        }
+    if (!reset_groups(&reset, groups, plans)) {
+        return fail(command, false);
     }
     groups_print_plans(command, groups, plans, true);
     return 0;
@@ -186,13 +214,13 @@ static int delete_offsets(struct command *command, const char *group)
     struct topic_partitions keys;
     struct partition_results rows = {0};
     if (options_has(command->options, "all-input-topics")) {
-        struct streams_description streams;
+        const struct streams_description *streams =
+            describe_all(command, (struct strings){&group, 1});
         struct partition_offsets committed;
-        if (!admin_describe_streams_group(client, arena, group, false, &streams) ||
-            !admin_committed_offsets(client, arena, group, &committed)) {
+        if (streams == NULL || !admin_committed_offsets(client, arena, group, &committed)) {
             return fail(command, true);
         }
-        committed = input_offsets(arena, &streams, committed);
+        committed = input_offsets(arena, streams, committed);
         keys = ADMIN_KEYS(arena, committed);
     } else if (!groups_resolve_scope(command, &scope, &keys, &rows)) {
         return fail(command, true);
@@ -209,11 +237,21 @@ static void delete_internal_topics(struct command *command, struct strings group
     struct strings cleaned = {0};
     struct strings failed = {0};
     assert(deleted.count <= groups.count);
+    struct strings all = {0};
+    for (int32_t i = 0; i < groups.count; i++) {
+        for (int32_t k = 0; k < topics[i].count && ARRAY_FIND(deleted, groups.items[i]) != NULL;
+             k++) {
+            strings_add(arena, &all, topics[i].items[k]);
+        }
+    }
+    const struct list_result *next = admin_delete_topics(command->client, arena, all);
     for (int32_t i = 0; i < groups.count; i++) {
         if (topics[i].count == 0 || ARRAY_FIND(deleted, groups.items[i]) == NULL) {
             continue;
         }
-        if (admin_delete_topics(command->client, arena, topics[i])) {
+        const struct list_result *results = next;
+        next += topics[i].count;
+        if (admin_check_list(command->client, results, topics[i].count)) {
             strings_add(arena, &cleaned, groups.items[i]);
         } else {
             strings_add(arena, &failed,
@@ -241,17 +279,21 @@ static int delete_groups(struct command *command, struct strings groups)
         return fail(command, true);
     }
     struct strings *topics = ARRAY_NEW(command->arena, groups.count, struct strings);
+    struct strings empty = {0};
+    struct ints places = {0};
     for (int32_t i = 0; i < groups.count && options_has(command->options, DELETE_ALL); i++) {
         const struct group_listing *listing = ARRAY_FIND(listings, groups.items[i]);
-        struct streams_description streams;
-        if (listing == NULL || strcmp(listing->state, "Empty") != 0) {
-            continue;
+        if (listing != NULL && strcmp(listing->state, "Empty") == 0) {
+            strings_add(command->arena, &empty, listing->id);
+            ints_add(command->arena, &places, i);
         }
-        if (!admin_describe_streams_group(command->client, command->arena, listing->id, false,
-                                          &streams)) {
-            return fail(command, true);
-        }
-        topics[i] = deletable_topics(command->arena, &streams);
+    }
+    const struct streams_description *all = describe_all(command, empty);
+    if (all == NULL) {
+        return fail(command, true);
+    }
+    for (int32_t i = 0; i < places.count; i++) {
+        topics[places.items[i]] = deletable_topics(command->arena, &all[i]);
     }
     delete_internal_topics(command, groups, topics, typed_delete(command, &tool, listings, groups));
     return 0;
@@ -280,12 +322,7 @@ static int act(struct command *command, struct strings groups)
                                               : delete_offsets(command, groups.items[0]);
     }
     int code = 0;
-    EACH(group, groups) {
-        if (!streams_groups_print_view(command, *group, &code)) {
-            return fail(command, true);
-        }
-    }
-    return code;
+    return streams_groups_print_views(command, groups, &code) ? code : fail(command, true);
 }
 
 static int run(struct command *command)

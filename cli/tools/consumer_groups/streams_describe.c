@@ -10,23 +10,12 @@
 enum { TOPOLOGY_ERROR = 2, TOPOLOGY_AVAILABLE = 3 };
 enum { NODE_SOURCE = 1, NODE_SINK = 3 };
 
-static bool print_offsets(struct command *command, const struct group_description *group)
+static bool print_offsets(struct command *command, const struct group_description *group,
+                          struct partition_lags lags)
 {
     assert(group->members.count > 0);
     struct arena *arena = command->arena;
-    struct partition_lags lags;
-    struct topic_partitions uncommitted = {0};
-    struct partition_offsets starts;
-    if (!admin_group_lag(command->client, arena, group, &lags)) {
-        return false;
-    }
-    EACH(lag, lags) {
-        if (lag->committed < 0 && lag->log_end >= 0) {
-            *ARRAY_PUSH(arena, uncommitted) = lag->key;
-        }
-    }
-    admin_sort_unique(&uncommitted);
-    if (!admin_require_offsets(command->client, arena, uncommitted, ADMIN_EARLIEST, &starts)) {
+    if (!client_check_failure(command->client, lags.failure)) {
         return false;
     }
     bool is_verbose = options_has(command->options, "verbose");
@@ -41,8 +30,7 @@ static bool print_offsets(struct command *command, const struct group_descriptio
     };
     struct columns table = COLUMNS_OF(arena, columns);
     EACH(lag, lags) {
-        const struct partition_offset *start = ADMIN_FIND(starts, lag->key);
-        int64_t from = start != NULL ? start->offset : lag->committed;
+        int64_t from = lag->committed < 0 ? lag->log_start : lag->committed;
         bool has_lag = from >= 0 && lag->log_end >= 0;
         if (lag->member != NULL) {
             COLUMNS_ADD(&table, group->id, lag->key.topic, text_number(arena, lag->key.partition),
@@ -218,25 +206,39 @@ static bool print_topology(struct arena *arena, const struct streams_description
     return true;
 }
 
-bool streams_groups_print_view(struct command *command, const char *group, int *code)
+bool streams_groups_print_views(struct command *command, struct strings groups, int *code)
 {
     assert(options_has(command->options, "describe"));
     bool shows_topology = options_has(command->options, "topology");
-    struct streams_description streams;
-    if (!admin_describe_streams_group(command->client, command->arena, group, shows_topology,
-                                      &streams)) {
-        return false;
+    const struct streams_description *all =
+        admin_describe_streams_groups(command->client, command->arena, groups, shows_topology);
+    struct {
+        struct group_description *items;
+        int32_t count;
+    } active = {0};
+    EACH_OF(streams, all,
+            options_has(command->options, "topology|state|members") ? 0 : groups.count) {
+        if (streams->group.members.count > 0) {
+            *ARRAY_PUSH(command->arena, active) = streams->group;
+        }
     }
-    if (shows_topology) {
-        *code = print_topology(command->arena, &streams) ? *code : 1;
-    } else if (options_has(command->options, "state")) {
-        print_state(command, &streams.group);
-    } else if (streams.group.members.count == 0) {
-        command_error("Streams group '%s' has no active members.", group);
-    } else if (options_has(command->options, "members")) {
-        print_members(command, &streams);
-    } else {
-        return print_offsets(command, &streams.group);
+    const struct partition_lags *next =
+        admin_group_lags(command->client, command->arena, active.items, active.count, true);
+    EACH_OF(streams, all, groups.count) {
+        if (!client_check_failure(command->client, streams->group.failure)) {
+            return false;
+        }
+        if (shows_topology) {
+            *code = print_topology(command->arena, streams) ? *code : 1;
+        } else if (options_has(command->options, "state")) {
+            print_state(command, &streams->group);
+        } else if (streams->group.members.count == 0) {
+            command_error("Streams group '%s' has no active members.", streams->group.id);
+        } else if (options_has(command->options, "members")) {
+            print_members(command, streams);
+        } else if (!print_offsets(command, &streams->group, *next++)) {
+            return false;
+        }
     }
     return true;
 }

@@ -93,12 +93,11 @@ static bool select_groups(struct command *command, const struct typed_tool *tool
     return true;
 }
 
-/* Why the group is not deleted, as Kafka's tool prints it; null if it was. DeleteGroups alone would
+/* Why the group cannot be deleted, as Kafka's tool prints it; or null. DeleteGroups alone would
  * also delete a group of another type. */
-static const char *delete_one(struct command *command, const struct typed_tool *tool,
-                              const struct group_listing *listing, const char *id)
+static const char *obstacle_of(struct arena *arena, const struct typed_tool *tool,
+                               const struct group_listing *listing, const char *id)
 {
-    struct arena *arena = command->arena;
     if (listing == NULL && strcmp(tool->type, "share") == 0) {
         return text_format(arena, "%s: Group '%s' is not a share group.",
                            failure_exception(KAFKA_GROUP_ID_NOT_FOUND), id);
@@ -112,9 +111,7 @@ static const char *delete_one(struct command *command, const struct typed_tool *
                            failure_exception(KAFKA_NON_EMPTY_GROUP),
                            toupper((unsigned char)tool->type[0]), tool->type + 1, id);
     }
-    return admin_delete_group(command->client, arena, id)
-               ? NULL
-               : failure_text(arena, client_failure(command->client));
+    return NULL;
 }
 
 struct strings typed_delete(struct command *command, const struct typed_tool *tool,
@@ -123,8 +120,18 @@ struct strings typed_delete(struct command *command, const struct typed_tool *to
     struct arena *arena = command->arena;
     struct strings deleted = {0};
     struct strings failed = {0};
+    struct strings due = {0};
     EACH(group, groups) {
-        const char *error = delete_one(command, tool, ARRAY_FIND(listings, *group), *group);
+        if (obstacle_of(arena, tool, ARRAY_FIND(listings, *group), *group) == NULL) {
+            strings_add(arena, &due, *group);
+        }
+    }
+    const struct list_result *next = admin_delete_groups(command->client, arena, due);
+    EACH(group, groups) {
+        const char *error = obstacle_of(arena, tool, ARRAY_FIND(listings, *group), *group);
+        if (error == NULL && !client_check_failure(command->client, next++->failure)) {
+            error = failure_text(arena, client_failure(command->client));
+        }
         if (error == NULL) {
             strings_add(arena, &deleted, *group);
         } else {

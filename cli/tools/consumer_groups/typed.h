@@ -37,6 +37,6 @@ struct strings typed_delete(struct command *command, const struct typed_tool *to
 
 /* kafka-streams-groups --describe. Returns false after a failure of the client, and sets `*code` to
  * 1 if a topology description is missing. */
-MUST_USE bool streams_groups_print_view(struct command *command, const char *group, int *code);
+MUST_USE bool streams_groups_print_views(struct command *command, struct strings groups, int *code);
 
 #endif

@@ -75,25 +75,57 @@ bool reassign_print_logs(struct log_moves moves)
     return is_active;
 }
 
-bool reassign_start_logs(struct command *command, struct log_moves moves)
+/* The first replica that does not move, whose failure is the client's; or null. */
+static const struct log_target *first_failure(struct client *client, struct log_targets targets)
+{
+    EACH(target, targets) {
+        if (!client_check(client, target->code, VIEW_NULL)) {
+            return target;
+        }
+    }
+    return NULL;
+}
+
+static bool start_on(struct command *command, int32_t broker, struct log_targets targets,
+                     struct retry *retry)
 {
     struct client *client = command->client;
+    const struct log_target *failed = targets.items;
+    while (admin_move_logs(client, command->arena, broker, targets)) {
+        failed = first_failure(client, targets);
+        if (failed == NULL || failed->code != KAFKA_REPLICA_NOT_AVAILABLE ||
+            !client_backoff(client, retry)) {
+            break;
+        }
+    }
+    EACH(target, targets) {
+        if (target->code == KAFKA_NONE) {
+            printf("Successfully started moving log directory to %s for replica %s-%d with broker "
+                   "%d \n",
+                   target->path, target->key.topic, target->key.partition, broker);
+        }
+    }
+    return failed == NULL ||
+           failure_set(client_last_failure(client), FAILURE_ARGUMENT,
+                       "Error: Failed to alter dir for %s-%d-%d: %s", failed->key.topic,
+                       failed->key.partition, broker, client_failure(client).message);
+}
+
+bool reassign_start_logs(struct command *command, struct log_moves moves)
+{
     int64_t timeout_ms = options_number(command->options, "timeout", 10000);
     assert(timeout_ms >= 0);
     struct retry retry = {clock_monotonic_ms() + (uint64_t)timeout_ms, RETRY_MS};
+    struct log_targets targets = {0};
     EACH(move, moves) {
-        while (!admin_move_log(client, command->arena, move->broker, move->key, move->target)) {
-            if (client_failure(client).code != KAFKA_REPLICA_NOT_AVAILABLE ||
-                !client_backoff(client, &retry)) {
-                return failure_set(client_last_failure(client), FAILURE_ARGUMENT,
-                                   "Error: Failed to alter dir for %s-%d-%d: %s", move->key.topic,
-                                   move->key.partition, move->broker,
-                                   client_failure(client).message);
+        *ARRAY_PUSH(command->arena, targets) =
+            (struct log_target){move->key, move->target, KAFKA_REPLICA_NOT_AVAILABLE};
+        if (move + 1 == moves.items + moves.count || move[1].broker != move->broker) {
+            if (!start_on(command, move->broker, targets, &retry)) {
+                return false;
             }
+            targets = (struct log_targets){0};
         }
-        printf(
-            "Successfully started moving log directory to %s for replica %s-%d with broker %d \n",
-            move->target, move->key.topic, move->key.partition, move->broker);
     }
     return true;
 }

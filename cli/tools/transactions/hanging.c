@@ -1,7 +1,9 @@
 /* kafka-transactions find-hanging (KIP-664). A transaction hangs if a partition has had it open for
  * longer than any transaction may run, and no coordinator has that partition in it. */
 #include <assert.h>
+#include <stdlib.h>
 
+#include "base/sorted.h"
 #include "client/admin/topics.h"
 #include "cli/tools/transactions/transactions.h"
 #include "io/clock.h"
@@ -36,29 +38,43 @@ static bool find_partitions(struct command *command, int32_t broker, struct topi
     return true;
 }
 
-/* Returns false if that cannot be found out. */
-static bool check_coordinator(struct command *command, const struct producer_info *producer,
-                              bool *is_known)
+static int compare_producers(const void *a, const void *b)
 {
-    int64_t id = producer->id;
-    const struct transaction_filter filter = {-1, NULL, &id, 1};
-    struct transaction_infos listed;
-    *is_known = false;
-    if (!admin_list_transactions(command->client, command->arena, &filter, &listed)) {
+    return compare_u64(&((const struct transaction_info *)a)->producer_id,
+                       &((const struct transaction_info *)b)->producer_id);
+}
+
+/* The transactions of these producers at their coordinators, sorted by producer id. */
+static bool read_transactions(struct command *command, struct producer_infos producers,
+                              struct transaction_infos *transactions)
+{
+    struct transaction_filter filter = {-1};
+    struct strings ids = {0};
+    EACH(one, producers) {
+        *ADMIN_PUSH(command->arena, filter.producer_ids) = one->id;
+    }
+    if (!admin_list_transactions(command->client, command->arena, &filter, transactions)) {
         return false;
     }
-    if (listed.count == 0 && !listed.is_complete) { /* an offline coordinator may know it */
-        return client_check(command->client, KAFKA_COORDINATOR_NOT_AVAILABLE, VIEW_NULL);
+    EACH(listed, *transactions) {
+        strings_add(command->arena, &ids, listed->id);
     }
-    EACH(one, listed) {
-        struct transaction_info transaction;
-        if (admin_describe_transaction(command->client, command->arena, one->id, &transaction)) {
-            *is_known |= ADMIN_FIND(transaction.partitions, producer->key) != NULL;
-        } else if (client_failure(command->client).code != KAFKA_TRANSACTIONAL_ID_NOT_FOUND) {
+    const struct transaction_info *described =
+        admin_describe_transactions(command->client, command->arena, ids);
+    EACH(listed, *transactions) {
+        if (described->failure.code != KAFKA_TRANSACTIONAL_ID_NOT_FOUND &&
+            !client_check_failure(command->client, described->failure)) {
             return false;
         }
+        listed->partitions = described++->partitions;
     }
+    ARRAY_SORT(*transactions, compare_producers);
     return true;
+}
+
+static int64_t age_of(const struct producer_info *producer, int64_t now_ms)
+{
+    return now_ms - (producer->last_timestamp_ms < -1 ? -1 : producer->last_timestamp_ms);
 }
 
 static void add_row(struct columns *table, const struct producer_info *one, int64_t age_ms)
@@ -84,26 +100,38 @@ int transactions_find_hanging(struct command *command)
     if (!find_partitions(command, broker, &partitions)) {
         return transactions_error(command, "Failed to describe topics");
     }
-    EACH(key, partitions) {
-        if (!admin_describe_producers(command->client, arena, *key, broker, &producers)) {
-            return transactions_error(command,
-                                      text_format(arena, "Failed to describe producers for %s",
-                                                  admin_partition_name(arena, *key)));
+    const struct topic_partition *failed =
+        admin_list_producers(command->client, arena, partitions, broker, &producers);
+    if (failed != NULL) {
+        return transactions_error(command, text_format(arena, "Failed to describe producers for %s",
+                                                       admin_partition_name(arena, *failed)));
+    }
+    int64_t now_ms = clock_wall_ms();
+    struct producer_infos old = {0};
+    struct transaction_infos known = {0};
+    EACH(one, producers) {
+        if (one->transaction_start_offset >= 0 && age_of(one, now_ms) > max_ms) {
+            *ARRAY_PUSH(arena, old) = *one;
         }
+    }
+    if (old.count > 0 && !read_transactions(command, old, &known)) {
+        return transactions_error(command, "Failed to describe transactions");
     }
     struct columns table =
         transactions_table(arena, "Topic Partition ProducerId ProducerEpoch CoordinatorEpoch "
                                   "StartOffset LastTimestamp Duration(min)");
-    int64_t now_ms = clock_wall_ms();
-    EACH(one, producers) {
-        int64_t age_ms = now_ms - (one->last_timestamp_ms < -1 ? -1 : one->last_timestamp_ms);
-        bool is_known = true;
-        if (one->transaction_start_offset >= 0 && age_ms > max_ms &&
-            !check_coordinator(command, one, &is_known)) {
+    EACH(one, old) {
+        const struct transaction_info wanted = {.producer_id = one->id};
+        const struct transaction_info *found =
+            known.count > 0 ? bsearch(&wanted, known.items, (size_t)known.count, sizeof wanted,
+                                      compare_producers)
+                            : NULL;
+        if (found == NULL && !known.is_complete) { /* an offline coordinator may know it */
+            (void)client_check(command->client, KAFKA_COORDINATOR_NOT_AVAILABLE, VIEW_NULL);
             return transactions_error(command, "Failed to describe transactions");
         }
-        if (!is_known) {
-            add_row(&table, one, age_ms);
+        if (found == NULL || ADMIN_FIND(found->partitions, one->key) == NULL) {
+            add_row(&table, one, age_of(one, now_ms));
         }
     }
     columns_print(&table);

@@ -287,7 +287,10 @@ static bool copy_records(struct copier *copier, struct partition_offsets ends, c
 static bool delete_copy(struct interim *interim, const char *name)
 {
     return name == NULL ||
-           admin_delete_topics(interim->client, interim->arena, (struct strings){&name, 1}) ||
+           admin_check_list(
+               interim->client,
+               admin_delete_topics(interim->client, interim->arena, (struct strings){&name, 1}),
+               1) ||
            client_failure(interim->client).code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
 }
 

@@ -9,6 +9,7 @@ struct question {
     int32_t leader;
     struct describe_ages_request_offset place;
     int32_t index; /* in the ages */
+    struct group_ages *ages;
 };
 
 struct queue_wait {
@@ -22,34 +23,70 @@ struct asker {
     struct arena *arena;
     struct silent_brokers *silent;
     uint64_t deadline;
-    struct group_ages ages;
     struct view share_group;
-    int32_t count; /* of the ages so far */
     struct {
         struct question *items;
         int32_t count;
     } questions;
 };
 
-static void add(struct asker *asker, struct topic_partition key, int64_t offset, int64_t lag)
+/* An offset with a lag becomes a question, whose leader is not known yet. */
+static void add(struct asker *asker, struct question question, int64_t lag)
 {
-    const struct topic_info *topic =
-        lag > 0 ? client_topic(asker->client, key.topic, asker->deadline) : NULL;
-    const struct partition_info *partition =
-        topic != NULL ? client_find_partition(topic, key.partition) : NULL;
-    int32_t index = asker->count++;
-    asker->ages.seconds[index] = lag == 0 ? 0 : -1;
-    asker->ages.holders[index] = -1;
-    if (partition != NULL && partition->leader >= 0) {
-        *ARRAY_PUSH(asker->arena, asker->questions) = (struct question){
-            partition->leader, {view_text(key.topic), key.partition, offset}, index};
+    question.ages->seconds[question.index] = lag == 0 ? 0 : -1;
+    question.ages->holders[question.index] = -1;
+    if (lag > 0) {
+        *ARRAY_PUSH(asker->arena, asker->questions) = question;
+    }
+}
+
+static void add_group(struct asker *asker, const struct group_status *status,
+                      struct group_ages *ages)
+{
+    int32_t count = status->lags.count + status->shared.count;
+    *ages = (struct group_ages){ARRAY_NEW(asker->arena, count, int64_t),
+                                ARRAY_NEW(asker->arena, count, int64_t), -1};
+    bool is_known = status->group.failure.code == KAFKA_NONE;
+    int32_t index = 0;
+    EACH(lag, status->lags) {
+        const struct describe_ages_request_offset place = {view_text(lag->key.topic),
+                                                           lag->key.partition, lag->committed};
+        add(asker, (struct question){-1, place, index++, ages},
+            is_known ? admin_partition_lag(lag) : -1);
+    }
+    EACH(offset, status->shared) {
+        const struct describe_ages_request_offset place = {view_text(offset->key.topic),
+                                                           offset->key.partition, offset->start};
+        add(asker, (struct question){-1, place, index++, ages}, offset->lag);
+    }
+}
+
+/* The names of the topics are strings. */
+static void find_leaders(struct asker *asker)
+{
+    struct strings names = {0};
+    struct topic_infos topics;
+    EACH(question, asker->questions) {
+        strings_add(asker->arena, &names, (const char *)question->place.topic.data);
+    }
+    strings_sort_unique(&names);
+    if (names.count == 0 ||
+        !client_fetch_topics_once(asker->client, &names, asker->deadline, asker->arena, &topics)) {
+        return;
+    }
+    EACH(question, asker->questions) {
+        const struct topic_info *topic =
+            ARRAY_FIND(topics, (const char *)question->place.topic.data);
+        const struct partition_info *partition =
+            topic != NULL ? client_find_partition(topic, question->place.partition) : NULL;
+        question->leader = partition != NULL ? partition->leader : -1;
     }
 }
 
 static void ask(struct asker *asker, const struct question *questions, int32_t count)
 {
     struct silent_brokers *silent = asker->silent;
-    if (silent->count == sizeof silent->ids / sizeof *silent->ids ||
+    if (questions->leader < 0 || silent->count == sizeof silent->ids / sizeof *silent->ids ||
         ints_contain((struct ints){silent->ids, silent->count}, questions->leader)) {
         return;
     }
@@ -66,11 +103,11 @@ static void ask(struct asker *asker, const struct question *questions, int32_t c
     }
     for (int32_t i = 0; i < count; i++) {
         const struct describe_ages_response_age *age = &response.ages[i];
-        asker->ages.seconds[questions[i].index] = age->age_ms >= 0 ? age->age_ms / 1000 : -1;
-        asker->ages.holders[questions[i].index] = age->is_held ? age->holder_id : -1;
+        struct group_ages *ages = questions[i].ages;
+        ages->seconds[questions[i].index] = age->age_ms >= 0 ? age->age_ms / 1000 : -1;
+        ages->holders[questions[i].index] = age->is_held ? age->holder_id : -1;
         EACH_FIELD(record, age->waits) {
-            *ARRAY_PUSH(asker->arena, asker->ages.waits) =
-                (struct queue_wait){questions[i], age, record};
+            *ARRAY_PUSH(asker->arena, ages->waits) = (struct queue_wait){questions[i], age, record};
         }
     }
 }
@@ -88,30 +125,39 @@ static void ask_all(struct asker *asker)
     }
 }
 
-struct group_ages admin_group_ages(struct client *client, struct arena *arena,
-                                   const struct group_status *status, struct silent_brokers *silent)
+static void find_max(const struct group_status *status, struct group_ages *ages)
 {
     int32_t count = status->lags.count + status->shared.count;
-    struct group_ages ages = {ARRAY_NEW(arena, count, int64_t), ARRAY_NEW(arena, count, int64_t),
-                              -1};
-    struct asker asker = {client, arena, silent, client_retry_start(client).deadline, ages};
-    asker.share_group = status->shared.count > 0 ? view_text(status->group.id) : VIEW_NULL;
     int32_t unknown = count; /* of those that have an offset */
     EACH(lag, status->lags) {
-        add(&asker, lag->key, lag->committed, admin_partition_lag(lag));
         unknown -= lag->committed < 0;
     }
     EACH(offset, status->shared) {
-        add(&asker, offset->key, offset->start, offset->lag);
         unknown -= offset->start < 0;
     }
-    ask_all(&asker);
-    ages.waits = asker.ages.waits;
-    EACH_OF(seconds, ages.seconds, count) {
-        ages.max_seconds = *seconds > ages.max_seconds ? *seconds : ages.max_seconds;
+    EACH_OF(seconds, ages->seconds, count) {
+        ages->max_seconds = *seconds > ages->max_seconds ? *seconds : ages->max_seconds;
         unknown -= *seconds >= 0;
     }
-    ages.max_seconds = ages.max_seconds == 0 && unknown > 0 ? -1 : ages.max_seconds;
+    ages->max_seconds = ages->max_seconds == 0 && unknown > 0 ? -1 : ages->max_seconds;
+}
+
+struct group_ages *admin_group_ages(struct client *client, struct arena *arena,
+                                    const struct group_status *statuses, int32_t count,
+                                    struct silent_brokers *silent)
+{
+    struct group_ages *ages = ARRAY_NEW(arena, count, struct group_ages);
+    struct asker asker = {client, arena, silent, client_retry_start(client).deadline};
+    asker.share_group =
+        count == 1 && statuses->shared.count > 0 ? view_text(statuses->group.id) : VIEW_NULL;
+    for (int32_t i = 0; i < count; i++) {
+        add_group(&asker, &statuses[i], &ages[i]);
+    }
+    find_leaders(&asker);
+    ask_all(&asker);
+    for (int32_t i = 0; i < count; i++) {
+        find_max(&statuses[i], &ages[i]);
+    }
     return ages;
 }
 

@@ -22,10 +22,11 @@ struct silent_brokers {
     int32_t count; /* when it is full, no broker is asked */
 };
 
-/* Asks the leaders of the partitions that have a lag. */
-struct group_ages admin_group_ages(struct client *client, struct arena *arena,
-                                   const struct group_status *status,
-                                   struct silent_brokers *silent);
+/* The ages of each group, from the leaders of the partitions that have a lag. Only a single group
+ * gets its waits. */
+struct group_ages *admin_group_ages(struct client *client, struct arena *arena,
+                                    const struct group_status *statuses, int32_t count,
+                                    struct silent_brokers *silent);
 
 /* Adds "waits_for" to a group's description, if it has waits: the 100 with the most behind them. */
 void admin_add_waits(struct arena *arena, struct group_ages ages, json_t *description);

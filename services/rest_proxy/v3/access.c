@@ -79,11 +79,11 @@ static const char *state_name(struct task *task, const char *state)
 }
 
 /* False if the group is gone. */
-static bool put_group(struct v3_place cluster, const struct group_listing *listing)
+static bool put_group(struct v3_place cluster, const struct group_listing *listing,
+                      struct group_description group)
 {
     struct rest_exchange *exchange = cluster.exchange;
-    struct group_description group;
-    if (!admin_describe_group(exchange->client, exchange->arena, listing->id, &group)) {
+    if (!client_check_failure(exchange->client, group.failure)) {
         rest_check(exchange, client_failure(exchange->client).code == KAFKA_GROUP_ID_NOT_FOUND);
         return false;
     }
@@ -110,10 +110,16 @@ void v3_groups(struct rest_exchange *exchange)
     if (wanted == NULL) {
         v3_begin_list(cluster, "KafkaConsumerGroup", "/consumer-groups");
     }
+    struct strings ids = {0};
     EACH(listing, groups) {
-        if (wanted == NULL || (!is_found && same_text(wanted, listing->id))) {
-            is_found |= put_group(cluster, listing);
+        if (wanted == NULL || same_text(wanted, listing->id)) {
+            strings_add(exchange->arena, &ids, listing->id);
         }
+    }
+    const struct group_description *described =
+        admin_describe_groups(exchange->client, exchange->arena, ids);
+    EACH_OF(group, described, ids.count) {
+        is_found |= put_group(cluster, ARRAY_FIND(groups, group->id), *group);
     }
     if (wanted == NULL) {
         rest_put(exchange, "]}");

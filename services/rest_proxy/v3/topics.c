@@ -124,9 +124,8 @@ void v3_grow_topic(struct rest_exchange *exchange)
     int64_t count = rest_number(exchange->task, rest_body(exchange, "partitions_count"),
                                 "partitions_count", INT32_MAX, true);
     struct internal_topics internal = rest_internal_topics(exchange);
-    rest_check(exchange,
-               admin_create_partitions(exchange->client, exchange->arena,
-                                       exchange->parts[PART_TOPIC], (int32_t)count, NULL));
+    rest_check(exchange, admin_create_partitions(exchange->client, exchange->arena,
+                                                 exchange->parts[PART_TOPIC], (int32_t)count));
     put_topic(cluster, internal, rest_topic(exchange));
 }
 
