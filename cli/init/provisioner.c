@@ -62,9 +62,9 @@ struct provisioner {
     bool is_admitted;
     uint64_t started_ms;
 
-    /* Of the running step */
-    const struct manifest_topic *topic;
-    unsigned outcome;
+    /* Of the running pass */
+    int step;           /* STEP_TOPICS for all topics */
+    unsigned *outcomes; /* of each step */
 };
 
 static int compare_with_topic(const void *name, const void *topic)
@@ -96,16 +96,17 @@ static uint64_t elapsed_ms(const struct provisioner *self)
     return clock_monotonic_ms() - self->started_ms;
 }
 
-static bool is_optional(const struct provisioner *self)
+static bool is_optional(const struct provisioner *self, int step)
 {
-    return self->topic != NULL && self->topic->is_optional;
+    return step >= STEP_TOPICS &&
+           self->settings.manifest->topics.items[step - STEP_TOPICS].is_optional;
 }
 
-static unsigned outcome_of(const struct provisioner *self, int code)
+static unsigned outcome_of(const struct provisioner *self, int step, int code)
 {
     if (code == KAFKA_INVALID_REPLICATION_FACTOR && self->may_grow) {
         uint64_t max_ms = self->broker->in_cluster ? OPTIONAL_MS : OPTIONAL_ALONE_MS;
-        return is_optional(self) && elapsed_ms(self) > max_ms ? HAS_FAILED : NEEDS_BROKERS;
+        return is_optional(self, step) && elapsed_ms(self) > max_ms ? HAS_FAILED : NEEDS_BROKERS;
     }
     bool may_pass = kafka_error_is_retriable(code) || code == KAFKA_TOPIC_ALREADY_EXISTS ||
                     code == FAILURE_UNRESOLVED;
@@ -117,8 +118,10 @@ static void report(struct apply *apply, enum apply_event event, const char *plac
                    const char *text)
 {
     struct provisioner *self = apply->context;
-    unsigned outcome = event != APPLY_FAILURE ? 0 : outcome_of(self, code);
-    self->outcome |= outcome;
+    int step = self->step;
+    step += step == STEP_TOPICS ? (int)(apply->entry - apply->manifest->topics.items) : 0;
+    unsigned outcome = event != APPLY_FAILURE ? 0 : outcome_of(self, step, code);
+    self->outcomes[step] |= outcome;
     if (atomic_load(&self->broker->stopping) || (apply->is_check && outcome != HAS_FAILED)) {
         return;
     }
@@ -159,16 +162,15 @@ static void close_admin_ports(struct provisioner *self, struct apply *apply)
                             (struct scram_credential){SCRAM_UNKNOWN}, false)) {
         log_info("redpanda", "Closed the admin ports of all nodes, for admin_api_require_auth.");
     } else {
-        self->outcome |= NEEDS_BROKERS;
+        self->outcomes[STEP_USERS] |= NEEDS_BROKERS;
     }
 }
 
 static void run_step(struct provisioner *self, struct apply *apply, int step)
 {
-    self->topic = step >= STEP_TOPICS ? &apply->manifest->topics.items[step - STEP_TOPICS] : NULL;
-    self->outcome = 0;
+    self->step = step;
     if (apply->is_cut_off) {
-        self->outcome = NEEDS_RETRY;
+        self->outcomes[step] = NEEDS_RETRY;
     } else if (step == STEP_USERS) {
         apply_users(apply);
         close_admin_ports(self, apply);
@@ -176,26 +178,47 @@ static void run_step(struct provisioner *self, struct apply *apply, int step)
         apply_acls(apply);
     } else if (step == STEP_GROUPS) {
         apply_groups(apply);
-    } else if (step == STEP_SCHEMAS) {
+    } else {
         apply_schemas(apply);
-    } else if (!apply->is_check || !is_optional(self)) {
-        apply_topic(apply, self->topic);
+    }
+}
+
+/* When the cluster has stopped to respond, a topic without a failure may not have been tried. */
+static void run_topics(struct provisioner *self, struct apply *apply, struct ints indexes)
+{
+    self->step = STEP_TOPICS;
+    apply_topics(apply, indexes);
+    EACH(index, indexes) {
+        unsigned *outcome = &self->outcomes[STEP_TOPICS + *index];
+        *outcome = *outcome == 0 && apply->is_cut_off ? NEEDS_RETRY : *outcome;
     }
 }
 
 static unsigned run_pass(struct provisioner *self, struct apply *apply)
 {
-    unsigned all = 0;
+    struct ints due = {0};
+    struct ints topics = {0};
+    self->outcomes = ARRAY_NEW(apply->arena, self->step_count, unsigned);
     for (int step = 0; step < self->step_count; step++) {
         if (atomic_load(&self->states[step]) != DUE) {
             continue;
         }
-        run_step(self, apply, step);
-        bool is_released = (self->outcome & HAS_FAILED) != 0 && is_optional(self);
-        if (!apply->is_check && (self->outcome == 0 || (self->outcome & HAS_FAILED) != 0)) {
-            atomic_store(&self->states[step], is_released ? RELEASED : SETTLED);
+        ints_add(apply->arena, &due, step);
+        if (step < STEP_TOPICS) {
+            run_step(self, apply, step);
+        } else if (!apply->is_check || !is_optional(self, step)) {
+            ints_add(apply->arena, &topics, step - STEP_TOPICS);
         }
-        all |= is_released ? 0 : self->outcome;
+    }
+    run_topics(self, apply, topics);
+    unsigned all = 0;
+    EACH(step, due) {
+        unsigned outcome = self->outcomes[*step];
+        bool is_released = (outcome & HAS_FAILED) != 0 && is_optional(self, *step);
+        if (!apply->is_check && (outcome == 0 || (outcome & HAS_FAILED) != 0)) {
+            atomic_store(&self->states[*step], is_released ? RELEASED : SETTLED);
+        }
+        all |= is_released ? 0 : outcome;
     }
     return all;
 }

@@ -10,6 +10,7 @@
 #include "client/provision/apply.h"
 #include "client/provision/export.h"
 #include "client/provision/manifest_files.h"
+#include "security/http_client.h"
 
 static const struct option_spec apply_options[] = {
     {"file|f", "path", "A YAML or JSON file, a directory of YAML files, or - for stdin.",
@@ -147,7 +148,11 @@ static int run_apply(struct command *command)
                           .replicate = options_has(given, "change-replication") ? replicate : NULL,
                           .report = report,
                           .context = &output};
-    return check_and_apply(&apply, &output);
+    struct http_client connections;
+    remote_keep_connections(&registry, &connections);
+    int code = check_and_apply(&apply, &output);
+    http_client_free(&connections);
+    return code;
 }
 
 static int run_export(struct command *command)
@@ -167,6 +172,8 @@ static int run_export(struct command *command)
         registry.urls.count = 0;
         command_error("WARN Schemas are left out. Name their --registry, or give --no-schemas.");
     }
+    struct http_client connections;
+    remote_keep_connections(&registry, &connections);
     bool is_done = export_cluster(command->client, command->arena, registry_access_of(&registry),
                                   &text, &warnings);
     if (is_done) {
@@ -175,6 +182,7 @@ static int run_export(struct command *command)
         }
         fwrite(text.data, 1, text.length, stdout);
     }
+    http_client_free(&connections);
     buffer_free(&text);
     return is_done
                ? 0

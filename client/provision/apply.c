@@ -29,6 +29,9 @@ bool apply_outcome(struct apply *apply, bool is_done, const char *place, const c
         return true;
     }
     struct failure failure = client_failure(apply->client);
+    if (apply->is_cut_off) { /* the other entries of a list have the same failure */
+        return false;
+    }
     apply->counts[APPLY_FAILURE]++;
     apply->is_cut_off |= failure.code == KAFKA_REQUEST_TIMED_OUT ||
                          failure.code == KAFKA_SASL_AUTHENTICATION_FAILED ||
@@ -45,8 +48,10 @@ bool apply_manifest(struct apply *apply)
     apply_acls(apply);
     apply_groups(apply);
     apply_schemas(apply);
-    EACH(topic, apply->manifest->topics) {
-        apply_topic(apply, topic);
+    struct ints all = {0};
+    for (int32_t i = 0; i < apply->manifest->topics.count; i++) {
+        ints_add(apply->arena, &all, i);
     }
+    apply_topics(apply, all);
     return apply->counts[APPLY_FAILURE] == 0;
 }

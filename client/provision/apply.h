@@ -33,18 +33,20 @@ struct apply {
     void *context;
 
     int counts[APPLY_FAILURE + 1];
+    const struct manifest_topic *entry; /* in a report of apply_topics: its topic */
     bool is_cut_off; /* the cluster does not respond, so the other entries are not tried */
 };
 
 /* One pass over the whole manifest, with new counts. False after a failure. */
 bool apply_manifest(struct apply *apply);
 
-/* Its steps, in their order. apply_topic also writes the seed records. */
+/* Its steps, in their order. apply_topics takes indexes of topics, and writes their seed
+ * records. */
 void apply_users(struct apply *apply);
 void apply_acls(struct apply *apply);
 void apply_groups(struct apply *apply);
 void apply_schemas(struct apply *apply);
-void apply_topic(struct apply *apply, const struct manifest_topic *topic);
+void apply_topics(struct apply *apply, struct ints indexes);
 
 /* For the steps ------------------------------------------------------------------------------- */
 

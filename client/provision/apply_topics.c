@@ -1,13 +1,36 @@
 /* A topic of a manifest: its creation, or else its partitions, replicas and settings. A group has
- * only settings. */
+ * only settings. Each kind of request is sent once for a part of the entries. */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/min_max.h"
 #include "client/admin/configs.h"
 #include "client/admin/guards.h"
 #include "client/admin/topics.h"
 #include "client/provision/apply.h"
+
+enum { PART_SIZE = 100 };
+
+/* A topic or a group of the running part. */
+struct entry {
+    const struct manifest_topic *declared;
+    const struct topic_info *info; /* null: a group, or a topic that is missing or unknown */
+    bool is_missing;
+    const char *changes; /* of its settings, as text; null: none are due */
+};
+
+struct entries {
+    struct entry *items;
+    int32_t count;
+};
+
+/* Makes the entry the subject of the next reports. */
+static const struct manifest_topic *turn_to(struct apply *apply, const struct entry *entry)
+{
+    apply->entry = entry->declared;
+    return entry->declared;
+}
 
 /* The cluster validates the settings together, and its message names the key. */
 static const char *place_of_failure(const struct apply *apply, const struct manifest_topic *topic)
@@ -41,14 +64,32 @@ static const char *describe(struct arena *arena, const struct manifest_topic *to
     return parts.count > 0 ? text_format(arena, " with %s", strings_join(arena, parts, ", ")) : "";
 }
 
-static bool create(struct apply *apply, const struct manifest_topic *topic)
+static void create_missing(struct apply *apply, struct entries entries)
 {
-    const struct new_topic request = {topic->name, topic->partitions, topic->replication_factor,
-                                      .configs = topic->config, .validates_only = apply->is_check};
-    bool is_done = guarded_create(apply->client, apply->arena, &request, CONSENT_BY_NAME);
-    return apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
-                         "create topic %s%s", topic->name,
-                         is_done ? describe(apply->arena, topic) : "");
+    struct new_topic *requests = ARRAY_NEW(apply->arena, entries.count, struct new_topic);
+    int32_t count = 0;
+    EACH(entry, entries) {
+        const struct manifest_topic *topic = entry->declared;
+        if (entry->is_missing) {
+            requests[count++] =
+                (struct new_topic){topic->name, topic->partitions, topic->replication_factor,
+                                   .configs = topic->config, .validates_only = apply->is_check};
+        }
+    }
+    const struct list_result *next =
+        admin_create_topics(apply->client, apply->arena, requests, count);
+    EACH(entry, entries) {
+        if (!entry->is_missing) {
+            continue;
+        }
+        const struct manifest_topic *topic = turn_to(apply, entry);
+        bool is_done = client_check_failure(apply->client, next++->failure);
+        if (apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
+                          "create topic %s%s", topic->name,
+                          is_done ? describe(apply->arena, topic) : "")) {
+            apply_seeds(apply, topic, true);
+        }
+    }
 }
 
 /* A broker describes a value in its own spelling: "0.5" for "0.50", "a,b" for "a, b", "true" for
@@ -69,42 +110,24 @@ static bool is_same_value(struct arena *arena, const char *declared, const char 
            same_text(strings_join(arena, text_split(arena, declared, ','), ","), described);
 }
 
-static bool change_config(struct apply *apply, enum admin_resource type, const char *name,
-                          struct props changes)
+static const char *noun_of(enum admin_resource type)
 {
-    const struct strings none = {0};
-    if (type == ADMIN_TOPIC &&
-        !guards_check(apply->client, apply->arena, name, guards_config_change(name, changes, none),
-                      CONSENT_BY_NAME)) {
-        return false;
-    }
-    if (apply->is_check) {
-        return admin_validate_config(apply->client, apply->arena, type, name, changes);
-    }
-    return admin_alter_config(apply->client, apply->arena, type, name, changes, none);
+    return type == ADMIN_TOPIC ? "topic" : "group";
 }
 
-/* A group counts as missing while it has none of the declared settings. */
-static void update_config(struct apply *apply, enum admin_resource type,
-                          const struct manifest_topic *topic)
+/* Adds the entry's change, if one is due. A group counts as missing while it has none of the
+ * declared settings. */
+static void compare_config(struct apply *apply, enum admin_resource type, struct entry *entry,
+                           const struct resource_config *config, struct config_changes *all)
 {
-    const char *noun = type == ADMIN_TOPIC ? "topic" : "group";
+    const struct manifest_topic *topic = entry->declared;
     int own = type == ADMIN_TOPIC ? ADMIN_SOURCE_TOPIC : ADMIN_SOURCE_GROUP;
     bool exists = type == ADMIN_TOPIC;
     struct arena *arena = apply->arena;
-    const char *name = topic->name;
-    struct resource_configs configs;
     struct props changes = {0};
     struct strings texts = {0};
-    if (!admin_describe_configs(apply->client, arena, type, (struct strings){&name, 1}, false,
-                                &configs) ||
-        !client_check(apply->client, configs.items->failure.code,
-                      view_text(configs.items->failure.message))) {
-        apply_outcome(apply, false, topic->place, "read the settings of %s %s", noun, name);
-        return;
-    }
     EACH(setting, topic->config) {
-        const struct admin_config *old = ARRAY_FIND(configs.items->entries, setting->key);
+        const struct admin_config *old = ARRAY_FIND(config->entries, setting->key);
         bool is_set = old != NULL && old->source == own && old->value != NULL;
         exists |= is_set;
         if (!is_set || !is_same_value(arena, setting->value, old->value)) {
@@ -116,12 +139,62 @@ static void update_config(struct apply *apply, enum admin_resource type,
     }
     const char *text = strings_join(arena, texts, ", ");
     if (changes.count > 0 && exists && apply->only_creates) {
-        apply_report(apply, APPLY_DIFFERENCE, topic->place, "%s %s is declared with %s", noun, name,
-                     text);
+        apply_report(apply, APPLY_DIFFERENCE, topic->place, "%s %s is declared with %s",
+                     noun_of(type), topic->name, text);
     } else if (changes.count > 0) {
-        bool is_done = change_config(apply, type, name, changes);
-        apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
-                      "give %s %s %s", noun, name, text);
+        entry->changes = text;
+        *ARRAY_PUSH(arena, *all) = (struct config_change){topic->name, changes};
+    }
+}
+
+static bool has_settings(enum admin_resource type, const struct entry *entry)
+{
+    return type == ADMIN_GROUP || (entry->info != NULL && entry->declared->config.count > 0);
+}
+
+static struct config_changes plan_configs(struct apply *apply, enum admin_resource type,
+                                          struct entries entries)
+{
+    struct config_changes changes = {.validates_only = apply->is_check};
+    struct strings names = {0};
+    struct resource_configs configs;
+    EACH(entry, entries) {
+        if (has_settings(type, entry)) {
+            strings_add(apply->arena, &names, entry->declared->name);
+        }
+    }
+    bool is_read =
+        admin_describe_configs(apply->client, apply->arena, type, names, false, &configs);
+    EACH(entry, entries) {
+        if (!has_settings(type, entry)) {
+            continue;
+        }
+        const struct manifest_topic *topic = turn_to(apply, entry);
+        const struct resource_config *config = is_read ? ARRAY_FIND(configs, topic->name) : NULL;
+        if (config != NULL && client_check_failure(apply->client, config->failure)) {
+            compare_config(apply, type, entry, config, &changes);
+        } else {
+            apply_outcome(apply, false, topic->place, "read the settings of %s %s", noun_of(type),
+                          topic->name);
+        }
+    }
+    return changes;
+}
+
+static void update_configs(struct apply *apply, enum admin_resource type, struct entries entries)
+{
+    struct config_changes changes = plan_configs(apply, type, entries);
+    const struct list_result *next =
+        type == ADMIN_TOPIC
+            ? guarded_alter_all(apply->client, apply->arena, changes, CONSENT_BY_NAME)
+            : admin_alter_configs(apply->client, apply->arena, type, changes);
+    EACH(entry, entries) {
+        if (entry->changes != NULL) {
+            const struct manifest_topic *topic = turn_to(apply, entry);
+            bool is_done = client_check_failure(apply->client, next++->failure);
+            apply_outcome(apply, is_done, is_done ? topic->place : place_of_failure(apply, topic),
+                          "give %s %s %s", noun_of(type), topic->name, entry->changes);
+        }
     }
 }
 
@@ -133,16 +206,21 @@ static void report_mismatch(struct apply *apply, const struct manifest_topic *to
                  actual, apply->only_creates ? "" : remedy);
 }
 
-static void update_layout(struct apply *apply, const struct manifest_topic *topic,
-                          const struct topic_info *info)
+static bool grows(const struct apply *apply, const struct entry *entry)
 {
-    int32_t partitions = info->partitions.count;
-    int32_t replicas = admin_replication_factor(info);
-    if (topic->partitions > partitions && apply->adds_partitions) {
-        apply_outcome(apply,
-                      apply->is_check ||
-                          admin_create_partitions(apply->client, apply->arena, topic->name,
-                                                  topic->partitions),
+    return entry->info != NULL && apply->adds_partitions &&
+           entry->declared->partitions > entry->info->partitions.count;
+}
+
+/* `growth` is the result of adding its partitions, or null. */
+static void update_layout(struct apply *apply, const struct entry *entry,
+                          const struct list_result *growth)
+{
+    const struct manifest_topic *topic = turn_to(apply, entry);
+    int32_t partitions = entry->info->partitions.count;
+    int32_t replicas = admin_replication_factor(entry->info);
+    if (grows(apply, entry)) {
+        apply_outcome(apply, growth == NULL || client_check_failure(apply->client, growth->failure),
                       topic->place, "give topic %s %d partitions instead of %d", topic->name,
                       topic->partitions, partitions);
     } else if (topic->partitions > 0 && topic->partitions < partitions && apply->keeps_partitions) {
@@ -159,8 +237,9 @@ static void update_layout(struct apply *apply, const struct manifest_topic *topi
     }
     int32_t factor = topic->replication_factor;
     if (factor > 0 && factor != replicas && apply->replicate != NULL) {
-        apply_outcome(apply, apply->replicate(apply, topic->name, factor), topic->place,
-                      "give topic %s %d replicas instead of %d", topic->name, factor, replicas);
+        apply_outcome(apply, !apply->is_cut_off && apply->replicate(apply, topic->name, factor),
+                      topic->place, "give topic %s %d replicas instead of %d", topic->name, factor,
+                      replicas);
     } else if (factor > 0 && factor != replicas) {
         report_mismatch(apply, topic, "replicationFactor", factor, replicas,
                         ". That moves data; allow it with --change-replication, or on Kafka use "
@@ -168,28 +247,59 @@ static void update_layout(struct apply *apply, const struct manifest_topic *topi
     }
 }
 
-static void reconcile(struct apply *apply, const struct manifest_topic *topic)
+static void update_layouts(struct apply *apply, struct entries entries)
 {
-    const char *name = topic->name;
-    struct topic_infos found;
-    if (!client_fetch_topics(apply->client, &(struct strings){&name, 1}, apply->arena, &found) ||
-        !client_check_results(apply->client, found.count, 1)) {
-        apply_outcome(apply, false, topic->place, "look up topic %s", name);
-        return;
+    struct topic_growth *growths = ARRAY_NEW(apply->arena, entries.count, struct topic_growth);
+    int32_t count = 0;
+    EACH(entry, entries) {
+        if (grows(apply, entry) && !apply->is_check) {
+            growths[count++] =
+                (struct topic_growth){entry->declared->name, entry->declared->partitions};
+        }
     }
-    int code = found.items->error_code;
-    if (code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION || code == KAFKA_INVALID_TOPIC_EXCEPTION) {
-        if (create(apply, topic)) {
-            apply_seeds(apply, topic, true);
+    const struct list_result *next = admin_grow_topics(apply->client, apply->arena, growths, count);
+    EACH(entry, entries) {
+        if (entry->info != NULL) {
+            update_layout(apply, entry, count > 0 && grows(apply, entry) ? next++ : NULL);
         }
-    } else if (!client_check(apply->client, code, VIEW_NULL)) {
-        apply_outcome(apply, false, topic->place, "look up topic %s", name);
-    } else {
-        update_layout(apply, topic, found.items);
-        if (topic->config.count > 0) {
-            update_config(apply, ADMIN_TOPIC, topic);
+    }
+}
+
+static void look_up(struct apply *apply, struct entries entries)
+{
+    struct strings names = {0};
+    struct topic_infos found;
+    EACH(entry, entries) {
+        strings_add(apply->arena, &names, entry->declared->name);
+    }
+    bool is_read = client_fetch_topics(apply->client, &names, apply->arena, &found);
+    EACH(entry, entries) {
+        const struct manifest_topic *topic = turn_to(apply, entry);
+        const struct topic_info *info = is_read ? ARRAY_FIND(found, topic->name) : NULL;
+        int code = info != NULL ? info->error_code : FAILURE_PROTOCOL;
+        entry->info = code == KAFKA_NONE ? info : NULL;
+        entry->is_missing =
+            code == KAFKA_UNKNOWN_TOPIC_OR_PARTITION || code == KAFKA_INVALID_TOPIC_EXCEPTION;
+        if (!is_read || (!entry->is_missing && !client_check(apply->client, code, VIEW_NULL))) {
+            apply_outcome(apply, false, topic->place, "look up topic %s", topic->name);
         }
-        apply_seeds(apply, topic, false);
+    }
+}
+
+static void reconcile_topics(struct apply *apply, struct entries entries)
+{
+    look_up(apply, entries);
+    create_missing(apply, entries);
+    if (!apply->is_cut_off) {
+        update_layouts(apply, entries);
+    }
+    if (!apply->is_cut_off) {
+        update_configs(apply, ADMIN_TOPIC, entries);
+    }
+    EACH(entry, entries) {
+        if (entry->info != NULL) {
+            apply_seeds(apply, turn_to(apply, entry), false);
+        }
     }
 }
 
@@ -254,31 +364,44 @@ static void check_dead_letters(struct apply *apply, const struct manifest_topic 
     }
 }
 
-static void apply_entry(struct apply *apply, enum admin_resource type,
-                        const struct manifest_topic *topic)
+static void reconcile_groups(struct apply *apply, struct entries entries)
 {
-    struct arena *outer = apply->arena;
-    struct arena scratch;
-    array_arena_init(&scratch);
-    apply->arena = &scratch;
-    if (!apply->is_cut_off && type == ADMIN_TOPIC) {
-        reconcile(apply, topic);
-    } else if (!apply->is_cut_off) {
-        update_config(apply, type, topic);
-        check_dead_letters(apply, topic);
+    update_configs(apply, ADMIN_GROUP, entries);
+    EACH_OF(entry, entries.items, apply->is_cut_off ? 0 : entries.count) {
+        check_dead_letters(apply, entry->declared);
     }
-    apply->arena = outer;
-    arena_free(&scratch);
 }
 
-void apply_topic(struct apply *apply, const struct manifest_topic *topic)
+static void apply_in_parts(struct apply *apply, struct entries all,
+                           void (*reconcile)(struct apply *apply, struct entries entries))
 {
-    apply_entry(apply, ADMIN_TOPIC, topic);
+    struct arena *outer = apply->arena;
+    for (int32_t at = 0; at < all.count && !apply->is_cut_off; at += PART_SIZE) {
+        struct arena scratch;
+        array_arena_init(&scratch);
+        apply->arena = &scratch;
+        reconcile(apply,
+                  (struct entries){&all.items[at], (int32_t)min_i64(all.count - at, PART_SIZE)});
+        apply->arena = outer;
+        arena_free(&scratch);
+    }
+    apply->entry = NULL;
+}
+
+void apply_topics(struct apply *apply, struct ints indexes)
+{
+    struct entries entries = {0};
+    EACH(index, indexes) {
+        ARRAY_PUSH(apply->arena, entries)->declared = &apply->manifest->topics.items[*index];
+    }
+    apply_in_parts(apply, entries, reconcile_topics);
 }
 
 void apply_groups(struct apply *apply)
 {
+    struct entries entries = {0};
     EACH(group, apply->manifest->groups) {
-        apply_entry(apply, ADMIN_GROUP, group);
+        ARRAY_PUSH(apply->arena, entries)->declared = group;
     }
+    apply_in_parts(apply, entries, reconcile_groups);
 }

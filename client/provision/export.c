@@ -12,7 +12,7 @@
 #include "client/provision/manifest.h"
 #include "client/schemas/remote_registry.h"
 
-enum { ROOT = 1, GROUPS_PER_REQUEST = 100 };
+enum { ROOT = 1, NAMES_PER_REQUEST = 100 };
 
 struct exporter {
     struct client *client;
@@ -99,15 +99,12 @@ static void add_settings(struct exporter *out, int entry, const struct resource_
     }
 }
 
-static bool add_topic(struct exporter *out, int list, const struct topic_info *topic)
+static bool add_topic(struct exporter *out, int list, const struct topic_info *topic,
+                      const struct resource_config *config)
 {
     const char *name = topic->name;
-    struct resource_configs configs;
     if (!client_check(out->client, topic->error_code, VIEW_NULL) ||
-        !admin_describe_configs(out->client, out->arena, ADMIN_TOPIC, (struct strings){&name, 1},
-                                false, &configs) ||
-        !client_check(out->client, configs.items->failure.code,
-                      view_text(configs.items->failure.message))) {
+        !client_check_failure(out->client, config->failure)) {
         struct last_failure *failure = client_last_failure(out->client);
         return failure_set(failure, failure->code, "Topic %s: %s", name, failure->message);
     }
@@ -116,7 +113,7 @@ static bool add_topic(struct exporter *out, int list, const struct topic_info *t
     set_text(out, entry, "partitions", text_number(out->arena, topic->partitions.count), NULL);
     set_text(out, entry, "replicationFactor",
              text_number(out->arena, admin_replication_factor(topic)), NULL);
-    add_settings(out, entry, configs.items);
+    add_settings(out, entry, config);
     return true;
 }
 
@@ -129,12 +126,27 @@ static bool add_topics(struct exporter *out)
         return false;
     }
     int list = set_list(out, ROOT, "topics");
+    struct strings names = {0};
     EACH(topic, topics) {
-        if (!guards_is_internal(internal, topic->name) && !add_topic(out, list, topic)) {
-            return false;
+        if (!guards_is_internal(internal, topic->name)) {
+            strings_add(out->arena, &names, topic->name);
         }
     }
-    return true;
+    bool is_done = true;
+    for (int32_t at = 0; is_done && at < names.count; at += NAMES_PER_REQUEST) {
+        struct strings some = {names.items + at,
+                               (int32_t)min_i64(names.count - at, NAMES_PER_REQUEST)};
+        struct resource_configs configs;
+        struct arena scratch;
+        array_arena_init(&scratch);
+        is_done = admin_describe_configs(out->client, &scratch, ADMIN_TOPIC, some, false, &configs);
+        EACH(name, some) {
+            is_done = is_done &&
+                      add_topic(out, list, ARRAY_FIND(topics, *name), ARRAY_FIND(configs, *name));
+        }
+        arena_free(&scratch);
+    }
+    return is_done;
 }
 
 static bool add_group(struct exporter *out, const struct resource_config *group)
@@ -168,9 +180,9 @@ static bool add_groups(struct exporter *out)
                failure.code == KAFKA_CLUSTER_AUTHORIZATION_FAILED;
     }
     bool is_done = true;
-    for (int32_t at = 0; is_done && at < names.count; at += GROUPS_PER_REQUEST) {
+    for (int32_t at = 0; is_done && at < names.count; at += NAMES_PER_REQUEST) {
         struct strings some = {names.items + at,
-                               (int32_t)min_i64(names.count - at, GROUPS_PER_REQUEST)};
+                               (int32_t)min_i64(names.count - at, NAMES_PER_REQUEST)};
         struct resource_configs groups = {0};
         struct arena scratch;
         array_arena_init(&scratch);

@@ -1,4 +1,4 @@
-/* Each request has its own connection. Messages do not show a URL's password. */
+/* Messages do not show a URL's password. */
 #include "client/schemas/remote_registry.h"
 
 #include <assert.h>
@@ -62,11 +62,24 @@ struct remote_registry remote_configure(struct arena *arena, struct props *props
     return registry;
 }
 
+void remote_keep_connections(struct remote_registry *registry, struct http_client *kept)
+{
+    *kept = (struct http_client){PTHREAD_MUTEX_INITIALIZER, .tls = registry->tls,
+                                 .connect_ms = CONNECT_MS, .request_ms = REQUEST_MS};
+    registry->kept = kept;
+}
+
 const char *remote_quote(struct task *task, const char *text)
 {
     struct sink out = {task};
     for (const uint8_t *at = (const uint8_t *)text; *at != 0; at++) {
-        sink_format(&out, isalnum(*at) || *at == '-' ? "%c" : "%%%02X", *at);
+        if (isalnum(*at) || *at == '-') {
+            sink_byte(&out, *at);
+        } else {
+            sink_byte(&out, '%');
+            sink_byte(&out, (unsigned)"0123456789ABCDEF"[*at / 16]);
+            sink_byte(&out, (unsigned)"0123456789ABCDEF"[*at % 16]);
+        }
     }
     return sink_string(&out);
 }
@@ -117,7 +130,8 @@ const struct doc *remote_call(struct task *task, const struct remote_registry *r
             .token = registry->token,
             .max_bytes = RESPONSE_MAX_BYTES,
             .response = &transfer.content};
-        bool has_response = http_client_run(&client, &call) == STATUS_OK;
+        bool has_response =
+            http_client_run(registry->kept != NULL ? registry->kept : &client, &call) == STATUS_OK;
         http_client_free(&client);
         bool is_json = has_response && task_try(task, parse_response, &transfer);
         buffer_free(&transfer.content);

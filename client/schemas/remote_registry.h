@@ -6,6 +6,7 @@
 #include "schema/util/doc.h"
 #include "security/http_tls.h"
 
+struct http_client;
 struct payload;
 struct schema;
 
@@ -18,6 +19,8 @@ struct remote_registry {
     struct http_tls tls;
     const char *error; /* of its settings, or null; every request fails with it */
     uint64_t end_ms;   /* no request lasts beyond this monotonic time; 0: no bound */
+    struct http_client
+        *kept; /* keeps the connections, with its own limits and `tls`; may be null */
     /* Makes each request in place of remote_call. May be null. */
     const struct doc *(*intercept)(struct task *task, void *context, const char *method,
                                    const char *path, const struct doc *body);
@@ -31,6 +34,9 @@ const char *remote_urls(struct props *props, const char *url, const char *defaul
 /* Takes schema.registry.url, unless `url` is given, and the properties of the login and of TLS. */
 struct remote_registry remote_configure(struct arena *arena, struct props *props, const char *url,
                                         const char *default_url);
+
+/* Lets the requests share their connections, until http_client_free(kept). */
+void remote_keep_connections(struct remote_registry *registry, struct http_client *kept);
 
 /* The text as a segment of a path, or as a parameter. */
 const char *remote_quote(struct task *task, const char *text);
