@@ -2,9 +2,9 @@
 #ifndef OTTLA_CLI_SERVICES_H
 #define OTTLA_CLI_SERVICES_H
 
-#include "services/http_api/api.h"
-#include "services/rest_proxy/proxy.h"
-#include "services/schema_registry/registry.h"
+#include "features/http_api/api.h"
+#include "features/rest_proxy/proxy.h"
+#include "features/registry/registry.h"
 
 static const struct http_services node_services = {{&json_api, &registry_api, &rest_proxy_api}};
 

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/key_status.h"
-#include "broker/server/broker.h"
+#include "server/broker.h"
 #include "broker/config/listeners.h"
 
 enum { ARENA_BYTES = 1024 * 1024 };

@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "broker/config/key_status.h"
-#include "broker/server/broker.h"
+#include "server/broker.h"
 #include "cli/format_voters.h"
 
 static bool find_voters(const struct config *config, struct arena *arena,

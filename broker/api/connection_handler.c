@@ -8,7 +8,7 @@
 #include "broker/api/login.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/security/sasl_login.h"
-#include "broker/features/share/session.h"
+#include "features/queues/session.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/routes/reverse.h"
 #include "broker/request/request.h"

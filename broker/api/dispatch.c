@@ -13,7 +13,7 @@
 #include "broker/api/groups/topic_names.h"
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/versions.h"
-#include "broker/api/mqtt/handlers.h"
+#include "features/mqtt/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
 #include "broker/api/security/change_audit.h"
 #include "broker/api/security/sasl_login.h"

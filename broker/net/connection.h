@@ -76,7 +76,7 @@ struct connection {
     bool spliced;                /* a file range is among what is still to be written */
     bool has_bare_frames;        /* SASL tokens come without a request header */
     bool has_unreadable;         /* a file range could not be read: the connection is to close */
-    bool has_share_sessions;     /* it has opened one (broker/features/share/session.h) */
+    bool has_share_sessions;     /* it has opened one (features/queues/session.h) */
     char *principal;             /* the user name; owned. Null: ANONYMOUS, or not known yet */
     struct block *groups;        /* of its latest login, as in struct principal; null: none */
     uint64_t groups_id;          /* changes with them */

@@ -64,10 +64,10 @@ struct shard {
     struct validator *validator;     /* broker/api/records/validation.h */
     struct fetch_converter *converter; /* broker/api/legacy/fetch_conversion.h; null until used */
     struct consumption_writer
-        *consumption;                /* broker/features/consumption/writer.h; null until used */
-    struct share_shard *share;       /* broker/features/share/share_shard.h */
-    struct rewinds *rewinds;          /* broker/features/rewind/rewinds.h; null until used */
-    struct retention_poll *retention; /* broker/features/retention/group_poll.h; null until used */
+        *consumption;                /* features/consumption/writer.h; null until used */
+    struct share_shard *share;       /* features/queues/share_shard.h */
+    struct rewinds *rewinds;          /* broker/rewind/rewinds.h; null until used */
+    struct retention_poll *retention; /* broker/retention/group_poll.h; null until used */
     struct group_watch *group_watch; /* broker/api/groups/group_watch.h; null until used */
     struct unread_offsets *unread_offsets; /* likewise, of unread_offsets.h there */
     struct gap_watch *gap_watch;           /* likewise, of gap_watch.h there */

@@ -57,7 +57,7 @@ enum { SHARD_STUCK_MS = 10000 };
 struct shard_health {
     atomic_int led_groups; /* partition groups of topics that this node leads */
     _Atomic enum loop_state loop;
-    atomic_int stuck_ms; /* broker/server/loop_watch.h */
+    atomic_int stuck_ms; /* server/loop_watch.h */
 };
 
 #endif

@@ -1,4 +1,4 @@
-/* The replicas' part in the limit of a disk (broker/features/retention/disk_limit.h): a survey of a
+/* The replicas' part in the limit of a disk (broker/retention/disk_limit.h): a survey of a
  * shard's logs, and the deletion of their oldest segments. All on the shard's thread. */
 #ifndef OTTLA_BROKER_REPLICA_DISK_CUTS_H
 #define OTTLA_BROKER_REPLICA_DISK_CUTS_H

@@ -27,7 +27,7 @@ struct remote_node {
     size_t charged_cache_bytes;
     size_t object_bytes;
     size_t cache_bytes;
-    struct backups *backups;   /* broker/features/backup/ */
+    struct backups *backups;   /* features/backup/ */
     atomic_bool needs_cleanup; /* a topic was deleted, or a backup created */
     atomic_int listings;       /* pending ListBackups requests */
 

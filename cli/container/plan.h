@@ -6,7 +6,7 @@
 
 #include "base/arena.h"
 #include "broker/config/config.h"
-#include "broker/http/redpanda.h"
+#include "features/http/redpanda.h"
 #include "client/util/text.h"
 #include "storage/log_dir.h"
 

@@ -8,10 +8,10 @@
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
-#include "broker/http/response.h"
+#include "features/http/response.h"
 #include "cli/container/variables.h"
 #include "client/config.h"
-#include "services/rest_proxy/settings.h"
+#include "features/rest_proxy/settings.h"
 
 #define PREFIX "KAFKA_REST_"
 #define SCHEME "http://"

@@ -10,7 +10,7 @@
 #include "broker/config/endpoint.h"
 #include "broker/config/listeners.h"
 #include "broker/config/value.h"
-#include "broker/http/metrics/jmx/agent.h"
+#include "features/http/metrics/jmx/agent.h"
 #include "cli/container/families.h"
 #include "cli/container/variables.h"
 #include "io/host_name.h"

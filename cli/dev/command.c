@@ -15,7 +15,7 @@
 
 #include "broker/api/faults/table.h"
 #include "broker/config/config.h"
-#include "broker/http/response.h"
+#include "features/http/response.h"
 #include "cli/dev/control.h"
 #include "cli/dev/directory.h"
 #include "cli/dev/nodes.h"

@@ -10,7 +10,7 @@
 #include <strings.h>
 
 #include "base/memory.h"
-#include "broker/http/response.h"
+#include "features/http/response.h"
 #include "cli/dev/cluster.h"
 
 struct relay {

@@ -4,7 +4,7 @@
 #define OTTLA_CLI_DEV_PROXY_H
 
 #include "base/list.h"
-#include "broker/http/connections.h"
+#include "features/http/connections.h"
 
 struct dev_proxy {
     struct event_base *base;

@@ -10,7 +10,7 @@
 #include "broker/config/topic_name.h"
 #include "broker/data_dir.h"
 #include "broker/metadata/snapshot_keys.h"
-#include "broker/server/data_directory.h"
+#include "server/data_directory.h"
 #include "cli/format_voters.h"
 #include "storage/compaction/cleaned_segment.h"
 #include "storage/dirs/dir_table.h"

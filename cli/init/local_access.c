@@ -10,7 +10,7 @@
 #include "broker/security/audit.h"
 #include "broker/security/node_security.h"
 #include "io/clock.h"
-#include "services/schema_registry/registry.h"
+#include "features/registry/registry.h"
 
 enum { CALL_MS = 15000, CONNECT_MS = 3000, BACKOFF_MS = 2, BACKOFF_MAX_MS = 200 };
 

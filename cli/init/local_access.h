@@ -3,7 +3,7 @@
 #ifndef OTTLA_CLI_INIT_LOCAL_ACCESS_H
 #define OTTLA_CLI_INIT_LOCAL_ACCESS_H
 
-#include "broker/http/api/call.h"
+#include "features/http/api/call.h"
 #include "broker/node.h"
 #include "client/client.h"
 #include "client/provision/registry_access.h"

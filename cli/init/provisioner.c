@@ -26,7 +26,7 @@
 #include "io/clock.h"
 #include "io/problems.h"
 #include "io/threads.h"
-#include "services/mirror/service.h"
+#include "features/mirror/copy/service.h"
 
 enum { FIRST_ATTEMPT_MS = 3000, RETRY_MS = 1000, QUICK_RETRY_MS = 3 };
 enum { PATIENCE_MS = 60000, OPTIONAL_MS = 600000, OPTIONAL_ALONE_MS = 30000 };

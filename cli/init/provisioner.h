@@ -3,8 +3,8 @@
 #ifndef OTTLA_CLI_INIT_PROVISIONER_H
 #define OTTLA_CLI_INIT_PROVISIONER_H
 
-#include "broker/http/redpanda.h"
-#include "broker/server/broker.h"
+#include "features/http/redpanda.h"
+#include "server/broker.h"
 #include "client/provision/manifest.h"
 
 struct provisioning {

@@ -9,8 +9,8 @@
 
 #include "base/log.h"
 #include "broker/config/endpoint.h"
-#include "broker/http/redpanda.h"
-#include "broker/http/response.h"
+#include "features/http/redpanda.h"
+#include "features/http/response.h"
 #include "cli/redpanda/start_flags.h"
 #include "client/redpanda/properties.h"
 #include "protocol/crc32c.h"

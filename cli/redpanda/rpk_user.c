@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/http/redpanda.h"
+#include "features/http/redpanda.h"
 #include "cli/command/command.h"
 #include "cli/redpanda/rpk_admin.h"
 #include "client/redpanda/users.h"

@@ -13,7 +13,7 @@
 #include "broker/config/endpoint.h"
 #include "broker/config/key_status.h"
 #include "broker/config/value.h"
-#include "broker/http/listen.h"
+#include "features/http/listen.h"
 #include "cli/container/container.h"
 #include "cli/container/health.h"
 #include "cli/container/variables.h"

@@ -3,7 +3,7 @@
 
 #include "cli/service/process.h"
 #include "schema/util/collections.h"
-#include "services/schema_registry/registry.h"
+#include "features/registry/registry.h"
 
 static const char usage[] =
     "usage: ottla schema-registry [schema-registry.properties]\n"

@@ -4,7 +4,7 @@
 #include <sys/resource.h>
 
 #include "cli/service/process.h"
-#include "services/rest_proxy/proxy.h"
+#include "features/rest_proxy/proxy.h"
 
 static const char usage[] =
     "usage: ottla rest-proxy [kafka-rest.properties]\n"

@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "broker/http/response.h"
-#include "broker/http/security/authorization.h"
+#include "features/http/response.h"
+#include "features/http/security/authorization.h"
 #include "security/jaas.h"
 #include "security/openssl.h"
 

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "broker/http/listen.h"
-#include "broker/http/metrics/jmx/agent.h"
+#include "features/http/listen.h"
+#include "features/http/metrics/jmx/agent.h"
 #include "cli/container/health.h"
 #include "cli/container/variables.h"
 #include "client/util/interrupt.h"

@@ -3,7 +3,7 @@
 #ifndef OTTLA_CLI_SERVICE_PROCESS_H
 #define OTTLA_CLI_SERVICE_PROCESS_H
 
-#include "broker/http/standalone.h"
+#include "features/http/standalone.h"
 #include "cli/service/login.h"
 #include "client/config.h"
 

@@ -142,7 +142,7 @@ static bool stage(struct workspace *workspace, struct staging *staging, int64_t 
                             view_text(text_number(workspace->arena, original_bytes)));
     for (int32_t i = 0; i < dirs.count; i++) {
         /* A broker that runs as root keeps its access to the linked segments only if their folders
-         * need it too (broker/server/hardening/capabilities.h). */
+         * need it too (server/hardening/capabilities.h). */
         files_copy_owner(PATH_IN(dirs.items[i].path, WORKSPACE_NAME),
                          PATH_IN(dirs.items[i].path, "meta.properties"));
         is_staged = is_staged &&

@@ -82,7 +82,8 @@ def require_namespace():
 def routes():
     """(method, path) of every service, with each prefix that a port may have."""
     found = {("GET", path) for path in ("/", "/metrics", "/public_metrics", "/health/ready")}
-    for source in Path(TOP, "services").rglob("*.c"):
+    folders = (Path(TOP, "features", name) for name in ("http_api", "registry", "rest_proxy"))
+    for source in (source for folder in folders for source in folder.rglob("*.c")):
         text = source.read_text()
         for name, path in reversed(re.findall(r'^#define (\w+) (.*"/.*)$', text, re.M)):
             text = re.sub(rf"\b{name}\b", path, text)

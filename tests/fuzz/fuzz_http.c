@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/base64.h"
-#include "broker/http/security/authorization.h"
+#include "features/http/security/authorization.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

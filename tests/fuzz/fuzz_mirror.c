@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "protocol/legacy/stored_messages.h"
-#include "services/mirror/batches.h"
+#include "features/mirror/copy/batches.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 #include <assert.h>
 
 #include "security/openssl.h"
-#include "services/schema_registry/routes.h"
+#include "features/registry/routes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

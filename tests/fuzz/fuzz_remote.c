@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/features/backup/catalog.h"
+#include "features/backup/catalog.h"
 #include "broker/store/aws_credentials.h"
 #include "broker/store/azure_credentials.h"
 #include "broker/store/xml.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "services/http_api/search/filter.h"
+#include "features/http_api/search/filter.h"
 #include "client/util/text.h"
 #include "protocol/search/json_scan.h"
 

@@ -1,7 +1,7 @@
 /* A share partition's passes over any batch: a scan ends with ascending offsets, and thinning gives
  * a valid batch that is no larger. */
-#include "broker/coordinator/share/records.h"
-#include "broker/coordinator/share/thinning.h"
+#include "features/queues/partition/records.h"
+#include "features/queues/partition/thinning.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "broker/http/metrics/jmx/exporter.h"
+#include "features/http/metrics/jmx/exporter.h"
 #include "cli/redpanda/rpk_format.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

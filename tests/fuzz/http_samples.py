@@ -12,7 +12,7 @@ from world import ADMIN, CLUSTER_ID
 from ottla import TOP
 from sasl import password_of
 
-sys.path.insert(0, str(Path(TOP, "services/http_api")))
+sys.path.insert(0, str(Path(TOP, "features/http_api")))
 
 import openapi
 
@@ -131,7 +131,7 @@ def proxy():
         return message(method, path_of(method, pattern), body if method[0] == "P" else None, kind)
 
     instance = call("POST", "/consumers/{group}")
-    for method, pattern in routes("services/rest_proxy/routes.c"):
+    for method, pattern in routes("features/rest_proxy/routes.c"):
         yield [instance] * ("/instances/" in pattern) + [call(method, pattern)]
 
 
@@ -139,7 +139,7 @@ def registry():
     settings = {"/config": {"compatibility": "FULL"}, "/mode": {"mode": "READWRITE"}}
     for subject, schema in zip("abc", SCHEMAS, strict=True):
         yield [message("POST", f"/subjects/{subject}/versions", schema)]
-    for method, pattern in routes("services/schema_registry/routes.c"):
+    for method, pattern in routes("features/registry/routes.c"):
         body = next(
             (one for start, one in settings.items() if pattern.startswith(start)), SCHEMAS[0]
         )

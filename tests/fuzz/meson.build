@@ -12,9 +12,9 @@ executable('fuzz_share', 'fuzz_share.c', dependencies: share_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_delay', 'fuzz_delay.c', '../../storage/delay/schedule_format.c',
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
-executable('fuzz_mirror', 'fuzz_mirror.c', '../../services/mirror/batches.c',
+executable('fuzz_mirror', 'fuzz_mirror.c', '../../features/mirror/copy/batches.c',
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
-executable('fuzz_remote', 'fuzz_remote.c', '../../broker/features/backup/catalog.c',
+executable('fuzz_remote', 'fuzz_remote.c', '../../features/backup/catalog.c',
   '../../broker/store/aws_credentials.c', '../../broker/store/store_http.c',
   '../../broker/store/azure_credentials.c', '../../broker/store/credentials.c',
   '../../broker/store/xml.c', dependencies: [config_dep, storage_dep],
@@ -36,20 +36,20 @@ executable('fuzz_tokens', 'fuzz_tokens.c', dependencies: security_dep, c_args: '
   link_args: '-fsanitize=fuzzer')
 executable('fuzz_login', 'fuzz_login.c', '../../cli/format_scram.c',
   dependencies: node_security_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
-executable('fuzz_http', 'fuzz_http.c', '../../broker/http/security/authorization.c',
+executable('fuzz_http', 'fuzz_http.c', '../../features/http/security/authorization.c',
   dependencies: base_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_proxy', 'fuzz_proxy.c', '../../broker/net/proxy/header.c', dependencies: base_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_stacks', 'fuzz_stacks.c', '../../cli/redpanda/rpk_format.c',
-  '../../broker/http/metrics/exposition.c', '../../broker/http/metrics/jmx/exporter.c',
-  '../../broker/http/metrics/jmx/families.c', '../../broker/http/metrics/jmx/naming.c',
-  '../../broker/http/metrics/jmx/rules.c', dependencies: [cli_dep, node_security_dep, yaml],
+  '../../features/http/metrics/exposition.c', '../../features/http/metrics/jmx/exporter.c',
+  '../../features/http/metrics/jmx/families.c', '../../features/http/metrics/jmx/naming.c',
+  '../../features/http/metrics/jmx/rules.c', dependencies: [cli_dep, node_security_dep, yaml],
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_acls', 'fuzz_acls.c', '../../broker/api/security/message_walk.c',
   dependencies: [authorizer_dep, node_security_dep, jansson], c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
-executable('fuzz_search', 'fuzz_search.c', '../../services/http_api/exchange.c',
-  '../../services/http_api/search/filter.c',
+executable('fuzz_search', 'fuzz_search.c', '../../features/http_api/exchange.c',
+  '../../features/http_api/search/filter.c',
   dependencies: [cli_dep, libevent, libevent_extra], c_args: '-fsanitize=fuzzer',
   link_args: '-fsanitize=fuzzer')
 foreach name : ['avro_schema', 'avro_data', 'json_schema', 'json_data', 'proto_text',

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ottla import TOP
 
-sys.path.append(f"{TOP}/broker/server/hardening")
+sys.path.append(f"{TOP}/server/hardening")
 import generate_filter
 
 AUDIT_ARCH_AARCH64 = 0xC00000B7

@@ -81,7 +81,7 @@ def test_the_binary_has_relro_pie_and_stack_protection():
 
 def test_the_allow_list_has_the_calls_that_the_binary_imports():
     """A denied call fails in silence if its caller ignores the result."""
-    lists = runpy.run_path(os.path.join(TOP, "broker/server/hardening/generate_filter.py"))
+    lists = runpy.run_path(os.path.join(TOP, "server/hardening/generate_filter.py"))
     allowed = {*" ".join(lists["ALLOWED"].values()).split(), *dict(lists["ALLOWED_IF"])}
     symbols = subprocess.check_output(["nm", "--dynamic", "--undefined-only", BINARY], text=True)
     resolve = ctypes.CDLL("libseccomp.so.2").seccomp_syscall_resolve_name

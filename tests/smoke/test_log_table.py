@@ -17,8 +17,8 @@ TOKEN = re.compile(r"/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:\"(?:[^\"\\\n]|\\.)*\"[\s\\]
 
 def string_literals():
     """The product's string literals, adjacent ones joined; comments do not count."""
-    folders = ("base", "io", "security", "storage", "raft", "broker", "client", "services", "cli")
-    for folder in folders:
+    folders = ("base", "io", "security", "storage", "raft", "broker", "client", "features")
+    for folder in (*folders, "server", "cli"):
         for path in (TOP / folder).rglob("*.[ch]"):
             for literal in TOKEN.findall(path.read_text()):
                 yield re.sub(r'"[\s\\]*"', "", literal)

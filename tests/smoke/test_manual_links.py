@@ -15,7 +15,7 @@ from ottla import TOP
 ROOT = Path(TOP).resolve()
 DOCS = ROOT / "docs"
 SOURCES = """base bench broker cli client console/src io packaging protocol raft schema scripts
-security services storage Dockerfile docker-compose.yml""".split()
+features security server storage Dockerfile docker-compose.yml""".split()
 PAGES = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "examples/README.md"]
 
 

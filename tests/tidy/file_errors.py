@@ -17,7 +17,7 @@ DIRECT_LOOKUPS = {
     "cli/tools/storage.c": "access stat",
     # They ask for permissions or owners, and the later use of the file reports an error.
     "io/kept_files.c": "access fstat",
-    "broker/server/hardening/capabilities.c": "access faccessat opendir readdir",
+    "server/hardening/capabilities.c": "access faccessat opendir readdir",
     "cli/takeover/workspace.c": "access",
     "cli/container/health.c": "access",
     "cli/container/owner.c": "faccessat stat",
@@ -31,7 +31,7 @@ DIRECT_LOOKUPS = {
     # An error only means that callers do not wait for their lines.
     "io/log_output.c": "fstat",
     # They read /proc.
-    "broker/http/metrics/render_process.c": "opendir readdir stat",
+    "features/http/metrics/render_process.c": "opendir readdir stat",
     "cli/tools/server_stop.c": "opendir readdir stat",
 }
 FOLDED = re.compile(

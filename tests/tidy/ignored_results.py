@@ -3,7 +3,7 @@ passes for a success unnoticed. The compiler rejects one that is unused without 
 
 import re
 
-FOLDERS = ("broker", "storage", "services")
+FOLDERS = ("broker", "storage", "features", "server")
 TYPE = r"\benum\s+(?:status|kafka_error|\w+_outcome|\w+_result)\s+"
 # A null `response` is a failed call, and `leads` is the result of a ReadIndex.
 NAME = re.compile(r"\w*(status|error|fail|timed_out)\w*|code|result|outcome|response|leads")

@@ -22,7 +22,7 @@ LAYERS = (
     "broker/coordinator/group/",
     "broker/coordinator/transaction/",
     "broker/coordinator/share/",
-    "broker/coordinator/mqtt/",
+    "features/mqtt/coordinator/",
     "broker/data_dir.h",
     "broker/node.h",
     "broker/net/",
@@ -33,18 +33,18 @@ LAYERS = (
     "broker/coordinator/",
     "broker/request/",
     "broker/quorum/",
-    "broker/features/consumption/",
-    "broker/features/backup/",
-    "broker/features/balance/",
-    "broker/features/share/",
-    "broker/features/retention/",
-    "broker/features/rewind/",
-    "broker/features/mirror/",
-    "broker/features/mqtt/",
+    "features/consumption/",
+    "features/backup/",
+    "features/balance/",
+    "features/queues/",
+    "broker/retention/",
+    "broker/rewind/",
+    "features/mirror/",
+    "features/mqtt/",
     "broker/api/",
-    "broker/http/",
-    "broker/mqtt_listener/",
-    "broker/server/",
+    "features/http/",
+    "features/mqtt/listener/",
+    "server/",
     "client/util/",
     "client/",
     "client/admin/",
@@ -52,10 +52,10 @@ LAYERS = (
     "client/zookeeper/",
     "client/redpanda/",
     "cli/takeover/",
-    "services/mirror/",
-    "services/schema_registry/",
-    "services/http_api/",
-    "services/rest_proxy/",
+    "features/mirror/copy/",
+    "features/registry/",
+    "features/http_api/",
+    "features/rest_proxy/",
     "cli/command/",
     "cli/records/",
     "cli/",
@@ -70,16 +70,16 @@ CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cl
 CLIENT_LAYERS |= {"client/provision/", "client/zookeeper/", "cli/records/", "cli/shortcuts/"}
 CLIENT_LAYERS |= {"client/redpanda/"}
 # A service runs in the broker's process as a Kafka client, and includes only these of broker/.
-SERVICE_INTERFACES = {"broker/http/api/call.h", "broker/security/node_security.h"}
-SERVICE_INTERFACES |= {"broker/features/mirror/host.h"}
+SERVICE_INTERFACES = {"features/http/api/call.h", "broker/security/node_security.h"}
+SERVICE_INTERFACES |= {"features/mirror/host.h"}
 LAYERED_FOLDERS = ("broker", "client", "services", "cli")
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 # These reach a partition's log only through broker/replica/read.h.
 READER_FOLDERS = (
     "broker/api/",
-    "broker/features/share/",
-    "broker/features/mqtt/",
-    "broker/mqtt_listener/",
+    "features/queues/",
+    "features/mqtt/",
+    "features/mqtt/listener/",
 )
 REPLICA = "broker/replica/"
 JOBS = REPLICA + "jobs/"

@@ -45,7 +45,7 @@ BANNED_CALL_EXCEPTIONS |= {("base/log.c", "gettimeofday"), ("base/log.c", "time"
 BANNED_CALL_EXCEPTIONS |= {("io/threads.c", "pthread_create")}
 # These wait for the end of the process.
 BANNED_CALL_EXCEPTIONS |= {("io/crash_report.c", "sleep"),
-                           ("broker/server/loop_watch.c", "nanosleep")}
+                           ("server/loop_watch.c", "nanosleep")}
 # Process-wide on purpose: the log level is looked at from everywhere before anything is formatted.
 MUTABLE_STATICS = {"base/log.c"}
 # So is the heap, with its counter and its depot of freed memory.

@@ -3,8 +3,8 @@ import os
 import re
 import subprocess
 
-PRODUCT = ("base", "io", "protocol", "security", "raft", "storage", "broker", "client", "services",
-           "cli", "console", "schema")
+PRODUCT = ("base", "io", "protocol", "security", "raft", "storage", "broker", "client", "features",
+           "server", "cli", "console", "schema")
 SKIPPED_FOLDERS = {".git", "node_modules", "__pycache__", "data"}
 TEXT_ENDINGS = (".c", ".h", ".py", ".sh", ".build", ".txt", ".md", ".schema", ".in", ".js", ".mjs",
                 ".go", ".java", ".html", ".css", ".yml", ".yaml", ".tsv", ".ts", ".tsx")

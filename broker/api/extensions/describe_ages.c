@@ -3,7 +3,7 @@
 #include "base/min_max.h"
 #include "broker/api/access.h"
 #include "broker/api/extensions/handlers.h"
-#include "broker/features/share/leader.h"
+#include "features/queues/leader.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/read.h"
 #include "broker/replica/replicas.h"

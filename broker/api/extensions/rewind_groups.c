@@ -3,7 +3,7 @@
 #include "broker/node.h"
 #include "broker/replica/admin.h"
 #include "broker/request/fan_out.h"
-#include "broker/features/rewind/rewinds.h"
+#include "broker/rewind/rewinds.h"
 
 struct rewind_part {
     struct part part;

@@ -94,7 +94,7 @@ static void list_fetch(struct listing *listing, const struct fetch_request *mess
     }
 }
 
-/* The topics of a ShareFetch have the same layout (broker/api/share/fetch_request.c). */
+/* The topics of a ShareFetch have the same layout (features/queues/api/fetch_request.c). */
 static void list_acknowledged(struct listing *listing,
                               const struct share_acknowledge_request_acknowledge_topic *topics,
                               int32_t count)

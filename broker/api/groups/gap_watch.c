@@ -15,7 +15,7 @@
 #include "broker/coordinator/group/gaps.h"
 #include "broker/coordinator/group/modern/host.h"
 #include "broker/coordinator/group/offset_store.h"
-#include "broker/features/consumption/gap_report.h"
+#include "broker/gaps/gap_report.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/request/request.h"

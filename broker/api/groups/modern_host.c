@@ -7,9 +7,9 @@
 
 #include "base/memory.h"
 #include "broker/api/groups/offsets_group.h"
-#include "broker/features/consumption/gap_report.h"
+#include "broker/gaps/gap_report.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/features/share/state_call.h"
+#include "broker/share_state/state_call.h"
 #include "broker/metadata/group_config.h"
 #include "broker/node.h"
 #include "broker/quorum/controller_call.h"

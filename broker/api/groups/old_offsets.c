@@ -8,7 +8,7 @@
 #include "broker/api/security/message_walk.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/group/offset_store.h"
-#include "broker/features/share/state_call.h"
+#include "broker/share_state/state_call.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "messages/alter_share_group_offsets.h"
 #include "messages/read_share_group_state_summary.h"

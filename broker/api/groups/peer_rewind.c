@@ -4,7 +4,7 @@
 #include "broker/api/groups/offsets_group.h"
 #include "broker/api/handlers.h"
 #include "broker/coordinator/known_tails.h"
-#include "broker/features/share/state_host.h"
+#include "broker/share_state/state_host.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/node.h"
 

@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "broker/metadata/cache/metadata_cache.h"
-#include "broker/features/share/state_call.h"
+#include "broker/share_state/state_call.h"
 #include "broker/request/node_call.h"
 #include "messages/list_offsets.h"
 #include "messages/read_share_group_state_summary.h"

@@ -3,7 +3,7 @@
 #include "broker/api/access.h"
 #include "broker/api/groups/group_call.h"
 #include "broker/api/share/handlers.h"
-#include "broker/features/share/state_call.h"
+#include "broker/share_state/state_call.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/request/authorize.h"

@@ -6,8 +6,8 @@
 
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/jobs/dirs/dir_move.h"
-#include "broker/server/broker.h"
-#include "broker/server/storage_watch.h"
+#include "server/broker.h"
+#include "server/storage_watch.h"
 #include "io/file_watch.h"
 #include "tests/sim/cluster/choices.h"
 #include "tests/sim/cluster/corruption/bit_flips.h"

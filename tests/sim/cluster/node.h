@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "broker/server/broker.h"
+#include "server/broker.h"
 #include "tests/sim/cluster/late/lateness.h"
 #include "tests/sim/cluster/network.h"
 

@@ -12,7 +12,7 @@
 #include "broker/quorum/quorum_file.h"
 #include "broker/quorum/quorum_search.h"
 #include "broker/replica/core/shard_replicas.h"
-#include "broker/server/memory_budget.h"
+#include "server/memory_budget.h"
 #include "storage/log_dir.h"
 #include "tests/sim/cluster/balance/operator.h"
 #include "tests/sim/cluster/caching/caching.h"

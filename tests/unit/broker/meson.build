@@ -1,6 +1,5 @@
 # The folders mirror broker/; one executable for each source file under test.
-foreach part : ['config', 'controller', 'balance', 'metadata', 'coordinator/group',
-    'coordinator/transaction', 'coordinator/share', 'coordinator/mqtt']
+foreach part : ['config', 'controller', 'metadata', 'coordinator/group', 'coordinator/transaction']
   subdir(part)
 endforeach
 
@@ -23,8 +22,7 @@ foreach path : [
   'replica/test_elections', 'replica/test_group_journal', 'replica/test_group_role',
   'replica/test_group_window', 'replica/test_in_sync', 'replica/test_proposals',
   'replica/test_refused', 'request/test_name_set', 'request/test_request_header',
-  'security/test_principal_rules', 'server/test_machine', 'server/test_memory_budget',
-  'server/test_seccomp', 'quota/test_quota', 'replica/test_run_record',
+  'security/test_principal_rules', 'quota/test_quota', 'replica/test_run_record',
   'replica/test_id_ranges',
 ]
   wraps = []
@@ -35,6 +33,10 @@ foreach path : [
   test(name, executable('test_' + name, path + '.c', link_args: wraps,
     dependencies: [broker_dep, check]), suite: ['unit', 'broker'], protocol: 'tap')
 endforeach
+
+test('disk_plan', executable('test_disk_plan', 'retention/test_disk_plan.c',
+  '../../../broker/retention/disk_plan.c',
+  dependencies: [base_dep, check]), suite: ['unit', 'broker'], protocol: 'tap')
 
 # For tests/cluster/test_acl_decisions.py.
 executable('acl_decide', 'authorizer/decide.c', dependencies: authorizer_dep)

@@ -1,6 +1,6 @@
 /* retention.ms of a partition with ottla.retention.groups. No replica applies it by itself. The
  * leader raises the log start offset through Raft, as DeleteRecords does, right after it has read
- * the groups' offsets (broker/features/retention/). */
+ * the groups' offsets (broker/retention/). */
 #ifndef OTTLA_BROKER_REPLICA_JOBS_RETENTION_HOLD_H
 #define OTTLA_BROKER_REPLICA_JOBS_RETENTION_HOLD_H
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "broker/features/balance/requests.h"
+#include "features/balance/requests.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/core/group.h"
 #include "messages/balance.h"

@@ -20,7 +20,7 @@
 #include "broker/replica/producers/past_producers.h"
 #include "broker/peer/data_link.h"
 #include "broker/peer/peer_table.h"
-#include "broker/server/broker.h"
+#include "server/broker.h"
 #include "messages/errors.h"
 #include "protocol/records.h"
 #include "storage/checkpoint_store.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "broker/features/backup/backups.h"
-#include "broker/features/backup/metadata_copy.h"
+#include "features/backup/backups.h"
+#include "features/backup/metadata_copy.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/delay/delay_store.h"
 #include "broker/replica/core/topic_logs.h"

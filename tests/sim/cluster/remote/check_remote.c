@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "broker/features/backup/catalog.h"
+#include "features/backup/catalog.h"
 #include "broker/quorum/metadata_state.h"
 #include "broker/replica/jobs/tiering/remote_leader.h"
 #include "broker/replica/tiering/tier_log.h"

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "broker/features/consumption/gap_report.h"
+#include "broker/gaps/gap_report.h"
 #include "broker/replica/core/partition.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/read.h"

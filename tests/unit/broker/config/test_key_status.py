@@ -47,7 +47,7 @@ def read_keys(root, rows):
     """The enum names of the keys whose value reaches code that acts on it."""
     code = {
         path: re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
-        for folder in ("broker", "cli")
+        for folder in ("broker", "features", "server", "cli")
         for path in (root / folder).rglob("*.c")
         if path.name not in NOT_READERS and path.parent.name != "export"  # it reads for Kafka
     }

@@ -42,7 +42,7 @@ def stored():
     for path in (ROOT / "protocol/schemas").glob("*.schema"):
         if path.name not in OTHER_RECORDS:
             yield from (("record", name) for name in found(r"^record (\w+)", path))
-    for path in (ROOT / "broker").rglob("*.h"):
+    for path in [*(ROOT / "broker").rglob("*.h"), *(ROOT / "features").rglob("*.h")]:
         yield from (("record", name) for name in found(r"\b(CONFIG_RESOURCE_\w+) = \d", path))
     acls = "broker/security/acl.h"
     for name in members("acl_resource", acls) + found(r"^#define (ACL_\w+_PREFIX)", acls):

@@ -14,7 +14,7 @@
 #include "broker/api/records/fetch_session.h"
 #include "broker/peer/peer_table.h"
 #include "broker/replica/core/shard_replicas.h"
-#include "broker/server/broker.h"
+#include "server/broker.h"
 #include "io/clock.h"
 #include "io/random.h"
 #include "messages/api_versions.h"

@@ -6,7 +6,7 @@
 
 #include "broker/peer/peers.h"
 #include "broker/replica/core/shard_replicas.h"
-#include "broker/server/broker.h"
+#include "server/broker.h"
 #include "tests/unit/runner.h"
 
 enum { SHARDS = 2, SILENT_MS = 500 };

@@ -9,7 +9,7 @@
 #include "broker/replica/core/proposals.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/reassignment/throttle.h"
-#include "broker/server/broker.h"
+#include "server/broker.h"
 #include "tests/unit/runner.h"
 
 struct bench {

@@ -1,3 +1,0 @@
-test('mirror_batches', executable('test_mirror_batches', 'test_mirror_batches.c',
-  '../../../services/mirror/batches.c', dependencies: [protocol_dep, check]),
-  suite: ['unit', 'services'], protocol: 'tap')
