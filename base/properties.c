@@ -289,7 +289,7 @@ bool properties_continues_line(struct view text)
 bool properties_looks_escaped(struct view text)
 {
     for (size_t at = 0; at + 1 < text.length; at += text.data[at] == '\\' ? 2 : 1) {
-        if (text.data[at] == '\\' && strchr("\\:=#! \"'$u\r\n", text.data[at + 1]) == NULL) {
+        if (text.data[at] == '\\' && strchr("\\:=#! \"'$ufnrt\r\n", text.data[at + 1]) == NULL) {
             return false;
         }
     }

@@ -18,7 +18,6 @@ enum { DIGEST_BYTES = 32 };
 struct plain_user {
     char *name;
     uint8_t digest[DIGEST_BYTES];
-    bool is_fallback; /* from the second reading of a variable */
 };
 
 struct plain {
@@ -48,7 +47,7 @@ static bool verify(struct sasl_exchange *exchange, struct view password)
 {
     static const struct plain_user unknown;
     const struct plain *plain = plain_of(exchange);
-    const struct plain_user *users[2] = {&unknown, &unknown}; /* by is_fallback */
+    const struct plain_user *user = &unknown;
     struct view acts_as;
     struct view name;
     uint8_t digest[DIGEST_BYTES];
@@ -59,18 +58,12 @@ static bool verify(struct sasl_exchange *exchange, struct view password)
     assert(exchange->user == NULL);
     exchange->user = view_copy_text(name);
     for (size_t i = plain->user_count; i > 0; i--) {
-        const struct plain_user *user = &plain->users[i - 1];
-        users[user->is_fallback] = view_is(name, user->name) ? user : users[user->is_fallback];
+        user = view_is(name, plain->users[i - 1].name) ? &plain->users[i - 1] : user;
     }
-    bool has_digest = digest_of(password, digest);
-    bool matches = false;
-    for (size_t i = 0; i < 2 && has_digest; i++) {
-        matches |= openssl.CRYPTO_memcmp(digest, users[i]->digest, DIGEST_BYTES) == 0 &&
-                   users[i] != &unknown;
-    }
-    if (!matches) {
-        return security_fail(&exchange->failure, users[0] == users[1] ? "the user is unknown"
-                                                                      : "the password is wrong");
+    if (!digest_of(password, digest) ||
+        openssl.CRYPTO_memcmp(digest, user->digest, DIGEST_BYTES) != 0 || user == &unknown) {
+        return security_fail(&exchange->failure,
+                             user == &unknown ? "the user is unknown" : "the password is wrong");
     }
     return acts_as.length == 0 || view_equal(acts_as, name) ||
            security_fail(&exchange->failure, "the authorization id is not the user name");
@@ -123,15 +116,14 @@ static struct plain *plain_new(void)
 }
 
 /* The first user of a name counts. As in Kafka, that is the last option of the first module. */
-static void add_users(struct plain *plain, const struct jaas_entry *modules, bool is_fallback,
-                      struct buffer *users)
+static void add_users(struct plain *plain, const struct jaas_entry *modules, struct buffer *users)
 {
     assert(users->length == plain->user_count * sizeof(struct plain_user));
     for (const struct jaas_entry *module = jaas_find(modules, SASL_PLAIN); module != NULL;
          module = jaas_find(module->next, SASL_PLAIN)) {
         for (size_t i = module->option_count; i > 0; i--) {
             const struct jaas_option *option = &module->options[i - 1];
-            struct plain_user user = {.is_fallback = is_fallback};
+            struct plain_user user = {0};
             if (strncmp(option->name, USER_PREFIX, strlen(USER_PREFIX)) == 0 &&
                 digest_of(view_text(option->value), user.digest)) {
                 user.name = view_copy_text(view_text(option->name + strlen(USER_PREFIX)));
@@ -158,8 +150,7 @@ struct sasl_provider *plain_server_open(const struct sasl_settings *settings,
     }
     struct plain *plain = plain_new();
     struct buffer users = {0};
-    add_users(plain, modules, false, &users);
-    add_users(plain, settings->fallback_modules, true, &users);
+    add_users(plain, modules, &users);
     plain->users = memcpy(memory_new(users.length + 1), buffer_view(&users).data, users.length);
     buffer_free(&users);
     return &plain->provider;

@@ -63,9 +63,8 @@ struct sasl_provider {
 };
 
 struct sasl_setting {
-    const char *name;     /* as the user wrote it, for messages */
-    const char *value;    /* trimmed; null: not set, so that Kafka's default applies */
-    const char *fallback; /* another reading of a variable with backslashes, or null */
+    const char *name;  /* as the user wrote it, for messages */
+    const char *value; /* trimmed; null: not set, so that Kafka's default applies */
 };
 
 struct jaas_entry;
@@ -76,8 +75,7 @@ struct sasl_settings {
     struct sasl_setting (*find)(const struct sasl_settings *settings, const char *key);
     const struct jaas_entry *jaas; /* the mechanism's login module (jaas.h); null: there is none */
     const char *jaas_source;       /* the key or file that it came from, or would; for messages */
-    const struct jaas_entry *modules;          /* all modules of that key or section, or null */
-    const struct jaas_entry *fallback_modules; /* the same in the key's fallback, or null */
+    const struct jaas_entry *modules; /* all modules of that key or section, or null */
 };
 
 /* "SCRAM-SHA-256", and the reverse, which is false for a name that is not known. */

@@ -20,7 +20,6 @@ struct stamp {
 
 struct tls_context {
     struct tls_values settings;
-    char *fallbacks[TLS_KEY_COUNT];
     bool is_server;
     bool verifies_host;
     struct stamp stamps[2]; /* of the key store and the trust store */
@@ -91,7 +90,6 @@ static void free_settings(struct tls_context *context)
     for (int i = 0; i < TLS_KEY_COUNT; i++) {
         free(context->settings.names[i]);
         free(context->settings.values[i]);
-        free(context->fallbacks[i]);
     }
 }
 
@@ -110,26 +108,7 @@ static bool copy_settings(struct tls_context *context,
     }
     free_settings(context);
     context->settings = copy;
-    for (int i = 0; i < TLS_KEY_COUNT; i++) {
-        const char *fallback = settings[i].fallback;
-        context->fallbacks[i] = fallback != NULL ? memory_copy_text(fallback) : NULL;
-    }
     return has_changed;
-}
-
-/* The failure is that of the first reading. */
-static struct tls_setup *load(const struct tls_context *context, struct security_failure *failure)
-{
-    struct tls_setup *setup = tls_setup_new(&context->settings, context->is_server, failure);
-    struct tls_values second = context->settings;
-    struct security_failure ignored;
-    bool has_fallback = false;
-    for (int i = 0; i < TLS_KEY_COUNT; i++) {
-        has_fallback |= context->fallbacks[i] != NULL;
-        second.values[i] = context->fallbacks[i] != NULL ? context->fallbacks[i] : second.values[i];
-    }
-    return setup == NULL && has_fallback ? tls_setup_new(&second, context->is_server, &ignored)
-                                         : setup;
 }
 
 struct tls_context *tls_context_new(const struct tls_setting settings[TLS_KEY_COUNT],
@@ -144,7 +123,7 @@ struct tls_context *tls_context_new(const struct tls_setting settings[TLS_KEY_CO
     copy_settings(context, settings);
     restamp(context);
     if (read_host_check(context, &settings[TLS_ENDPOINT_IDENTIFICATION_ALGORITHM], failure)) {
-        context->current = load(context, failure);
+        context->current = tls_setup_new(&context->settings, context->is_server, failure);
     }
     if (context->current == NULL) {
         tls_context_free(context);
@@ -172,7 +151,7 @@ enum tls_reload tls_context_reload(struct tls_context *context, const struct tls
     if (!restamp(context) && !has_changed) {
         return TLS_UNCHANGED;
     }
-    struct tls_setup *fresh = load(context, failure);
+    struct tls_setup *fresh = tls_setup_new(&context->settings, context->is_server, failure);
     if (fresh == NULL) {
         return TLS_RELOAD_FAILED;
     }

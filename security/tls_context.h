@@ -31,9 +31,8 @@ enum tls_key {
 };
 
 struct tls_setting {
-    const char *name;     /* as the user wrote it, for messages */
-    const char *value;    /* null: not set */
-    const char *fallback; /* null, or a second reading of the value to try if the first fails */
+    const char *name;  /* as the user wrote it, for messages */
+    const char *value; /* null: not set */
 };
 
 /* Kafka's name of the key. */

@@ -6,7 +6,6 @@
 
 #include "base/log.h"
 #include "base/view_split.h"
-#include "broker/config/process_settings.h"
 #include "broker/config/value.h"
 
 struct authorizer {
@@ -126,15 +125,7 @@ enum status authorizer_open(const struct config *config, struct arena *arena,
     made->policy = config_bool(config, CONFIG_ALLOW_EVERYONE_IF_NO_ACL_FOUND) ? ACL_POLICY_ALLOW
                                                                               : ACL_POLICY_DENY;
     *authorizer = made;
-    struct view users = config_text(config, CONFIG_SUPER_USERS);
-    struct view fallback = config_fallback(config, view_text(config_keys[CONFIG_SUPER_USERS].name));
-    if (fallback.length > 0) {
-        /* Both readings of a variable count, but the literal one must at least be valid. */
-        bool is_valid = memmem(users.data, users.length, "User\\:", strlen("User\\:")) == NULL;
-        users = arena_format(arena, "%s;%.*s", is_valid ? (const char *)users.data : "",
-                             (int)fallback.length, (const char *)fallback.data);
-    }
-    return read_super_users(made, users, arena);
+    return read_super_users(made, config_text(config, CONFIG_SUPER_USERS), arena);
 }
 
 enum acl_policy authorizer_policy(const struct authorizer *authorizer,

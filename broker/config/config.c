@@ -179,14 +179,14 @@ static enum status set_variable(struct config *config, struct view name, struct 
     enum status status = variable_text_read(name, literal, &config->arena, &text);
     status = status == STATUS_OK ? set_raw(config, name, text.value, CONFIG_ORIGIN_ENVIRONMENT)
                                  : status;
-    if (status != STATUS_OK || (!text.is_unescaped && text.fallback.data == NULL)) {
+    if (status != STATUS_OK || !text.is_unescaped) {
         return status;
     }
     struct config_variable *variable = arena_take(&config->arena, 1, sizeof *variable);
     if (variable == NULL) {
         return STATUS_LIMIT;
     }
-    *variable = (struct config_variable){name, text.fallback, config->variables};
+    *variable = (struct config_variable){name, text.drops_backslash, config->variables};
     config->variables = variable;
     return STATUS_OK;
 }
@@ -296,13 +296,6 @@ static enum status resolve_references(struct config *config, char *const *enviro
         } else if (view_is(config->extras[i].name, "advertised.host.name")) {
             snprintf(why, CONFIG_WHY_BYTES, "advertised.host.name: %.*s", VIEW_PRINT(reason));
             return STATUS_INVALID;
-        }
-    }
-    for (struct config_variable *at = config->variables; at != NULL; at = at->next) {
-        if (at->fallback.data != NULL) {
-            enum status status =
-                providers_resolve(&providers, at->fallback, &config->arena, &resolved, &reason);
-            at->fallback = status == STATUS_OK ? resolved : VIEW_NULL;
         }
     }
     return STATUS_OK;
@@ -665,16 +658,6 @@ bool config_is_controller_only(const struct config *config)
 const struct config_variable *config_variables(const struct config *config)
 {
     return config->variables;
-}
-
-struct view config_fallback(const struct config *config, struct view name)
-{
-    assert(name.data != NULL);
-    const struct config_variable *at = config->variables;
-    while (at != NULL && !view_equal(at->name, name)) {
-        at = at->next;
-    }
-    return at != NULL ? config_trim(at->fallback) : VIEW_NULL;
 }
 
 const struct java_property *config_java_properties(const struct config *config)

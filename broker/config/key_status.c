@@ -153,12 +153,16 @@ static bool has_used_property(const struct config *config, struct view name)
 static void log_environment(const struct config *config)
 {
     struct key_list unescaped = {.title = "Variables read with the escapes of a properties file"};
-    struct key_list literal = {.title = "Variables whose backslashes are first taken literally, "
-                                        "unlike in Kafka's images"};
     struct key_list properties = {
         .title = "Java system properties, which have no effect except as ${NAME} in a JAAS file"};
     for (const struct config_variable *at = config_variables(config); at != NULL; at = at->next) {
-        key_list_add(at->fallback.data != NULL ? &literal : &unescaped, at->name);
+        key_list_add(&unescaped, at->name);
+        if (at->drops_backslash) {
+            log_warn("config",
+                     "The variable for %.*s has a backslash that is dropped, as in Kafka's images. "
+                     "To keep it, write two.",
+                     VIEW_PRINT(at->name));
+        }
     }
     for (const struct java_property *at = config_java_properties(config); at != NULL;
          at = at->next) {
@@ -169,7 +173,6 @@ static void log_environment(const struct config *config)
         }
     }
     key_list_log(&unescaped);
-    key_list_log(&literal);
     key_list_log(&properties);
 }
 

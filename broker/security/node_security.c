@@ -47,9 +47,8 @@ static bool prepare_server(const struct config *config, struct entry *entry)
         listener_value(config, view_text(entry->name), CONFIG_SSL_PRINCIPAL_MAPPING_RULES);
     assert(entry->is_server && entry->tls != NULL);
     entry->listener.tls = entry->tls;
-    entry->listener.principal_rules =
-        principal_rules_new(rules.value.length > 0 ? rules.value : VIEW_LITERAL("DEFAULT"),
-                            config_fallback(config, rules.name), &entry->failure);
+    entry->listener.principal_rules = principal_rules_new(
+        rules.value.length > 0 ? rules.value : VIEW_LITERAL("DEFAULT"), &entry->failure);
     if (entry->listener.principal_rules != NULL) {
         principal_rules_warn(entry->listener.principal_rules, rules.name);
     }

@@ -128,14 +128,11 @@ static void read_settings(const struct node_tls *tls, struct tls_use use, struct
         struct listener_value found = listener_value(tls->config, listener, keys[i]);
         struct store_setting set = dynamic_stores_find(dynamic, listener, keys[i]);
         assert(view_is(view_text(config_keys[keys[i]].name), tls_key_name((enum tls_key)i)));
-        struct view fallback = config_fallback(tls->config, found.name);
         if (set.value.data != NULL) {
             found = (struct listener_value){set.name, config_trim(set.value), true};
-            fallback = VIEW_NULL;
         }
         settings->of[i] =
-            (struct tls_setting){text_in(settings, found.name), text_in(settings, found.value),
-                                 text_in(settings, fallback)};
+            (struct tls_setting){text_in(settings, found.name), text_in(settings, found.value)};
     }
     use_java_trust_store(tls->config, settings->of);
     bool only_requests = use.side == TLS_SIDE_HTTP && node_tls_requires_certificate(tls, use);

@@ -8,7 +8,6 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "base/properties.h"
 #include "security/java/regex.h"
 
 _Static_assert((int)PRINCIPAL_MAX_BYTES == (int)JAVA_REGEX_RESULT_MAX_BYTES, "one bound");
@@ -20,7 +19,6 @@ struct rule {
 };
 
 struct principal_rules {
-    struct principal_rules *fallback; /* null, or as many rules, each tried after its twin */
     int count;
     struct rule items[];
 };
@@ -104,7 +102,7 @@ static void skip_separators(struct view *text)
     } while (take_word(text, ","));
 }
 
-static struct principal_rules *read_rules(struct view text, struct security_failure *failure)
+struct principal_rules *principal_rules_new(struct view text, struct security_failure *failure)
 {
     assert(text.data != NULL);
     size_t capacity = text.length / strlen("RULE://") + 1;
@@ -126,26 +124,6 @@ static struct principal_rules *read_rules(struct view text, struct security_fail
         security_fail(failure, "rule %d: %s", rules->count, failure->text);
         principal_rules_free(rules);
         return NULL;
-    }
-    return rules;
-}
-
-struct principal_rules *principal_rules_new(struct view text, struct view fallback,
-                                            struct security_failure *failure)
-{
-    struct security_failure ignored;
-    struct principal_rules *rules = read_rules(text, failure);
-    if (fallback.data == NULL || (rules != NULL && !properties_looks_escaped(text))) {
-        return rules;
-    }
-    struct principal_rules *others = read_rules(fallback, &ignored);
-    if (rules == NULL) {
-        return others;
-    }
-    if (others != NULL && others->count == rules->count) {
-        rules->fallback = others;
-    } else {
-        principal_rules_free(others);
     }
     return rules;
 }
@@ -203,22 +181,15 @@ bool principal_rules_apply(const struct principal_rules *rules, struct view subj
     enum java_match result = JAVA_NO_MATCH;
     for (int i = 0; i < rules->count && result == JAVA_NO_MATCH; i++) {
         result = apply_rule(&rules->items[i], subject, name);
-        if (result == JAVA_NO_MATCH && rules->fallback != NULL) {
-            result = apply_rule(&rules->fallback->items[i], subject, name);
-        }
     }
     return result == JAVA_MATCH && name->length <= PRINCIPAL_MAX_BYTES;
 }
 
 void principal_rules_free(struct principal_rules *rules)
 {
-    while (rules != NULL) {
-        struct principal_rules *fallback = rules->fallback;
-        for (int i = 0; i < rules->count; i++) {
-            java_regex_free(rules->items[i].pattern);
-            free(rules->items[i].replacement);
-        }
-        free(rules);
-        rules = fallback;
+    for (int i = 0; rules != NULL && i < rules->count; i++) {
+        java_regex_free(rules->items[i].pattern);
+        free(rules->items[i].replacement);
     }
+    free(rules);
 }

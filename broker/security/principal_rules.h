@@ -17,11 +17,8 @@ struct principal_rules;
 
 enum { PRINCIPAL_RULES_MAX = 1000, PRINCIPAL_MAX_BYTES = 4096 };
 
-/* Null if the text is invalid. `fallback` is the text as a properties file reads it, or the null
- * view. It replaces an invalid text. If the text looks escaped, each of its rules is tried after
- * the text's rule of the same number. */
-struct principal_rules *principal_rules_new(struct view text, struct view fallback,
-                                            struct security_failure *failure);
+/* Null if the text is invalid. */
+struct principal_rules *principal_rules_new(struct view text, struct security_failure *failure);
 
 /* Logs the rules that are valid, but unlikely to do what is meant. */
 void principal_rules_warn(const struct principal_rules *rules, struct view key);

@@ -45,8 +45,7 @@ static struct sasl_setting find(const struct sasl_settings *settings, const char
     found = found.is_own ? found : listener_value(own->config, own->listener, key);
     bool is_set = found.is_own || config_origin(own->config, key) != CONFIG_ORIGIN_DEFAULT;
     return (struct sasl_setting){text_of(own->arena, found.name),
-                                 is_set ? text_of(own->arena, found.value) : NULL,
-                                 text_of(own->arena, config_fallback(own->config, found.name))};
+                                 is_set ? text_of(own->arena, found.value) : NULL};
 }
 
 bool listener_settings_is_own(const struct listener_settings *settings, const char *name,
@@ -70,18 +69,6 @@ static bool has_unresolved_reference(const struct listener_settings *own, const 
 }
 
 /* Such a name is left by an escape of a properties file, as in "a"\nuser_b="c". */
-static bool has_escaped_name(const struct jaas_entry *entries)
-{
-    bool found = false;
-    for (const struct jaas_entry *entry = entries; entry != NULL; entry = entry->next) {
-        found |= strchr(entry->module, '\\') != NULL;
-        for (size_t i = 0; i < entry->option_count; i++) {
-            found |= entry->options[i].name[0] == '\\';
-        }
-    }
-    return found;
-}
-
 static void use_modules(struct listener_settings *own, const struct jaas_entry *modules,
                         const char *source)
 {
@@ -95,25 +82,15 @@ static bool use_value(struct listener_settings *own, struct sasl_setting value,
                       struct security_failure *failure)
 {
     const struct jaas_entry *entries;
-    const struct jaas_entry *others = NULL;
-    struct security_failure ignored;
     assert(value.value != NULL);
     if (has_unresolved_reference(own, value.value)) {
         return security_fail(failure, "%s: a config provider cannot resolve its reference",
                              value.name);
     }
-    bool is_valid = jaas_parse_value(view_text(value.value), own->arena, &entries, failure);
-    bool has_others = value.fallback != NULL &&
-                      jaas_parse_value(view_text(value.fallback), own->arena, &others, &ignored);
-    if (has_others && (!is_valid || has_escaped_name(entries))) {
-        use_modules(own, others, value.name);
-        return true;
-    }
-    if (!is_valid) {
+    if (!jaas_parse_value(view_text(value.value), own->arena, &entries, failure)) {
         return security_fail(failure, "%s: %s", value.name, failure->text);
     }
     use_modules(own, entries, value.name);
-    own->settings.fallback_modules = has_others ? others : NULL;
     return true;
 }
 

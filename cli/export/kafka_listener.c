@@ -428,11 +428,6 @@ static bool translate_mechanism(const struct kafka_listener *to, enum sasl_mecha
         fault = NULL;
         *options = module_options(&own);
         copy_mechanism_keys(to, &own, prefixes[mechanism]);
-        if (own.settings.fallback_modules != NULL) {
-            lose(
-                to, own.settings.jaas_source,
-                "is a variable with backslashes, of whose two readings Kafka gets the literal one");
-        }
     }
     if (fault == NULL && mechanism == SASL_OAUTHBEARER) {
         fault = is_offered ? translate_validator(to, &own, *options) : NULL;

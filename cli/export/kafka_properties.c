@@ -120,17 +120,6 @@ static void take_other_names(struct making *making)
             strings_add(arena, &making->dropped, name);
         }
     }
-    for (const struct config_variable *at = config_variables(making->config); at != NULL;
-         at = at->next) {
-        const char *name = text_of(arena, at->name);
-        if (at->fallback.data != NULL && carried_may_guard(name) &&
-            !text_ends_with(name, config_keys[CONFIG_SASL_JAAS_CONFIG].name)) {
-            losses_add(&making->plan->review.losses,
-                       "Brokers: %s is a variable with backslashes, of whose two readings Kafka "
-                       "gets the literal one.",
-                       name);
-        }
-    }
 }
 
 static void take_dynamic_sizes(struct making *making)

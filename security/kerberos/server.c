@@ -134,9 +134,6 @@ static bool read_rules(struct gssapi_server *server, const struct sasl_settings 
     const char *default_realm = realm == NULL && own_realm != NULL ? own_realm + 1 : realm;
     server->rules = kerberos_rules_new(view_text(text.value != NULL ? text.value : "DEFAULT"),
                                        default_realm, failure);
-    if (server->rules == NULL && text.fallback != NULL) {
-        server->rules = kerberos_rules_new(view_text(text.fallback), default_realm, failure);
-    }
     if (server->rules != NULL) {
         kerberos_rules_warn(server->rules, text.name);
     }

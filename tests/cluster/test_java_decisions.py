@@ -157,8 +157,7 @@ def tutorial_rules(rng):
 def rules_in_variables(rng):
     """Written for an image, so with doubled backslashes, and perhaps with continued lines."""
     for kind, rules, names in KINDS:
-        # A doubled backslash in a replacement can be meant literally.
-        for rule in (one for one in rules if "\\$" not in one):
+        for rule in rules:
             text = rule.replace("\\", "\\\\") + rng.choice((",", ",\\\n  ")) + "DEFAULT"
             yield from ((kind + "-variable", text, name) for name in names)
     yield "tls-variable", r"RULE:^CN=(.*?),OU=.*\$/\$1/", SUBJECTS[0]

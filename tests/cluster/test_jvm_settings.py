@@ -37,34 +37,41 @@ def file_of(user):
 
 
 def test_jaas_variables_as_compose_files_write_them():
-    for options, *passwords in (
+    for options, password in (
         (' \\\n  user_b="x" \\\r\n  user_a="pw";\n', "pw"),
         (' \\ user_a="pw" \\ user_b="x";', "pw"),
         (r" user_a=\"p w\";", "p w"),
         (r' user_a\="p\:w";', "p:w"),
         (r' user_b="x"\nuser_a="pw";', "pw"),
-        (r' user_a="p\"w";', 'p"w'),
-        (r' user_a="p\\\\w";', r"p\\w", r"p\w"),
+        (r' user_a="p\\"w";', 'p"w'),
+        (r' user_a="p\\\\w";', r"p\w"),
         (r' user_a="p\u00e4w";', "p\u00e4w"),
     ):
         with plain_broker({JAAS_VARIABLE: PLAIN_MODULE + options}) as broker:
-            for password in passwords:
-                assert login_error(broker.sasl_port, "a", password) == NONE, options
-            assert login_error(broker.sasl_port, "a", "x") == FAILED, options
+            assert login_error(broker.sasl_port, "a", password) == NONE, options
+            for wrong in ("x", r"p\\w"):  # the second is a password as the variable spells it
+                assert login_error(broker.sasl_port, "a", wrong) == FAILED, options
 
 
-def test_lists_are_unescaped_and_free_text_stays_literal():
+def test_values_are_unescaped_and_a_data_directory_stays_literal():
     port = free_port()
+    folder = Path(SCRATCH.name, r"da\ta")
     env = {
         "KAFKA_ADVERTISED_LISTENERS": f"\\\n  PLAINTEXT\\://localhost\\:{port}\n",
         "KAFKA_NUM_PARTITIONS": "1\\\n  2",
         "KAFKA_BROKER_RACK": r"dc\\rack\1",
+        "KAFKA_LOG_DIRS": str(folder),
     }
-    with Broker(env=env, port=port) as broker, Client(port) as client:
+    broker = Broker(env=env, port=port, data_dir=str(folder))
+    words = broker.command()
+    at = words.index(f"log.dirs={folder}")
+    broker.command = lambda: words[: at - 1] + words[at + 1 :]
+    with broker, Client(port) as client:
         (node,) = client.call("Metadata", 12, topics=[])["brokers"]
-        assert (node["host"], node["port"], node["rack"]) == ("localhost", port, r"dc\\rack\1")
-        wait_log(broker, "properties file: num.partitions, advertised.listeners")
-        wait_log(broker, "unlike in Kafka's images: broker.rack")
+        assert (node["host"], node["port"], node["rack"]) == ("localhost", port, r"dc\rack1")
+        assert (folder / "meta.properties").exists()
+        wait_log(broker, "properties file: num.partitions, broker.rack, advertised.listeners")
+        wait_log(broker, "The variable for broker.rack has a backslash that is dropped")
 
 
 def test_the_strongest_java_option_names_the_jaas_file():
@@ -156,7 +163,7 @@ def test_principal_rules_super_users_and_keys_in_variables():
         "KAFKA_AUTHORIZER_CLASS_NAME": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     }
     for rule, doe in (
-        (r"RULE:^CN=(?<user>\w+)\.example$/${user}/", r"CN=Doe\, J"),
+        (r"RULE:^CN=(?<user>\\w+)\\.example$/${user}/", r"CN\=Doe\\, J"),
         (r"RULE:^CN=(\\w+)\\.example$/$1/", r"CN=Doe\\, J"),
     ):
         env = {"KAFKA_SSL_PRINCIPAL_MAPPING_RULES": rule + ",DEFAULT", **common}
@@ -165,10 +172,10 @@ def test_principal_rules_super_users_and_keys_in_variables():
             assert found == {"a": True, "b": False, "c": True}, (rule, found)
 
 
-def test_store_passwords_in_both_readings():
+def test_store_passwords_are_unescaped():
     ca = Authority(SCRATCH.name)
     client = ca.client_context(ca.issue("a"))
-    for password, written in ((r"p\\w", r"p\\w"), (r"p\w", r"p\\w"), ("p:w\u00e4", r"p\:w\u00e4")):
+    for password, written in ((r"p\w", r"p\\w"), ("p:w\u00e4", r"p\:w\u00e4")):
         env = {
             "KAFKA_SSL_KEYSTORE_LOCATION": ca.issue("broker").pkcs12(password),
             "KAFKA_SSL_KEYSTORE_PASSWORD": written,

@@ -249,11 +249,9 @@ def test_dynamic_stores_and_variables_that_kafka_reads_differently_are_losses():
             BROKER, "1", {"listener.name.ssl.ssl.keystore.location": own.pem}
         )
         broker.stop()
-        env = os.environ | {"KAFKA_SSL_PRINCIPAL_MAPPING_RULES": r"RULE:CN=(\\w+)/$1/"}
         words = ("export-kafka", "--dry-run", "--accept-settings", *broker.command()[2:])
-        output = run_ottla(*words, env=env, status=1).stderr
+        output = run_ottla(*words, status=1).stderr
         assert "ssl.keystore.type must be the dynamic config PEM" in output, output
-        assert "ssl.principal.mapping.rules is a variable" in output, output
 
 
 def test_the_check_of_a_running_cluster_sees_static_losses():

@@ -35,14 +35,13 @@ static void resolve(const struct config *config)
 /* The input as the value of variables. Options that could name a file are left out. */
 static void read_variables(struct view bytes)
 {
-    static const char *const keys[] = {"listeners", "super.users", "ssl.principal.mapping.rules",
-                                       "sasl.kerberos.principal.to.local.rules"};
+    static const char *const keys[] = {"listeners", "opts"};
     struct arena arena;
     arena_init(&arena, SIZE_MAX / 2);
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         struct variable_text text;
         assert(variable_text_read(view_text(keys[i]), bytes, &arena, &text) == STATUS_OK);
-        assert(text.value.length <= bytes.length && text.fallback.length <= bytes.length);
+        assert(text.value.length <= bytes.length);
     }
     (void)leader_key_fault(CONFIG_OTTLA_LEADER_DEMOTED_BROKERS, bytes);
     char script[512];

@@ -8,8 +8,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void apply_rules(struct view text)
 {
     struct security_failure failure;
-    struct view second_half = view_slice(text, text.length / 2, text.length - text.length / 2);
-    struct principal_rules *rules = principal_rules_new(text, second_half, &failure);
+    struct principal_rules *rules = principal_rules_new(text, &failure);
     const struct view subjects[] = {VIEW_LITERAL("CN=a,OU=b"), text};
     for (size_t i = 0; rules != NULL && i < sizeof subjects / sizeof subjects[0]; i++) {
         struct buffer name = {0};

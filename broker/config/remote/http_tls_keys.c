@@ -28,9 +28,7 @@ static void add_if_below(struct selection *selection, struct view name, struct v
     size_t length = selection->start.length;
     if (value.data != NULL && name.length >= length &&
         view_equal(view_slice(name, 0, length), selection->start)) {
-        const struct tls_setting setting = {
-            text_in(arena, name), text_in(arena, value),
-            text_in(arena, config_fallback(selection->config, name))};
+        const struct tls_setting setting = {text_in(arena, name), text_in(arena, value)};
         buffer_append(&selection->settings, &setting, sizeof setting);
     }
 }

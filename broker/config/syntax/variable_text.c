@@ -1,8 +1,7 @@
-/* The reading depends on whether a backslash can be part of a valid value of the key. */
+/* A few values stay literal: they name stored data, or reach no properties file. */
 #include "broker/config/syntax/variable_text.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,54 +9,10 @@
 #include "io/config_file.h"
 #include "security/setting.h"
 
-enum kind {
-    KIND_PLAIN, /* numbers, addresses, class names: never has a backslash */
-    KIND_TEXT,
-    KIND_SECRET,
-    KIND_DATA_DIRECTORY,
-    KIND_FILE,
-    KIND_TLS_RULES,
-    KIND_KERBEROS_RULES,
-};
-
-/* Matched against the end of a key, so that they hold for a listener's own keys too. */
-static const struct {
-    const char *suffix;
-    enum kind kind;
-} kinds[] = {
-    {"broker.rack", KIND_TEXT},
-    {"super.users", KIND_TEXT},
-    {"jaas.config", KIND_TEXT},
-    {".pattern", KIND_TEXT},
-    {".audience", KIND_TEXT},
-    {".claim.name", KIND_TEXT},
-    {".scope", KIND_TEXT},
-    {".client.id", KIND_TEXT},
-    {"opts", KIND_TEXT},
-    {"cluster.id", KIND_SECRET},
-    {".password", KIND_SECRET},
-    {".passphrase", KIND_SECRET},
-    {".secret", KIND_SECRET},
-    {".secret.key", KIND_SECRET},
-    {"log.dir", KIND_DATA_DIRECTORY},
-    {"log.dirs", KIND_DATA_DIRECTORY},
-    {"ottla.audit.log", KIND_DATA_DIRECTORY},
-    {".location", KIND_FILE},
-    {".paths", KIND_FILE},
-    {"mapping.rules", KIND_TLS_RULES},
-    {"local.rules", KIND_KERBEROS_RULES},
-};
-
-static enum kind kind_of(struct view key)
+static bool ends_with(struct view key, const char *suffix)
 {
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        size_t length = strlen(kinds[i].suffix);
-        if (key.length >= length &&
-            view_is(view_slice(key, key.length - length, length), kinds[i].suffix)) {
-            return kinds[i].kind;
-        }
-    }
-    return KIND_PLAIN;
+    size_t length = strlen(suffix);
+    return key.length >= length && view_is(view_slice(key, key.length - length, length), suffix);
 }
 
 /* Whether a path of the list has a backslash and exists. */
@@ -72,44 +27,13 @@ static bool exists_literally(struct view paths)
     return found;
 }
 
-/* Whether exactly that many backslashes stand before a reference to a group, such as $1. */
-static bool escapes_group(struct view text, size_t count)
+static bool is_literal(struct view key, struct view text)
 {
-    assert(count > 0);
-    size_t run = 0;
-    for (size_t i = 0; i + 1 < text.length; i++) {
-        if (run == count && text.data[i] == '$' &&
-            (isdigit(text.data[i + 1]) || text.data[i + 1] == '{')) {
-            return true;
-        }
-        run = text.data[i] == '\\' ? run + 1 : 0;
+    if (ends_with(key, "log.dir") || ends_with(key, "log.dirs")) {
+        return !properties_continues_line(text) || exists_literally(text);
     }
-    return false;
-}
-
-static bool needs_unescaping(enum kind kind, struct view text)
-{
-    bool continues = properties_continues_line(text);
-    switch (kind) {
-    case KIND_PLAIN:
-        return true;
-    case KIND_TEXT:
-        return continues;
-    case KIND_SECRET:
-        return false;
-    case KIND_DATA_DIRECTORY:
-        return continues && !exists_literally(text);
-    case KIND_FILE:
-        return !exists_literally(text);
-    case KIND_TLS_RULES:
-        /* A literal \$1 would give all clients one name. */
-        return continues || escapes_group(text, 1);
-    default:
-        /* No principal with a backslash is accepted, so only a replacement can mean one. */
-        assert(kind == KIND_KERBEROS_RULES);
-        return continues || escapes_group(text, 1) ||
-               (properties_looks_escaped(text) && !escapes_group(text, 2));
-    }
+    return ends_with(key, "cluster.id") ||
+           (ends_with(key, "opts") && !properties_continues_line(text));
 }
 
 enum status variable_text_read(struct view key, struct view literal, struct arena *arena,
@@ -117,7 +41,8 @@ enum status variable_text_read(struct view key, struct view literal, struct aren
 {
     assert(key.data != NULL && literal.data != NULL);
     *text = (struct variable_text){literal};
-    if (literal.length == 0 || memchr(literal.data, '\\', literal.length) == NULL) {
+    if (literal.length == 0 || memchr(literal.data, '\\', literal.length) == NULL ||
+        is_literal(key, literal)) {
         return STATUS_OK;
     }
     struct view unescaped = VIEW_NULL;
@@ -125,7 +50,6 @@ enum status variable_text_read(struct view key, struct view literal, struct aren
     if (status != STATUS_OK) {
         return status == STATUS_INVALID ? STATUS_OK : status;
     }
-    text->is_unescaped = needs_unescaping(kind_of(key), literal);
-    *(text->is_unescaped ? &text->value : &text->fallback) = unescaped;
+    *text = (struct variable_text){unescaped, true, !properties_looks_escaped(literal)};
     return STATUS_OK;
 }

@@ -1,6 +1,5 @@
 /* Backslashes in the value of a variable. Kafka's images copy the value into a properties file,
- * where they escape characters and continue lines; taken literally they are ordinary characters.
- * The literal reading comes first wherever it can be meant. */
+ * where they escape characters and continue lines. Ottla reads it the same way, and only so. */
 #ifndef OTTLA_BROKER_CONFIG_SYNTAX_VARIABLE_TEXT_H
 #define OTTLA_BROKER_CONFIG_SYNTAX_VARIABLE_TEXT_H
 
@@ -10,8 +9,8 @@
 
 struct variable_text {
     struct view value;
-    struct view fallback; /* if `value` is literal and the other reading differs; else null */
-    bool is_unescaped;    /* `value` is read as in a properties file */
+    bool is_unescaped;    /* it had backslashes, and is read as in a properties file */
+    bool drops_backslash; /* such as that of \d, which a properties file reads as d */
 };
 
 /* Reads the value of that key. STATUS_LIMIT if the arena is full. */

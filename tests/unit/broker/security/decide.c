@@ -21,9 +21,9 @@ static const char *copy(struct view text)
     return (const char *)arena_copy(&arena, text).data;
 }
 
-static const char *map_subject(struct view text, struct view fallback, struct view subject)
+static const char *map_subject(struct view text, struct view subject)
 {
-    struct principal_rules *rules = principal_rules_new(text, fallback, &failure);
+    struct principal_rules *rules = principal_rules_new(text, &failure);
     struct buffer name = {0};
     const char *result = "!invalid";
     if (rules != NULL) {
@@ -107,11 +107,11 @@ static const char *use_jaas(bool is_file, const struct view *fields)
 static const char *decide(struct view kind, const struct view *fields)
 {
     if (view_is(kind, "tls")) {
-        return map_subject(fields[0], VIEW_NULL, fields[1]);
+        return map_subject(fields[0], fields[1]);
     }
     if (view_is(kind, "tls-variable")) {
         struct variable_text text = read_variable("ssl.principal.mapping.rules", fields[0]);
-        return map_subject(text.value, text.fallback, fields[1]);
+        return map_subject(text.value, fields[1]);
     }
     if (view_is(kind, "kerberos")) {
         return map_principal(fields[0], fields[1]);

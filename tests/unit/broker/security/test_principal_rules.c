@@ -10,7 +10,7 @@
 static void maps(const char *text, const char *subject, const char *expected)
 {
     struct security_failure failure = {0};
-    struct principal_rules *rules = principal_rules_new(view_text(text), VIEW_NULL, &failure);
+    struct principal_rules *rules = principal_rules_new(view_text(text), &failure);
     ck_assert_msg(rules != NULL, "%s: %s", text, failure.text);
     struct buffer name = {0};
     ck_assert_int_eq(principal_rules_apply(rules, view_text(subject), &name), expected != NULL);
@@ -25,7 +25,7 @@ static void maps(const char *text, const char *subject, const char *expected)
 static void is_rejected(const char *text, const char *reason)
 {
     struct security_failure failure = {0};
-    ck_assert_ptr_null(principal_rules_new(view_text(text), VIEW_NULL, &failure));
+    ck_assert_ptr_null(principal_rules_new(view_text(text), &failure));
     ck_assert_msg(strstr(failure.text, reason) != NULL, "%s: %s", text, failure.text);
 }
 
