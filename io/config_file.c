@@ -1,5 +1,4 @@
-/* Encoding detection and conversion with iconv. Without a byte order mark the encoding shows in the
- * zero bytes of the first character, which is ASCII in a properties file. */
+/* A byte order mark names the encoding, and iconv converts it. */
 #include "io/config_file.h"
 
 #include <assert.h>
@@ -18,17 +17,14 @@
 /* Null for UTF-8 and other single-byte encodings. */
 static const char *wide_encoding(struct view bytes)
 {
-    if (bytes.length < 2) {
-        return NULL;
+    if (view_starts_with(bytes, VIEW_LITERAL("\xff\xfe\0\0")) ||
+        view_starts_with(bytes, VIEW_LITERAL("\0\0\xfe\xff"))) {
+        return "UTF-32";
     }
-    const uint8_t *at = bytes.data;
-    if (at[0] == 0 || (at[0] == 0xfe && at[1] == 0xff)) {
-        return at[1] == 0 ? "UTF-32BE" : "UTF-16BE";
-    }
-    if (at[1] == 0 || (at[0] == 0xff && at[1] == 0xfe)) {
-        return bytes.length >= 4 && at[2] == 0 && at[3] == 0 ? "UTF-32LE" : "UTF-16LE";
-    }
-    return NULL;
+    return view_starts_with(bytes, VIEW_LITERAL("\xff\xfe")) ||
+                   view_starts_with(bytes, VIEW_LITERAL("\xfe\xff"))
+               ? "UTF-16"
+               : NULL;
 }
 
 /* No supported encoding more than doubles in size as UTF-8. */
@@ -111,7 +107,7 @@ enum status config_file_read(const char *path, struct arena *arena, struct view 
     } else {
         status = config_file_decode((struct view){bytes, length}, arena, text);
         *why = status == STATUS_INVALID
-                   ? arena_format(arena, "%s is not text in one encoding; save it as UTF-8", path)
+                   ? arena_format(arena, "%s " CONFIG_FILE_NOT_TEXT, path)
                    : VIEW_LITERAL("the configuration files are too large together");
     }
     (void)fclose(file);

@@ -1,5 +1,5 @@
-/* Reads configuration files into UTF-8, whichever Unicode encoding an editor or shell saved them
- * in: UTF-8, UTF-16 or UTF-32, in either byte order, with or without a byte order mark. */
+/* Reads configuration files into UTF-8. They may be in UTF-16 or UTF-32, if a byte order mark says
+ * so. */
 #ifndef OTTLA_IO_CONFIG_FILE_H
 #define OTTLA_IO_CONFIG_FILE_H
 
@@ -8,6 +8,10 @@
 #include "base/view.h"
 
 enum { CONFIG_FILE_MAX_BYTES = 1 << 20 };
+
+/* What STATUS_INVALID says of a file. */
+#define CONFIG_FILE_NOT_TEXT \
+    "is not text in one encoding, or is UTF-16 without a byte order mark; save it as UTF-8"
 
 /* The file's text in the arena. On failure *why is a message that names the file: STATUS_IO when it
  * cannot be read, STATUS_LIMIT when it is too large, STATUS_INVALID when it is not text. */

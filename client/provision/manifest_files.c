@@ -30,7 +30,7 @@ static const char *read_all(struct manifest *manifest, int fd, struct view *text
                             MANIFEST_MAX_BYTES >> 20);
     } else if (config_file_decode(bytes.length > 0 ? buffer_view(&bytes) : VIEW_EMPTY,
                                   manifest->arena, text) != STATUS_OK) {
-        error = "it is not text in one encoding; save it as UTF-8";
+        error = "it " CONFIG_FILE_NOT_TEXT;
     }
     buffer_free(&bytes);
     return error;

@@ -185,7 +185,8 @@ def test_properties_files_in_other_encodings():
     text = "log.retention.hours=-1\r\nbroker.rack=Zürich\r\n"
     for encoding in ("utf-8-sig", "utf-16", "utf-16-be", "latin-1"):
         with tempfile.NamedTemporaryFile() as file:
-            Path(file.name).write_bytes(text.encode(encoding))
+            mark = "\ufeff" if encoding == "utf-16-be" else ""
+            Path(file.name).write_bytes((mark + text).encode(encoding))
             with Broker(properties_file=file.name) as broker:
                 found = described(broker, "log.retention.hours", "broker.rack")
                 assert found == ["-1", "Zürich"], (encoding, found)

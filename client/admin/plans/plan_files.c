@@ -34,7 +34,7 @@ const char *plan_read_file(struct arena *arena, const char *path, const char **t
     } else if (bytes.length > (size_t)MAX_FILE_MIB << 20) {
         error = text_format(arena, "%s is larger than %d MiB", path, MAX_FILE_MIB);
     } else if (config_file_decode(buffer_view(&bytes), arena, &content) != STATUS_OK) {
-        error = text_format(arena, "%s is not text in one encoding; save it as UTF-8", path);
+        error = text_format(arena, "%s " CONFIG_FILE_NOT_TEXT, path);
     } else {
         *text = text_of(arena, config_file_utf8(content, arena));
     }

@@ -143,7 +143,7 @@ START_TEST(any_value_survives_any_encoding_and_spelling)
         struct buffer expected = {0};
         random_state = (uint64_t)seed;
         enum encoding encoding = (enum encoding)(seed % ENCODING_COUNT);
-        if (draw(2) == 0) {
+        if (draw(2) == 0 || encoding != UTF_8) {
             append_point(&file, 0xfeff, encoding);
         }
         append_ascii(&file, starts[draw(5)], encoding);
@@ -168,7 +168,9 @@ END_TEST
 START_TEST(mixed_and_truncated_encodings_are_errors)
 {
     ck_assert_int_eq(load(VIEW_LITERAL("a=1\r\nb\0=\0x\0"), NULL), STATUS_INVALID);
-    ck_assert_str_eq(why, "server.properties is not text in one encoding; save it as UTF-8");
+    ck_assert_ptr_nonnull(strstr(why, "server.properties is not text in one encoding"));
+    ck_assert_int_eq(load(VIEW_LITERAL("a\0=\0x\0"), NULL), STATUS_INVALID);
+    ck_assert_ptr_nonnull(strstr(why, "UTF-16 without a byte order mark"));
     ck_assert_int_eq(load(VIEW_LITERAL("\xff\xfex\0="), NULL), STATUS_INVALID);
     fails("broker.rack=a\\u0000b", NULL, "broker.rack");
 }
