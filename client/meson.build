@@ -1,4 +1,5 @@
 # A small Kafka client library. Of broker/ it includes only the version.
+yaml = dependency('yaml-0.1')
 client_lib = static_library('client',
   version_header,
   'admin/consumption/trace.c',
@@ -44,12 +45,12 @@ client_lib = static_library('client',
   'util/json.c',
   'util/json_span.c',
   'util/json_text.c',
-  'util/moment.c',
   'util/pattern.c',
   'util/props.c',
   'util/text.c',
   'util/units.c',
-  include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])
+  'util/yaml_tree.c',
+  include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep, yaml])
 client_admin_lib = static_library('client_admin',
   version_header,
   'admin/acls.c',
@@ -110,16 +111,15 @@ client_admin_lib = static_library('client_admin',
   'zookeeper/session.c',
   'zookeeper/wire.c',
   override_options: quick_to_compile,
-  include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])
+  include_directories: root, dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep, yaml])
 client_dep = declare_dependency(link_with: [client_admin_lib, client_lib],
-  dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep])
+  dependencies: [protocol_dep, io_dep, jansson, pcre2, security_dep, yaml])
 
 remote_registry_dep = declare_dependency(dependencies: [client_dep, schema_dep],
   link_with: static_library('remote_registry', 'schemas/remote_registry.c',
     dependencies: [client_dep, schema_dep]))
 
-yaml = dependency('yaml-0.1')
-provision_dep = declare_dependency(dependencies: [remote_registry_dep, yaml],
+provision_dep = declare_dependency(dependencies: remote_registry_dep,
   link_with: static_library('provision',
     'provision/apply.c',
     'provision/apply_schemas.c',
@@ -131,5 +131,4 @@ provision_dep = declare_dependency(dependencies: [remote_registry_dep, yaml],
     'provision/manifest_files.c',
     'provision/manifest_schemas.c',
     'provision/registry_access.c',
-    'provision/yaml_tree.c',
-    override_options: quick_to_compile, dependencies: [remote_registry_dep, yaml]))
+    override_options: quick_to_compile, dependencies: remote_registry_dep))

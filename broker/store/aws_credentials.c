@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/moment.h"
 #include "base/view_split.h"
 #include "broker/config/remote/remote_keys.h"
 #include "broker/config/value.h"
@@ -27,16 +28,11 @@ static enum status take(struct credential_lookup *lookup, const char *key_id, co
     return key_id != NULL || secret != NULL ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
-/* An RFC 3339 time in milliseconds, without its fraction. 0 if it is null or malformed. */
+/* 0 if the time is null or malformed. */
 static int64_t parse_expiration(const char *text)
 {
-    struct tm parts = {0};
-    struct tm zone = {0};
-    const char *rest = text != NULL ? strptime(text, "%Y-%m-%dT%H:%M:%S", &parts) : NULL;
-    if (rest == NULL || strptime(rest + strspn(rest, ".0123456789"), "%z", &zone) == NULL) {
-        return 0;
-    }
-    return ((int64_t)timegm(&parts) - zone.tm_gmtoff) * 1000;
+    int64_t at_ms;
+    return text != NULL && moment_parse_time(text, &at_ms) ? at_ms : 0;
 }
 
 static enum status from_keys(struct credential_lookup *lookup)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "client/util/moment.h"
+#include "base/moment.h"
 #include "client/util/units.h"
 #include "io/clock.h"
 

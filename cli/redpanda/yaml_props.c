@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/buffer.h"
-#include "client/provision/yaml_tree.h"
+#include "client/util/yaml_tree.h"
 
 enum { NODES_MAX = 10000, KEY_MAX_BYTES = 1024 };
 
@@ -39,7 +39,7 @@ const char *yaml_props_add(struct arena *arena, const char *root, const char *te
 {
     struct walk walk = {arena, props};
     struct tree documents;
-    const char *error = tree_parse(arena, view_text(text), &documents);
+    const char *error = tree_parse(arena, view_text(text), TREE_STRICT, &documents);
     if (error != NULL) {
         return text_format(arena, "line %s", error);
     }

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "client/admin/offsets.h"
-#include "client/util/moment.h"
+#include "base/moment.h"
 #include "client/util/units.h"
 
 static bool parse_age(const char *text, int64_t now_ms, int64_t *timestamp)

@@ -9,7 +9,7 @@
 
 #include "client/admin/guards.h"
 #include "client/provision/manifest_schemas.h"
-#include "client/provision/yaml_tree.h"
+#include "client/util/yaml_tree.h"
 #include "client/records/record_json.h"
 #include "client/util/text.h"
 #include "client/util/units.h"
@@ -469,7 +469,8 @@ void manifest_parse(struct manifest *manifest, const char *path, struct view tex
 {
     struct reader reader = {manifest, manifest->arena, path};
     struct tree documents = {0};
-    const char *error = manifest->error == NULL ? tree_parse(reader.arena, text, &documents) : NULL;
+    const char *error =
+        manifest->error == NULL ? tree_parse(reader.arena, text, TREE_STRICT, &documents) : NULL;
     if (error != NULL) {
         manifest->error = text_format(reader.arena, "%s:%s", path, error);
         return;

@@ -9,7 +9,7 @@
 
 #include "client/channel.h"
 #include "client/records/assignor.h"
-#include "client/util/moment.h"
+#include "base/moment.h"
 #include "io/clock.h"
 
 #define CLIENTS_PACKAGE "org.apache.kafka.clients."

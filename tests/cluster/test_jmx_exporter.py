@@ -208,7 +208,7 @@ def test_errors_are_counted_by_request_and_code():
 
 def test_a_faulty_file_stops_the_start_only_if_the_setting_names_it():
     for rules, cause in (
-        ("rules: [", "not YAML"),
+        ("rules: [", "invalid YAML"),
         ("rules: " + "[" * 1000000, "32 levels"),
         ("rules: [" + "".join(f"&a{n} 1," for n in range(90000)) + "]", "1000 anchors"),
         ("rules: [" + "{}," * 1001 + "]", "1000 rules"),

@@ -210,7 +210,7 @@ BAD_THIRD_LINES = {
     "\t- name: b": "not tabs",
     "  - {name: !env B}": "tag",
     "  - &self {name: *self}": "no complete anchor",
-    "x-deep: " + "[" * 100000: "deeper than 16",
+    "x-deep: " + "[" * 100000: "deeper than 32",
     "x-bomb: {" + BOMB + "}": "aliases expanded",
     "users: [{name: u, passwordEnv: OTTLA_TEST_UNSET}]": "is not set",
     "users: [{name: u, password: s3cret}]": "passwordFile",

@@ -9,7 +9,7 @@
 #include "cli/command/columns.h"
 #include "cli/tools/consumer_groups/actions.h"
 #include "client/util/csv.h"
-#include "client/util/moment.h"
+#include "base/moment.h"
 #include "io/clock.h"
 
 const char *groups_parse_scope(const struct command *command, const char *topic_option,
@@ -55,7 +55,7 @@ static const char *parse_time(const struct command *command, int64_t *timestamp)
     const char *duration = options_value(command->options, "by-duration");
     assert(duration != NULL);
     int64_t duration_ms;
-    if (!moment_parse_duration(duration, &duration_ms)) {
+    if (!moment_parse_duration(duration, &duration_ms) || duration_ms < INT64_MIN / 2) {
         return text_format(command->arena,
                            "Invalid --by-duration '%s': expected PnDTnHnMnS, as in PT15M or P1DT2H",
                            duration);

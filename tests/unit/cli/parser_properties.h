@@ -8,7 +8,7 @@
 #include "client/admin/plans/plan_files.h"
 #include "cli/command/options.h"
 #include "client/util/csv.h"
-#include "client/util/moment.h"
+#include "base/moment.h"
 
 static const struct option_spec test_specs[] = {
     {"topic|t", "name", "", OPTION_REPEATS},

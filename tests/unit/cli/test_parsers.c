@@ -66,7 +66,7 @@ START_TEST(durations)
     int64_t ms = 0;
     ck_assert(moment_parse_duration("P1DT2H3M4.5S", &ms) && ms == 93784500);
     ck_assert(moment_parse_duration("-pt1h-30m", &ms) && ms == -1800000);
-    struct strings bad = text_split(&arena, "P PT P1DT P1H PT1M1H PT1.5M 15m P99999999999D", ' ');
+    struct strings bad = text_split(&arena, "P PT P1DT P1H PT1M1H PT1.5M 15m P999999999999D", ' ');
     EACH(text, bad) {
         ck_assert_msg(!moment_parse_duration(*text, &ms), "%s", *text);
     }

@@ -1,5 +1,4 @@
-/* The document is read to a fixed depth, so aliases cannot make it loop. As in the exporter, the
- * last of two equal keys counts. */
+/* Rules that are invalid are skipped, and an invalid list makes the whole file invalid. */
 #include "features/http/metrics/jmx/rules.h"
 
 #include <fnmatch.h>
@@ -7,76 +6,47 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <yaml.h>
 
 #include "base/log.h"
 #include "base/memory.h"
+#include "client/util/yaml_tree.h"
 #include "security/java/regex.h"
 
-enum { TEXT_MAX_BYTES = 4096, PART_MAX_BYTES = 512, MAX_DEPTH = 32, MAX_ANCHORS = 1000 };
+enum { TEXT_MAX_BYTES = 4096, PART_MAX_BYTES = 512 };
 
 struct reader {
-    yaml_document_t document;
     struct jmx_rules *rules;
     const char *path;
     const char *error; /* the first */
 };
 
-/* Null unless it is a short scalar other than YAML's null. */
-static const char *text_of_node(const yaml_node_t *node)
+/* Null unless it is a short text. */
+static const char *text_of_node(const struct tree *node)
 {
-    if (node == NULL || node->type != YAML_SCALAR_NODE ||
-        node->data.scalar.length > TEXT_MAX_BYTES) {
-        return NULL;
-    }
-    const char *text = (const char *)node->data.scalar.value;
-    bool is_null = *text == 0 || strcmp(text, "~") == 0 || strcmp(text, "null") == 0;
-    return is_null && node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE ? NULL : text;
+    return node != NULL && node->kind == TREE_TEXT && strlen(node->text) <= TEXT_MAX_BYTES
+               ? node->text
+               : NULL;
 }
 
-static int count_of(const yaml_node_t *node, yaml_node_type_t type)
+static int count_of(const struct tree *node, enum tree_kind kind)
 {
-    return node == NULL || node->type != type ? 0
-           : type == YAML_MAPPING_NODE
-               ? (int)(node->data.mapping.pairs.top - node->data.mapping.pairs.start)
-               : (int)(node->data.sequence.items.top - node->data.sequence.items.start);
+    return node != NULL && node->kind == kind ? node->count : 0;
 }
 
-static const char *key_at(struct reader *reader, const yaml_node_t *mapping, int index)
+static const struct tree *member(const struct tree *mapping, const char *key)
 {
-    const char *key = text_of_node(
-        yaml_document_get_node(&reader->document, mapping->data.mapping.pairs.start[index].key));
-    return key != NULL ? key : "";
+    return count_of(mapping, TREE_MAPPING) > 0 ? tree_member(mapping, key) : NULL;
 }
 
-static const yaml_node_t *value_at(struct reader *reader, const yaml_node_t *node, int index)
+static const char *member_text(const struct tree *mapping, const char *key, const char *otherwise)
 {
-    return yaml_document_get_node(&reader->document,
-                                  node->type == YAML_MAPPING_NODE
-                                      ? node->data.mapping.pairs.start[index].value
-                                      : node->data.sequence.items.start[index]);
-}
-
-static const yaml_node_t *member(struct reader *reader, const yaml_node_t *mapping, const char *key)
-{
-    for (int i = count_of(mapping, YAML_MAPPING_NODE); i-- > 0;) {
-        if (strcmp(key_at(reader, mapping, i), key) == 0) {
-            return value_at(reader, mapping, i);
-        }
-    }
-    return NULL;
-}
-
-static const char *member_text(struct reader *reader, const yaml_node_t *mapping, const char *key,
-                               const char *otherwise)
-{
-    const char *text = text_of_node(member(reader, mapping, key));
+    const char *text = text_of_node(member(mapping, key));
     return text != NULL ? text : otherwise;
 }
 
-static bool member_flag(struct reader *reader, const yaml_node_t *mapping, const char *key)
+static bool member_flag(const struct tree *mapping, const char *key)
 {
-    const char *text = member_text(reader, mapping, key, "");
+    const char *text = member_text(mapping, key, "");
     return strcasecmp(text, "true") == 0 || strcasecmp(text, "yes") == 0 ||
            strcasecmp(text, "on") == 0;
 }
@@ -86,12 +56,12 @@ static const char *keep(struct reader *reader, const char *text)
     return text != NULL ? (const char *)arena_format(&reader->rules->arena, "%s", text).data : NULL;
 }
 
-static int list_length(struct reader *reader, const yaml_node_t *list)
+static int list_length(struct reader *reader, const struct tree *list)
 {
-    if (text_of_node(list) != NULL || count_of(list, YAML_MAPPING_NODE) > 0) {
+    if (text_of_node(list) != NULL || count_of(list, TREE_MAPPING) > 0) {
         reader->error = "rules, object names and attributes must be lists";
     }
-    return reader->error == NULL ? count_of(list, YAML_SEQUENCE_NODE) : 0;
+    return reader->error == NULL ? count_of(list, TREE_LIST) : 0;
 }
 
 /* Rules --------------------------------------------------------------------------------------- */
@@ -106,16 +76,16 @@ static bool add_field(struct buffer *fields, const char *text)
     return fields->length < TEXT_MAX_BYTES;
 }
 
-static const char *read_replacement(struct reader *reader, const yaml_node_t *node)
+static const char *read_replacement(struct reader *reader, const struct tree *node)
 {
-    const yaml_node_t *labels = member(reader, node, "labels");
+    const struct tree *labels = member(node, "labels");
     struct buffer fields = {0};
-    bool is_valid = count_of(labels, YAML_MAPPING_NODE) <= JMX_MAX_LABELS &&
-                    add_field(&fields, member_text(reader, node, "name", "")) &&
-                    add_field(&fields, member_text(reader, node, "value", ""));
-    for (int i = 0; is_valid && i < count_of(labels, YAML_MAPPING_NODE); i++) {
-        is_valid = add_field(&fields, key_at(reader, labels, i)) &&
-                   add_field(&fields, text_of_node(value_at(reader, labels, i)));
+    bool is_valid = count_of(labels, TREE_MAPPING) <= JMX_MAX_LABELS &&
+                    add_field(&fields, member_text(node, "name", "")) &&
+                    add_field(&fields, member_text(node, "value", ""));
+    for (int i = 0; is_valid && i < count_of(labels, TREE_MAPPING); i++) {
+        is_valid = add_field(&fields, labels->items[i].key) &&
+                   add_field(&fields, text_of_node(&labels->items[i]));
     }
     buffer_append(&fields, "", 1);
     const char *replacement = is_valid ? keep(reader, (const char *)fields.data) : NULL;
@@ -124,29 +94,29 @@ static const char *read_replacement(struct reader *reader, const yaml_node_t *no
 }
 
 /* A null node is the default rule. */
-static void add_rule(struct reader *reader, const yaml_node_t *node)
+static void add_rule(struct reader *reader, const struct tree *node)
 {
     struct jmx_rules *rules = reader->rules;
     struct security_failure failure;
-    const char *pattern = member_text(reader, node, "pattern", NULL);
-    const char *type = member_text(reader, node, "type", "");
-    const char *help = member_text(reader, node, "help", "");
+    const char *pattern = member_text(node, "pattern", NULL);
+    const char *type = member_text(node, "type", "");
+    const char *help = member_text(node, "help", "");
     char *end;
     const struct jmx_rule rule = {
         java_regex_new(arena_format(&rules->arena, "^.*(?:%s).*$", pattern != NULL ? pattern : ""),
                        &failure),
         read_replacement(reader, node),
         *help != 0 && strpbrk(help, "$\\\r\n") == NULL ? keep(reader, help) : NULL,
-        strtod(member_text(reader, node, "valueFactor", "1"), &end),
+        strtod(member_text(node, "valueFactor", "1"), &end),
         strcmp(type, "COUNTER") == 0 ? METRIC_COUNTER
         : strcmp(type, "GAUGE") == 0 ? METRIC_GAUGE
                                      : METRIC_UNTYPED,
-        member(reader, node, "name") != NULL,
-        member_flag(reader, node, "attrNameSnakeCase")};
+        member(node, "name") != NULL,
+        member_flag(node, "attrNameSnakeCase")};
     const char *problem =
-        node != NULL && node->type != YAML_MAPPING_NODE ? "it is not a mapping"
-        : rule.pattern == NULL                          ? failure.text
-        : pattern == NULL && (rule.has_name || member(reader, node, "pattern") != NULL)
+        node != NULL && node->kind != TREE_MAPPING ? "it is not a mapping"
+        : rule.pattern == NULL                     ? failure.text
+        : pattern == NULL && (rule.has_name || member(node, "pattern") != NULL)
             ? "it needs a pattern of at most 4096 bytes"
         : rule.replacement == NULL ? "it may have 32 labels, which are text, and 4096 bytes"
         : !java_regex_takes(rule.pattern, rule.replacement) ? "a $ names no group of the pattern"
@@ -156,20 +126,20 @@ static void add_rule(struct reader *reader, const yaml_node_t *node)
         rules->items[rules->count++] = rule;
         return;
     }
-    log_warn("jmx", "Skipping the rule in line %zu of %s: %s.",
-             node != NULL ? node->start_mark.line + 1 : 0, reader->path, problem);
+    log_warn("jmx", "Skipping the rule in line %d of %s: %s.", node != NULL ? node->line : 0,
+             reader->path, problem);
     java_regex_free(rule.pattern);
 }
 
 /* Filters ------------------------------------------------------------------------------------- */
 
 /* The list has object names, or attributes of `object_name`. */
-static void add_filters(struct reader *reader, const yaml_node_t *list, const char *object_name,
+static void add_filters(struct reader *reader, const struct tree *list, const char *object_name,
                         bool excludes)
 {
     struct jmx_rules *rules = reader->rules;
     for (int i = 0; i < list_length(reader, list); i++) {
-        const char *item = keep(reader, text_of_node(value_at(reader, list, i)));
+        const char *item = keep(reader, text_of_node(&list->items[i]));
         const char *name = object_name != NULL ? keep(reader, object_name) : item;
         if (item == NULL || strchr(name, ':') == NULL) {
             reader->error = "an object name must look like DOMAIN:KEY=VALUE";
@@ -182,18 +152,16 @@ static void add_filters(struct reader *reader, const yaml_node_t *list, const ch
     }
 }
 
-static void read_filters(struct reader *reader, const yaml_node_t *root, bool excludes)
+static void read_filters(struct reader *reader, const struct tree *root, bool excludes)
 {
-    const yaml_node_t *names =
-        member(reader, root, excludes ? "excludeObjectNames" : "includeObjectNames");
-    const yaml_node_t *old =
-        member(reader, root, excludes ? "blacklistObjectNames" : "whitelistObjectNames");
-    const yaml_node_t *attributes = member(
-        reader, root, excludes ? "excludeObjectNameAttributes" : "includeObjectNameAttributes");
+    const struct tree *names = member(root, excludes ? "excludeObjectNames" : "includeObjectNames");
+    const struct tree *old =
+        member(root, excludes ? "blacklistObjectNames" : "whitelistObjectNames");
+    const struct tree *attributes =
+        member(root, excludes ? "excludeObjectNameAttributes" : "includeObjectNameAttributes");
     add_filters(reader, names != NULL ? names : old, NULL, excludes);
-    for (int i = 0; i < count_of(attributes, YAML_MAPPING_NODE); i++) {
-        add_filters(reader, value_at(reader, attributes, i), key_at(reader, attributes, i),
-                    excludes);
+    for (int i = 0; i < count_of(attributes, TREE_MAPPING); i++) {
+        add_filters(reader, &attributes->items[i], attributes->items[i].key, excludes);
     }
 }
 
@@ -250,16 +218,16 @@ bool jmx_rules_include(const struct jmx_rules *rules, const char *object_name,
 
 /* The file ------------------------------------------------------------------------------------ */
 
-static void log_unused(struct reader *reader, const yaml_node_t *root)
+static void log_unused(struct reader *reader, const struct tree *root)
 {
     static const char used[] =
         " rules lowercaseOutputName lowercaseOutputLabelNames "
         "includeObjectNames whitelistObjectNames includeObjectNameAttributes "
         "excludeObjectNames blacklistObjectNames excludeObjectNameAttributes ";
     struct buffer keys = {0};
-    for (int i = 0; i < count_of(root, YAML_MAPPING_NODE) && keys.length < PART_MAX_BYTES; i++) {
+    for (int i = 0; i < count_of(root, TREE_MAPPING) && keys.length < PART_MAX_BYTES; i++) {
         char word[PART_MAX_BYTES];
-        snprintf(word, sizeof word, " %.100s ", key_at(reader, root, i));
+        snprintf(word, sizeof word, " %.100s ", root->items[i].key);
         buffer_append(&keys, word, strstr(used, word) == NULL ? strlen(word) - 1 : 0);
     }
     if (keys.length > 0) {
@@ -269,85 +237,52 @@ static void log_unused(struct reader *reader, const yaml_node_t *root)
     buffer_free(&keys);
 }
 
-static void read_root(struct reader *reader, const yaml_node_t *root)
+static void read_root(struct reader *reader, const struct tree *root)
 {
     struct jmx_rules *rules = reader->rules;
-    const yaml_node_t *list = member(reader, root, "rules");
-    const yaml_node_t *server = member(reader, root, "httpServer");
-    if (text_of_node(root) != NULL || count_of(root, YAML_SEQUENCE_NODE) > 0 ||
+    const struct tree *list = member(root, "rules");
+    const struct tree *server = member(root, "httpServer");
+    if (text_of_node(root) != NULL || count_of(root, TREE_LIST) > 0 ||
         list_length(reader, list) > JMX_MAX_RULES) {
         reader->error = "it must be a mapping with at most 1000 rules";
     }
-    rules->lowers_names = member_flag(reader, root, "lowercaseOutputName");
-    rules->lowers_labels = member_flag(reader, root, "lowercaseOutputLabelNames");
-    rules->needs_login = member(reader, server, "authentication") != NULL ||
-                         member_flag(reader, member(reader, server, "ssl"), "mutualTLS");
-    rules->needs_tls = member(reader, server, "ssl") != NULL;
+    rules->lowers_names = member_flag(root, "lowercaseOutputName");
+    rules->lowers_labels = member_flag(root, "lowercaseOutputLabelNames");
+    rules->needs_login =
+        member(server, "authentication") != NULL || member_flag(member(server, "ssl"), "mutualTLS");
+    rules->needs_tls = member(server, "ssl") != NULL;
     read_filters(reader, root, false);
     read_filters(reader, root, true);
     for (int i = 0; i < list_length(reader, list); i++) {
-        add_rule(reader, value_at(reader, list, i));
+        add_rule(reader, &list->items[i]);
     }
-    if (list == NULL || list->type != YAML_SEQUENCE_NODE) {
+    if (list == NULL || list->kind != TREE_LIST) {
         add_rule(reader, NULL);
     }
     log_unused(reader, root);
 }
 
-static void open_parser(yaml_parser_t *parser, struct view text)
-{
-    if (yaml_parser_initialize(parser) == 0) {
-        abort(); /* out of memory */
-    }
-    yaml_parser_set_input_string(parser, text.data, text.length);
-}
-
-/* libyaml's time is quadratic in both. Syntax errors are left to the loader. */
-static bool exceeds_depth_or_anchors(struct view text)
-{
-    yaml_parser_t parser;
-    yaml_token_t token;
-    int depth = 0;
-    int anchors = 0;
-    yaml_token_type_t type = YAML_STREAM_START_TOKEN;
-    open_parser(&parser, text);
-    while (type != YAML_STREAM_END_TOKEN && depth <= MAX_DEPTH && anchors <= MAX_ANCHORS &&
-           yaml_parser_scan(&parser, &token) != 0) {
-        type = token.type;
-        depth += type == YAML_FLOW_SEQUENCE_START_TOKEN || type == YAML_FLOW_MAPPING_START_TOKEN;
-        depth -= depth > 0 &&
-                 (type == YAML_FLOW_SEQUENCE_END_TOKEN || type == YAML_FLOW_MAPPING_END_TOKEN);
-        anchors += type == YAML_ANCHOR_TOKEN;
-        yaml_token_delete(&token);
-    }
-    yaml_parser_delete(&parser);
-    return depth > MAX_DEPTH || anchors > MAX_ANCHORS;
-}
-
 struct jmx_rules *jmx_rules_parse(const char *path, struct view text)
 {
     struct reader reader = {.rules = memory_new_zero(1, sizeof *reader.rules), .path = path};
-    yaml_parser_t parser;
+    struct arena scratch;
+    struct tree documents;
     arena_init(&reader.rules->arena, SIZE_MAX / 2);
-    open_parser(&parser, text);
-    if (exceeds_depth_or_anchors(text)) {
-        reader.error = "it has more than 32 levels of brackets, or 1000 anchors";
-    } else if (yaml_parser_load(&parser, &reader.document) != 0) {
-        read_root(&reader, yaml_document_get_root_node(&reader.document));
-        yaml_document_delete(&reader.document);
+    array_arena_init(&scratch);
+    const char *error =
+        tree_parse(&scratch, text.data != NULL ? text : VIEW_EMPTY, TREE_LENIENT, &documents);
+    if (error != NULL) {
+        reader.error = text_format(&scratch, "line %s", error);
     } else {
-        reader.error = (const char *)arena_format(&reader.rules->arena, "line %zu is not YAML: %s",
-                                                  parser.problem_mark.line + 1,
-                                                  parser.problem != NULL ? parser.problem : "")
-                           .data;
+        read_root(&reader, documents.count > 0 ? documents.items : NULL);
     }
-    yaml_parser_delete(&parser);
-    if (reader.error == NULL) {
-        return reader.rules;
+    if (reader.error != NULL) {
+        log_warn("jmx", "Cannot use the JMX exporter's file %s: %s.", path, reader.error);
+        jmx_rules_free(reader.rules);
+        reader.rules = NULL;
     }
-    log_warn("jmx", "Cannot use the JMX exporter's file %s: %s.", path, reader.error);
-    jmx_rules_free(reader.rules);
-    return NULL;
+    arena_free(&scratch);
+    return reader.rules;
 }
 
 void jmx_rules_free(struct jmx_rules *rules)

@@ -1,6 +1,6 @@
 /* ISO 8601 times and durations, in milliseconds. */
-#ifndef OTTLA_CLIENT_UTIL_MOMENT_H
-#define OTTLA_CLIENT_UTIL_MOMENT_H
+#ifndef OTTLA_BASE_MOMENT_H
+#define OTTLA_BASE_MOMENT_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,7 +11,7 @@
  * else, for a date that does not exist and for a time before 1970. */
 MUST_USE bool moment_parse_time(const char *text, int64_t *timestamp_ms);
 
-/* Parses PnDTnHnMn.nS as java.time.Duration does. A number has at most 10 digits. */
+/* Parses PnDTnHnMn.nS as java.time.Duration does. False if the result does not fit. */
 MUST_USE bool moment_parse_duration(const char *text, int64_t *duration_ms);
 
 #endif

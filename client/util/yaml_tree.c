@@ -1,6 +1,6 @@
 /* Builds the tree from libyaml's events, so that each bound holds before its memory is spent. An
  * alias shares its anchor's items, and is charged as a copy of them. */
-#include "client/provision/yaml_tree.h"
+#include "client/util/yaml_tree.h"
 
 #include <assert.h>
 #include <string.h>
@@ -17,6 +17,7 @@ struct parser {
     yaml_event_t event;
     struct arena *arena;
     struct view text;
+    bool is_strict;
     struct anchor anchors[TREE_MAX_ANCHORS];
     int anchor_count;
     size_t bytes;
@@ -108,7 +109,8 @@ static bool read_mapping(struct parser *parser, int depth, struct tree *node)
             return fail(parser, key.line, "a key must be text");
         }
         bool is_merge = strcmp(key.text, "<<") == 0;
-        if (is_merge ? merged.key != NULL : tree_member(node, key.text) != NULL) {
+        const struct tree *earlier = tree_member(node, key.text);
+        if (parser->is_strict && (is_merge ? merged.key != NULL : earlier != NULL)) {
             return fail(parser, key.line,
                         text_format(parser->arena, "\"%.100s\" is given twice", key.text));
         }
@@ -116,6 +118,8 @@ static bool read_mapping(struct parser *parser, int depth, struct tree *node)
         value.line = key.line;
         if (is_merge) {
             merged = value;
+        } else if (earlier != NULL) {
+            node->items[earlier - node->items] = value;
         } else if (!add_member(parser, node, value)) {
             return false;
         }
@@ -177,7 +181,8 @@ static bool read_node(struct parser *parser, int depth, struct tree *node)
         return fail(parser, node->line,
                     text_format(arena, "the nesting is deeper than %d levels", TREE_MAX_DEPTH));
     }
-    if (type != YAML_ALIAS_EVENT && tag != NULL && strcmp(tag, YAML_STR_TAG) != 0) {
+    if (parser->is_strict && type != YAML_ALIAS_EVENT && tag != NULL &&
+        strcmp(tag, YAML_STR_TAG) != 0) {
         return fail(parser, node->line, text_format(arena, "the tag %.100s is not supported", tag));
     }
     if (!(type == YAML_ALIAS_EVENT            ? read_alias(parser, node)
@@ -203,9 +208,10 @@ static bool read_node(struct parser *parser, int depth, struct tree *node)
     return true;
 }
 
-const char *tree_parse(struct arena *arena, struct view text, struct tree *documents)
+const char *tree_parse(struct arena *arena, struct view text, enum tree_reading reading,
+                       struct tree *documents)
 {
-    struct parser parser = {.arena = arena, .text = text};
+    struct parser parser = {.arena = arena, .text = text, .is_strict = reading == TREE_STRICT};
     assert(text.data != NULL);
     *documents = (struct tree){TREE_LIST};
     if (yaml_parser_initialize(&parser.yaml) == 0) {

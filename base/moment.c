@@ -1,11 +1,12 @@
 /* Strict parsers: a mistyped time must not reset a group to some other time. */
-#include "client/util/moment.h"
+#include "base/moment.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <time.h>
 
 enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, HOUR_MS = 60 * MINUTE_MS };
+enum { MAX_DIGITS = 18 };
 
 /* Each of these consumes its input only on success. */
 static bool take(const char **text, char wanted)
@@ -18,7 +19,7 @@ static bool take(const char **text, char wanted)
 
 static bool take_digits(const char **text, int min_count, int max_count, int64_t *number)
 {
-    assert(min_count > 0 && max_count <= 10);
+    assert(min_count > 0 && max_count <= MAX_DIGITS);
     int count = 0;
     int64_t value = 0;
     for (; count < max_count && isdigit((unsigned char)(*text)[count]); count++) {
@@ -97,14 +98,20 @@ static bool take_part(const char **text, char unit, int64_t unit_ms, int64_t *to
     assert(unit_ms > 0);
     const char *at = *text;
     int sign = take_sign(&at) < 0 ? -1 : 1;
-    int64_t count;
+    int64_t part;
     int64_t fraction_ms = 0;
-    if (!take_digits(&at, 1, 10, &count) ||
-        (unit == 'S' && (take(&at, '.') || take(&at, ',')) && !take_fraction(&at, &fraction_ms)) ||
-        !take(&at, unit)) {
+    if (!take_digits(&at, 1, MAX_DIGITS, &part)) {
         return false;
     }
-    *total_ms += sign * (count * unit_ms + fraction_ms);
+    if (unit == 'S' && (take(&at, '.') || take(&at, ','))) {
+        take_fraction(&at, &fraction_ms); /* which may be empty */
+    }
+    if (!take(&at, unit) || __builtin_mul_overflow(part, unit_ms, &part) ||
+        __builtin_add_overflow(part, fraction_ms, &part) ||
+        __builtin_add_overflow(*total_ms, sign * part, &part)) {
+        return false;
+    }
+    *total_ms = part;
     *text = at;
     return true;
 }
@@ -122,6 +129,5 @@ bool moment_parse_duration(const char *text, int64_t *duration_ms)
         has_part |= take_part(&text, 'M', MINUTE_MS, duration_ms);
         has_part |= take_part(&text, 'S', SECOND_MS, duration_ms);
     }
-    *duration_ms *= sign;
-    return has_part && *text == '\0';
+    return has_part && *text == '\0' && !__builtin_mul_overflow(*duration_ms, sign, duration_ms);
 }
