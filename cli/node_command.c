@@ -2,7 +2,6 @@
 #include "cli/node_command.h"
 
 #include <assert.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,11 +9,10 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/memory.h"
-#include "base/nearest.h"
 #include "broker/config/config.h"
 #include "broker/version.h"
 #include "cli/build_commit.h"
+#include "cli/command/options.h"
 #include "cli/init/declarations.h"
 #include "cli/init/provisioner.h"
 #include "client/provision/manifest_files.h"
@@ -43,142 +41,132 @@ enum command {
     COMMAND_COUNT
 };
 
-/* The short options that each command accepts besides --override. */
-static const struct {
-    const char *name;
-    const char *options;
-} commands[COMMAND_COUNT] = {
-    [COMMAND_SERVER] = {"server", "p"},
-    [COMMAND_FORMAT] = {"format", "tcgrfsINS"},
-    [COMMAND_RECOVER] = {"recover", "tcam"},
-    [COMMAND_TAKEOVER] = {"takeover", "cnUF"},
-    [COMMAND_RANDOM_UUID] = {"random-uuid", ""},
-    [COMMAND_EXPORT_KAFKA] = {"export-kafka", "cnaATCWRX"},
+static const char *const commands[COMMAND_COUNT] = {
+    [COMMAND_SERVER] = "server",           [COMMAND_FORMAT] = "format",
+    [COMMAND_RECOVER] = "recover",         [COMMAND_TAKEOVER] = "takeover",
+    [COMMAND_RANDOM_UUID] = "random-uuid", [COMMAND_EXPORT_KAFKA] = "export-kafka",
+};
+
+/* help.c describes them. Of a repeated option with one value, the last counts. */
+#define FLAG(names, commands) {names, NULL, "", 0, commands}
+#define VALUE(names, commands) {names, "VALUE", "", OPTION_REPEATS, commands}
+
+static const struct option_spec specs[] = {
+    VALUE("override|o", NULL),
+    FLAG("print-settings|p", "server"),
+    VALUE("config|c", "format|recover|takeover|export-kafka"),
+    VALUE("cluster-id|t", "format|recover"),
+    FLAG("ignore-formatted|g", "format"),
+    VALUE("release-version|r", "format"),
+    VALUE("feature|f", "format"),
+    VALUE("add-scram|S", "format"),
+    FLAG("standalone|s", "format"),
+    VALUE("initial-controllers|I", "format"),
+    FLAG("no-initial-controllers|N", "format"),
+    VALUE("from", "recover"),
+    FLAG("accept-loss|a", "recover|export-kafka"),
+    FLAG("dry-run|n", "takeover|export-kafka"),
+    FLAG("undo|U", "takeover"),
+    FLAG("finish|F", "takeover"),
+    FLAG("accept-settings|A", "export-kafka"),
+    VALUE("to|T", "export-kafka"),
+    FLAG("copy|C", "export-kafka"),
+    VALUE("save-state|W", "export-kafka"),
+    VALUE("states|R", "export-kafka"),
+    VALUE("without-nodes|X", "export-kafka"),
+    {"V", NULL, "", OPTION_HIDDEN},
+    {0},
 };
 
 struct arguments {
     enum command command;
     const char *file;
-    const char **overrides;
-    int override_count;
+    struct strings overrides;
     struct format_settings format;
-    bool accepts_loss;
-    const char *from;
+    struct recover_settings recovery;
     struct export_settings export;
-    bool has[128]; /* the given options, indexed by short name */
-    void (*print_help)(const char *command);
-    const char *first_word;
+    struct takeover_options takeover;
+    bool only_prints;
     struct container_rule *rule;
 };
 
-/* The options that set the initial voters are mutually exclusive. */
-static int take_voters(struct arguments *arguments, enum format_voters voters)
+static void read_format(const struct options *options, struct format_settings *format)
 {
-    if (arguments->format.voters != FORMAT_VOTERS_UNTOLD) {
+    const struct strings features = options_values(options, "feature");
+    const struct strings users = options_values(options, "add-scram");
+    format->cluster_id = options_value(options, "cluster-id");
+    format->ignore_formatted = options_has(options, "ignore-formatted");
+    format->release = options_value(options, "release-version");
+    format->features = features.items;
+    format->feature_count = features.count;
+    format->users = users.items;
+    format->user_count = users.count;
+    format->initial_voters = options_value(options, "initial-controllers");
+    format->voters = options_has(options, "standalone")               ? FORMAT_VOTERS_SELF
+                     : format->initial_voters != NULL                 ? FORMAT_VOTERS_LISTED
+                     : options_has(options, "no-initial-controllers") ? FORMAT_VOTERS_FOUND
+                                                                      : FORMAT_VOTERS_UNTOLD;
+}
+
+static void read_options(const struct options *options, struct arguments *arguments)
+{
+    arguments->overrides = options_values(options, "override");
+    arguments->only_prints = options_has(options, "print-settings");
+    read_format(options, &arguments->format);
+    arguments->recovery =
+        (struct recover_settings){.cluster_id = arguments->format.cluster_id,
+                                  .from = options_value(options, "from"),
+                                  .accepts_loss = options_has(options, "accept-loss")};
+    arguments->takeover = (struct takeover_options){
+        .action = arguments->command == COMMAND_SERVER ? TAKEOVER_START
+                  : options_has(options, "undo")       ? TAKEOVER_UNDO
+                  : options_has(options, "finish")     ? TAKEOVER_FINISH
+                                                       : TAKEOVER_RUN,
+        .is_dry_run = options_has(options, "dry-run"),
+    };
+    arguments->export = (struct export_settings){
+        .to = options_value(options, "to"),
+        .save_state = options_value(options, "save-state"),
+        .states = options_value(options, "states"),
+        .without_nodes = options_value(options, "without-nodes"),
+        .is_dry_run = arguments->takeover.is_dry_run,
+        .accepts_loss = arguments->recovery.accepts_loss,
+        .accepts_settings = options_has(options, "accept-settings"),
+        .copies = options_has(options, "copy"),
+    };
+}
+
+/* This and the following parsers return -1 to continue, or an exit code. */
+static int check_options(const struct options *options, const struct arguments *arguments)
+{
+    const char *fault = options_check_scopes(options, commands[arguments->command]);
+    if (fault != NULL) {
+        return usage_error(fault, "");
+    }
+    EACH(override, arguments->overrides) {
+        if (strchr(*override, '=') == NULL) {
+            return usage_error("--override expects key=value", *override);
+        }
+    }
+    if (options_count(options, "standalone|initial-controllers|no-initial-controllers") > 1 ||
+        options_values(options, "initial-controllers").count > 1) {
         return usage_error("only one of --standalone, --initial-controllers and "
                            "--no-initial-controllers can be given",
                            "");
     }
-    arguments->format.voters = voters;
-    return -1;
-}
-
-/* This and the following parsers return -1 to continue, or an exit code. */
-static int take_option(int option, struct arguments *arguments)
-{
-    assert(option >= 0 && option < (int)sizeof arguments->has);
-    arguments->has[option] = true;
-    switch (option) {
-    case 'o':
-        if (strchr(optarg, '=') == NULL) {
-            return usage_error("--override expects key=value", optarg);
-        }
-        arguments->overrides[arguments->override_count++] = optarg;
-        return -1;
-    case 't':
-        arguments->format.cluster_id = optarg;
-        return -1;
-    case 'c':
-        arguments->file = optarg;
-        return -1;
-    case 'g':
-        arguments->format.ignore_formatted = true;
-        return -1;
-    case 's':
-        return take_voters(arguments, FORMAT_VOTERS_SELF);
-    case 'I':
-        arguments->format.initial_voters = optarg;
-        return take_voters(arguments, FORMAT_VOTERS_LISTED);
-    case 'N':
-        return take_voters(arguments, FORMAT_VOTERS_FOUND);
-    case 'r':
-        arguments->format.release = optarg;
-        return -1;
-    case 'f':
-        arguments->format.features[arguments->format.feature_count++] = optarg;
-        return -1;
-    case 'S':
-        arguments->format.users[arguments->format.user_count++] = optarg;
-        return -1;
-    case 'p':
-    case 'n':
-    case 'U':
-    case 'F':
-    case 'A':
-    case 'C':
-        return -1;
-    case 'T':
-        arguments->export.to = optarg;
-        return -1;
-    case 'W':
-        arguments->export.save_state = optarg;
-        return -1;
-    case 'R':
-        arguments->export.states = optarg;
-        return -1;
-    case 'X':
-        arguments->export.without_nodes = optarg;
-        return -1;
-    case 'a':
-        arguments->accepts_loss = true;
-        return -1;
-    case 'm':
-        arguments->from = optarg;
-        return optarg[0] != '\0' ? -1 : usage_error("--from needs a directory", "");
-    case 'h':
-        arguments->print_help(arguments->first_word);
-        return 0;
-    case 'V':
-        if (build_commit[0] != '\0') {
-            printf("ottla " OTTLA_VERSION " (commit %s)\n", build_commit);
-        } else {
-            puts("ottla " OTTLA_VERSION);
-        }
-        return 0;
-    default:
-        return usage_error("invalid option", "");
-    }
-}
-
-static int check_options(const struct arguments *arguments)
-{
-    const char *taken = commands[arguments->command].options;
-    for (size_t i = 1; i < sizeof arguments->has; i++) {
-        char option = (char)i;
-        if (arguments->has[i] && option != 'o' && strchr(taken, option) == NULL) {
-            return usage_error("this option is not valid for the command",
-                               (char[]){'-', option, '\0'});
-        }
-    }
-    if (arguments->has['U'] && arguments->has['F']) {
+    if (options_count(options, "undo|finish") > 1) {
         return usage_error("only one of --undo and --finish can be given", "");
     }
+    if (arguments->recovery.from != NULL && arguments->recovery.from[0] == '\0') {
+        return usage_error("--from needs a directory", "");
+    }
     if (arguments->command == COMMAND_EXPORT_KAFKA) {
-        const char *fault = export_check_settings(&arguments->export);
+        fault = export_check_settings(&arguments->export);
         return fault != NULL ? usage_error(fault, "") : -1;
     }
     const char *id = arguments->format.cluster_id;
-    if (strchr(taken, 't') != NULL && (id == NULL || id[0] == '\0')) {
+    bool needs_id = arguments->command == COMMAND_FORMAT || arguments->command == COMMAND_RECOVER;
+    if (needs_id && (id == NULL || id[0] == '\0')) {
         return usage_error("--cluster-id is required (ottla random-uuid generates one)", "");
     }
     return -1;
@@ -188,7 +176,7 @@ static int check_options(const struct arguments *arguments)
 static int find_command(const char *name)
 {
     int command = 0;
-    while (command < COMMAND_COUNT && strcmp(name, commands[command].name) != 0) {
+    while (command < COMMAND_COUNT && strcmp(name, commands[command]) != 0) {
         command++;
     }
     return command;
@@ -200,8 +188,10 @@ bool node_command_exists(const char *name)
 }
 
 /* The positional arguments: the command and an optional properties file. */
-static int take_words(int count, char **words, struct arguments *arguments)
+static int take_words(const struct options *options, struct arguments *arguments)
 {
+    const int count = options->words.count;
+    const char **words = options->words.items;
     const char *name = count > 0 ? words[0] : "";
     int command = find_command(name);
     if (command == COMMAND_COUNT) {
@@ -219,70 +209,33 @@ static int take_words(int count, char **words, struct arguments *arguments)
         return usage_error(max_words == 1 ? "unexpected argument" : "more than one properties file",
                            words[max_words]);
     }
+    arguments->file = options_value(options, "config");
     if (count > 1 && arguments->file != NULL) {
         return usage_error("more than one properties file", words[1]);
     }
     arguments->file = count > 1 ? words[1] : arguments->file;
-    return check_options(arguments);
+    read_options(options, arguments);
+    return check_options(options, arguments);
 }
 
-static void suggest_option(const char *word, const struct option *options)
+static int parse(struct arena *arena, struct strings words, void (*print_help)(const char *command),
+                 struct arguments *arguments)
 {
-    const char *name = word + strspn(word, "-");
-    struct nearest nearest = {{(const uint8_t *)name, strcspn(name, "=")}};
-    for (; options->name != NULL; options++) {
-        nearest_offer(&nearest, view_text(options->name));
+    struct options options;
+    const char *fault = options_parse(arena, specs, words, &options);
+    if (options.wants_help) {
+        print_help(words.items[0]);
+        return 0;
     }
-    if (nearest.cost > 0) {
-        fprintf(stderr, "Did you mean --%.*s ?\n", VIEW_PRINT(nearest.best));
-    }
-}
-
-static int parse(int count, char **words, struct arguments *arguments)
-{
-    static const struct option options[] = {
-        {"override", required_argument, NULL, 'o'},
-        {"cluster-id", required_argument, NULL, 't'},
-        {"from", required_argument, NULL, 'm'},
-        {"config", required_argument, NULL, 'c'},
-        {"ignore-formatted", no_argument, NULL, 'g'},
-        {"release-version", required_argument, NULL, 'r'},
-        {"feature", required_argument, NULL, 'f'},
-        {"add-scram", required_argument, NULL, 'S'},
-        {"standalone", no_argument, NULL, 's'},
-        {"initial-controllers", required_argument, NULL, 'I'},
-        {"print-settings", no_argument, NULL, 'p'},
-        {"accept-loss", no_argument, NULL, 'a'},
-        {"accept-settings", no_argument, NULL, 'A'},
-        {"no-initial-controllers", no_argument, NULL, 'N'},
-        {"dry-run", no_argument, NULL, 'n'},
-        {"undo", no_argument, NULL, 'U'},
-        {"finish", no_argument, NULL, 'F'},
-        {"to", required_argument, NULL, 'T'},
-        {"copy", no_argument, NULL, 'C'},
-        {"save-state", required_argument, NULL, 'W'},
-        {"states", required_argument, NULL, 'R'},
-        {"without-nodes", required_argument, NULL, 'X'},
-        {"help", no_argument, NULL, 'h'},
-        {"version", no_argument, NULL, 'V'},
-        {NULL, 0, NULL, 0},
-    };
-    int option;
-    const char *letters = "o:t:c:gr:f:sI:NS:aApnUFT:CW:R:X:hV";
-    while ((option = getopt_long(count, words, letters, options, NULL)) != -1) {
-        if (option == '?') {
-            suggest_option(words[optind - 1], options);
+    if (options.wants_version || options_has(&options, "V")) {
+        if (build_commit[0] != '\0') {
+            printf("ottla " OTTLA_VERSION " (commit %s)\n", build_commit);
+        } else {
+            puts("ottla " OTTLA_VERSION);
         }
-        int code = take_option(option, arguments);
-        if (code >= 0) {
-            return code;
-        }
+        return 0;
     }
-    arguments->export.is_dry_run = arguments->has['n'];
-    arguments->export.accepts_loss = arguments->accepts_loss;
-    arguments->export.accepts_settings = arguments->has['A'];
-    arguments->export.copies = arguments->has['C'];
-    return take_words(count - optind, words + optind, arguments);
+    return fault != NULL ? usage_error(fault, "") : take_words(&options, arguments);
 }
 
 static enum log_level level_of(const char *name)
@@ -341,30 +294,20 @@ static int run_configured(const struct arguments *arguments, struct container *c
         return format_run(config, &format);
     }
     if (arguments->command == COMMAND_RECOVER) {
-        const struct recover_settings recovery = {.cluster_id = arguments->format.cluster_id,
-                                                  .from = arguments->from,
-                                                  .accepts_loss = arguments->accepts_loss};
-        return recover_run(config, &recovery);
+        return recover_run(config, &arguments->recovery);
     }
     if (arguments->command == COMMAND_EXPORT_KAFKA) {
         return export_run(config, &arguments->export);
     }
-    if (arguments->has['p']) {
+    if (arguments->only_prints) {
         return settings_print(config);
     }
     if (arguments->command == COMMAND_SERVER && container == NULL &&
         !declarations_load(manifest, config)) {
         return 1;
     }
-    const struct takeover_options takeover = {
-        .action = arguments->command == COMMAND_SERVER ? TAKEOVER_START
-                  : arguments->has['U']                ? TAKEOVER_UNDO
-                  : arguments->has['F']                ? TAKEOVER_FINISH
-                                                       : TAKEOVER_RUN,
-        .is_dry_run = arguments->has['n'],
-    };
-    int code = container != NULL ? container_take_over(container, config, &takeover)
-                                 : takeover_command(config, takeover);
+    int code = container != NULL ? container_take_over(container, config, &arguments->takeover)
+                                 : takeover_command(config, arguments->takeover);
     if (code != 0 || arguments->command == COMMAND_TAKEOVER) {
         return code;
     }
@@ -379,10 +322,10 @@ static int run(const struct arguments *arguments)
     struct config_sources sources = {
         .file_path = arguments->file,
         .environment = environ,
-        .overrides = arguments->overrides,
-        .override_count = arguments->override_count,
+        .overrides = arguments->overrides.items,
+        .override_count = arguments->overrides.count,
     };
-    bool only_reads = arguments->has['p'] || arguments->has['n'];
+    bool only_reads = arguments->only_prints || arguments->takeover.is_dry_run;
     struct container *container =
         container_open(only_reads                             ? CONTAINER_INSPECT
                        : arguments->command == COMMAND_SERVER ? CONTAINER_SERVE
@@ -400,8 +343,9 @@ static int run(const struct arguments *arguments)
 
 int node_command_serve(struct strings overrides, bool only_prints, struct container_rule *rule)
 {
-    return run(&(struct arguments){COMMAND_SERVER, NULL, overrides.items, overrides.count,
-                                   .has['p'] = only_prints, .rule = rule});
+    return run(&(struct arguments){COMMAND_SERVER, NULL, overrides,
+                                   .takeover.action = TAKEOVER_START, .only_prints = only_prints,
+                                   .rule = rule});
 }
 
 static struct strings copy_list(struct arena *arena, const struct view *items, uint32_t count)
@@ -437,19 +381,17 @@ bool node_command_settings(struct arena *arena, const char *file, struct strings
 
 int node_command_main(int count, char **words, void (*print_help)(const char *command))
 {
-    struct arguments arguments = {
-        .overrides = memory_new_zero((size_t)count, sizeof(const char *)),
-        .format.features = memory_new_zero((size_t)count, sizeof(const char *)),
-        .format.users = memory_new_zero((size_t)count, sizeof(const char *)),
-        .print_help = print_help,
-        .first_word = count > 1 ? words[1] : NULL,
-    };
-    int code = parse(count, words, &arguments);
+    struct arena arena;
+    struct arguments arguments = {0};
+    struct strings given = {0};
+    array_arena_init(&arena);
+    for (int i = 1; i < count; i++) {
+        strings_add(&arena, &given, words[i]);
+    }
+    int code = parse(&arena, given, print_help, &arguments);
     if (code < 0) {
         code = arguments.command == COMMAND_RANDOM_UUID ? format_random_uuid() : run(&arguments);
     }
-    free(arguments.overrides);
-    free(arguments.format.features);
-    free(arguments.format.users);
+    arena_free(&arena);
     return code;
 }

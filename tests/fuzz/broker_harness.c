@@ -4,7 +4,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <getopt.h>
 #include <net/if.h>
 #include <poll.h>
 #include <pthread.h>
@@ -98,7 +97,6 @@ static void *serve(void *unused)
     char program[] = "ottla";
     char command[] = "server";
     file_path_join(properties, folder, "server.properties");
-    optind = 0;
     int status = node_command_main(3, (char *[]){program, command, properties, NULL}, help_print);
     assert(atomic_load(&has_named_cause) || (atomic_load(&is_stopping) && status == 0));
     return unused;
