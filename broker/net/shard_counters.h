@@ -33,11 +33,12 @@ struct client_traffic {
 struct shard_counters {
     struct histogram requests[COUNTED_API_KEYS]; /* from the complete frame to the response */
     uint64_t phase_us[COUNTED_API_KEYS][TIME_PHASES];
-    uint64_t messages;          /* taken from the mailbox */
-    uint64_t appended_bytes;    /* to partition logs */
-    uint64_t elections_won;     /* by partition groups */
-    uint64_t unclean_elections; /* in partitions */
-    uint64_t isr_shrinks;       /* in partitions */
+    uint64_t extension_requests; /* of clients, to the APIs that only Ottla has */
+    uint64_t messages;           /* taken from the mailbox */
+    uint64_t appended_bytes;     /* to partition logs */
+    uint64_t elections_won;      /* by partition groups */
+    uint64_t unclean_elections;  /* in partitions */
+    uint64_t isr_shrinks;        /* in partitions */
     uint64_t isr_expands;
     uint64_t throttled[QUOTA_TYPES];
     uint64_t throttle_ms[QUOTA_TYPES];

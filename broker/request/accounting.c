@@ -183,6 +183,7 @@ void accounting_end_request(const struct request *request)
     if (connection->peer != NULL) {
         return;
     }
+    request->home->counters.extension_requests += request->api_key >= COUNTED_API_KEYS;
     activity->requests++;
     activity->received_bytes += sizeof(uint32_t) + request->frame_length;
     activity->uses_legacy |= request->api_version < request->api->first_version;

@@ -49,6 +49,7 @@ def costs(count):
     def counters():
         scrape = metrics.Scrape(world.broker)
         requests = scrape.total("kafka_network_requestmetrics_requests_total")
+        requests += scrape.total("ottla_request_extensions_total")
         return requests, scrape.total("ottla_journal_writes_total")
 
     found = {}

@@ -169,9 +169,11 @@ static void render_handoffs(struct exposition *out, const struct snapshot *snaps
 void render_load(struct exposition *out, const struct snapshot *snapshot, struct recent_load *load)
 {
     struct load_sample *now = memory_new_zero(1, sizeof *now);
+    uint64_t extension_requests = 0;
     now->at_ns = clock_monotonic_ns();
     for (int i = 0; i < snapshot->shard_count; i++) {
         now->cpu_ns += snapshot->shards[i].cpu_ns;
+        extension_requests += snapshot->shards[i].counters.extension_requests;
         for (int key = 0; key < COUNTED_API_KEYS; key++) {
             histogram_merge(&now->requests[key], &snapshot->shards[i].counters.requests[key]);
         }
@@ -181,6 +183,8 @@ void render_load(struct exposition *out, const struct snapshot *snapshot, struct
         load->newer = *now;
     }
     render_requests(out, now, &load->older);
+    metric_counter(out, "ottla_request_extensions_total", (double)extension_requests,
+                   "Completed requests of clients to the APIs that only Ottla has.");
     render_phases(out, snapshot, now);
     render_errors(out, snapshot);
     render_cpu(out, snapshot, now, &load->older);
