@@ -6,6 +6,7 @@ tsc check console/ as a whole, and are pinned and configured there. For other Ja
 pinned and configured in scripts/ beside this file, and staticcheck is pinned in go/. The tests of
 examples/ and testkit/ lint their own Go and TypeScript.
 """
+
 import fcntl
 import functools
 import json
@@ -24,13 +25,20 @@ import toolchains
 import workspace
 from ottla import TOP
 
-SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".go": "go",
-            **dict.fromkeys((".js", ".mjs", ".cjs", ".ts", ".mts", ".cts"), "javascript")}
+SUFFIXES = {
+    ".c": "c",
+    ".h": "c",
+    ".py": "python",
+    ".sh": "shell",
+    ".go": "go",
+    **dict.fromkeys((".js", ".mjs", ".cjs", ".ts", ".mts", ".cts"), "javascript"),
+}
 GO_LINTERS = ["gofmt", "go-vet", "staticcheck"]
 TIMEOUT_S = 600
 # The static analyzer takes most of the layer's time. Its own limit for a function is 225,000.
-SHORT_ANALYSIS = [f"--extra-arg={word}" for word in
-                  ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")]
+SHORT_ANALYSIS = [
+    f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=10000")
+]
 CLANG = "clang-tools==22.1.0", "clang==22.1.0"  # the second has the compiler's own headers
 FROM_CONDA = {"clang-format": CLANG, "clang-tidy": CLANG, "shellcheck": ["shellcheck==0.11.0"]}
 NPM_SCRIPTS = {"eslint": "lint", "tsc": "typecheck"}
@@ -76,8 +84,10 @@ def gofmt():
 @functools.cache
 def compile_commands(build):
     with open(os.path.join(build, "compile_commands.json")) as file:
-        return {os.path.realpath(os.path.join(entry["directory"], entry["file"])): entry["command"]
-                for entry in json.load(file)}
+        return {
+            os.path.realpath(os.path.join(entry["directory"], entry["file"])): entry["command"]
+            for entry in json.load(file)
+        }
 
 
 def analysis_limit():
@@ -89,35 +99,79 @@ def compiler_arguments(path, build):
     if os.path.realpath(path) in compile_commands(build):
         # Compiler warnings are the build's job, and its flags are gcc's.
         return ["-p", build, "--extra-arg=-w"]
-    return ["--", "-xc", "-std=gnu2x", "-D_GNU_SOURCE", "-w", "-I", TOP, "-I", build,
-            "-I", os.path.join(build, "protocol")]
+    return [
+        "--",
+        "-xc",
+        "-std=gnu2x",
+        "-D_GNU_SOURCE",
+        "-w",
+        "-I",
+        TOP,
+        "-I",
+        build,
+        "-I",
+        os.path.join(build, "protocol"),
+    ]
 
 
 def command(linter, path, build):
     if linter == "clang-format":
-        return [conda_tool(linter), f"--style=file:{TOP}/.clang-format", "--dry-run", "--Werror",
-                path]
+        return [
+            conda_tool(linter),
+            f"--style=file:{TOP}/.clang-format",
+            "--dry-run",
+            "--Werror",
+            path,
+        ]
     if linter == "clang-tidy":
-        return [conda_tool(linter), f"--config-file={TOP}/.clang-tidy", "--quiet", path,
-                "--extra-arg=--sysroot=/", *compiler_arguments(path, build)]
+        return [
+            conda_tool(linter),
+            f"--config-file={TOP}/.clang-tidy",
+            "--quiet",
+            path,
+            "--extra-arg=--sysroot=/",
+            *compiler_arguments(path, build),
+        ]
     if linter == "ruff":
-        return [python_tool("ruff"), "check", f"--config={TOP}/ruff.toml", "--no-cache", "--quiet",
-                "--output-format=concise", path]
+        return [
+            python_tool("ruff"),
+            "check",
+            f"--config={TOP}/pyproject.toml",
+            "--no-cache",
+            "--quiet",
+            "--output-format=concise",
+            path,
+        ]
     if linter == "mypy":
-        return [python_tool("mypy"), f"--config-file={TOP}/mypy.ini", "--no-error-summary",
-                f"--cache-dir={build}/mypy-cache", path]
+        return [
+            python_tool("mypy"),
+            f"--config-file={TOP}/pyproject.toml",
+            "--no-error-summary",
+            f"--cache-dir={build}/mypy-cache",
+            path,
+        ]
     if linter == "go-vet":
         return ["go", "vet", "-C", os.path.dirname(path), "."]
     if linter == "gofmt":
         return [gofmt(), "-d", path]
     if linter == "staticcheck":
         home = toolchains.go_build("go-linters", os.path.join(HERE, "go"), "tool")
-        return ["env", "-C", os.path.dirname(path), f"STATICCHECK_CACHE={home}/cache",
-                f"{home}/staticcheck", "."]
+        return [
+            "env",
+            "-C",
+            os.path.dirname(path),
+            f"STATICCHECK_CACHE={home}/cache",
+            f"{home}/staticcheck",
+            ".",
+        ]
     if linter == "eslint-script":
         home = toolchains.node_program("", "eslint", os.path.join(HERE, "scripts"))
-        return [f"{home}node_modules/.bin/eslint", f"--config={home}eslint.config.js",
-                "--max-warnings=0", path]
+        return [
+            f"{home}node_modules/.bin/eslint",
+            f"--config={home}eslint.config.js",
+            "--max-warnings=0",
+            path,
+        ]
     return [conda_tool(linter), "--format=gcc", path]
 
 
@@ -134,9 +188,17 @@ def check(linter, path, build, root=TOP):
 def report_of(linter, words, root):
     env = toolchains.tool_environment() if linter in (*GO_LINTERS, "eslint-script") else None
     try:
-        done = subprocess.run(words, cwd=root, env=env, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              errors="replace", timeout=TIMEOUT_S)
+        done = subprocess.run(
+            words,
+            cwd=root,
+            env=env,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            errors="replace",
+            timeout=TIMEOUT_S,
+        )
     except FileNotFoundError as error:
         raise toolchains.missing(str(error)) from error
     if done.returncode == 0:

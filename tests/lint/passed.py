@@ -18,8 +18,8 @@ TOP = Path(__file__).resolve().parents[2]
 SETTINGS = {
     "clang-format": [".clang-format"],
     "clang-tidy": [".clang-tidy"],
-    "ruff": ["ruff.toml", "tests/lint/requirements.txt"],
-    "mypy": ["mypy.ini", "tests/lint/requirements.txt"],
+    "ruff": ["pyproject.toml", "tests/lint/requirements.txt"],
+    "mypy": ["pyproject.toml", "tests/lint/requirements.txt"],
     "shellcheck": [".shellcheckrc"],
     "eslint-script": [],  # its command names a directory with the hash of these files
 }

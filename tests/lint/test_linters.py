@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Each linter accepts a correct file and reports a faulty one; the exemption list cannot grow."""
+
 import os
 import shutil
 import subprocess
@@ -37,14 +38,24 @@ def expect(linter, name, correct, faulty):
 
 
 def test_clang_format():
-    expect("clang-format", "a.c", FUNCTION.format("return *p;"),
-           {"clang-format-violations": "int f(const int *p) {\n    return *p;\n}\n"})
+    expect(
+        "clang-format",
+        "a.c",
+        FUNCTION.format("return *p;"),
+        {"clang-format-violations": "int f(const int *p) {\n    return *p;\n}\n"},
+    )
 
 
 def test_clang_tidy():
-    expect("clang-tidy", "a.c", FUNCTION.format("return *p;"),
-           {"clang-analyzer-core.NullDereference": FUNCTION.format("return p ? 0 : *p;"),
-            "bugprone-sizeof-expression": FUNCTION.format("return sizeof(10) + *p;")})
+    expect(
+        "clang-tidy",
+        "a.c",
+        FUNCTION.format("return *p;"),
+        {
+            "clang-analyzer-core.NullDereference": FUNCTION.format("return p ? 0 : *p;"),
+            "bugprone-sizeof-expression": FUNCTION.format("return sizeof(10) + *p;"),
+        },
+    )
 
 
 def test_ruff():
@@ -52,8 +63,12 @@ def test_ruff():
 
 
 def test_mypy():
-    expect("mypy", "a.py", "def f() -> int:\n    return 1\n",
-           {"no-untyped-def": "def f():\n    return 1\n"})
+    expect(
+        "mypy",
+        "a.py",
+        "def f() -> int:\n    return 1\n",
+        {"no-untyped-def": "def f():\n    return 1\n"},
+    )
 
 
 def test_shellcheck():
@@ -63,8 +78,12 @@ def test_shellcheck():
 @cases.tag("go")
 def test_go_vet():
     program = 'package main\nimport "fmt"\nfunc main() { fmt.Printf("%d", VALUE) }\n'
-    expect("go-vet", "a.go", program.replace("VALUE", "1"),
-           {"wrong type string": program.replace("VALUE", '""')})
+    expect(
+        "go-vet",
+        "a.go",
+        program.replace("VALUE", "1"),
+        {"wrong type string": program.replace("VALUE", '""')},
+    )
 
 
 @cases.tag("go")
@@ -81,8 +100,12 @@ def test_staticcheck():
 @cases.tag("node")
 def test_eslint_of_scripts():
     expect("eslint-script", "a.js", "process.exit(1);\n", {"no-undef": "exit(1);\n"})
-    expect("eslint-script", "a.ts", "export let a: number;\n",
-           {"no-explicit-any": "export let a: any;\n"})
+    expect(
+        "eslint-script",
+        "a.ts",
+        "export let a: number;\n",
+        {"no-explicit-any": "export let a: any;\n"},
+    )
 
 
 @cases.tag("slow")
@@ -140,16 +163,21 @@ def test_a_changed_header_voids_an_earlier_pass():
 
 
 def test_clones_share_a_pass_until_the_file_or_the_settings_change():
-    code = ("import sys; sys.path += ['../lib', '../tidy']; import passed; "
-            "print(passed.stamp('ruff', passed.TOP / 'a.py', passed.TOP / 'build'))")
+    code = (
+        "import sys; sys.path += ['../lib', '../tidy']; import passed; "
+        "print(passed.stamp('ruff', passed.TOP / 'a.py', passed.TOP / 'build'))"
+    )
 
     def stamp(text, settings=""):
         with tempfile.TemporaryDirectory() as clone:
             for folder in ("tests/lib", "tests/lint", "tests/tidy", "console", "io"):
-                shutil.copytree(Path(TOP, folder), Path(clone, folder),
-                                ignore=shutil.ignore_patterns("__pycache__", "node_modules"))
+                shutil.copytree(
+                    Path(TOP, folder),
+                    Path(clone, folder),
+                    ignore=shutil.ignore_patterns("__pycache__", "node_modules"),
+                )
             Path(clone, "a.py").write_text(text)
-            Path(clone, "ruff.toml").write_text(settings)
+            Path(clone, "pyproject.toml").write_text(settings)
             return subprocess.check_output([sys.executable, "-c", code], cwd=clone + "/tests/lint")
 
     first = stamp("a = 1")

@@ -52,7 +52,7 @@ class Tree:
         for folder in ("tests/lib", "tests/runner", "tests/tidy", "scripts", ".ci", "io"):
             ignored = shutil.ignore_patterns("__pycache__")
             shutil.copytree(Path(TOP, folder), self.home / folder, ignore=ignored)
-        for name in ("pytest.ini", "tests/conftest.py"):
+        for name in ("pyproject.toml", "tests/conftest.py"):
             shutil.copy(Path(TOP, name), self.home / name)
         cache, installed = self.home / ".cache/ottla-test", pytest_setup.install()
         cache.mkdir(parents=True)
