@@ -74,21 +74,20 @@ foreach part : ['protocol', 'security', 'raft', 'storage', 'broker']
 endforeach
 subdir('schema')
 subdir('client')
+subdir('features')
+subdir('server')
 subdir('cli/takeover')
-subdir('features/mirror/copy')
-subdir('features/http_api')
-subdir('features/registry')
-subdir('features/rest_proxy')
 subdir('cli')
 subdir('console')
 # Runs at every build, and rewrites its output only if the commit has changed.
 build_commit = vcs_tag(input: 'cli/build_commit.c.in', output: 'build_commit.c', fallback: '',
   command: ['sh', meson.project_source_root() / 'cli/build_commit.sh', meson.project_source_root()])
-program_deps = [cli_dep, takeover_dep, mirror_dep, registry_dep, broker_dep]
+program_deps = [cli_dep, takeover_dep, registry_dep, server_dep, feature_deps]
 # All of the program but its entry point, which a fuzz target replaces.
 program_dep = declare_dependency(dependencies: program_deps, link_whole: [
   static_library('services', cli_record_sources, http_api_sources, rest_proxy_sources,
-    console_sources, version_header, build_commit, dependencies: program_deps),
+    'server/feature_list.c', console_sources, version_header, build_commit,
+    dependencies: program_deps),
   static_library('commands', cli_sources, version_header, dependencies: program_deps,
     override_options: quick_to_compile)])
 executable('ottla', 'cli/main.c', dependencies: program_dep, install: true)

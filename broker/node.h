@@ -16,6 +16,7 @@
 #include "broker/config/config.h"
 #include "broker/config/listeners.h"
 #include "broker/data_dir.h"
+#include "broker/feature.h"
 #include "broker/metadata/cluster_image.h"
 
 enum { SHARDS_MAX = 64 };
@@ -32,6 +33,7 @@ struct broker {
     struct uuid controller_directory; /* the directory id on a controller; else zero */
     struct cluster_broker self;       /* this process as it registers, with the bound ports */
     struct listeners listeners;
+    struct feature_list features;
 
     /* The controller quorum at startup; see cluster_voters for the current one */
     struct quorum_voter *voters;
@@ -67,10 +69,6 @@ struct broker {
 
     /* security/ */
     struct node_security *security;
-
-    /* http/ */
-    const struct schema_directory *schemas; /* null: the node serves no HTTP */
-    struct detail_counters *details;        /* one for each shard, or null */
 
     /* authorizer/ */
     const struct authorizer *authorizer; /* null: none */
@@ -123,16 +121,15 @@ struct broker {
     /* api/ */
     struct fault_table *faults; /* null outside `ottla dev` */
 
-    /* balance/; on shard 0 */
-    struct balancer *balancer; /* null until it is first needed */
-
     /* retention/ */
     struct disk_limit *_Atomic disk_limit; /* null until there is one */
 
-    /* mirror/ */
-    struct mirrors *mirrors; /* null in a simulator */
-
-    /* mqtt/ */
+    /* The state of features/, which is null without them */
+    struct http_server *http;               /* null: the node serves no HTTP */
+    const struct schema_directory *schemas; /* likewise */
+    struct detail_counters *details;        /* one for each shard, or null */
+    struct balancer *balancer;              /* on shard 0; null until it is first needed */
+    struct mirrors *mirrors;
     struct mqtt_node *mqtt;
 
     /* quorum/; all on shard 0 */

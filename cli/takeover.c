@@ -5,7 +5,13 @@
 
 #include "broker/config/key_status.h"
 #include "server/broker.h"
+#include "server/feature_list.h"
 #include "cli/format_voters.h"
+
+static bool check_start(const struct config *config, bool binds_ports)
+{
+    return broker_check_start(config, &all_features, binds_ports);
+}
 
 static bool find_voters(const struct config *config, struct arena *arena,
                         struct quorum_list *voters)
@@ -33,6 +39,6 @@ int takeover_command(const struct config *config, struct takeover_options option
         config_log_notes(config); /* as a start does */
     }
     options.find_voters = find_voters;
-    options.check_start = broker_check_start;
+    options.check_start = check_start;
     return takeover_run(config, &options) ? 0 : 1;
 }

@@ -19,14 +19,10 @@
 #include "base/memory_cache.h"
 #include "base/min_max.h"
 #include "broker/api/groups/offsets_group.h"
-#include "features/backup/backups.h"
-#include "features/balance/balancer.h"
 #include "broker/diagnostics/diagnostics.h"
 #include "broker/diagnostics/topic_traffic.h"
 #include "broker/retention/disk_limit.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "features/mirror/mirrors.h"
-#include "features/mqtt/listener/service.h"
 #include "broker/net/clients/rates.h"
 #include "broker/quorum/controller_call.h"
 #include "broker/api/admin/group_moves.h"
@@ -45,7 +41,7 @@
 #include "broker/retention/group_poll.h"
 #include "broker/rewind/rewinds.h"
 #include "server/data_dirs.h"
-#include "features/queues/share_shard.h"
+#include "broker/share_state/state_call.h"
 #include "broker/authorizer/acl_cache.h"
 #include "broker/authorizer/authorizer.h"
 #include "broker/config/cordon.h"
@@ -69,7 +65,6 @@
 #include "server/journal_dirs.h"
 #include "server/machine.h"
 #include "broker/quorum/metadata_log.h"
-#include "features/consumption/writer.h"
 #include "broker/quorum/recovery/recovered_quorum.h"
 #include "broker/quorum/registration.h"
 #include "io/clock.h"
@@ -96,6 +91,16 @@ static void close_acceptors(struct broker *broker)
     server_of(broker)->acceptor_count = 0;
 }
 
+/* Requests and calls that wait on the shard end. It may run twice. */
+static void end_waits(struct shard *shard)
+{
+    connections_close_all(shard);
+    validator_cancel_all(shard);
+    share_state_calls_stop(shard);
+    FEATURES_CALL(shard->broker, stop_shard, shard);
+    controller_calls_end(shard);
+}
+
 static void begin_stop(struct shard *shard)
 {
     assert(!shard->stop_begun);
@@ -103,12 +108,7 @@ static void begin_stop(struct shard *shard)
     if (shard->number == 0) {
         close_acceptors(shard->broker);
     }
-    connections_close_all(shard);
-    validator_cancel_all(shard);
-    consumption_stop(shard);
-    share_shard_stop(shard);
-    mqtt_stop(shard);
-    controller_calls_end(shard);
+    end_waits(shard);
     if (shard->replicas != NULL) {
         replicas_checkpoint_all(shard->replicas);
     }
@@ -119,7 +119,7 @@ static void stop_asked(struct shard *shard, struct mail *mail)
 {
     (void)mail;
     shard->stop_asked = true;
-    bool is_drained = mqtt_drain(shard);
+    bool is_drained = server_drain_features(shard);
     if (shard->broker->in_cluster && shard->replicas != NULL) {
         shard->handing_over = true;
         replicas_hand_over(shard->replicas);
@@ -166,7 +166,7 @@ static void hand_over_tick(struct shard *shard, uint64_t now_ms)
 {
     struct broker *broker = shard->broker;
     bool is_late = now_ms + CHECKPOINTS_MS >= atomic_load(&server_of(broker)->stop_deadline_ms);
-    bool is_drained = mqtt_drain(shard);
+    bool is_drained = server_drain_features(shard);
     if (!broker->in_cluster) {
         if (is_late || is_drained) {
             begin_stop(shard);
@@ -241,10 +241,8 @@ static void shard_tick(struct shard *shard)
     if (shard->number == 0) {
         metadata_log_tick(shard->broker, now_ms);
         remote_node_update_memory(shard->broker->remote);
-        backups_tick(shard->broker, now_ms);
-        balancer_tick(shard->broker, now_ms);
+        FEATURES_CALL(shard->broker, tick, shard->broker, now_ms);
         quotas_update_connections(shard->broker);
-        mirrors_tick(shard->broker->mirrors, &shard->metadata->cluster->mirrors);
         node_security_tick(shard->broker->security, now_ms);
     }
     stop_tick(shard, now_ms);
@@ -277,7 +275,7 @@ static enum status open_acceptors(struct broker *broker)
         server->acceptor_count++;
         diagnostics_add_kafka_listener(broker, listener);
     }
-    return mqtt_bind(broker);
+    return STATUS_OK;
 }
 
 static struct cluster_endpoint endpoint_of(const struct listener *listener)
@@ -428,7 +426,7 @@ static enum status open_shards(struct broker *broker)
         producer_ids_init(shard->producer_ids);
         controller_calls_open(shard);
         validator_open(shard);
-        share_shard_open(shard);
+        share_state_calls_open(shard);
         shard->sessions = memory_new_zero(1, sizeof *shard->sessions);
         fetch_sessions_init(shard->sessions,
                             session_slots / (unsigned)broker->shard_count + 1);
@@ -483,8 +481,10 @@ static void serve_parked(struct shard *shard, struct mail *mail)
 static void broker_ready(struct broker *broker)
 {
     assert(!atomic_load(&broker->serving));
-    if (backups_defer_ready(broker)) {
-        return;
+    EACH_FEATURE(feature, broker, defers_ready) {
+        if (feature->defers_ready(broker)) {
+            return;
+        }
     }
     disk_limit_start(broker);
     atomic_store(&broker->serving, true);
@@ -544,6 +544,7 @@ void broker_begin_shutdown(struct broker *broker)
 
 void broker_stop(struct broker *broker)
 {
+    FEATURES_CALL(broker, before_stop, broker);
     broker_begin_shutdown(broker);
     for (int i = 0; i < broker->shard_count; i++) {
         shard_join(&broker->shards[i]);
@@ -551,18 +552,14 @@ void broker_stop(struct broker *broker)
     node_security_cancel_logins(broker->security);
     atomic_store(&broker->closing, true);
     drain_shards(broker); /* shards that never ran still have their mail */
+    FEATURES_CALL(broker, after_stop, broker);
 }
 
 static void close_shards(struct broker *broker)
 {
     for (int i = 0; i < broker->shard_count; i++) {
         if (broker->shards[i].controller_calls != NULL) {
-            connections_close_all(&broker->shards[i]); /* requests that wait let go */
-            validator_cancel_all(&broker->shards[i]);
-            consumption_stop(&broker->shards[i]);
-            share_shard_stop(&broker->shards[i]);
-            mqtt_stop(&broker->shards[i]);
-            controller_calls_end(&broker->shards[i]);
+            end_waits(&broker->shards[i]);
         }
     }
     drain_shards(broker);
@@ -579,7 +576,7 @@ static void close_shards(struct broker *broker)
         fetch_sessions_free(broker->shards[i].sessions);
     }
     drain_shards(broker); /* their watches end on other shards */
-    mqtt_free(broker);
+    FEATURES_CALL(broker, close, broker);
     for (int i = 0; i < broker->shard_count; i++) {
         struct shard *shard = &broker->shards[i];
         if (shard->base == NULL) {
@@ -593,10 +590,10 @@ static void close_shards(struct broker *broker)
         controller_calls_close(shard);
         validator_close(shard);
         fetch_converter_close(shard);
-        share_shard_close(shard);
+        FEATURES_CALL(broker, close_shard, shard);
+        share_state_calls_close(shard);
         producer_ids_free(shard->producer_ids);
         shard_close(shard);
-        consumption_close(shard);
         retention_poll_close(shard);
         rewinds_close(shard);
         offsets_group_close(shard);
@@ -612,14 +609,12 @@ static void close_shards(struct broker *broker)
 void broker_free(struct broker *broker)
 {
     close_acceptors(broker);
-    backups_stop(broker);
     scrubber_stop(broker->scrubber);
     remote_node_stop(broker->remote);
     data_dirs_stop(broker);
     disk_watchdog_stop(server_of(broker)->watchdog);
     close_shards(broker);
-    backups_free(broker);
-    balancer_free(broker);
+    FEATURES_CALL(broker, free, broker);
     disk_limit_free(broker);
     remote_node_free(broker->remote);
     scrubber_free(broker->scrubber);
@@ -644,7 +639,8 @@ void broker_free(struct broker *broker)
     free(server_of(broker));
 }
 
-struct broker *broker_new(const struct config *config, bool threaded)
+struct broker *broker_new(const struct config *config, const struct feature_list *features,
+                          bool threaded)
 {
     struct server *server = memory_new_zero(1, sizeof *server);
     struct broker *broker = &server->node;
@@ -653,6 +649,7 @@ struct broker *broker_new(const struct config *config, bool threaded)
     broker->ready = broker_ready;
     server_of(broker)->started_ns = clock_monotonic_ns();
     broker->config = config;
+    broker->features = *features;
     broker->threaded = threaded;
     broker->workers = workers_new();
     broker->diagnostics = threaded ? diagnostics_new() : NULL;
@@ -739,16 +736,12 @@ enum status broker_configure(struct broker *broker)
     if (status == STATUS_OK) {
         status = open_authorization(broker);
     }
-    if (status == STATUS_OK) {
-        status = mqtt_configure(broker, server_of(broker)->service_memory);
+    struct service_memory *memory = server_of(broker)->service_memory;
+    status = status == STATUS_OK ? remote_node_open(broker, memory) : status;
+    EACH_FEATURE(feature, broker, configure) {
+        status = status == STATUS_OK ? feature->configure(broker, memory) : status;
     }
-    if (status == STATUS_OK) {
-        status = proxy_check(broker);
-    }
-    if (status == STATUS_OK) {
-        status = remote_node_open(broker, server_of(broker)->service_memory);
-        backups_open(broker);
-    }
+    status = status == STATUS_OK ? proxy_check(broker) : status;
     if (status == STATUS_OK) {
         status = connection_quota_configure(
             broker->connection_quota,
@@ -761,7 +754,11 @@ enum status broker_bind(struct broker *broker)
 {
     read_limits(broker);
     enum status status = open_shards(broker);
-    return status == STATUS_OK ? open_acceptors(broker) : status;
+    status = status == STATUS_OK ? open_acceptors(broker) : status;
+    EACH_FEATURE(feature, broker, bind) {
+        status = status == STATUS_OK ? feature->bind(broker) : status;
+    }
+    return status;
 }
 
 enum status broker_open(struct broker *broker)

@@ -28,9 +28,6 @@
 #include "storage/log_writer.h"
 #include "storage/flush/write_pacer.h"
 
-struct http_services;
-struct mirror_service;
-
 /* Both are called again if the broker restarts itself. */
 struct ready_listener {
     /* On shard 0, when the node begins to serve clients. It must not block. */
@@ -84,6 +81,9 @@ static inline struct server *server_of(struct broker *broker)
 /* Points the node of a zeroed server at its parts, and sets the callbacks between the layers. */
 void server_wire(struct server *server);
 
+/* Whether no feature has work left on the shard before it stops. */
+bool server_drain_features(struct shard *shard);
+
 /* What the replicas of each shard get at their opening. */
 extern const struct replicas_listener server_replicas_listener;
 
@@ -93,22 +93,24 @@ bool broker_accepts_keys(const struct config *config);
 
 /* Runs a broker until it is told to stop by SIGTERM or SIGINT. Exit code: 0 after a clean stop, 1
  * when it could not start; then one line in the log says why. `listener` may be null. */
-int broker_run(const struct config *config, const struct ready_listener *listener,
-               const struct http_services *api, const struct mirror_service *mirror);
+int broker_run(const struct config *config, const struct feature_list *features,
+               const struct ready_listener *listener);
 
 /* A broker that is not open yet. With `threaded` false it starts no thread: who owns it runs its
  * shards, journal and log writer (simulation). The configuration must outlive it. */
-struct broker *broker_new(const struct config *config, bool threaded);
+struct broker *broker_new(const struct config *config, const struct feature_list *features,
+                          bool threaded);
 
 /* The first part of broker_open, which calls it unless that was done: reads the listeners and their
  * security. It opens no port and no data. On failure one line in the log says why. */
 MUST_USE enum status broker_configure(struct broker *broker);
 
-/* The second part: creates the event loops, and binds the Kafka and MQTT listeners. */
+/* The second part: creates the event loops, and binds the listeners. */
 MUST_USE enum status broker_bind(struct broker *broker);
 
 /* Runs the checks of a start that need no data directory. On failure the log says why. */
-MUST_USE bool broker_check_start(const struct config *config, bool binds_ports);
+MUST_USE bool broker_check_start(const struct config *config, const struct feature_list *features,
+                                 bool binds_ports);
 
 /* Opens ports, data directory and journal and starts the shards. On failure one line in the log
  * says why; stop and free it all the same. */

@@ -4,8 +4,7 @@
 #include "base/log.h"
 #include "broker/config/endpoint.h"
 #include "broker/config/value.h"
-#include "features/http/response.h"
-#include "features/mqtt/listener/endpoint.h"
+#include "broker/node.h"
 #include "io/acl_host.h"
 
 static const char *objection_to(const struct broker *broker, struct view name)
@@ -24,15 +23,8 @@ static const char *objection_to(const struct broker *broker, struct view name)
         }
         exists |= view_equal(name, listener->name);
     }
-    for (uint32_t i = 0; i < broker->mqtt->endpoint_count; i++) {
-        exists |= view_equal(name, broker->mqtt->endpoints[i].listener.name);
-    }
-    for (int i = 0; i < HTTP_SERVICE_NONE; i++) {
-        enum config_key key;
-        exists |= view_is(name, http_service_infos[i].proxied_name) &&
-                  config_key_find(CONFIG_SCOPE_BROKER,
-                                  view_text(http_service_infos[i].listener_key), &key) &&
-                  config_text(broker->config, key).length > 0;
+    EACH_FEATURE(feature, broker, has_listener) {
+        exists |= feature->has_listener(broker, name);
     }
     return exists
                ? NULL

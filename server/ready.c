@@ -2,7 +2,6 @@
 #include <inttypes.h>
 
 #include "base/log.h"
-#include "features/mqtt/listener/service.h"
 #include "server/broker.h"
 #include "io/clock.h"
 
@@ -10,7 +9,7 @@ void broker_admit_clients(struct broker *broker)
 {
     atomic_store(&broker->is_provisioning, false);
     broker_start_accepting(broker);
-    mqtt_start(broker);
+    FEATURES_CALL(broker, start, broker);
     for (int i = 0; i < broker->listeners.count; i++) {
         const struct listener *listener = &broker->listeners.items[i];
         if (!listener->is_controller && listener->advertised_host.data == NULL) {

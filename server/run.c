@@ -16,8 +16,6 @@
 #include "broker/config/key_status.h"
 #include "broker/config/mqtt_logins.h"
 #include "broker/config/process_settings.h"
-#include "features/http/server.h"
-#include "features/mirror/mirrors.h"
 #include "server/broker.h"
 #include "broker/quorum/cluster.h"
 #include "broker/quorum/history_guard.h"
@@ -129,25 +127,23 @@ static void await_other_signals(struct broker *broker)
     }
 }
 
-static int run_once(const struct config *config, const struct ready_listener *listener,
-                    const struct http_services *api, const struct mirror_service *mirror,
-                    const sigset_t *signals, uint64_t *dir_retry_ms)
+static int run_once(const struct config *config, const struct feature_list *features,
+                    const struct ready_listener *listener, const sigset_t *signals,
+                    uint64_t *dir_retry_ms)
 {
-    struct broker *broker = broker_new(config, true);
+    struct broker *broker = broker_new(config, features, true);
     server_of(broker)->ready_listener = listener;
     if (listener != NULL && listener->created != NULL) {
         listener->created(listener->context, broker);
     }
-    struct http_server *http = NULL;
     enum status status = STATUS_OK;
     if (broker->joins_new_quorum) {
         status = previous_cluster_finish(config_string(config, CONFIG_LOG_DIRS));
     }
     status = status == STATUS_OK ? broker_configure(broker) : status;
-    struct mirrors *mirrors = mirrors_new(broker, mirror, server_of(broker)->service_memory);
-    broker->mirrors = mirrors;
-    if (status == STATUS_OK) {
-        status = http_server_start(broker, api, server_of(broker)->service_memory, &http);
+    EACH_FEATURE(feature, broker, open) {
+        status =
+            status == STATUS_OK ? feature->open(broker, server_of(broker)->service_memory) : status;
     }
     if (status == STATUS_OK && authorizer_super_groups(broker->authorizer) > 0 &&
         !config_is_controller_only(config) && !node_security_reads_groups(broker->security)) {
@@ -167,32 +163,30 @@ static int run_once(const struct config *config, const struct ready_listener *li
     if (status == STATUS_OK && code == 0) {
         await_other_signals(broker);
     }
-    http_server_stop_proxy(http);
-    mirrors_stop(mirrors);
     broker_stop(broker);
-    http_server_stop(http);
     if (listener != NULL) {
         listener->stopped(listener->context);
     }
     broker_free(broker);
-    mirrors_free(mirrors);
-    http_server_free(http);
     log_events_end_period();
     log_info("server", "Shutdown complete.");
     return code;
 }
 
-bool broker_check_start(const struct config *config, bool binds_ports)
+bool broker_check_start(const struct config *config, const struct feature_list *features,
+                        bool binds_ports)
 {
     enum log_level level = log_level();
     uint32_t count;
     log_set_level(level > LOG_ERROR ? level : LOG_ERROR); /* the start logs the rest */
     raise_file_limit();
-    struct broker *broker = broker_new(config, true);
+    struct broker *broker = broker_new(config, features, true);
     broker->data_path = view_copy_text(config_data_directories(config, &count)[0]);
-    bool can_start = broker_configure(broker) == STATUS_OK &&
-                     http_server_check(broker, binds_ports) == STATUS_OK &&
-                     (!binds_ports || broker_bind(broker) == STATUS_OK);
+    bool can_start = broker_configure(broker) == STATUS_OK;
+    EACH_FEATURE(feature, broker, check) {
+        can_start = can_start && feature->check(broker, binds_ports) == STATUS_OK;
+    }
+    can_start = can_start && (!binds_ports || broker_bind(broker) == STATUS_OK);
     broker_stop(broker);
     broker_free(broker);
     log_set_level(level);
@@ -221,8 +215,8 @@ bool broker_accepts_keys(const struct config *config)
                         mqtt_logins_check(config)));
 }
 
-int broker_run(const struct config *config, const struct ready_listener *listener,
-               const struct http_services *api, const struct mirror_service *mirror)
+int broker_run(const struct config *config, const struct feature_list *features,
+               const struct ready_listener *listener)
 {
     sigset_t signals;
     assert(config != NULL);
@@ -246,7 +240,7 @@ int broker_run(const struct config *config, const struct ready_listener *listene
     int code;
     /* Storage has recovered or the cluster has grown: restart from the state on disk. It happens
      * within the process, because the seccomp filter denies execve. */
-    while ((code = run_once(config, listener, api, mirror, &signals, &dir_retry_ms)) ==
+    while ((code = run_once(config, features, listener, &signals, &dir_retry_ms)) ==
            BROKER_RUN_AGAIN) {
         malloc_trim(0);
         log_set_level(level);

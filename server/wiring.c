@@ -7,11 +7,10 @@
 #include "broker/diagnostics/topic_traffic.h"
 #include "broker/replica/machine.h"
 #include "broker/replica/peer_service.h"
-#include "features/queues/share_shard.h"
+#include "broker/share_state/state_host.h"
 #include "broker/api/transactions/host.h"
 #include "broker/api/groups/offsets_group.h"
 #include "broker/metadata/topic_image.h"
-#include "features/mqtt/host.h"
 #include "broker/quorum/metadata_log.h"
 #include "broker/rewind/rewinds.h"
 #include "server/broker.h"
@@ -50,7 +49,7 @@ static const struct peer_listener replica_listener = {node_lost, node_back, shar
 
 /* The coordinators of the internal topics. */
 static const struct coordinator_type *const coordinator_types[] = {
-    &group_coordinator_type, &transaction_coordinator_type, &mqtt_coordinator_type};
+    &group_coordinator_type, &transaction_coordinator_type, &share_coordinator_type};
 
 static void prepare_group(struct shard *shard, struct group_start *start)
 {
@@ -59,7 +58,11 @@ static void prepare_group(struct shard *shard, struct group_start *start)
             coordinators_prepare(shard, start, coordinator_types[i]);
         }
     }
-    share_shard_prepare(shard, start);
+    EACH_FEATURE(feature, shard->broker, coordinator) {
+        if (view_is(start->topic->name, feature->coordinator->topic)) {
+            coordinators_prepare(shard, start, feature->coordinator);
+        }
+    }
 }
 
 static void topic_deleted(struct shard *shard, const struct topic_image *topic)
@@ -77,6 +80,15 @@ const struct replicas_listener server_replicas_listener = {
     .tail_lost = rewinds_add,
     .groups_started = metadata_log_groups_started,
 };
+
+bool server_drain_features(struct shard *shard)
+{
+    bool is_drained = true;
+    EACH_FEATURE(feature, shard->broker, drain) {
+        is_drained &= feature->drain(shard);
+    }
+    return is_drained;
+}
 
 void server_wire(struct server *server)
 {

@@ -8,7 +8,6 @@
 #include "broker/api/login.h"
 #include "broker/api/records/fetch_session.h"
 #include "broker/api/security/sasl_login.h"
-#include "features/queues/session.h"
 #include "broker/peer/liveness.h"
 #include "broker/peer/routes/reverse.h"
 #include "broker/request/request.h"
@@ -35,7 +34,7 @@ static void closed(struct connection *connection)
     }
     reverse_connection_closed(connection);
     requests_forget(connection);
-    share_sessions_connection_closed(connection);
+    FEATURES_CALL(connection->shard->broker, connection_closed, connection);
     watch_set_end(connection->watches, connection->shard);
     watch_set_end(connection->share_watches, connection->shard);
     connection->watches = NULL;
@@ -61,9 +60,9 @@ static void arrived(struct connection *connection)
     }
 }
 
-static bool is_routine(int16_t api_key)
+static bool is_routine(const struct broker *broker, int16_t api_key)
 {
-    const struct service *service = service_find(api_key);
+    const struct service *service = service_find(broker, api_key);
     return service == NULL || service->is_routine || api_is_for_peers(api_key);
 }
 

@@ -97,7 +97,8 @@ static void ended(struct metadata_command *command, int16_t error)
     if (error == KAFKA_NOT_CONTROLLER && forward_after_all(asked->request)) {
         return;
     }
-    const struct service *service = service_find(asked->request->api_key);
+    const struct service *service =
+        service_find(asked->request->home->broker, asked->request->api_key);
     if (error != KAFKA_NONE && !asked->has_results && service->refuse != NULL) {
         service->refuse(asked->request, error); /* `fail` would find no result to mark */
         return;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/sorted.h"
+#include "broker/api/columns.h"
 #include "broker/api/extensions/handlers.h"
 #include "broker/api/faults/injection.h"
 #include "broker/api/grants/handlers.h"
@@ -13,7 +14,6 @@
 #include "broker/api/groups/topic_names.h"
 #include "broker/api/handlers.h"
 #include "broker/api/legacy/versions.h"
-#include "features/mqtt/api/handlers.h"
 #include "broker/api/peer/peer_access.h"
 #include "broker/api/security/change_audit.h"
 #include "broker/api/security/sasl_login.h"
@@ -26,20 +26,6 @@
 #include "io/work_watch.h"
 #include "messages/api_keys.h"
 #include "protocol/api_table.h"
-
-enum {
-    ON_BROKER = 1,     /* served on broker listeners */
-    ON_CONTROLLER = 2, /* served on controller listeners */
-    ON_BOTH = ON_BROKER | ON_CONTROLLER,
-    INSIDE = 4,        /* served without a connection: forwarded by a node, or made by this one */
-};
-
-/* The authorization column (access.h). */
-#define OPEN {.kind = ACCESS_OPEN}
-#define LOGIN {.kind = ACCESS_LOGIN}
-#define CLUSTER(operation) {ACCESS_WHOLE, ACL_##operation, ACL_CLUSTER}
-#define NAMED(operation, resource) {ACCESS_WHOLE, ACL_##operation, ACL_##resource}
-#define EACH(operation, resource) {ACCESS_EACH, ACL_##operation, ACL_##resource}
 
 static const struct service services[] = {
     {API_PRODUCE, ON_BROKER | INSIDE, EACH(WRITE, TOPIC), produce_handle, .changes = true,
@@ -149,10 +135,6 @@ static const struct service services[] = {
     {API_SHARE_GROUP_HEARTBEAT, ON_BROKER, NAMED(READ, GROUP), share_group_heartbeat_handle,
      .is_routine = true},
     {API_SHARE_GROUP_DESCRIBE, ON_BROKER, EACH(DESCRIBE, GROUP), share_group_describe_handle},
-    {API_SHARE_FETCH, ON_BROKER, EACH(READ, GROUP), share_fetch_handle, .changes = true,
-     .is_routine = true},
-    {API_SHARE_ACKNOWLEDGE, ON_BROKER, EACH(READ, GROUP), share_acknowledge_handle,
-     .changes = true, .is_routine = true},
     {API_ADD_RAFT_VOTER, ON_BOTH | INSIDE, CLUSTER(ALTER), add_raft_voter_handle,
      access_respond_without_message, .changes = true},
     {API_REMOVE_RAFT_VOTER, ON_BOTH | INSIDE, CLUSTER(ALTER), remove_raft_voter_handle,
@@ -203,7 +185,6 @@ static const struct service services[] = {
     {API_PEER_SURVEY, INSIDE, CLUSTER(CLUSTER_ACTION), peer_survey_handle},
     {API_PEER_REWIND, INSIDE, CLUSTER(CLUSTER_ACTION), peer_rewind_handle},
     {API_PEER_LOST_TAILS, INSIDE, CLUSTER(CLUSTER_ACTION), peer_lost_tails_handle},
-    {API_PEER_SHARE_WAKEUP, INSIDE, CLUSTER(CLUSTER_ACTION), peer_share_wakeup_handle},
     {API_DESCRIBE_LOAD, ON_BROKER, CLUSTER(DESCRIBE), describe_load_handle},
     {API_LIST_DELAYED, ON_BROKER, EACH(DESCRIBE, TOPIC), list_delayed_handle},
     {API_DESCRIBE_REBALANCE, ON_BROKER, NAMED(DESCRIBE, GROUP), describe_rebalance_handle},
@@ -215,77 +196,63 @@ static const struct service services[] = {
      .names_offsets = true},
     {API_DESCRIBE_TOPIC_USE, ON_BROKER, EACH(DESCRIBE, TOPIC), describe_topic_use_handle},
     {API_REWIND_GROUPS, ON_BROKER, CLUSTER(ALTER), rewind_groups_handle, .changes = true},
-    {API_ALTER_MIRROR, ON_BROKER | INSIDE, CLUSTER(ALTER), alter_mirror_handle,
-     access_respond_with_error, .changes = true},
-    {API_DESCRIBE_MIRRORS, ON_BROKER, CLUSTER(DESCRIBE), describe_mirrors_handle},
-    {API_UPDATE_MIRROR, ON_BROKER | INSIDE, CLUSTER(CLUSTER_ACTION), update_mirror_handle,
-     access_respond_with_error, update_mirror_check, .changes = true, .is_routine = true},
     {API_READ_DELAYED, ON_BROKER, EACH(READ, TOPIC), read_delayed_handle},
     {API_LIST_SLOW_REQUESTS, ON_BROKER, CLUSTER(DESCRIBE), list_slow_requests_handle},
     {API_LIST_CHANGES, ON_BROKER, CLUSTER(ALTER), list_changes_handle},
     {API_DESCRIBE_GAPS, ON_BROKER, NAMED(DESCRIBE, GROUP), describe_gaps_handle},
     {API_REPLAY_SHARE_RECORDS, ON_BROKER, NAMED(READ, GROUP), replay_share_records_handle,
      .changes = true},
-    {API_SKIP_SHARE_RECORD, ON_BROKER, NAMED(READ, GROUP), skip_share_record_handle,
-     .changes = true},
-    {API_START_BACKUP_OPERATION, ON_BROKER | INSIDE, CLUSTER(ALTER), backup_operations_handle,
-     access_respond_with_error, backup_operations_check, .changes = true},
-    {API_DESCRIBE_BACKUP_OPERATIONS, ON_BROKER | INSIDE, CLUSTER(DESCRIBE),
-     backup_operations_handle, access_respond_with_error, backup_operations_check},
-    {API_LIST_BACKUPS, ON_BROKER, CLUSTER(DESCRIBE), list_backups_handle},
     {API_DESCRIBE_REMOTE_LOGS, ON_BROKER, CLUSTER(DESCRIBE), describe_remote_logs_handle},
-    {API_BACKUP_STEP, INSIDE, CLUSTER(CLUSTER_ACTION), backup_step_handle},
-    {API_MQTT_STATE, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_coordinator_handle},
-    {API_MQTT_READ, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_read_handle},
-    {API_MQTT_CLOSE, INSIDE, CLUSTER(CLUSTER_ACTION), mqtt_close_handle},
-    {API_DESCRIBE_MQTT, ON_BROKER | INSIDE, CLUSTER(DESCRIBE), mqtt_coordinator_handle},
-    {API_DISCONNECT_MQTT, ON_BROKER | INSIDE, CLUSTER(ALTER), mqtt_coordinator_handle,
-     .changes = true},
-    {API_ALTER_BALANCE, ON_BROKER | INSIDE, CLUSTER(ALTER), balance_handle,
-     access_respond_with_error, .changes = true},
-    {API_DESCRIBE_BALANCE, ON_BROKER | INSIDE, CLUSTER(DESCRIBE), balance_handle,
-     access_respond_with_error},
-    {API_SAMPLE_REPLICAS, INSIDE, CLUSTER(CLUSTER_ACTION), sample_replicas_handle},
     {API_START_SCRUB, ON_BROKER, CLUSTER(ALTER), start_scrub_handle, .changes = true},
     {API_DESCRIBE_SCRUB, ON_BROKER, CLUSTER(DESCRIBE), describe_scrub_handle},
 };
 
 enum { SERVICE_COUNT = sizeof services / sizeof services[0] };
 
-static const struct service *find_row(int16_t key)
+static const struct service *find_row(const struct broker *broker, int16_t key)
 {
     if (key >= 0 && key < SERVICE_COUNT && services[key].key == key) {
         return &services[key]; /* Produce and Fetch */
     }
     size_t low = LOWER_BOUND(i, (size_t)SERVICE_COUNT, services[i].key < key);
-    return low < SERVICE_COUNT && services[low].key == key ? &services[low] : NULL;
+    if (low < SERVICE_COUNT && services[low].key == key) {
+        return &services[low];
+    }
+    EACH_FEATURE(feature, broker, services) {
+        for (const struct service *row = feature->services; row->handle != NULL; row++) {
+            if (row->key == key) {
+                return row;
+            }
+        }
+    }
+    return NULL;
 }
 
-static const struct service *find_in_scope(int16_t key, unsigned scope)
+static const struct service *find_in_scope(const struct broker *broker, int16_t key, unsigned scope)
 {
-    const struct service *service = find_row(key);
+    const struct service *service = find_row(broker, key);
     assert(service == NULL || service->handle != NULL);
     return service != NULL && (service->scope & scope) != 0 ? service : NULL;
 }
 
-const struct service *service_find(int16_t key)
+const struct service *service_find(const struct broker *broker, int16_t key)
 {
-    return find_in_scope(key, ON_BOTH);
+    return find_in_scope(broker, key, ON_BOTH);
 }
 
-bool service_for_controllers(int16_t key)
+bool service_for_controllers(const struct broker *broker, int16_t key)
 {
-    return find_in_scope(key, ON_CONTROLLER) != NULL;
+    return find_in_scope(broker, key, ON_CONTROLLER) != NULL;
 }
 
-bool service_for_brokers(int16_t key)
+bool service_for_brokers(const struct broker *broker, int16_t key)
 {
-    return find_in_scope(key, ON_BROKER) != NULL;
+    return find_in_scope(broker, key, ON_BROKER) != NULL;
 }
 
-const struct service *service_find_inside(int16_t key)
+const struct service *service_find_inside(const struct broker *broker, int16_t key)
 {
-    return find_in_scope(key, INSIDE);
+    return find_in_scope(broker, key, INSIDE);
 }
 
 int16_t service_last_version(const struct api *api)
@@ -350,14 +317,13 @@ static void dispatch(struct request *request)
     if (!sasl_login_admits(request) || parking_takes(request)) {
         return;
     }
-    const struct service *service = service_find(request->api_key);
+    const struct service *service = service_find(request->home->broker, request->api_key);
     if (service == NULL || request->api == NULL) {
         request_refuse(request, "this API key is not supported");
         return;
     }
     bool for_controllers = request->connection->listener->is_controller;
-    if (for_controllers ? !service_for_controllers(request->api_key)
-                        : !service_for_brokers(request->api_key)) {
+    if ((service->scope & (for_controllers ? ON_CONTROLLER : ON_BROKER)) == 0) {
         request_refuse(request, for_controllers
                                     ? "this API is not served on a controller listener"
                                     : "this API is served only on a controller listener");
@@ -411,7 +377,7 @@ static void dispatch(struct request *request)
 
 static bool dispatch_inside(struct shard *shard, const struct inside_request *inside)
 {
-    const struct service *service = service_find_inside(inside->api_key);
+    const struct service *service = service_find_inside(shard->broker, inside->api_key);
     const struct api *api = api_find(inside->api_key);
     if (service == NULL || api == NULL || inside->api_version < api->first_version ||
         inside->api_version > api->last_version) {
@@ -424,9 +390,9 @@ static bool dispatch_inside(struct shard *shard, const struct inside_request *in
     return request != NULL;
 }
 
-static bool changes_state(int16_t key)
+static bool changes_state(const struct request *request)
 {
-    const struct service *service = service_find(key);
+    const struct service *service = service_find(request->home->broker, request->api_key);
     return service != NULL && service->changes;
 }
 

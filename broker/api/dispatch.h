@@ -2,7 +2,7 @@
  * protocol/api_table.h: what a stock Kafka 4.4 broker offers for that key, and the legacy versions
  * (legacy/versions.h). Dispatch and ApiVersions come from here; a key is listed only when it is
  * served right. Private keys, of requests between nodes, are served to connections that said hello,
- * and never listed.
+ * and never listed. A feature adds its own rows (broker/feature.h).
  */
 #ifndef OTTLA_BROKER_API_DISPATCH_H
 #define OTTLA_BROKER_API_DISPATCH_H
@@ -18,7 +18,7 @@ struct api;
 
 struct service {
     int16_t key;
-    /* Where it is served: a set of the flags in dispatch.c. */
+    /* Where it is served: a set of the flags in columns.h. */
     uint8_t scope;
     struct access access;
     /* Takes the request on its connection's shard, with its message decoded; ends in
@@ -46,24 +46,24 @@ struct service {
 extern const struct request_dispatcher api_dispatcher;
 
 /* Null when the key is not served on any listener. */
-const struct service *service_find(int16_t key);
+const struct service *service_find(const struct broker *broker, int16_t key);
 
 /* Whether the key is served on a listener of controllers: besides what nodes say to each other,
  * what is about the nodes themselves, settings and moves: what tools ask with
  * --bootstrap-controller. */
-bool service_for_controllers(int16_t key);
+bool service_for_controllers(const struct broker *broker, int16_t key);
 
 /* Whether the key is served on all other listeners: as on a stock broker's. */
-bool service_for_brokers(int16_t key);
+bool service_for_brokers(const struct broker *broker, int16_t key);
 
 /* The last version that is served: the one that a stock broker lists, if it lists the key. */
 int16_t service_last_version(const struct api *api);
 
 /* What may be asked inside the cluster: what is passed on to the leader of the metadata log, and
  * what nodes alone ask of it. Null when there is none. */
-const struct service *service_find_inside(int16_t key);
+const struct service *service_find_inside(const struct broker *broker, int16_t key);
 
-/* The table, in order of keys. */
+/* The rows of the core, in order of keys. */
 const struct service *service_table(size_t *count);
 
 #endif

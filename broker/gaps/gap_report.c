@@ -4,10 +4,10 @@
 #include <inttypes.h>
 
 #include "base/min_max.h"
-#include "features/consumption/events.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/format_level.h"
 #include "broker/metadata/topic_image.h"
+#include "broker/request/request.h"
 #include "io/problems.h"
 #include "protocol/steering.h"
 
@@ -46,10 +46,7 @@ void gap_report(struct shard *shard, const struct gap_key *key, const struct GAP
 {
     const struct topic_image *topic = metadata_topic_by_id(shard->metadata, key->topic_id);
     shard->counters.missed_records[gap->cause] += (uint64_t)added;
-    if (consumption_is_archived(topic)) {
-        const struct consumption_source source = {shard, topic, key->partition, key->group_id};
-        consumption_missed(&source, gap);
-    }
+    FEATURES_CALL(shard->broker, gap_found, shard, key, gap);
     if (topic == NULL || is_idle) {
         return;
     }

@@ -137,7 +137,7 @@ struct connection_handler {
     /* Begins the requests that had to wait for earlier ones. */
     void (*begin_requests)(struct connection *connection);
     /* Whether requests of the API pass those that may be expensive. */
-    bool (*is_routine)(int16_t api_key);
+    bool (*is_routine)(const struct broker *broker, int16_t api_key);
     /* Appends the responses that are due to `out`, unless it is closed, and ends their requests. */
     void (*write_responses)(struct connection *connection);
     /* The socket was closed; the requests in flight are to end. */

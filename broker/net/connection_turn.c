@@ -30,7 +30,7 @@ bool connection_may_begin(struct connection *connection, int16_t api_key)
     if (!shard_has_waiting_work(shard) && !shard_slice_is_over(shard)) {
         return true;
     }
-    if (shard->broker->connection_handler->is_routine(api_key)) {
+    if (shard->broker->connection_handler->is_routine(shard->broker, api_key)) {
         return !connection_is_postponed(connection);
     }
     list_push_back(&shard->queued, &connection->turn.link);

@@ -63,9 +63,9 @@ struct shard {
     struct coordinators *coordinators; /* broker/coordinator/runtime.h */
     struct validator *validator;     /* broker/api/records/validation.h */
     struct fetch_converter *converter; /* broker/api/legacy/fetch_conversion.h; null until used */
-    struct consumption_writer
-        *consumption;                /* features/consumption/writer.h; null until used */
-    struct share_shard *share;       /* features/queues/share_shard.h */
+    struct consumption_writer *consumption; /* features/consumption/writer.h; null until used */
+    struct share_shard *share;       /* features/queues/shard_state.h */
+    struct share_calls *share_calls; /* broker/share_state/state_call.h */
     struct rewinds *rewinds;          /* broker/rewind/rewinds.h; null until used */
     struct retention_poll *retention; /* broker/retention/group_poll.h; null until used */
     struct group_watch *group_watch; /* broker/api/groups/group_watch.h; null until used */

@@ -105,7 +105,7 @@ static bool is_postponed(struct shard *shard, struct fan_leg *leg,
     const struct request *request = leg->fan->request;
     if (request->api_key == API_PRODUCE || !shard_slice_is_over(shard) ||
         request->connection == NULL || api_is_for_peers(request->api_key) ||
-        shard->broker->dispatcher->changes_state(request->api_key)) {
+        shard->broker->dispatcher->changes_state(request)) {
         return false;
     }
     leg->task = (struct shard_task){.run = run};

@@ -122,7 +122,7 @@ struct request_dispatcher {
     void (*dispatch)(struct request *request);
     bool (*dispatch_inside)(struct shard *shard, const struct inside_request *inside);
     /* Whether later requests of a connection must see the effect of one with this key. */
-    bool (*changes_state)(int16_t api_key);
+    bool (*changes_state)(const struct request *request);
 };
 
 /* For the dispatcher: decodes the header off the front of `input`, then the body. */

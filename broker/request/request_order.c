@@ -26,8 +26,7 @@ static bool holds_up(const struct request *before, const struct request *request
     if (before->api_key == API_OFFSET_COMMIT && request->api_key == API_OFFSET_COMMIT) {
         return !before->is_with_coordinator;
     }
-    return dispatcher->changes_state(before->api_key) ||
-           !dispatcher->changes_state(request->api_key);
+    return dispatcher->changes_state(before) || !dispatcher->changes_state(request);
 }
 
 /* The oldest one that was not begun; null: there is none, or it has to wait. */

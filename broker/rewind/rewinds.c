@@ -19,7 +19,6 @@
 #include "broker/replica/admin.h"
 #include "broker/replica/status.h"
 #include "broker/request/node_call.h"
-#include "features/queues/leader.h"
 #include "broker/share_state/state_host.h"
 #include "io/clock.h"
 #include "io/problems.h"
@@ -148,7 +147,8 @@ static void take_move(const struct position *position, const struct peer_rewind_
     }
     remember(rewinds, tail, move);
     if (position->is_share) {
-        share_leader_reload(rewinds->shard, move->group, tail->topic->id, tail->partition);
+        FEATURES_CALL(rewinds->shard->broker, share_state_rewound, rewinds->shard, move->group,
+                      tail->topic->id, tail->partition);
     }
 }
 

@@ -8,7 +8,6 @@
 #include "base/list_each.h"
 #include "base/memory.h"
 #include "broker/config/topic_name.h"
-#include "features/queues/shard_state.h"
 #include "broker/share_state/state_host.h"
 #include "broker/share_state/state_messages.h"
 #include "broker/metadata/cache/metadata_cache.h"
@@ -21,6 +20,11 @@
 
 enum { ATTEMPT_TIMEOUT_MS = 5000, ATTEMPT_MAX_PARTITIONS = 10000 };
 enum { FIRST_DELAY_MS = 5, MAX_DELAY_MS = 200 };
+
+struct share_calls {
+    struct list retries; /* the calls that wait for their next attempt */
+    bool is_stopped;
+};
 
 struct job {
     struct share_state_call *call;
@@ -89,7 +93,8 @@ static void end_one(struct job *job)
     for (size_t i = 0; i < job->count && !has_open; i++) {
         has_open = is_open(&job->operations[i]);
     }
-    if (!has_open || job->shard->share->is_stopped || clock_monotonic_ms() >= job->deadline_ms) {
+    if (!has_open || job->shard->share_calls->is_stopped ||
+        clock_monotonic_ms() >= job->deadline_ms) {
         shard_defer(job->shard, &job->finish);
         return;
     }
@@ -97,7 +102,7 @@ static void end_one(struct job *job)
         problem_note(PROBLEM_QUEUE_STATE, ABOUT(.subject = VIEW_LITERAL(TOPIC_SHARE_GROUP_STATE)),
                      "Share groups wait, because a coordinator of their state is not available.");
     }
-    list_push_back(&job->shard->share->retries, &job->link);
+    list_push_back(&job->shard->share_calls->retries, &job->link);
     shard_timer_set(job->shard, &job->timer, job->delay_ms);
     job->delay_ms = job->delay_ms * 2 < MAX_DELAY_MS ? job->delay_ms * 2 : MAX_DELAY_MS;
 }
@@ -228,7 +233,7 @@ static void run_round(struct job *job)
     assert(job->in_flight == 0 && !list_contains(&job->link));
     struct shard *shard = job->shard;
     job->in_flight++; /* the round's own, so that it cannot end before all are sent */
-    if (!shard->share->is_stopped && job->count > 0) {
+    if (!shard->share_calls->is_stopped && job->count > 0) {
         const struct topic_image *topic = share_state_topic(shard);
         if (topic != NULL) {
             send_all(job, topic);
@@ -273,10 +278,23 @@ void share_state_call(struct shard *shard, struct share_state_call *call)
     run_round(job);
 }
 
+void share_state_calls_open(struct shard *shard)
+{
+    shard->share_calls = memory_new_zero(1, sizeof *shard->share_calls);
+    list_init(&shard->share_calls->retries);
+}
+
 void share_state_calls_stop(struct shard *shard)
 {
-    LIST_DRAIN(struct job, job, &shard->share->retries, link) {
+    shard->share_calls->is_stopped = true;
+    LIST_DRAIN(struct job, job, &shard->share_calls->retries, link) {
         shard_timer_stop(&job->timer);
         shard_defer(shard, &job->finish);
     }
+}
+
+void share_state_calls_close(struct shard *shard)
+{
+    assert(shard->share_calls == NULL || list_is_empty(&shard->share_calls->retries));
+    memory_free(shard->share_calls);
 }

@@ -28,4 +28,9 @@ struct share_state_call {
 /* Starts the call on this shard. */
 void share_state_call(struct shard *shard, struct share_state_call *call);
 
+/* The life cycle of a shard's calls. After the stop, each call ends without a further attempt. */
+void share_state_calls_open(struct shard *shard);
+void share_state_calls_stop(struct shard *shard);
+void share_state_calls_close(struct shard *shard);
+
 #endif

@@ -8,7 +8,6 @@
 #include "base/memory.h"
 #include "broker/gaps/gap_report.h"
 #include "broker/metadata/cache/metadata_cache.h"
-#include "features/queues/shard_state.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/common/texts.h"
 #include "broker/coordinator/known_tails.h"

@@ -20,13 +20,12 @@
 #include "broker/security/credentials.h"
 #include "broker/security/node_security.h"
 #include "cli/init/local_access.h"
-#include "cli/services.h"
 #include "client/admin/users.h"
 #include "client/provision/apply.h"
 #include "io/clock.h"
 #include "io/problems.h"
 #include "io/threads.h"
-#include "features/mirror/copy/service.h"
+#include "server/feature_list.h"
 
 enum { FIRST_ATTEMPT_MS = 3000, RETRY_MS = 1000, QUICK_RETRY_MS = 3 };
 enum { PATIENCE_MS = 60000, OPTIONAL_MS = 600000, OPTIONAL_ALONE_MS = 30000 };
@@ -381,11 +380,12 @@ int provisioner_run_broker(const struct config *config, const struct provisionin
                            const struct ready_listener *listener)
 {
     const struct manifest *manifest = provisioning->manifest;
-    struct http_services services = node_services;
+    struct http_services services = *all_features.http_services;
+    const struct feature_list features = {all_features.items, all_features.count, &services};
     services.redpanda = provisioning->redpanda;
     if (manifest_size(manifest) == 0 && provisioning->min_brokers <= 1 &&
         provisioning->redpanda != REDPANDA_ADMIN_OPEN_HEALTH) {
-        return broker_run(config, listener, &services, &mirror_service);
+        return broker_run(config, &features, listener);
     }
     struct provisioner self = {*provisioning,
                                listener != NULL ? listener : &(struct ready_listener){0},
@@ -398,7 +398,7 @@ int provisioner_run_broker(const struct config *config, const struct provisionin
     self.states = states;
     const struct ready_listener own = {on_ready,    on_stopped, &self,
                                        on_starting, on_created, on_provision};
-    int code = broker_run(config, &own, &services, &mirror_service);
+    int code = broker_run(config, &features, &own);
     close(self.stop_fd);
     close(self.wake_fd);
     free(states);

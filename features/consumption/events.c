@@ -9,6 +9,7 @@
 #include "io/clock.h"
 #include "messages/api_keys.h"
 #include "messages/offset_commit.h"
+#include "messages/share_fetch.h"
 #include "messages/txn_offset_commit.h"
 
 enum { EVENT_MAX_BYTES = 16 * 1024 }; /* further ranges start another event */

@@ -3,9 +3,9 @@
 #ifndef OTTLA_FEATURES_CONSUMPTION_EVENTS_H
 #define OTTLA_FEATURES_CONSUMPTION_EVENTS_H
 
-#include "features/queues/partition/partition.h"
 #include "broker/request/request.h"
 #include "protocol/gaps.h"
+#include "protocol/share_acknowledgement.h"
 
 struct topic_image;
 

@@ -1,7 +1,10 @@
 /* Metrics of the consumption archive, and of the records that groups have missed. */
-#include "features/http/metrics/render.h"
+#include "features/consumption/metrics.h"
 
 #include <assert.h>
+
+#include "features/http/metrics/render.h"
+#include "protocol/gaps.h"
 
 static void render_gaps(struct exposition *out, const struct snapshot *snapshot)
 {

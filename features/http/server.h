@@ -27,7 +27,7 @@ void http_server_stop_proxy(struct http_server *server);
 /* Ends the thread and closes all sockets; before the broker is freed. Null is allowed. */
 void http_server_stop(struct http_server *server);
 
-/* After the broker is freed, whose shards may hold parts of a scrape. Null is allowed. */
+/* After the shards are closed, which may hold parts of a scrape. Null is allowed. */
 void http_server_free(struct http_server *server);
 
 /* Makes the checks of http_server_start, and leaves nothing open. */

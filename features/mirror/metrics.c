@@ -1,8 +1,9 @@
 /* Metrics of mirrors. Lag and bytes are those of the partitions that this broker leads. */
-#include "features/http/metrics/render.h"
+#include "features/mirror/metrics.h"
 
 #include <assert.h>
 
+#include "features/http/metrics/render.h"
 #include "features/mirror/mirrors.h"
 
 struct scope {

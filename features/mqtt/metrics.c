@@ -1,4 +1,6 @@
 /* Metrics of this node's MQTT clients, and of the MQTT coordinator if it runs here. */
+#include "features/mqtt/metrics.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -34,8 +36,9 @@ static const struct {
                             "Times that a client may have lost queued messages."},
 };
 
-void render_mqtt(struct exposition *out, const struct broker *broker)
+void render_mqtt(struct exposition *out, const struct snapshot *snapshot)
 {
+    const struct broker *broker = snapshot->broker;
     bool is_used =
         broker->mqtt->endpoint_count > 0 || mqtt_total(broker, MQTT_METRIC_STATE_BYTES) > 0;
     for (enum mqtt_metric i = 0; is_used && i < MQTT_METRICS; i++) {

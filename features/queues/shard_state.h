@@ -10,7 +10,6 @@
 struct shard;
 
 struct share_shard {
-    struct list retries;             /* state calls that wait for their next attempt */
     struct share_leader *leaders;    /* uthash (leader.h) */
     struct buffer key;               /* for a lookup among them */
     struct share_sessions *sessions; /* the broker's, on shard 0 only (session.h) */
@@ -25,8 +24,5 @@ struct share_shard {
 
 /* The share sessions of the shard's broker. */
 struct share_sessions *share_sessions_of(const struct shard *shard);
-
-/* Ends the state calls that wait for their next attempt. */
-void share_state_calls_stop(struct shard *shard);
 
 #endif

@@ -147,7 +147,7 @@ def doors(process, declared_open=()):
     for port in ports:
         try:
             request(port, "GET", "/health/live")
-        except (http.client.HTTPException, ConnectionError):
+        except http.client.HTTPException, ConnectionError:
             yield from other_doors(port)
         else:
             yield from http_doors(port)

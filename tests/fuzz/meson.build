@@ -8,7 +8,7 @@ executable('fuzz_storage', 'fuzz_storage.c', '../sim/sim_disk.c', '../sim/sim_fi
   link_args: '-fsanitize=fuzzer')
 executable('fuzz_takeover', 'fuzz_takeover.c', dependencies: takeover_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
-executable('fuzz_share', 'fuzz_share.c', dependencies: share_dep,
+executable('fuzz_share', 'fuzz_share.c', dependencies: share_partition_dep,
   c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')
 executable('fuzz_delay', 'fuzz_delay.c', '../../storage/delay/schedule_format.c',
   dependencies: protocol_dep, c_args: '-fsanitize=fuzzer', link_args: '-fsanitize=fuzzer')

@@ -25,6 +25,7 @@ VARIANT_OPTIONS = {
 PROGRAMS = {
     "acl_decisions": "tests/unit/broker/acl_decide",
     "assignments": "tests/unit/broker/coordinator/group/assign",
+    "core_alone": "tests/unit/server/core_alone",
     "java_decisions": "tests/unit/broker/java_decide",
 }
 RUNTIMES = {"java": "jvm", "javac": "jvm", "keytool": "jvm", "mvn": "jvm", "go": "go"}

@@ -1,4 +1,4 @@
-"""The rules on the layers inside broker/. Each takes the tree and yields (path, line, message)."""
+"""The rules on the layers of the program. Each takes the tree and yields (path, line, message)."""
 
 import posixpath
 import re
@@ -22,8 +22,8 @@ LAYERS = (
     "broker/coordinator/group/",
     "broker/coordinator/transaction/",
     "broker/coordinator/share/",
-    "features/mqtt/coordinator/",
     "broker/data_dir.h",
+    "broker/feature.h",
     "broker/node.h",
     "broker/net/",
     "broker/peer/",
@@ -33,29 +33,37 @@ LAYERS = (
     "broker/coordinator/",
     "broker/request/",
     "broker/quorum/",
-    "features/consumption/",
-    "features/backup/",
-    "features/balance/",
-    "features/queues/",
+    "broker/gaps/",
+    "broker/share_state/",
     "broker/retention/",
     "broker/rewind/",
-    "features/mirror/",
-    "features/mqtt/",
     "broker/api/",
-    "features/http/",
-    "features/mqtt/listener/",
-    "server/",
     "client/util/",
     "client/",
     "client/admin/",
     "client/provision/",
     "client/zookeeper/",
     "client/redpanda/",
-    "cli/takeover/",
+    "features/all.h",
+    "features/http/",
+    "features/consumption/",
+    "features/queues/partition/",
+    "features/queues/",
+    "features/backup/",
+    "features/balance/",
+    "features/mirror/",
     "features/mirror/copy/",
+    "features/mirror/feature.c",
+    "features/mqtt/coordinator/",
+    "features/mqtt/",
+    "features/mqtt/api/",
+    "features/mqtt/listener/",
+    "features/mqtt/feature.c",
     "features/registry/",
     "features/http_api/",
     "features/rest_proxy/",
+    "server/",
+    "cli/takeover/",
     "cli/command/",
     "cli/records/",
     "cli/",
@@ -69,18 +77,16 @@ LAYERS = (
 CLIENT_LAYERS = {"client/util/", "client/", "client/admin/", "cli/command/", "cli/tools/"}
 CLIENT_LAYERS |= {"client/provision/", "client/zookeeper/", "cli/records/", "cli/shortcuts/"}
 CLIENT_LAYERS |= {"client/redpanda/"}
-# A service runs in the broker's process as a Kafka client, and includes only these of broker/.
+# A service runs in the broker's process as a Kafka client, and includes only these of the node.
+SERVICES = {"features/mirror/copy/", "features/registry/", "features/http_api/"}
+SERVICES |= {"features/rest_proxy/"}
 SERVICE_INTERFACES = {"features/http/api/call.h", "broker/security/node_security.h"}
 SERVICE_INTERFACES |= {"features/mirror/host.h"}
-LAYERED_FOLDERS = ("broker", "client", "services", "cli")
+NODE_FOLDERS = ("broker/", "features/", "server/")
+LAYERED_FOLDERS = ("broker", "client", "features", "server", "cli")
 GENERATED_OUTSIDE_LAYERS = {"broker/version.h"}
 # These reach a partition's log only through broker/replica/read.h.
-READER_FOLDERS = (
-    "broker/api/",
-    "features/queues/",
-    "features/mqtt/",
-    "features/mqtt/listener/",
-)
+READER_FOLDERS = ("broker/api/", "features/")
 REPLICA = "broker/replica/"
 JOBS = REPLICA + "jobs/"
 MOST_REPLICA_HEADERS = 12
@@ -94,8 +100,22 @@ def layer_of(path: str) -> int | None:
     return LAYERS.index(max(prefixes, key=len)) if prefixes else None
 
 
+def is_kept_out(source: str, layer: str, path: str) -> bool:
+    """Whether the file may not include the path, although that is in a lower layer."""
+    if layer in CLIENT_LAYERS:
+        return path.startswith(NODE_FOLDERS)
+    if layer in SERVICES:
+        return path.startswith(NODE_FOLDERS) and not path.startswith(
+            (*SERVICES, *SERVICE_INTERFACES)
+        )
+    if source.startswith("server/") and source != "server/feature_list.c":
+        return path.startswith(("features/", "client/"))
+    is_client = path.startswith("client/") and not path.startswith("client/util/")
+    return is_client and source.startswith("features/")
+
+
 def layer_order(tree: Tree) -> Iterator[Violation]:
-    """No file includes a layer above its own, and clients and services stay out of broker/."""
+    """No file includes a layer above its own, and clients and services stay out of the node."""
     for source in tree.values():
         if not source.is_c or source.folder not in LAYERED_FOLDERS:
             continue
@@ -107,10 +127,7 @@ def layer_order(tree: Tree) -> Iterator[Violation]:
             if path.split("/")[0] not in LAYERED_FOLDERS or path in GENERATED_OUTSIDE_LAYERS:
                 continue
             other = layer_of(path)
-            is_client = LAYERS[own] in CLIENT_LAYERS or (
-                source.folder == "services" and path not in SERVICE_INTERFACES
-            )
-            if other is None or other > own or (is_client and path.startswith("broker/")):
+            if other is None or other > own or is_kept_out(source.path, LAYERS[own], path):
                 yield source.path, number, f"{LAYERS[own]} must not include {path}"
 
 

@@ -23,7 +23,8 @@ ROOMS = {
 }
 PURE_ROOMS = ("protocol", "raft", "schema")
 PURE_COORDINATORS = tuple(f"broker/coordinator/{name}/"
-                          for name in ("common", "group", "transaction", "share", "mqtt"))
+                          for name in ("common", "group", "transaction", "share"))
+PURE_COORDINATORS += ("features/mqtt/coordinator/", "features/queues/partition/")
 IMPURE_HEADERS = re.compile(r"sys/.*|fcntl\.h|unistd\.h|pthread\.h|threads\.h|time\.h|poll\.h|"
                             r"dirent\.h|signal\.h|netinet/.*|arpa/.*|netdb\.h|event2?/.*")
 BANNED_CALLS = {

@@ -50,15 +50,13 @@ static void fill_range(const struct request *request,
 
 static void list_services(struct request *request, struct api_versions_response *response)
 {
-    size_t count;
-    const struct service *services = service_table(&count);
-    response->api_keys = request_take(request, count, sizeof *response->api_keys);
+    const struct broker *broker = request->home->broker;
+    response->api_keys = request_take(request, API_KEY_COUNT, sizeof *response->api_keys);
     bool for_controllers = request->connection->listener->is_controller;
-    for (size_t i = 0; i < count && !api_is_private(services[i].key); i++) {
-        if (for_controllers ? service_for_controllers(services[i].key)
-                            : service_for_brokers(services[i].key)) {
-            fill_range(request, &response->api_keys[response->api_keys_count++],
-                       api_find(services[i].key));
+    for (int key = 0; key < API_KEY_COUNT; key++) {
+        if (for_controllers ? service_for_controllers(broker, (int16_t)key)
+                            : service_for_brokers(broker, (int16_t)key)) {
+            fill_range(request, &response->api_keys[response->api_keys_count++], api_find(key));
         }
     }
 }

@@ -1,9 +1,8 @@
 /* DescribeAges: the lag of offsets in time, and the records that a queue waits for. A slow disk
  * leaves an age unknown. */
-#include "base/min_max.h"
 #include "broker/api/access.h"
 #include "broker/api/extensions/handlers.h"
-#include "features/queues/leader.h"
+#include "broker/api/extensions/queue_waits.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/read.h"
 #include "broker/replica/replicas.h"
@@ -13,13 +12,7 @@
 #include "messages/steering.h"
 #include "protocol/steering.h"
 
-enum { DISK_WAIT_MS = 1000, MAX_WAITS = 6 };
-
-struct waits {
-    struct view group;
-    struct describe_ages_response_wait items[MAX_WAITS];
-    struct share_entry entries[MAX_WAITS]; /* copies, for their keys */
-};
+enum { DISK_WAIT_MS = 1000 };
 
 struct age_part {
     struct part part;
@@ -27,78 +20,10 @@ struct age_part {
     bool may_read;
     bool skips_age;
     struct describe_ages_response_age *out;
-    struct waits *waits; /* null: not requested */
+    struct queue_waits *waits; /* null: not requested */
     struct replica_reader reader;
     struct shard_timer deadline;
 };
-
-static const char *state_of(const struct share_run *run)
-{
-    if (run->state == SHARE_AVAILABLE) {
-        return run->due_ms != 0 ? "backoff" : "available";
-    }
-    return run->state == SHARE_ACQUIRED ? "locked" : "dead-letter";
-}
-
-/* Without an order: the oldest open record, those that were delivered again, and then the
- * others. */
-static int32_t list_open(const struct share_partition *machine, struct waits *waits)
-{
-    int32_t count = 0;
-    for (int pass = 0; pass < 2; pass++) {
-        bool is_oldest = true;
-        for (size_t i = 0; i + 1 < machine->run_count && count < MAX_WAITS; i++) {
-            const struct share_run *run = &machine->runs[i];
-            if (run->deliveries == 0 ||
-                (run->state != SHARE_AVAILABLE && run->state != SHARE_ACQUIRED &&
-                 run->state != SHARE_ARCHIVING)) {
-                continue;
-            }
-            for (int64_t offset = run->first; offset <= run->last && count < MAX_WAITS; offset++) {
-                bool is_urgent = is_oldest || run->deliveries > 1;
-                is_oldest = false;
-                if (is_urgent == (pass == 0)) {
-                    waits->items[count++] = (struct describe_ages_response_wait){
-                        offset, view_text(state_of(run)), run->deliveries};
-                } else if (pass == 0) {
-                    break;
-                }
-            }
-        }
-    }
-    return count;
-}
-
-static void find_waits(struct shard *shard, struct age_part *part, struct partition *partition)
-{
-    struct waits *waits = part->waits;
-    const struct share_leader *leader = share_leader_find(shard, waits->group, partition, false);
-    if (leader == NULL) {
-        return;
-    }
-    part->out->waits = waits->items;
-    if (leader->machine.window == NULL) {
-        part->out->waits_count = list_open(&leader->machine, waits);
-        return;
-    }
-    const struct share_entry *found[MAX_WAITS];
-    part->out->is_full = share_partition_is_full(&leader->machine);
-    part->out->waits_count =
-        (int32_t)share_window_blockers(leader->machine.window, found, MAX_WAITS);
-    for (int32_t i = 0; i < part->out->waits_count; i++) {
-        struct share_entry *entry = &waits->entries[i];
-        *entry = *found[i];
-        const struct share_run *run = share_partition_run(&leader->machine, entry->offset);
-        struct describe_ages_response_wait *out = &waits->items[i];
-        *out = (struct describe_ages_response_wait){entry->offset, view_text(state_of(run)),
-                                                    run->deliveries, entry->behind};
-        out->is_at_limit = share_partition_is_at_limit(&leader->machine, run);
-        if (part->may_read && entry->hash >= SHARE_MIN_HASH) {
-            out->key = (struct view){entry->key, min_u64(entry->key_length, sizeof entry->key)};
-            out->is_key_cut = entry->key_length > sizeof entry->key;
-        }
-    }
-}
 
 static void finish(struct age_part *part)
 {
@@ -119,7 +44,7 @@ static void search(struct shard *shard, struct part *base)
     struct record_age age;
     bool leads = partition != NULL && partition_error(partition) == KAFKA_NONE;
     if (leads && part->waits != NULL) {
-        find_waits(shard, part, partition);
+        FEATURES_CALL(shard->broker, describe_waits, shard, partition, part->waits);
     }
     if (leads && part->out->readers != NULL) {
         replica_describe_readers(partition, part->out);
@@ -193,7 +118,7 @@ void describe_ages_handle(struct request *request)
         }
         if (has_group) {
             part->waits = request_take(request, 1, sizeof *part->waits);
-            part->waits->group = message->share_group;
+            *part->waits = (struct queue_waits){message->share_group, part->may_read, part->out};
         }
         part->reader.wake = woken;
         part->deadline.run = timed_out;

@@ -11,7 +11,6 @@
 #include "broker/config/guards.h"
 #include "broker/config/topic_name.h"
 #include "broker/coordinator/known_tails.h"
-#include "features/consumption/events.h"
 #include "broker/gaps/gap_report.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/metadata/topic_image.h"
@@ -51,9 +50,7 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
         call->client != NULL) {
         struct buffer client = {0};
         gap_watch_describe_client(call->client, &client);
-        if (consumption_is_archived(topic)) {
-            consumption_describe_client(call->client, &client);
-        }
+        FEATURES_CALL(request->home->broker, describe_committer, request, topic, &client);
         found->origin = buffer_move_to_arena(&client, call->arena);
     }
     return KAFKA_NONE;
@@ -62,13 +59,8 @@ static enum kafka_error host_find_topic(void *context, void *token, enum api_key
 static void host_offset_moved(void *hosted, const struct offset_move *move)
 {
     struct shard *shard = hosted_shard(hosted);
-    const struct topic_image *topic = metadata_topic(shard->metadata, move->topic);
     const struct view client = gap_watch_moved(shard, hosted_machine(hosted), move);
-    if (move->removal == OFFSET_STAYS && consumption_is_archived(topic)) {
-        const struct consumption_source source = {shard, topic, move->partition, move->group,
-                                                  client};
-        consumption_committed(&source, move->previous, move->offset);
-    }
+    FEATURES_CALL(shard->broker, offset_moved, shard, move, client);
 }
 
 static void host_gap_found(void *hosted, const struct gap_key *key, const struct GAP *gap,

@@ -2,7 +2,7 @@
 #include <assert.h>
 
 #include "broker/api/access.h"
-#include "broker/api/extensions/handlers.h"
+#include "features/backup/api/handlers.h"
 #include "broker/api/forward.h"
 #include "features/backup/backups.h"
 #include "broker/metadata/cache/metadata_cache.h"

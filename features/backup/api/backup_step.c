@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/api/extensions/handlers.h"
+#include "features/backup/api/handlers.h"
 #include "broker/api/transactions/host.h"
 #include "features/backup/defaults.h"
 #include "broker/config/topic_name.h"

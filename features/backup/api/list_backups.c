@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "broker/api/extensions/handlers.h"
+#include "features/backup/api/handlers.h"
 #include "features/backup/backups.h"
 #include "broker/store/remote_node.h"
 #include "broker/request/request.h"

@@ -3,7 +3,7 @@
 #include <assert.h>
 
 #include "broker/api/controller_request.h"
-#include "broker/api/extensions/handlers.h"
+#include "features/balance/api/handlers.h"
 #include "features/balance/balancer.h"
 #include "features/balance/commands.h"
 #include "broker/metadata/cache/metadata_cache.h"

@@ -1,7 +1,7 @@
 /* SampleReplicas: the size and the write counter of each local replica, for the balancer. */
 #include <assert.h>
 
-#include "broker/api/extensions/handlers.h"
+#include "features/balance/api/handlers.h"
 #include "base/min_max.h"
 #include "broker/node.h"
 #include "broker/replica/status.h"

@@ -414,7 +414,7 @@ static bool shard_slice(struct shard_job *job)
     sample->cleaner = stats.cleaner;
     sample->logs = stats.logs;
     sample->corrupt_groups = stats.corrupt_groups;
-    sample->share = share_stats_of(job->shard);
+    FEATURES_CALL(job->shard->broker, sample, sample);
     if (sample->details != NULL) {
         details_sample(job->shard, sample->details);
     }

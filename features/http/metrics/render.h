@@ -75,18 +75,6 @@ void render_retention(struct exposition *out, const struct snapshot *snapshot);
 /* The remote store, tiered topics and backups. */
 void render_remote(struct exposition *out, const struct snapshot *snapshot);
 
-/* Mirrors. */
-void render_mirrors(struct exposition *out, const struct snapshot *snapshot);
-
-/* MQTT, on a node with a listener or with state of it. */
-void render_mqtt(struct exposition *out, const struct broker *broker);
-
-/* Share groups. */
-void render_share(struct exposition *out, const struct snapshot *snapshot);
-
-/* The consumption archive. */
-void render_consumption(struct exposition *out, const struct snapshot *snapshot);
-
 /* Denials, and dropped audit lines. */
 void render_authorization(struct exposition *out, const struct broker *broker,
                           const struct snapshot *snapshot);

@@ -88,10 +88,7 @@ static void render_snapshot(struct scraper *scraper, struct exposition *out)
     render_delay(out, scraper->snapshot);
     render_retention(out, scraper->snapshot);
     render_remote(out, scraper->snapshot);
-    render_mirrors(out, scraper->snapshot);
-    render_consumption(out, scraper->snapshot);
-    render_mqtt(out, scraper->broker);
-    render_share(out, scraper->snapshot);
+    FEATURES_CALL(scraper->broker, render, out, scraper->snapshot);
     render_authorization(out, scraper->broker, scraper->snapshot);
     if (histogram_count(&registry.durations) > 0) {
         render_registry(out, &registry);

@@ -18,7 +18,6 @@
 #include "base/arena.h"
 #include "base/buffer.h"
 #include "broker/replica/status.h"
-#include "features/queues/share_stats.h"
 #include "broker/metadata/topic_image.h"
 #include "broker/net/shard.h"
 #include "storage/log_writer.h"
@@ -123,8 +122,8 @@ struct shard_sample {
     struct cleaner_stats cleaner;
     struct log_shard_stats logs;
     size_t corrupt_groups;
-    struct share_stats share;
-    struct detail_sample *details; /* null unless the snapshot has them */
+    const struct share_stats *share; /* of features/queues, in the arena */
+    struct detail_sample *details;   /* null unless the snapshot has them */
 };
 
 struct quorum_sample {

@@ -1,7 +1,7 @@
 /* DescribeMirrors: the definitions without their secrets, and this broker's part of the work. */
 #include <assert.h>
 
-#include "broker/api/extensions/handlers.h"
+#include "features/mirror/api/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "features/mirror/mirrors.h"
 #include "broker/peer/directory.h"

@@ -2,7 +2,7 @@
 #include <assert.h>
 
 #include "broker/api/controller_request.h"
-#include "broker/api/extensions/handlers.h"
+#include "features/mirror/api/handlers.h"
 #include "broker/controller/mirrors.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/replica/peer_service.h"

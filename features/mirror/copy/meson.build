@@ -1,5 +1,5 @@
 # The mirror: a Kafka client of a source cluster that runs in each broker.
-mirror_lib = static_library('mirror',
+mirror_copy_lib = static_library('mirror_copy',
   version_header,
   'acl_sync.c',
   'appends.c',
@@ -25,4 +25,4 @@ mirror_lib = static_library('mirror',
   'topic_sync.c',
   'transaction_sync.c',
   include_directories: root, dependencies: [client_dep, config_dep, xxhash])
-mirror_dep = declare_dependency(link_with: mirror_lib, dependencies: client_dep)
+mirror_copy_dep = declare_dependency(link_with: mirror_copy_lib, dependencies: client_dep)

@@ -6,7 +6,7 @@
 #include "broker/api/access.h"
 #include "broker/api/faults/injection.h"
 #include "features/queues/api/fetch_state.h"
-#include "broker/api/share/handlers.h"
+#include "features/queues/api/handlers.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "features/queues/shard_state.h"
 #include "broker/metadata/topic_image.h"

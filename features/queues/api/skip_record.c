@@ -1,7 +1,7 @@
 /* SkipShareRecord, on the shard of its partition. Dispatch has checked Read on the group. With Read
  * on the topic too, the client could accept the record as a member. */
 #include "broker/api/access.h"
-#include "broker/api/share/handlers.h"
+#include "features/queues/api/handlers.h"
 #include "features/queues/leader.h"
 #include "features/queues/shard_state.h"
 #include "broker/metadata/cache/metadata_cache.h"

@@ -10,7 +10,7 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "features/queues/api/fetch_state.h"
-#include "broker/api/share/handlers.h"
+#include "features/queues/api/handlers.h"
 #include "features/queues/shard_state.h"
 #include "broker/metadata/cache/metadata_cache.h"
 #include "broker/request/node_call.h"

@@ -10,15 +10,11 @@
 #include "broker/coordinator/share/state.h"
 #include "features/queues/partition/window.h"
 #include "messages/errors.h"
-#include "messages/share_acknowledge.h"
 #include "messages/share_fetch.h"
 #include "protocol/gaps.h"
+#include "protocol/share_acknowledgement.h"
 
-#define SHARE_ACKNOWLEDGEMENT share_acknowledge_request_acknowledgement_batch
 #define SHARE_ACQUIRED_RANGE share_fetch_response_acquired_records
-
-/* The values are Kafka's. */
-enum share_acknowledge_type { SHARE_GAP, SHARE_ACCEPT, SHARE_RELEASE, SHARE_REJECT, SHARE_RENEW };
 
 /* Acquiring a whole log batch may exceed the lock limit by at most this many records. */
 enum { SHARE_MAX_OVERSHOOT = 10000 };

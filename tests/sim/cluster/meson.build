@@ -52,7 +52,7 @@ sim_cluster = executable('sim_cluster',
     '-Wl,--wrap=dir_names_clear_unknown', '-Wl,--wrap=memory_budget_divide',
     '-Wl,--wrap=partition_dir_owner', '-Wl,--wrap=gap_report',
     '-Wl,--wrap=disk_cuts_apply'],
-  dependencies: [sim_io_dep, broker_dep, storage_dep, raft_dep, protocol_dep, base_dep, libevent])
+  dependencies: [sim_io_dep, server_dep, backup_dep, balance_dep, mqtt_dep, queues_dep])
 # The same seed is the same run: traces of two runs are compared before many seeds are tried.
 test('sim_cluster', sim_cluster, args: ['1', '1000'], suite: ['sim', 'cluster'], timeout: 900)
 test('sim_choices', sim_cluster, args: ['--unmet', '1', '1000'], suite: ['sim', 'cluster'])

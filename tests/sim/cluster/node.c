@@ -20,6 +20,7 @@
 #include "broker/replica/core/shard_replicas.h"
 #include "server/disk_watchdog.h"
 #include "server/storage_watch.h"
+#include "features/all.h"
 #include "io/clock.h"
 #include "io/problems.h"
 #include "storage/dirs/journal_link.h"
@@ -485,6 +486,11 @@ static void start_failed(struct sim_node *node, enum status status, bool is_torn
     world_after((uint64_t)SUPERVISOR_MS * MS_NS, supervisor_starts, node, node->life);
 }
 
+/* Those that need no threads of their own. */
+static const struct node_feature *const simulated[] = {
+    &backup_feature, &balance_feature, &consumption_feature, &queues_feature, &mqtt_feature};
+static const struct feature_list features = {simulated, sizeof simulated / sizeof(void *)};
+
 void node_start(struct sim_node *node)
 {
     assert(node->broker == NULL);
@@ -502,7 +508,7 @@ void node_start(struct sim_node *node)
     enter(node);
     node->is_running = true;
     settings_make(node);
-    node->broker = broker_new(node->config, false);
+    node->broker = broker_new(node->config, &features, false);
     journals_tear_start(node);
     enum status status = broker_open(node->broker);
     bool is_torn = sim_disk_crashed();

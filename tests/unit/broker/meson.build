@@ -31,7 +31,8 @@ foreach path : [
   endforeach
   name = path.replace('/test_', '/').replace('/', '_')
   test(name, executable('test_' + name, path + '.c', link_args: wraps,
-    dependencies: [broker_dep, check]), suite: ['unit', 'broker'], protocol: 'tap')
+    dependencies: [server_dep, name == 'api_dispatch' ? feature_deps : [], check]),
+    suite: ['unit', 'broker'], protocol: 'tap')
 endforeach
 
 test('disk_plan', executable('test_disk_plan', 'retention/test_disk_plan.c',
