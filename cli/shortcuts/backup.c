@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/min_max.h"
 #include "cli/shortcuts/loss_report.h"
 #include "cli/shortcuts/report.h"
 #include "client/admin/backups/interim.h"
@@ -14,7 +15,7 @@
 #include "client/admin/topics.h"
 #include "io/clock.h"
 
-enum { POLL_MS = 50, PROGRESS_LINE_MS = 10000 };
+enum { POLL_MS = 50, MAX_POLL_MS = 1000, PROGRESS_LINE_MS = 10000 };
 
 struct watched {
     struct start_backup_operation_request request;
@@ -135,12 +136,15 @@ static bool watch(struct command *command, struct watched *watched,
                                  const struct describe_backup_operations_response *))
 {
     bool is_well = true;
-    watched->line_ms = clock_monotonic_ms();
+    const uint64_t start_ms = clock_monotonic_ms();
+    watched->line_ms = start_ms;
     for (watched->is_done = false; is_well && !watched->is_done;) {
         struct describe_backup_operations_response response;
         struct arena arena;
         arena_init(&arena, SIZE_MAX / 2);
-        poll(NULL, 0, POLL_MS);
+        /* The wait adds at most a tenth to a long operation. */
+        poll(NULL, 0,
+             (int)min_u64(max_u64(POLL_MS, (clock_monotonic_ms() - start_ms) / 10), MAX_POLL_MS));
         is_well = admin_backup_status(command->client, &arena, &response) &&
                   follow(command, &arena, watched, &response);
         arena_free(&arena);
