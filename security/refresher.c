@@ -1,7 +1,6 @@
 /* A fetch that is running serves all who begin to wait meanwhile. */
 #include "security/refresher.h"
 
-#include <assert.h>
 #include <time.h>
 
 #include "io/clock.h"
@@ -16,6 +15,12 @@ void refresher_init(struct refresher *refresher, uint64_t (*fetch)(struct refres
                                     PTHREAD_COND_INITIALIZER};
 }
 
+bool refresher_wait_until(struct refresher *refresher, uint64_t deadline_ms)
+{
+    const struct timespec at = {(time_t)(deadline_ms / 1000), (long)(deadline_ms % 1000) * 1000000};
+    return pthread_cond_clockwait(&refresher->changed, &refresher->lock, CLOCK_MONOTONIC, &at) == 0;
+}
+
 static void *run(void *context)
 {
     struct refresher *refresher = context;
@@ -26,8 +31,7 @@ static void *run(void *context)
         if (due_ms == REFRESH_ON_DEMAND) {
             pthread_cond_wait(&refresher->changed, &refresher->lock);
         } else if (clock_monotonic_ms() < due_ms) {
-            const struct timespec due = {(time_t)(due_ms / 1000), (long)(due_ms % 1000) * 1000000};
-            pthread_cond_clockwait(&refresher->changed, &refresher->lock, CLOCK_MONOTONIC, &due);
+            refresher_wait_until(refresher, due_ms);
         } else {
             uint64_t delay_ms = refresher->fetch(refresher);
             refresher->due_ms =
@@ -41,21 +45,23 @@ static void *run(void *context)
     return NULL;
 }
 
-static bool start(struct refresher *refresher)
+bool refresher_schedule(struct refresher *refresher, uint64_t delay_ms,
+                        struct security_failure *failure)
 {
-    assert(!refresher->has_thread);
-    refresher->has_thread = thread_start(&refresher->thread, STACK_BYTES, run, refresher);
-    return refresher->has_thread;
+    refresher->due_ms = clock_monotonic_ms() + delay_ms;
+    if (!refresher->has_thread) {
+        refresher->has_thread = thread_start(&refresher->thread, STACK_BYTES, run, refresher);
+    }
+    pthread_cond_broadcast(&refresher->changed);
+    return refresher->has_thread || security_fail(failure, "cannot start a thread");
 }
 
 bool refresher_wait(struct refresher *refresher, struct security_failure *failure)
 {
     uint64_t fetches = refresher->fetches;
-    if (!refresher->has_thread && !start(refresher)) {
-        return security_fail(failure, "cannot start a thread");
+    if (!refresher_schedule(refresher, 0, failure)) {
+        return false;
     }
-    refresher->due_ms = 0;
-    pthread_cond_broadcast(&refresher->changed);
     while (refresher->fetches == fetches && !atomic_load(refresher->is_cancelled)) {
         pthread_cond_wait(&refresher->changed, &refresher->lock);
     }

@@ -25,9 +25,17 @@ struct refresher {
     uint64_t fetches; /* that have ended */
 };
 
-/* The thread starts with the first refresher_wait. */
+/* The thread starts with the first refresher_schedule or refresher_wait. */
 void refresher_init(struct refresher *refresher, uint64_t (*fetch)(struct refresher *refresher),
                     atomic_bool *is_cancelled);
+
+/* With the lock held: the next fetch starts after this delay, unless one is running. False if no
+ * thread can start. */
+bool refresher_schedule(struct refresher *refresher, uint64_t delay_ms,
+                        struct security_failure *failure);
+
+/* With the lock held: waits for a change, such as the end of a fetch. False at the deadline. */
+bool refresher_wait_until(struct refresher *refresher, uint64_t deadline_ms);
 
 /* With the lock held: starts a fetch unless one is running, and waits for its end. False if no
  * thread can start, or after a cancellation. */
