@@ -56,29 +56,9 @@ static void report_later(struct shard *shard, struct mail *mail)
  * leadership, and the next leader's machine finds the result in the log. */
 static int16_t machine_error(enum append_cause cause)
 {
-    switch (cause) {
-    case CAUSE_NONE:
-        return KAFKA_NONE;
-    case CAUSE_NOT_LEADER:
-    case CAUSE_CLOSED:
-        return KAFKA_NOT_LEADER_OR_FOLLOWER;
-    case CAUSE_STORAGE:
-        return KAFKA_KAFKA_STORAGE_ERROR;
-    case CAUSE_SMALL_ISR:
-    case CAUSE_BUSY:
-        return KAFKA_NOT_ENOUGH_REPLICAS;
-    case CAUSE_TIMEOUT:
-        return KAFKA_REQUEST_TIMED_OUT;
-    case CAUSE_FENCED:
-        return KAFKA_INVALID_PRODUCER_EPOCH;
-    case CAUSE_TRANSACTION:
-        return KAFKA_INVALID_TXN_STATE;
-    case CAUSE_SEQUENCE:
-    case CAUSE_OFFSET_RANGE:
-    case CAUSE_INVALID:
-        break;
-    }
-    return KAFKA_UNKNOWN_SERVER_ERROR;
+    return cause == CAUSE_FENCED        ? KAFKA_INVALID_PRODUCER_EPOCH
+           : cause == CAUSE_TRANSACTION ? KAFKA_INVALID_TXN_STATE
+                                        : append_error(cause);
 }
 
 static void finish(struct hosted_append *append, enum kafka_error error)

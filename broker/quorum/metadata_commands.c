@@ -36,27 +36,11 @@ static void wait_for_round(struct metadata_log *log)
  * records that were not written. */
 static int16_t command_error(struct append_outcome outcome)
 {
-    bool is_unknown = outcome.state == APPEND_UNKNOWN;
-    switch (outcome.cause) {
-    case CAUSE_NONE:
-        return KAFKA_NONE;
-    case CAUSE_NOT_LEADER:
-    case CAUSE_CLOSED:
-    case CAUSE_SMALL_ISR:
-    case CAUSE_BUSY:
-        return is_unknown ? KAFKA_REQUEST_TIMED_OUT : KAFKA_NOT_CONTROLLER;
-    case CAUSE_STORAGE:
-        return KAFKA_KAFKA_STORAGE_ERROR;
-    case CAUSE_TIMEOUT:
-        return KAFKA_REQUEST_TIMED_OUT;
-    case CAUSE_FENCED:
-    case CAUSE_SEQUENCE:
-    case CAUSE_TRANSACTION:
-    case CAUSE_OFFSET_RANGE:
-    case CAUSE_INVALID:
-        break;
+    int16_t error = append_error(outcome.cause);
+    if (error == KAFKA_NOT_LEADER_OR_FOLLOWER || error == KAFKA_NOT_ENOUGH_REPLICAS) {
+        return outcome.state == APPEND_UNKNOWN ? KAFKA_REQUEST_TIMED_OUT : KAFKA_NOT_CONTROLLER;
     }
-    return KAFKA_UNKNOWN_SERVER_ERROR;
+    return error;
 }
 
 static void fail_current(struct metadata_log *log, int16_t error)

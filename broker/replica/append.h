@@ -23,8 +23,7 @@ struct partition_group;
 
 /* ---- Outcomes ------------------------------------------------------------------------------- */
 
-/* An outcome has no Kafka error code, because the right one depends on the API. Each caller chooses
- * its own, in a switch without a default. */
+/* An outcome has no Kafka error code, because the right one depends on the API. */
 enum append_state {
     APPEND_COMMITTED,   /* or durable on the leader, if the proposal asks only for that */
     APPEND_NOT_WRITTEN, /* it was not proposed */
@@ -54,6 +53,10 @@ struct append_outcome {
     enum append_state state;
     enum append_cause cause;
 };
+
+/* The error for an append that may be repeated, so that an unknown outcome needs none of its own.
+ * A cause in a producer's state gives UNKNOWN_SERVER_ERROR, unless the caller maps it first. */
+int16_t append_error(enum append_cause cause);
 
 /* The wait for a proposed Raft entry. The caller sets the fields from `deadline_ms` on. */
 struct proposal {

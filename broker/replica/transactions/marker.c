@@ -11,32 +11,6 @@
 #include "messages/errors.h"
 #include "protocol/control.h"
 
-/* A repeated marker is harmless, so an unknown outcome needs no error of its own. */
-static int16_t marker_error(enum append_cause cause)
-{
-    switch (cause) {
-    case CAUSE_NONE:
-        return KAFKA_NONE;
-    case CAUSE_NOT_LEADER:
-    case CAUSE_CLOSED:
-        return KAFKA_NOT_LEADER_OR_FOLLOWER;
-    case CAUSE_STORAGE:
-        return KAFKA_KAFKA_STORAGE_ERROR;
-    case CAUSE_SMALL_ISR:
-    case CAUSE_BUSY:
-        return KAFKA_NOT_ENOUGH_REPLICAS;
-    case CAUSE_TIMEOUT:
-        return KAFKA_REQUEST_TIMED_OUT;
-    case CAUSE_FENCED:
-    case CAUSE_SEQUENCE:
-    case CAUSE_TRANSACTION:
-    case CAUSE_OFFSET_RANGE:
-    case CAUSE_INVALID:
-        break;
-    }
-    return KAFKA_UNKNOWN_SERVER_ERROR;
-}
-
 static void appended(struct append *base)
 {
     struct marker_append *append = container_of(base, struct marker_append, append);
@@ -50,7 +24,7 @@ static void appended(struct append *base)
         group->machine->marked != NULL) {
         group->machine->marked(partition, append->marker.producer_id, append->marker.commit);
     }
-    append->done(append, marker_error(base->outcome.cause));
+    append->done(append, append_error(base->outcome.cause)); /* a repeated marker is harmless */
 }
 
 void partition_append_marker(struct partition *partition, struct marker_append *append)
