@@ -133,7 +133,7 @@ class Records:
         for kind in SCHEMAS:
             decode = partial(self.ottla, "consume", kind, "-e", "--decode")
             yield f"consume --decode, {kind}", "kcat -J", decode
-        count = ("--topic", "plain", "--max-messages", self.count)
+        count = ("--topic", "plain", "--max-messages", str(self.count))
         tool = ("kafka-console-consumer", *self.server, *count, "--from-beginning")
         yield tool[0], READ, partial(self.ottla, *tool)
         self.ottla("group", "seek", "queue", "--share", "-t", "plain", "--to", "first", "--yes")

@@ -81,10 +81,12 @@ struct feature_list {
 };
 
 /* Runs the statement that follows for each feature of the node that has this member. */
-#define EACH_FEATURE(feature, broker, member)                                                \
-    for (size_t at = 0; at < (broker)->features.count; at++)                                 \
-        for (const struct node_feature *feature = (broker)->features.items[at]; /* NOLINT */ \
-             feature != NULL && feature->member != NULL; feature = NULL)
+/* NOLINTBEGIN(bugprone-macro-parentheses): it declares `feature` */
+#define EACH_FEATURE(feature, broker, member)                                   \
+    for (size_t at = 0; at < (broker)->features.count; at++)                    \
+        for (const struct node_feature *feature = (broker)->features.items[at]; \
+             (feature) != NULL && (feature)->member != NULL; (feature) = NULL)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Calls the hook of each feature that has it. */
 #define FEATURES_CALL(broker, hook, ...)   \

@@ -224,7 +224,7 @@ static int parse(struct arena *arena, struct strings words, void (*print_help)(c
     struct options options;
     const char *fault = options_parse(arena, specs, words, &options);
     if (options.wants_help) {
-        print_help(words.items[0]);
+        print_help(words.count > 0 ? words.items[0] : NULL);
         return 0;
     }
     if (options.wants_version || options_has(&options, "V")) {

@@ -145,7 +145,9 @@ static struct list_result *send_changes(struct client *client, struct arena *are
                                         const struct incremental_alter_configs_request *request)
 {
     struct target target = TO_CONTROLLER;
-    EACH_OF(resource, request->resources, request->resources_count > 0 ? 1 : 0) {
+    if (request->resources_count > 0) {
+        const struct incremental_alter_configs_request_alter_configs_resource *resource =
+            request->resources;
         enum admin_resource type = (enum admin_resource)resource->resource_type;
         int32_t id;
         if (names_node(type, text_of(arena, resource->resource_name), &id) &&

@@ -118,15 +118,16 @@ static struct list_result *screen(struct client *client, struct arena *arena,
     struct list_result *results = ARRAY_NEW(arena, count, struct list_result);
     struct strings names = {0};
     struct internal_topics internal = {0};
-    EACH_OF(topic, topics, count) {
-        if (topic->consent < rules[topic->change].needed) {
-            strings_add(arena, &names, topic->name);
+    for (int32_t i = 0; i < count; i++) {
+        if (topics[i].consent < rules[topics[i].change].needed) {
+            strings_add(arena, &names, topics[i].name);
         }
     }
     bool is_read = names.count == 0 || guards_read_named(client, arena, names, &internal);
-    EACH_OF(topic, topics, count) {
+    for (int32_t i = 0; i < count; i++) {
+        const struct guarded_topic *topic = &topics[i];
         enum consent needed = rules[topic->change].needed;
-        struct failure *failure = &results[topic - topics].failure;
+        struct failure *failure = &results[i].failure;
         if (topic->consent < needed && !is_read) {
             *failure = client_copy_failure(client, arena);
         } else if (topic->consent < needed && guards_is_internal(internal, topic->name)) {
