@@ -35,7 +35,8 @@ enum coordinator_confirmation {
     CONFIRM_AFTER,
 };
 
-/* One kind of coordinator. `machine` is the result of `create`. */
+/* One kind of coordinator. `machine` is the result of `create`: the pure state machine, so that its
+ * own functions serve here, unless its host has to act too. */
 struct coordinator_type {
     const char *topic;
     const char *subjects;  /* for log lines, such as "consumer groups" */

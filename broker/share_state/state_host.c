@@ -55,16 +55,10 @@ static struct hosted *hosted_of(void *owner)
     return ((struct host *)owner)->hosted;
 }
 
-static struct share_coordinator *coordinator_of(void *machine)
-{
-    return ((struct host *)machine)->coordinator;
-}
-
 struct share_coordinator *share_coordinator_at(struct shard *shard, uint64_t group_id,
                                                int32_t partition)
 {
-    void *machine = coordinators_machine(shard, &share_coordinator_type, group_id, partition);
-    return machine != NULL ? coordinator_of(machine) : NULL;
+    return coordinators_machine(shard, &share_coordinator_type, group_id, partition);
 }
 
 static void append(void *owner, const struct coordinator_batch *batch)
@@ -120,12 +114,12 @@ static void *create(struct hosted *hosted)
                                         rewound, gap_found,     stores_gaps};
     host->hosted = hosted;
     host->coordinator = share_coordinator_new(&services);
-    return host;
+    return host->coordinator;
 }
 
 static void destroy(void *machine)
 {
-    struct host *host = machine;
+    struct host *host = share_coordinator_owner(machine);
     shard_timer_stop(&host->orphans);
     share_coordinator_free(host->coordinator);
     free(host);
@@ -134,7 +128,7 @@ static void destroy(void *machine)
 static void replay(void *machine, int64_t producer_id, struct view key, struct view value)
 {
     (void)producer_id; /* no transaction writes to this topic */
-    share_coordinator_replay(coordinator_of(machine), key, value);
+    share_coordinator_replay(machine, key, value);
 }
 
 static void delete_orphans(struct shard_timer *timer)
@@ -152,7 +146,7 @@ static void delete_orphans(struct shard_timer *timer)
 
 static void loaded(void *machine, int64_t now_ms)
 {
-    struct host *host = machine;
+    struct host *host = share_coordinator_owner(machine);
     (void)now_ms;
     if (share_coordinator_has_orphans(host->coordinator)) {
         host->orphans.run = delete_orphans;
@@ -169,7 +163,7 @@ static struct share_operation *operation_of(struct coordinator_call *call)
 static void request(void *machine, struct coordinator_call *call)
 {
     operation_of(call)->arena = call->arena;
-    share_coordinator_request(coordinator_of(machine), operation_of(call), call->context.now_ms);
+    share_coordinator_request(machine, operation_of(call), call->context.now_ms);
 }
 
 static void reject(struct coordinator_call *call, enum kafka_error error)
@@ -187,15 +181,10 @@ static enum coordinator_confirmation confirmation(const struct coordinator_call 
     return CONFIRM_AFTER;
 }
 
-static void flush(void *machine)
-{
-    share_coordinator_flush(coordinator_of(machine));
-}
-
 static void committed(void *machine, uint64_t batch_id, int64_t now_ms)
 {
     (void)now_ms;
-    share_coordinator_committed(coordinator_of(machine), batch_id);
+    share_coordinator_committed(machine, batch_id);
 }
 
 static void ignore_time(void *machine, int64_t ms)
@@ -207,24 +196,18 @@ static void ignore_time(void *machine, int64_t ms)
 static void tails_changed(void *machine, int64_t now_ms)
 {
     (void)now_ms;
-    share_coordinator_tails_changed(coordinator_of(machine));
-}
-
-static void tick(void *machine, int64_t now_ms)
-{
-    share_coordinator_rewind(coordinator_of(machine), now_ms);
+    share_coordinator_tails_changed(machine);
 }
 
 static int64_t next_deadline_ms(const void *machine)
 {
-    const struct host *host = machine;
-    return share_coordinator_is_rewinding(host->coordinator) ? 0 : INT64_MAX;
+    return share_coordinator_is_rewinding(machine) ? 0 : INT64_MAX;
 }
 
 static void topic_deleted(void *machine, const struct topic_image *topic, int64_t now_ms)
 {
     (void)now_ms;
-    share_coordinator_delete_topic(coordinator_of(machine), &topic->id);
+    share_coordinator_delete_topic(machine, &topic->id);
 }
 
 const struct coordinator_type share_coordinator_type = {
@@ -239,9 +222,9 @@ const struct coordinator_type share_coordinator_type = {
     .request = request,
     .reject = reject,
     .confirmation = confirmation,
-    .flush = flush,
+    .flush = share_coordinator_flush,
     .committed = committed,
-    .tick = tick,
+    .tick = share_coordinator_rewind,
     .next_deadline_ms = next_deadline_ms,
     .clock_set = ignore_time,
     .topic_deleted = topic_deleted,

@@ -276,9 +276,14 @@ static int16_t disconnect(struct host *host, const struct disconnect_mqtt_reques
     return KAFKA_NONE;
 }
 
-static void request(void *owner, struct coordinator_call *base)
+static struct host *host_of(const void *machine)
 {
-    struct host *host = owner;
+    return mqtt_machine_owner(machine);
+}
+
+static void request(void *machine, struct coordinator_call *base)
+{
+    struct host *host = host_of(machine);
     struct mqtt_call *call = container_of(base, struct mqtt_call, call);
     const struct mqtt_state_request *state = base->request;
     if (base->api == API_DESCRIBE_MQTT) {
@@ -335,7 +340,7 @@ static void *create(struct hosted *hosted)
     list_init(&host->writing);
     list_init(&host->lookups);
     list_init(&host->committing);
-    return host;
+    return host->machine;
 }
 
 static void report(struct host *host, struct mqtt_usage now)
@@ -351,9 +356,9 @@ static void report(struct host *host, struct mqtt_usage now)
     host->reported = now;
 }
 
-static void destroy(void *owner)
+static void destroy(void *machine)
 {
-    struct host *host = owner;
+    struct host *host = host_of(machine);
     list_append_all(&host->others, &host->retains);
     LIST_EACH(struct publication, publication, &host->others, link) {
         publication->host = NULL;
@@ -369,24 +374,18 @@ static void destroy(void *owner)
     free(host);
 }
 
-static struct mqtt_machine *machine_of(const void *owner)
-{
-    return ((const struct host *)owner)->machine;
-}
-
-static void replay(void *owner, int64_t producer_id, struct view key, struct view value)
+static void replay(void *machine, int64_t producer_id, struct view key, struct view value)
 {
     (void)producer_id; /* no transaction writes to this topic */
-    if (!mqtt_machine_replay(machine_of(owner), key, value) &&
-        mqtt_may_log(((struct host *)owner)->shard)) {
+    if (!mqtt_machine_replay(machine, key, value) && mqtt_may_log(host_of(machine)->shard)) {
         log_warn("mqtt", "Skipping a record of __mqtt_state that cannot be decoded.");
     }
 }
 
-static void loaded(void *owner, int64_t now_ms)
+static void loaded(void *machine, int64_t now_ms)
 {
-    mqtt_machine_loaded(machine_of(owner), now_ms);
-    report(owner, mqtt_machine_usage(machine_of(owner)));
+    mqtt_machine_loaded(machine, now_ms);
+    report(host_of(machine), mqtt_machine_usage(machine));
 }
 
 static enum coordinator_confirmation confirmation(const struct coordinator_call *call)
@@ -395,35 +394,20 @@ static enum coordinator_confirmation confirmation(const struct coordinator_call 
     return CONFIRM_AFTER;
 }
 
-static void flush(void *owner)
+static void flush(void *machine)
 {
-    mqtt_machine_flush(machine_of(owner));
-    report(owner, mqtt_machine_usage(machine_of(owner)));
+    mqtt_machine_flush(machine);
+    report(host_of(machine), mqtt_machine_usage(machine));
 }
 
-static void committed(void *owner, uint64_t batch_id, int64_t now_ms)
+static void committed(void *machine, uint64_t batch_id, int64_t now_ms)
 {
-    struct host *host = owner;
+    struct host *host = host_of(machine);
     (void)now_ms;
     assert(batch_id > host->committed);
     host->committed = batch_id;
     mqtt_machine_committed(host->machine, batch_id);
     respond_committed(host);
-}
-
-static void tick(void *owner, int64_t now_ms)
-{
-    mqtt_machine_tick(machine_of(owner), now_ms);
-}
-
-static int64_t next_deadline_ms(const void *owner)
-{
-    return mqtt_machine_deadline_ms(machine_of(owner));
-}
-
-static void clock_set(void *owner, int64_t by_ms)
-{
-    mqtt_machine_clock_set(machine_of(owner), by_ms);
 }
 
 const struct coordinator_type mqtt_coordinator_type = {
@@ -438,7 +422,7 @@ const struct coordinator_type mqtt_coordinator_type = {
     .confirmation = confirmation,
     .flush = flush,
     .committed = committed,
-    .tick = tick,
-    .next_deadline_ms = next_deadline_ms,
-    .clock_set = clock_set,
+    .tick = mqtt_machine_tick,
+    .next_deadline_ms = mqtt_machine_deadline_ms,
+    .clock_set = mqtt_machine_clock_set,
 };

@@ -190,16 +190,6 @@ static void replay(void *machine, int64_t producer_id, struct view key, struct v
     }
 }
 
-static void marker(void *machine, int64_t producer_id, bool commit)
-{
-    coordinator_replay_marker(machine, producer_id, commit);
-}
-
-static void loaded(void *machine, int64_t now_ms)
-{
-    coordinator_loaded(machine, now_ms);
-}
-
 static void request(void *machine, struct coordinator_call *call)
 {
     coordinator_request(machine, &call->context, call->api, call->request);
@@ -220,36 +210,6 @@ static enum coordinator_confirmation confirmation(const struct coordinator_call 
     return reads_offsets ? CONFIRM_BEFORE : CONFIRM_NEVER;
 }
 
-static void flush(void *machine)
-{
-    coordinator_flush(machine);
-}
-
-static void committed(void *machine, uint64_t batch_id, int64_t now_ms)
-{
-    coordinator_committed(machine, batch_id, now_ms);
-}
-
-static void failed(void *machine, uint64_t batch_id, enum kafka_error error, int64_t now_ms)
-{
-    coordinator_failed(machine, batch_id, error, now_ms);
-}
-
-static void tick(void *machine, int64_t now_ms)
-{
-    coordinator_tick(machine, now_ms);
-}
-
-static int64_t next_deadline_ms(const void *machine)
-{
-    return coordinator_next_deadline_ms(machine);
-}
-
-static void clock_set(void *machine, int64_t by_ms)
-{
-    coordinator_clock_set(machine, by_ms);
-}
-
 static void topic_deleted(void *machine, const struct topic_image *topic, int64_t now_ms)
 {
     coordinator_topic_deleted(machine, topic->name, topic->id, now_ms);
@@ -262,11 +222,6 @@ static void topic_grown(void *machine, const struct topic_image *topic, int32_t 
     coordinator_topic_grown(machine, &grown, old_count, now_ms);
 }
 
-static void tails_changed(void *machine, int64_t now_ms)
-{
-    coordinator_tails_changed(machine, now_ms);
-}
-
 const struct coordinator_type group_coordinator_type = {
     .topic = TOPIC_CONSUMER_OFFSETS,
     .subjects = "consumer groups",
@@ -275,20 +230,20 @@ const struct coordinator_type group_coordinator_type = {
     .create = create,
     .destroy = destroy,
     .replay = replay,
-    .marker = marker,
-    .loaded = loaded,
+    .marker = coordinator_replay_marker,
+    .loaded = coordinator_loaded,
     .request = request,
     .reject = reject,
     .confirmation = confirmation,
-    .flush = flush,
-    .committed = committed,
-    .failed = failed,
-    .tick = tick,
-    .next_deadline_ms = next_deadline_ms,
-    .clock_set = clock_set,
+    .flush = coordinator_flush,
+    .committed = coordinator_committed,
+    .failed = coordinator_failed,
+    .tick = coordinator_tick,
+    .next_deadline_ms = coordinator_next_deadline_ms,
+    .clock_set = coordinator_clock_set,
     .topic_deleted = topic_deleted,
     .topic_grown = topic_grown,
-    .tails_changed = tails_changed,
+    .tails_changed = coordinator_tails_changed,
 };
 
 struct coordinator *offsets_group_coordinator(struct shard *shard, uint64_t group_id,

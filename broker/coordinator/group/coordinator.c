@@ -143,8 +143,9 @@ static void settle_group(void *owner, struct view id)
     }
 }
 
-void coordinator_replay_marker(struct coordinator *coordinator, int64_t producer_id, bool commit)
+void coordinator_replay_marker(void *self, int64_t producer_id, bool commit)
 {
+    struct coordinator *coordinator = self;
     assert(!coordinator->in_host);
     offset_store_end_transaction(&coordinator->store, producer_id, commit,
                                  coordinator->active ? settle_group : NULL, coordinator);
@@ -153,8 +154,9 @@ void coordinator_replay_marker(struct coordinator *coordinator, int64_t producer
     }
 }
 
-void coordinator_loaded(struct coordinator *coordinator, int64_t now_ms)
+void coordinator_loaded(void *self, int64_t now_ms)
 {
+    struct coordinator *coordinator = self;
     assert(!coordinator->active && coordinator->groups == NULL);
     coordinator->now_ms = now_ms;
     coordinator->active = true;
@@ -305,8 +307,9 @@ static struct batch *take_batch(struct coordinator *coordinator, uint64_t batch_
     return NULL;
 }
 
-void coordinator_committed(struct coordinator *coordinator, uint64_t batch_id, int64_t now_ms)
+void coordinator_committed(void *self, uint64_t batch_id, int64_t now_ms)
 {
+    struct coordinator *coordinator = self;
     assert(coordinator->active);
     begin(coordinator, now_ms);
     struct list_link *first = list_first(&coordinator->batches);
@@ -317,9 +320,10 @@ void coordinator_committed(struct coordinator *coordinator, uint64_t batch_id, i
     coordinator_batch_free(batch);
 }
 
-void coordinator_failed(struct coordinator *coordinator, uint64_t batch_id, enum kafka_error error,
+void coordinator_failed(void *self, uint64_t batch_id, enum kafka_error error,
                         int64_t now_ms)
 {
+    struct coordinator *coordinator = self;
     assert(coordinator->active && error != KAFKA_NONE);
     begin(coordinator, now_ms);
     struct batch *batch = take_batch(coordinator, batch_id);
@@ -356,8 +360,9 @@ void coordinator_check_offsets(struct coordinator *coordinator, int64_t now_ms)
     }
 }
 
-void coordinator_tails_changed(struct coordinator *coordinator, int64_t now_ms)
+void coordinator_tails_changed(void *self, int64_t now_ms)
 {
+    struct coordinator *coordinator = self;
     assert(coordinator->active);
     begin(coordinator, now_ms);
     if (!coordinator->is_unavailable) {
@@ -402,8 +407,9 @@ static void fire(struct coordinator *coordinator, struct coordinator_timer *time
     }
 }
 
-void coordinator_tick(struct coordinator *coordinator, int64_t now_ms)
+void coordinator_tick(void *self, int64_t now_ms)
 {
+    struct coordinator *coordinator = self;
     begin(coordinator, now_ms);
     modern_tick(coordinator->modern);
     uint64_t sequence = coordinator->timers.sequence;
@@ -417,16 +423,18 @@ void coordinator_tick(struct coordinator *coordinator, int64_t now_ms)
     }
 }
 
-void coordinator_clock_set(struct coordinator *coordinator, int64_t by_ms)
+void coordinator_clock_set(void *self, int64_t by_ms)
 {
+    struct coordinator *coordinator = self;
     assert(!coordinator->in_host);
     coordinator->now_ms += by_ms;
     coordinator_timers_move(&coordinator->timers, by_ms);
     modern_clock_set(coordinator->modern, by_ms);
 }
 
-int64_t coordinator_next_deadline_ms(const struct coordinator *coordinator)
+int64_t coordinator_next_deadline_ms(const void *self)
 {
+    const struct coordinator *coordinator = self;
     int64_t classic_ms = coordinator_timers_next_ms(&coordinator->timers);
     int64_t modern_ms = modern_next_deadline_ms(coordinator->modern);
     return classic_ms < modern_ms ? classic_ms : modern_ms;

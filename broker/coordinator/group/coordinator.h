@@ -165,11 +165,11 @@ void coordinator_replay_transactional(struct coordinator *coordinator, int64_t p
                                       struct view key, struct view value);
 
 /* A transaction marker of this producer was committed to the partition, while active or not. */
-void coordinator_replay_marker(struct coordinator *coordinator, int64_t producer_id, bool commit);
+void coordinator_replay_marker(void *self, int64_t producer_id, bool commit);
 
 /* Everything committed was replayed and this replica leads: live groups are made, session
  * timers of their members start. From here on requests are served. */
-void coordinator_loaded(struct coordinator *coordinator, int64_t now_ms);
+void coordinator_loaded(void *self, int64_t now_ms);
 
 /* This replica leads no more: every parked answer is given with NOT_COORDINATOR, batches whose
  * fate is open are forgotten (if they are committed after all they come as replays), the live
@@ -198,10 +198,10 @@ void coordinator_refuse(enum api_key api, int16_t version, const void *request,
                         enum kafka_error error, struct arena *arena, void *response);
 
 /* The batch was committed; batches are committed in the order they were appended. */
-void coordinator_committed(struct coordinator *coordinator, uint64_t batch_id, int64_t now_ms);
+void coordinator_committed(void *self, uint64_t batch_id, int64_t now_ms);
 
 /* The batch was refused or lost, with the error the append got. */
-void coordinator_failed(struct coordinator *coordinator, uint64_t batch_id, enum kafka_error error,
+void coordinator_failed(void *self, uint64_t batch_id, enum kafka_error error,
                         int64_t now_ms);
 
 /* The topic was deleted: its committed offsets get tombstones, as in the reference, so that a later
@@ -218,17 +218,17 @@ void coordinator_topic_grown(struct coordinator *coordinator, const struct coord
 void coordinator_check_offsets(struct coordinator *coordinator, int64_t now_ms);
 
 /* The host's lost_tail has new results, or has had some before the load. The machine is active. */
-void coordinator_tails_changed(struct coordinator *coordinator, int64_t now_ms);
+void coordinator_tails_changed(void *self, int64_t now_ms);
 
 /* Runs the timers that are due. */
-void coordinator_tick(struct coordinator *coordinator, int64_t now_ms);
+void coordinator_tick(void *self, int64_t now_ms);
 
 /* The wall clock was set by so many milliseconds, forward or back: deadlines and the machine's idea
  * of the time move with it, so that no session ends early or late. */
-void coordinator_clock_set(struct coordinator *coordinator, int64_t by_ms);
+void coordinator_clock_set(void *self, int64_t by_ms);
 
 /* When the next timer is due, INT64_MAX when none runs. */
-int64_t coordinator_next_deadline_ms(const struct coordinator *coordinator);
+int64_t coordinator_next_deadline_ms(const void *self);
 
 /* Sizes for metrics. Group states are counted while active only. */
 struct coordinator_counts {

@@ -407,8 +407,9 @@ bool share_coordinator_is_rewinding(const struct share_coordinator *coordinator)
     return coordinator->next_rewound != NULL;
 }
 
-void share_coordinator_rewind(struct share_coordinator *coordinator, int64_t now_ms)
+void share_coordinator_rewind(void *self, int64_t now_ms)
 {
+    struct share_coordinator *coordinator = self;
     enum { STATES_PER_STEP = 1024 };
     for (int i = 0; i < STATES_PER_STEP && coordinator->next_rewound != NULL; i++) {
         check_lost_tails(coordinator, coordinator->next_rewound,
@@ -586,8 +587,9 @@ static void append_batch(struct share_coordinator *coordinator)
     buffer_free(&list);
 }
 
-void share_coordinator_flush(struct share_coordinator *coordinator)
+void share_coordinator_flush(void *self)
 {
+    struct share_coordinator *coordinator = self;
     enum { KEPT_SCRATCH_BYTES = 16 * 1024 };
     while (!list_is_empty(&coordinator->dirty)) {
         append_batch(coordinator);
@@ -653,4 +655,9 @@ void share_coordinator_delete_topic(struct share_coordinator *coordinator, const
             mark_dirty(coordinator, entry);
         }
     }
+}
+
+void *share_coordinator_owner(const struct share_coordinator *self)
+{
+    return self->host.owner;
 }

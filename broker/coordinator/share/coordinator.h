@@ -81,6 +81,9 @@ struct share_coordinator *share_coordinator_new(const struct share_host *host);
 /* Responds to the open operations with NOT_COORDINATOR. */
 void share_coordinator_free(struct share_coordinator *coordinator);
 
+/* The `owner` of its host. */
+void *share_coordinator_owner(const struct share_coordinator *self);
+
 /* A record of the log, before the first request. Unreadable records are skipped. */
 void share_coordinator_replay(struct share_coordinator *coordinator, struct view key,
                               struct view value);
@@ -93,10 +96,10 @@ void share_coordinator_request(struct share_coordinator *coordinator,
  * own state against them, and share_coordinator_rewind all states, in steps. */
 void share_coordinator_tails_changed(struct share_coordinator *coordinator);
 bool share_coordinator_is_rewinding(const struct share_coordinator *coordinator);
-void share_coordinator_rewind(struct share_coordinator *coordinator, int64_t now_ms);
+void share_coordinator_rewind(void *self, int64_t now_ms);
 
 /* Appends the changes since the last flush. */
-void share_coordinator_flush(struct share_coordinator *coordinator);
+void share_coordinator_flush(void *self);
 
 /* A batch and all before it are committed. */
 void share_coordinator_committed(struct share_coordinator *coordinator, uint64_t batch_id);

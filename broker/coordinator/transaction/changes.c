@@ -133,8 +133,9 @@ static void append_changes(struct transaction_coordinator *coordinator)
     }
 }
 
-void transaction_coordinator_flush(struct transaction_coordinator *coordinator)
+void transaction_coordinator_flush(void *self)
 {
+    struct transaction_coordinator *coordinator = self;
     assert(coordinator->is_loaded);
     /* A wait may be for a batch that has committed meanwhile, and its release may change more. */
     do {
@@ -143,9 +144,9 @@ void transaction_coordinator_flush(struct transaction_coordinator *coordinator)
     } while (!list_is_empty(&coordinator->changed) || !list_is_empty(&coordinator->unflushed));
 }
 
-void transaction_coordinator_committed(struct transaction_coordinator *coordinator,
-                                       uint64_t batch_id, int64_t now_ms)
+void transaction_coordinator_committed(void *self, uint64_t batch_id, int64_t now_ms)
 {
+    struct transaction_coordinator *coordinator = self;
     assert(batch_id == coordinator->committed_id + 1 && batch_id <= coordinator->appended_id);
     coordinator->now_ms = now_ms;
     coordinator->committed_id = batch_id;

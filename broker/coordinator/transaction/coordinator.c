@@ -101,8 +101,9 @@ void transaction_coordinator_replay(struct transaction_coordinator *coordinator,
     }
 }
 
-void transaction_coordinator_loaded(struct transaction_coordinator *coordinator, int64_t now_ms)
+void transaction_coordinator_loaded(void *self, int64_t now_ms)
 {
+    struct transaction_coordinator *coordinator = self;
     assert(!coordinator->is_loaded);
     coordinator->is_loaded = true;
     coordinator->now_ms = now_ms;
@@ -167,8 +168,9 @@ static void parked_too_long(struct transaction_coordinator *coordinator,
     }
 }
 
-void transaction_coordinator_tick(struct transaction_coordinator *coordinator, int64_t now_ms)
+void transaction_coordinator_tick(void *self, int64_t now_ms)
 {
+    struct transaction_coordinator *coordinator = self;
     uint64_t sequence = coordinator->timers.sequence;
     struct coordinator_timer *timer;
     coordinator->now_ms = now_ms;
@@ -187,13 +189,15 @@ void transaction_coordinator_tick(struct transaction_coordinator *coordinator, i
     }
 }
 
-int64_t transaction_coordinator_next_deadline_ms(const struct transaction_coordinator *coordinator)
+int64_t transaction_coordinator_next_deadline_ms(const void *self)
 {
+    const struct transaction_coordinator *coordinator = self;
     return coordinator_timers_next_ms(&coordinator->timers);
 }
 
-void transaction_coordinator_clock_set(struct transaction_coordinator *coordinator, int64_t by_ms)
+void transaction_coordinator_clock_set(void *self, int64_t by_ms)
 {
+    struct transaction_coordinator *coordinator = self;
     coordinator->now_ms += by_ms;
     coordinator_timers_move(&coordinator->timers, by_ms);
 }
@@ -213,4 +217,9 @@ bool transaction_coordinator_is_settled(const struct transaction_coordinator *co
         each = each->hh.next;
     }
     return each == NULL && list_is_empty(&coordinator->lacking_id);
+}
+
+void *transaction_coordinator_owner(const struct transaction_coordinator *self)
+{
+    return self->host.owner;
 }

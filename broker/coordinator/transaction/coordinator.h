@@ -159,13 +159,16 @@ struct transaction_coordinator *transaction_coordinator_new(const struct transac
 /* Responds to every open request with NOT_COORDINATOR, and releases the machine. */
 void transaction_coordinator_free(struct transaction_coordinator *coordinator);
 
+/* The `owner` of its host. */
+void *transaction_coordinator_owner(const struct transaction_coordinator *self);
+
 /* Applies one record of the log. An unknown key type is skipped. After a value that cannot be read,
  * every request gets COORDINATOR_NOT_AVAILABLE. */
 void transaction_coordinator_replay(struct transaction_coordinator *coordinator, struct view key,
                                     struct view value);
 
 /* The replay is complete: starts the timers and finishes the transactions in a Prepare state. */
-void transaction_coordinator_loaded(struct transaction_coordinator *coordinator, int64_t now_ms);
+void transaction_coordinator_loaded(void *self, int64_t now_ms);
 
 /* Serves a request; `respond` runs exactly once, now or later. */
 void transaction_coordinator_request(struct transaction_coordinator *coordinator,
@@ -176,20 +179,19 @@ void transaction_coordinator_marked(struct transaction_coordinator *coordinator,
                                     int64_t now_ms);
 
 /* Appends the changes since the last flush. The host calls it soon after each other event. */
-void transaction_coordinator_flush(struct transaction_coordinator *coordinator);
+void transaction_coordinator_flush(void *self);
 
 /* The batch is committed, and so are all before it. */
-void transaction_coordinator_committed(struct transaction_coordinator *coordinator,
-                                       uint64_t batch_id, int64_t now_ms);
+void transaction_coordinator_committed(void *self, uint64_t batch_id, int64_t now_ms);
 
 /* Runs the timers that are due. */
-void transaction_coordinator_tick(struct transaction_coordinator *coordinator, int64_t now_ms);
+void transaction_coordinator_tick(void *self, int64_t now_ms);
 
 /* When the next timer is due; INT64_MAX: none runs. */
-int64_t transaction_coordinator_next_deadline_ms(const struct transaction_coordinator *coordinator);
+int64_t transaction_coordinator_next_deadline_ms(const void *self);
 
 /* The wall clock jumped by this much; the deadlines move with it. */
-void transaction_coordinator_clock_set(struct transaction_coordinator *coordinator, int64_t by_ms);
+void transaction_coordinator_clock_set(void *self, int64_t by_ms);
 
 struct transaction_counts {
     size_t ids;

@@ -198,8 +198,9 @@ void mqtt_machine_loaded(struct mqtt_machine *machine, int64_t now_ms)
     mqtt_machine_committed(machine, 0);
 }
 
-void mqtt_machine_tick(struct mqtt_machine *machine, int64_t now_ms)
+void mqtt_machine_tick(void *self, int64_t now_ms)
 {
+    struct mqtt_machine *machine = self;
     struct coordinator_timer *timer;
     machine->now_ms = now_ms;
     while ((timer = coordinator_timers_pop(&machine->timers, now_ms, UINT64_MAX)) != NULL) {
@@ -216,13 +217,15 @@ void mqtt_machine_tick(struct mqtt_machine *machine, int64_t now_ms)
     }
 }
 
-int64_t mqtt_machine_deadline_ms(const struct mqtt_machine *machine)
+int64_t mqtt_machine_deadline_ms(const void *self)
 {
+    const struct mqtt_machine *machine = self;
     return coordinator_timers_next_ms(&machine->timers);
 }
 
-void mqtt_machine_clock_set(struct mqtt_machine *machine, int64_t by_ms)
+void mqtt_machine_clock_set(void *self, int64_t by_ms)
 {
+    struct mqtt_machine *machine = self;
     coordinator_timers_move(&machine->timers, by_ms);
 }
 
@@ -260,4 +263,9 @@ void mqtt_machine_request(struct mqtt_machine *machine, const struct mqtt_state_
         mqtt_flush_if_large(machine);
     }
     response->attached = lease->count;
+}
+
+void *mqtt_machine_owner(const struct mqtt_machine *self)
+{
+    return self->host.owner;
 }

@@ -69,6 +69,9 @@ struct mqtt_machine_host {
     int64_t lease_ms;
 };
 
+/* The `owner` of its host. */
+void *mqtt_machine_owner(const struct mqtt_machine *self);
+
 /* The life cycle and events, as in struct coordinator_type. Replay is false for a bad record. */
 struct mqtt_machine *mqtt_machine_new(const struct mqtt_machine_host *host);
 void mqtt_machine_free(struct mqtt_machine *machine);
@@ -76,9 +79,9 @@ bool mqtt_machine_replay(struct mqtt_machine *machine, struct view key, struct v
 void mqtt_machine_loaded(struct mqtt_machine *machine, int64_t now_ms);
 void mqtt_machine_flush(struct mqtt_machine *machine);
 void mqtt_machine_committed(struct mqtt_machine *machine, uint64_t batch_id);
-void mqtt_machine_tick(struct mqtt_machine *machine, int64_t now_ms);
-int64_t mqtt_machine_deadline_ms(const struct mqtt_machine *machine);
-void mqtt_machine_clock_set(struct mqtt_machine *machine, int64_t by_ms);
+void mqtt_machine_tick(void *self, int64_t now_ms);
+int64_t mqtt_machine_deadline_ms(const void *self);
+void mqtt_machine_clock_set(void *self, int64_t by_ms);
 
 /* The id of the batch that has, or will have, the latest change. */
 uint64_t mqtt_machine_barrier(const struct mqtt_machine *machine);

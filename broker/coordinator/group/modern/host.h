@@ -41,6 +41,6 @@ void coordinator_call_done(struct coordinator *coordinator, struct view group, u
 void *coordinator_owner(const struct coordinator *coordinator);
 
 /* Appends the changes of all groups. The host calls it after one or more events. */
-void coordinator_flush(struct coordinator *coordinator);
+void coordinator_flush(void *self);
 
 #endif

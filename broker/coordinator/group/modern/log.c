@@ -82,8 +82,9 @@ static void append(struct modern_group *group)
     (void)coordinator_emit(coordinator, batch);
 }
 
-void coordinator_flush(struct coordinator *coordinator)
+void coordinator_flush(void *self)
 {
+    struct coordinator *coordinator = self;
     struct list *dirty = &coordinator->modern->dirty;
     assert(!coordinator->in_host);
     for (struct list_link *at = list_pop_front(dirty); at != NULL; at = list_pop_front(dirty)) {
