@@ -1,11 +1,12 @@
 /* The load generator of bench/sustained: producers that repeat prebuilt Produce frames with
  * acks=all, and consumers that read along without decoding records.
  *
- *   sustained_load TOPIC BATCH_FILE PRODUCERS BATCHES IN_FLIGHT CONSUMERS WARM_S SECONDS PORT..
+ * sustained_load TOPIC BATCH_FILE PRODUCERS BATCHES IN_FLIGHT CONSUMERS WARM_S SECONDS LATE PORT..
  *
  * There is one PORT for each partition: that of its leader on loopback. Each producer has a
  * connection to each leader, and goes round its partitions with up to BATCHES batches in a request.
- * Each consumer reads all partitions from offset 0. BATCH_FILE holds one record batch.
+ * Each consumer reads all partitions from offset 0, and if LATE is 1 only after the warm-up.
+ * BATCH_FILE holds one record batch.
  *
  * It prints "begin" and "end" around the counted time, then a line of JSON. An error in a response,
  * a gap in the offsets, or a minute without a response ends it with status 1. */
@@ -24,7 +25,7 @@
 #include <unistd.h>
 
 enum { MAX_PARTITIONS = 256, MAX_IN_FLIGHT = 64, MAX_BATCH_BYTES = 1 << 20, STALL_S = 60 };
-enum { PRODUCE = 0, PRODUCE_VERSION = 3, FETCH = 1, FETCH_VERSION = 4, FIRST_PORT_ARGUMENT = 9 };
+enum { PRODUCE = 0, PRODUCE_VERSION = 3, FETCH = 1, FETCH_VERSION = 4, FIRST_PORT_ARGUMENT = 10 };
 enum { BATCH_HEADER_BYTES = 61, BATCH_PREFIX_BYTES = 12, LAST_OFFSET_DELTA_AT = 23 };
 
 struct bytes {
@@ -315,12 +316,17 @@ int main(int argc, char **argv)
         leader->port = port;
         leader->partitions[leader->partition_count++] = partition;
     }
+    int consumers = number(argv[6], 0, 100);
+    int late_consumers = number(argv[9], 0, 1) * consumers;
     for (int i = 0; i < partitions && leaders[i].port != 0; i++) {
         build_frames(&leaders[i]);
-        start(consume, &leaders[i], number(argv[6], 0, 100));
+        start(consume, &leaders[i], consumers - late_consumers);
         start(produce, &leaders[i], number(argv[3], 1, 1000));
     }
     sleep((unsigned)number(argv[7], 0, 3600));
+    for (int i = 0; i < partitions && leaders[i].port != 0; i++) {
+        start(consume, &leaders[i], late_consumers);
+    }
     measure(&load, number(argv[8], 1, 86400));
     _exit(0); /* exit() would wait for the threads' streams */
 }
