@@ -319,12 +319,12 @@ def test_weak_certificates_get_a_warning_and_one_key_makes_them_errors():
             assert "Java rejects too" in start_error(shop.pem(shop.issue("broken", "ca", **how)))
 
 
-def test_a_password_variable_is_read_literally_or_with_escapes():
+def test_a_password_variable_is_read_with_escapes():
     with authority() as ca:
         own = ca.issue("broker")
-        for password in (r"a\$b", "a$b"):
+        for password, written in ((r"a\$b", r"a\\$b"), ("a$b", r"a\$b")):
             broker = secured({"ssl.keystore.location": own.pkcs12(password)})
-            broker.env["KAFKA_SSL_KEYSTORE_PASSWORD"] = r"a\$b"
+            broker.env["KAFKA_SSL_KEYSTORE_PASSWORD"] = written
             with broker:
                 assert is_served(broker, ca.client_context())
 

@@ -332,7 +332,7 @@ def test_mistakes_are_rejected():
             (["--to", ""], "is empty"),
             (["--to", to, "--save-state", to], "a step of its own"),
             (["--dry-run", "--without-nodes", "two"], "node ids"),
-            (["--to", to, "--undo"], "not valid"),
+            (["--to", to, "--undo"], "can only be used with takeover"),
         ):
             assert cause in export(broker, *words, status=2)
         for words, cause in (
