@@ -164,7 +164,8 @@ struct list_result *admin_alter_configs(struct client *client, struct arena *are
                                         enum admin_resource type, struct config_changes changes)
 {
     struct incremental_alter_configs_request request = {.validate_only = changes.validates_only};
-    EACH(change, changes) {
+    for (int32_t at = 0; at < changes.count; at++) {
+        const struct config_change *change = &changes.items[at];
         assert(change->name != NULL);
         struct incremental_alter_configs_request_alter_configs_resource resource = {
             (int8_t)type, view_text(change->name)};

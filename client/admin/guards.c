@@ -172,8 +172,9 @@ struct list_result *guarded_alter_all(struct client *client, struct arena *arena
 {
     struct guarded_topic *guarded = ARRAY_NEW(arena, changes.count, struct guarded_topic);
     struct config_changes passed = {.validates_only = changes.validates_only};
-    EACH(change, changes) {
-        guarded[change - changes.items] = (struct guarded_topic){
+    for (int32_t at = 0; at < changes.count; at++) {
+        const struct config_change *change = &changes.items[at];
+        guarded[at] = (struct guarded_topic){
             change->name, guards_config_change(change->name, change->set, change->deleted),
             consent};
     }

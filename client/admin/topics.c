@@ -213,7 +213,8 @@ struct list_result *admin_grow_topics(struct client *client, struct arena *arena
 {
     struct create_partitions_request request = {.timeout_ms =
                                                     client_settings(client)->request_timeout_ms};
-    EACH_OF(topic, topics, count) {
+    for (int32_t at = 0; at < count; at++) {
+        const struct topic_growth *topic = &topics[at];
         struct create_partitions_request_create_partitions_topic entry = {
             view_text(topic->name), topic->total,
             .assignments_count = topic->added != NULL ? 0 : -1};

@@ -41,7 +41,7 @@ def is_served(broker, context):
     try:
         with connect(broker, context) as client:
             return client.call("ApiVersions", 0)["errorCode"] == NONE
-    except (ssl.SSLError, ConnectionError, EOFError):
+    except ssl.SSLError, ConnectionError, EOFError:
         return False
 
 
