@@ -153,14 +153,7 @@ void consumer_heartbeat(struct modern_call *call)
     if (heartbeat.member_id.length == 0 && heartbeat.epoch == EPOCH_JOIN) {
         heartbeat.member_id = heartbeat_new_member_id(call);
     }
-    if (!heartbeat_find(&heartbeat)) {
-        return;
-    }
-    response->member_id = heartbeat.member_id;
-    if (heartbeat.epoch < EPOCH_JOIN) {
-        heartbeat_leave(&heartbeat);
-        response->member_epoch = heartbeat.epoch;
-        modern_respond(call, heartbeat.group);
+    if (!heartbeat_stays(&heartbeat, &response->member_id, &response->member_epoch)) {
         return;
     }
     if (request->topic_partitions_count >= 0) {

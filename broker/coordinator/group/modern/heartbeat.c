@@ -344,3 +344,18 @@ int32_t heartbeat_interval_ms(const struct modern_group *group, bool expects_cha
                    modern_now(group) - group->changed_ms < HURRIED_INTERVALS * interval_ms;
     return (int32_t)(hurries ? hurried_ms : interval_ms);
 }
+
+bool heartbeat_stays(struct heartbeat *heartbeat, struct view *member_id, int32_t *member_epoch)
+{
+    if (!heartbeat_find(heartbeat)) {
+        return false;
+    }
+    *member_id = heartbeat->member_id;
+    if (heartbeat->epoch >= EPOCH_JOIN) {
+        return true;
+    }
+    heartbeat_leave(heartbeat);
+    *member_epoch = heartbeat->epoch;
+    modern_respond(heartbeat->call, heartbeat->group);
+    return false;
+}

@@ -34,6 +34,10 @@ struct view heartbeat_new_member_id(struct modern_call *call);
  * is the one change that it makes. */
 bool heartbeat_find(struct heartbeat *heartbeat);
 
+/* heartbeat_find, and then the response to a heartbeat that leaves. It sets those fields of the
+ * response. False: the call has ended. */
+bool heartbeat_stays(struct heartbeat *heartbeat, struct view *member_id, int32_t *member_epoch);
+
 /* Checks the member epoch, once `owned` is filled. */
 bool heartbeat_check_epoch(struct heartbeat *heartbeat);
 

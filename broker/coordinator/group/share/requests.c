@@ -87,17 +87,9 @@ void share_heartbeat(struct modern_call *call)
     struct heartbeat heartbeat = {
         call,      &share_group_type, request->group_id,    request->member_id,
         VIEW_NULL, request->rack_id,  request->member_epoch};
-    if (!validate(&heartbeat) || !heartbeat_find(&heartbeat)) {
-        return;
-    }
-    response->member_id = heartbeat.member_id;
-    if (heartbeat.epoch < EPOCH_JOIN) {
-        heartbeat_leave(&heartbeat);
-        response->member_epoch = heartbeat.epoch;
-        modern_respond(call, heartbeat.group);
-        return;
-    }
-    if (!heartbeat_check_epoch(&heartbeat)) {
+    if (!validate(&heartbeat) ||
+        !heartbeat_stays(&heartbeat, &response->member_id, &response->member_epoch) ||
+        !heartbeat_check_epoch(&heartbeat)) {
         return;
     }
     heartbeat_enter(&heartbeat);
