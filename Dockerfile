@@ -20,7 +20,7 @@ FROM debian:12-slim AS system
 ARG PACKAGES="busybox ca-certificates curl libcurl4 libexpat1 libgssapi-krb5-2 libssl3 \
     netcat-openbsd procps"
 ARG LINKED="libevent-core-2.1-7 libevent-extra-2.1-7 libevent-pthreads-2.1-7 libisal2 \
-    libjansson4 liblz4-1 libpcre2-8-0 libsnappy1v5 libyaml-0-2 libzstd1 zlib1g"
+    libjansson4 liblz4-1 libpcre2-8-0 libsnappy1v5 libutf8proc2 libyaml-0-2 libzstd1 zlib1g"
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends $PACKAGES $LINKED \
  && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/lib/dpkg/*-old

@@ -9,6 +9,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/utf8.h"
+
 void properties_init(struct properties_reader *reader, struct view text)
 {
     assert(reader != NULL);
@@ -106,32 +108,6 @@ static int hex_digit(uint8_t byte)
     return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
-/* Writes a code point as UTF-8 and returns its length. */
-static size_t write_unit(uint8_t *out, unsigned unit)
-{
-    assert(unit <= 0x10ffff);
-    if (unit < 0x80) {
-        out[0] = (uint8_t)unit;
-        return 1;
-    }
-    if (unit < 0x800) {
-        out[0] = (uint8_t)(0xc0 | unit >> 6);
-        out[1] = (uint8_t)(0x80 | (unit & 63));
-        return 2;
-    }
-    if (unit >= 0x10000) {
-        out[0] = (uint8_t)(0xf0 | unit >> 18);
-        out[1] = (uint8_t)(0x80 | (unit >> 12 & 63));
-        out[2] = (uint8_t)(0x80 | (unit >> 6 & 63));
-        out[3] = (uint8_t)(0x80 | (unit & 63));
-        return 4;
-    }
-    out[0] = (uint8_t)(0xe0 | unit >> 12);
-    out[1] = (uint8_t)(0x80 | (unit >> 6 & 63));
-    out[2] = (uint8_t)(0x80 | (unit & 63));
-    return 3;
-}
-
 static uint8_t control_of(uint8_t letter)
 {
     switch (letter) {
@@ -193,7 +169,7 @@ static enum status unescape(struct view text, struct arena *arena, struct view *
             }
             i += 4;
             int pair = join_surrogates(unit, view_slice(text, i + 1, text.length - i - 1));
-            length += write_unit(bytes + length, (unsigned)(pair < 0 ? unit : pair));
+            length += utf8_encode((uint32_t)(pair < 0 ? unit : pair), bytes + length);
             i += pair < 0 ? 0 : 6;
         }
     }

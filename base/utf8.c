@@ -1,28 +1,26 @@
-/* UTF-8 validation. */
+/* The calls of utf8proc. */
 #include "base/utf8.h"
 
 #include <assert.h>
+#include <utf8proc.h>
 
 size_t utf8_character_length(const uint8_t *bytes, size_t length)
 {
-    static const uint32_t min_code[] = {0, 0, 0x80, 0x800, 0x10000};
+    utf8proc_int32_t code;
     assert(length > 0);
-    if (bytes[0] < 0x80) {
-        return 1;
-    }
-    size_t count = bytes[0] >= 0xf0 ? 4 : bytes[0] >= 0xe0 ? 3 : 2;
-    if (bytes[0] < 0xc0 || bytes[0] >= 0xf8 || count > length) {
-        return 0;
-    }
-    uint32_t code = bytes[0] & (0x7fU >> count);
-    for (size_t i = 1; i < count; i++) {
-        if ((bytes[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-        code = code << 6 | (bytes[i] & 0x3fU);
-    }
-    return code < min_code[count] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff) ? 0
-                                                                                           : count;
+    utf8proc_ssize_t count = utf8proc_iterate(bytes, (utf8proc_ssize_t)length, &code);
+    return count > 0 ? (size_t)count : 0;
+}
+
+size_t utf8_encode(uint32_t code, uint8_t *out)
+{
+    assert(code <= 0x10ffff);
+    return (size_t)utf8proc_encode_char((utf8proc_int32_t)code, out);
+}
+
+uint32_t utf8_fold(uint32_t code)
+{
+    return (uint32_t)utf8proc_tolower(utf8proc_toupper((utf8proc_int32_t)code));
 }
 
 bool utf8_is_valid(const uint8_t *bytes, size_t length)

@@ -1,34 +1,12 @@
-/* Only letters whose cases have the same length are folded, so positions stay as they are. The C
- * library's mapping would need a locale, which a container image need not have. */
+/* Only letters of one or two bytes in both cases are folded, so positions stay as they are. */
 #include "protocol/search/fold.h"
 
 #include <assert.h>
 #include <string.h>
 
-enum { MIN_STEP_BYTES = 4096 };
+#include "base/utf8.h"
 
-/* Of a character of two bytes. */
-static unsigned lower_case(unsigned code)
-{
-    /* With a distance of 1, upper and lower case alternate. */
-    static const struct {
-        unsigned first;
-        unsigned last;
-        int distance;
-    } ranges[] = {{0xc0, 0xd6, 32},   {0xd8, 0xde, 32},   {0x100, 0x12e, 1},    {0x132, 0x136, 1},
-                  {0x139, 0x147, 1},  {0x14a, 0x176, 1},  {0x178, 0x178, -121}, {0x179, 0x17d, 1},
-                  {0x218, 0x21a, 1},  {0x386, 0x386, 38}, {0x388, 0x38a, 37},   {0x38c, 0x38c, 64},
-                  {0x38e, 0x38f, 63}, {0x391, 0x3a1, 32}, {0x3a3, 0x3ab, 32},   {0x3c2, 0x3c2, 1},
-                  {0x400, 0x40f, 80}, {0x410, 0x42f, 32}, {0x48a, 0x4be, 1}};
-    assert(code >= 0x80 && code < 0x800);
-    for (size_t i = 0; i < sizeof ranges / sizeof *ranges && ranges[i].first <= code; i++) {
-        if (code <= ranges[i].last &&
-            (ranges[i].distance != 1 || (code - ranges[i].first) % 2 == 0)) {
-            return code + (unsigned)ranges[i].distance;
-        }
-    }
-    return code;
-}
+enum { MIN_STEP_BYTES = 4096 };
 
 static uint8_t folded_part(struct view bytes, size_t at)
 {
@@ -39,8 +17,9 @@ static uint8_t folded_part(struct view bytes, size_t at)
         (pair[1] & 0xc0) != 0x80) {
         return bytes.data[at];
     }
-    unsigned code = lower_case((pair[0] & 0x1fU) << 6 | (pair[1] & 0x3fU));
-    return (uint8_t)(is_second ? 0x80 | (code & 0x3f) : 0xc0 | code >> 6);
+    uint8_t folded[4];
+    size_t length = utf8_encode(utf8_fold((pair[0] & 0x1fU) << 6 | (pair[1] & 0x3fU)), folded);
+    return length == 2 ? folded[is_second] : bytes.data[at];
 }
 
 static inline uint8_t folded_at(struct view bytes, size_t at)

@@ -247,17 +247,6 @@ static int32_t escaped_unit(struct view text)
     return strspn(digits, "0123456789abcdefABCDEF") == 4 ? (int32_t)strtol(digits, NULL, 16) : -1;
 }
 
-static size_t put_utf8(uint32_t code, uint8_t *out)
-{
-    static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-    size_t more = (size_t)(code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-    for (size_t i = more; i > 0; i--, code >>= 6) {
-        out[i] = (uint8_t)(0x80 | (code & 0x3f));
-    }
-    out[0] = (uint8_t)(leads[more] | code);
-    return more + 1;
-}
-
 static struct view after(struct view text, size_t count)
 {
     return view_slice(text, count, text.length - count);
@@ -281,7 +270,7 @@ static size_t take_escape(struct view *text, uint8_t *out)
         *text = after(*text, ESCAPE_MAX_BYTES);
         unit = 0x10000 + ((unit & 0x3ff) << 10 | (low & 0x3ff));
     }
-    return put_utf8((uint32_t)unit, out);
+    return utf8_encode((uint32_t)unit, out);
 }
 
 size_t json_scan_unescape(struct view *text, uint8_t *out, size_t room)

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/utf8.h"
+
 char *sink_extend(struct sink *sink, size_t length)
 {
     assert(sink->length <= sink->capacity);
@@ -34,13 +36,8 @@ void sink_text(struct sink *sink, const char *text)
 
 void sink_code_point(struct sink *sink, uint32_t code)
 {
-    static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-    assert(code <= 0x10ffff);
-    int following = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-    sink_byte(sink, leads[following] | code >> (6 * following));
-    while (following-- > 0) {
-        sink_byte(sink, 0x80 | (code >> (6 * following) & 0x3f));
-    }
+    uint8_t bytes[4];
+    sink_bytes(sink, bytes, utf8_encode(code, bytes));
 }
 
 void sink_format(struct sink *sink, const char *format, ...)

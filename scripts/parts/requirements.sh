@@ -22,6 +22,7 @@ header   uthash.h        uthash-dev            uthash-devel        uthash
 module   libxxhash       libxxhash-dev         xxhash-devel        xxhash
 module   libcurl         libcurl4-openssl-dev  libcurl-devel       curl
 module   krb5-gssapi     libkrb5-dev           krb5-devel          krb5
+module   libutf8proc     libutf8proc-dev       utf8proc-devel      libutf8proc
 module   yaml-0.1        libyaml-dev           libyaml-devel       libyaml
 module   expat           libexpat1-dev         expat-devel         expat
 library  libseccomp.so.2 libseccomp2           libseccomp          libseccomp'

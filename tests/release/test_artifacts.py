@@ -27,7 +27,8 @@ from kcat import kcat
 from ottla import Broker
 
 HOME = tempfile.TemporaryDirectory()
-LIBRARIES = "event isal jansson lz4 pcre2 snappy uthash xxhash zlib zstd libgcc preact".split()
+LIBRARIES = "event isal jansson lz4 pcre2 snappy utf8proc uthash xxhash zlib zstd libgcc preact"
+LIBRARIES = LIBRARIES.split()
 
 
 @functools.cache

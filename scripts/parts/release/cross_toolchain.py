@@ -30,6 +30,7 @@ ARCHIVES = {
     "liblz4.a": "liblz4-dev",
     "libpcre2-8.a": "libpcre2-dev",
     "libsnappy.a": "libsnappy-dev",
+    "libutf8proc.a": "libutf8proc-dev",
     "libyaml.a": "libyaml-dev",
     "libz.a": "zlib1g-dev",
     "libzstd.a": "libzstd-dev",

@@ -45,6 +45,7 @@ START_TEST(letters_match_in_either_case_at_every_position)
         ck_assert(fold_contains((struct view){bytes, at + upper.length}, &text) &&
                   !fold_contains((struct view){bytes, at + upper.length - 1}, &text));
     }
+    ck_assert(fold_equal(VIEW_LITERAL("ՀԱՅ ƠӘ"), VIEW_LITERAL("հայ ơә")));
     ck_assert(!fold_equal(VIEW_LITERAL("×"), VIEW_LITERAL("÷")));
     ck_assert(!fold_equal(VIEW_LITERAL("["), VIEW_LITERAL("{")));
     ck_assert(!fold_equal(VIEW_NULL, VIEW_EMPTY));
