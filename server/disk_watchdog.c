@@ -1,5 +1,9 @@
 /* Time is counted in checks, not read from a clock, so a pause of the process or of its machine
- * counts as one interval at most. */
+ * counts as one interval at most.
+ *
+ * A directory is stalled if one of its system calls (io/file_watch.h) has lasted since the
+ * previous check while no sync has completed. A full journal, a wait for space and a long job of
+ * many calls are therefore no stall. */
 #include "server/disk_watchdog.h"
 
 #include <inttypes.h>

@@ -2,7 +2,11 @@
  * that nobody has set counts from the later of the two (docs/internals/storage.md#arrivals).
  *
  * A log has one mark for each period with late records, and as a rule none. The marks name offsets
- * and not segments, so a copy, a cleaning or an upload changes nothing. */
+ * and not segments, so a copy, a cleaning or an upload changes nothing.
+ *
+ * A segment is as new as its newest timestamp, or as the newest mark below its end, in both
+ * tiers and for the disk limit. Checkpoints and PeerInstall carry the marks. A log whose
+ * checkpoint is lost counts as having just arrived. */
 #ifndef OTTLA_STORAGE_ARRIVALS_H
 #define OTTLA_STORAGE_ARRIVALS_H
 

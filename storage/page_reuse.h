@@ -2,7 +2,14 @@
  *
  * Under load, the kernel spends more time on finding and zeroing new pages than on copying, and
  * the flood evicts pages that are still needed. Pages that were just freed are cheaper. A log
- * without a consumer keeps its backlog, and so does every log of a shard without load. */
+ * without a consumer keeps its backlog, and so does every log of a shard without load.
+ *
+ * A consumer is a connection that has fetched from the partition in the last minute. One that
+ * starts behind the others, or returns later, reads the passed records from the disk.
+ *
+ * The pages below a log's first consumer stay too. So do those of a log that a share group, MQTT
+ * or too many consumers read, and of compacted and tiered logs, which the cleaner or the upload
+ * reads again. */
 #ifndef OTTLA_STORAGE_PAGE_REUSE_H
 #define OTTLA_STORAGE_PAGE_REUSE_H
 

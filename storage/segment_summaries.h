@@ -2,7 +2,10 @@
  *
  * A summary has what a start would read from a segment's files, and their versions. It counts only
  * while all three files are unchanged. The file is a cache: it is not synced, and a start reads
- * each segment that has no valid summary. */
+ * each segment that has no valid summary.
+ *
+ * A file's version is its size and mtime. Each retention check extends the summaries. A
+ * .txnindex is always read. */
 #ifndef OTTLA_STORAGE_SEGMENT_SUMMARIES_H
 #define OTTLA_STORAGE_SEGMENT_SUMMARIES_H
 

@@ -3,7 +3,9 @@
  * may bring one sooner.
  *
  * A report is for one machine, and ends with it. A later machine would apply it to offsets that
- * another node has taken since, without knowing of it. */
+ * another node has taken since, without knowing of it.
+ *
+ * Tails are matched by topic id, so the node's metadata need not have the topic yet. */
 #ifndef OTTLA_BROKER_COORDINATOR_KNOWN_TAILS_H
 #define OTTLA_BROKER_COORDINATOR_KNOWN_TAILS_H
 

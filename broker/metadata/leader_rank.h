@@ -1,6 +1,10 @@
 /* Which replica should lead, by ottla.leader.racks and ottla.leader.demoted.brokers. A lower rank
  * is better, and the preferred leader is the first replica of the lowest rank. Ranks follow from
- * the metadata alone, so that no two nodes pass a leadership back and forth. */
+ * the metadata alone, so that no two nodes pass a leadership back and forth.
+ *
+ * For that, a broker registers the default of its file as a feature named
+ * ottla.leader.racks=LIST. Raft does not know ranks: a leader transfers to a follower of a
+ * strictly lower one. */
 #ifndef OTTLA_BROKER_METADATA_LEADER_RANK_H
 #define OTTLA_BROKER_METADATA_LEADER_RANK_H
 

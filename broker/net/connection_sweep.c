@@ -1,4 +1,8 @@
-/* All connections of a shard: their lists, timeouts, draining at shutdown, and the final close. */
+/* All connections of a shard: their lists, timeouts, draining at shutdown, and the final close.
+ *
+ * At shutdown a busy connection closes together with a response, so that no request crosses the
+ * close. One that has had no response but to ApiVersions ends with a TCP reset, because franz-go
+ * takes an EOF there for a fatal misconfiguration. */
 #include <assert.h>
 #include <stdlib.h>
 

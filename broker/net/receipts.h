@@ -2,7 +2,9 @@
  * (broker/peer/link_flow.h). Its socket cannot tell it, because a proxy acknowledges every byte.
  *
  * A receipt is a response with the correlation id 0 and one int64: the bytes since PeerHello.
- */
+ *
+ * A link breaks when it has awaited a receipt and received nothing for LINK_SILENT_MS. A receipt
+ * is no heartbeat, because the sender's own links may be blocked. */
 #ifndef OTTLA_BROKER_NET_RECEIPTS_H
 #define OTTLA_BROKER_NET_RECEIPTS_H
 

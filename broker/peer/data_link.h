@@ -4,7 +4,9 @@
  * announcements and heartbeats. If it does not end on the node's inter-broker listener, the
  * response to PeerHello names that listener, and a broker opens a data link to it for all traffic
  * of partitions. While the data link is down, that traffic is dropped.
- */
+ *
+ * A controller listener accepts no partition traffic from a registered broker. Brokers register
+ * the feature ottla.data.links, without which release 0.7.0 would accept it. */
 #ifndef OTTLA_BROKER_PEER_DATA_LINK_H
 #define OTTLA_BROKER_PEER_DATA_LINK_H
 

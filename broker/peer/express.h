@@ -5,7 +5,9 @@
  * responses. Within EXPRESS_BYTES in flight it also takes calls, and appends that overtake no
  * other append.
  * The other node sees one more ordinary link.
- */
+ *
+ * A burst of over 64 KiB and four times the last tick's bytes counts as a backlog too. Leader
+ * announcements must stay in order, so they wait on the main link. */
 #ifndef OTTLA_BROKER_PEER_EXPRESS_H
 #define OTTLA_BROKER_PEER_EXPRESS_H
 

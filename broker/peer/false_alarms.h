@@ -3,7 +3,9 @@
  * A false alarm causes elections, which cost CPU time, whose lack causes the next false alarm. To
  * end that cycle, the second one within a calm period doubles the timeout, and so does each further
  * one. Each calm period without any halves it again.
- */
+ *
+ * A timeout was false if the same process is heard again within 5 s. The election timeout rises
+ * too, and both by a factor of 8 at most. Broken connections and restarts still count at once. */
 #ifndef OTTLA_BROKER_PEER_FALSE_ALARMS_H
 #define OTTLA_BROKER_PEER_FALSE_ALARMS_H
 

@@ -1,5 +1,9 @@
 /* The cleaner's work on one batch: entering its keys into the offset map, and copying the records
- * that survive. Survivors keep their bytes, so offsets, timestamps and headers cannot change. */
+ * that survive. Survivors keep their bytes, so offsets, timestamps and headers cannot change.
+ *
+ * A batch that is compressed again may take 4 MiB and 32 times the old one's size; beyond that
+ * the cleaning fails. Survivors that could exceed this get a long history: a zstd window of 16
+ * MiB, or LZ4 blocks of 4 MiB. */
 #ifndef OTTLA_STORAGE_COMPACTION_BATCH_FILTER_H
 #define OTTLA_STORAGE_COMPACTION_BATCH_FILTER_H
 

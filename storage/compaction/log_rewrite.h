@@ -1,6 +1,10 @@
 /* The file work of one cleaning, in bounded steps on any thread. It first builds the offset map
  * from the dirty section, then copies the survivors of all segments below the end offset into
- * cleaned segments. Neighbours are merged while they fit. It shares no memory with the log. */
+ * cleaned segments. Neighbours are merged while they fit. It shares no memory with the log.
+ *
+ * If the map fills up, the cleaning ends there and the next one goes on. A merge stops at
+ * segment.bytes or segment.index.bytes, but no segment is split, so an index can be larger. The
+ * disk needs room for one more segment; the cleaner gives up if less than 16 MiB would remain. */
 #ifndef OTTLA_STORAGE_COMPACTION_LOG_REWRITE_H
 #define OTTLA_STORAGE_COMPACTION_LOG_REWRITE_H
 

@@ -7,7 +7,12 @@
  * All work happens in steps. A step only reads the logs and returns batches to append, the last of
  * which is the new state. The caller appends them atomically with the delivered records, or
  * discards the state and loads it again. That makes delivery exactly-once.
- */
+ *
+ * A step delivers the due records of all runs as one batch, in order of due time and intake
+ * offset. Eight runs of similar size become one, so a record is rewritten about once for each
+ * factor of eight in the backlog; records with a constant delay form a single run. When the
+ * schedule log exceeds twice its waiting records by two segments, the oldest run is copied to
+ * its end. */
 #ifndef OTTLA_STORAGE_DELAY_SCHEDULE_H
 #define OTTLA_STORAGE_DELAY_SCHEDULE_H
 

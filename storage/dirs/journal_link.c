@@ -1,5 +1,8 @@
 /* Reads, compares and writes the two files of a link. Stamps are times, so that two histories that
- * began with one snapshot differ too; a clock that goes back only makes them count by one. */
+ * began with one snapshot differ too; a clock that goes back only makes them count by one.
+ *
+ * The log writer replaces the location, and then the identity. So the identity must have the
+ * location's stamp or its previous one, and the ring must reach the frame SEQUENCE. */
 #include "storage/dirs/journal_link.h"
 
 #include <assert.h>

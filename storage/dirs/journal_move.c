@@ -1,7 +1,10 @@
 /* A move copies the files, releases the source, commits by writing the location, and removes the
  * source. A folder is overwritten only if it is released or has no identity. A move back commits
  * with a location that names the data directory, because the removal of a file could be visible to
- * the next process without being durable. */
+ * the next process without being durable.
+ *
+ * The stamp 0 releases a folder: its location still accepts it. The target starts with a new
+ * journal id and a released identity. */
 #include "storage/dirs/journal_move.h"
 
 #include <assert.h>

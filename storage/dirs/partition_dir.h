@@ -1,6 +1,13 @@
 /* The owner of a partition's directory. A path does not prove it: a topic's name can be reused, and
  * a file system may take two names for the same. So whoever takes, removes, renames or replaces the
- * directory at a topic's path asks here first. All functions block. */
+ * directory at a topic's path asks here first. All functions block.
+ *
+ * The topic id in partition.metadata decides, or without one the exact spelling in the parent's
+ * listing. The id is synced only with the log, so a power failure can leave segments without
+ * one, and the topic may be replaced while the node is away. An opening replica therefore takes
+ * such segments only if its checkpoint lists the partition, or its journal refers to a placed
+ * batch in it. Otherwise it removes the directory if the journal or the leader has all of its
+ * own records, and else moves it to diverged/. */
 #ifndef OTTLA_STORAGE_DIRS_PARTITION_DIR_H
 #define OTTLA_STORAGE_DIRS_PARTITION_DIR_H
 

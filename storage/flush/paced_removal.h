@@ -3,7 +3,9 @@
  * A file system frees, and may discard, all blocks of a file at its last close. For a segment that
  * holds up the journal for tens of milliseconds. A file is shrunk only once its removal is durable,
  * and only if it has no other name and no other open descriptor. Every pacer here may be null.
- */
+ *
+ * Files are removed on a thread of their own, a few in each job, so no log write waits for a
+ * removal. A shard queues at most 32 segments for the rename that precedes it. */
 #ifndef OTTLA_STORAGE_FLUSH_PACED_REMOVAL_H
 #define OTTLA_STORAGE_FLUSH_PACED_REMOVAL_H
 

@@ -6,7 +6,12 @@
  * then reads no more of the log than with the files. The entries before that last one are lost in a
  * restart; a read scans their batches instead.
  *
- * Both can be rebuilt from the log, so recovery ignores what does not fit. */
+ * Both can be rebuilt from the log, so recovery ignores what does not fit.
+ *
+ * A log also saves its indexes at a roll, and always if it has offset gaps. After a restart a
+ * read scans the batches of about 100 entries at most. Recovery cuts the index files to the
+ * checkpoint's lengths, unless a rebuilt time index would lose the max timestamp. The snapshot
+ * file is written once in each segment, at a roll, and from 256 producers on. */
 #ifndef OTTLA_STORAGE_FLUSH_UNSAVED_H
 #define OTTLA_STORAGE_FLUSH_UNSAVED_H
 

@@ -8,7 +8,14 @@
  * With the journal on another device nothing yields. Writeback then starts for each piece of a log,
  * or the disk would idle until a checkpoint, and the journal would fill during it. A disk that
  * seeks gets large pieces.
- */
+ *
+ * A step is ottla.background.write.bytes, or 1 MiB of direct writes. Between rounds, a log with
+ * less than a piece stays in the page cache. A writeback error counts as a failed sync. Nothing
+ * yields while 5/8 of the journal are in use or unwritten batches exceed the memory of the log
+ * tails, because producers would soon wait for that work.
+ *
+ * With a journal device, logs go through the page cache and are synced after 64 MiB. A disk
+ * whose fastest stamp took 10 ms or more is taken to seek. */
 #ifndef OTTLA_STORAGE_FLUSH_WRITE_PACER_H
 #define OTTLA_STORAGE_FLUSH_WRITE_PACER_H
 

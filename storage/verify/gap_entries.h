@@ -2,7 +2,22 @@
  * move without an overlap. Such a batch gets a pair: the same offset index entry twice.
  *
  * A flipped bit in the index breaks a pair and cannot make one. A batch that differs from its pair
- * is therefore corrupt, while a single entry that differs is a wrong entry, as in any log. */
+ * is therefore corrupt, while a single entry that differs is a wrong entry, as in any log.
+ *
+ * The cleaner and catch-ups write pairs, which with a time entry take up to 28 bytes for a
+ * batch. While a batch differs from its pair, the index is not rebuilt and the cleaner stops
+ * there; a repair must match the pair. In a closed segment that reaches above the checkpoint,
+ * recovery ends the log there. A closed segment has an older file, and its replica is offline,
+ * if it has no batch at its last pair, or no pair at its end and another max timestamp than its
+ * time index.
+ *
+ * A batch that moves is not detected in these cases:
+ * - It has no pair: in segments from Kafka or from release 0.5.0 and older, where the index was
+ *   corrupt, and at the first gap that a catch-up appends after a restart or to a topic that is
+ *   no longer compacted. The next cleaning adds the missing pairs.
+ * - It is the only one of its segment, with one record at the base offset. Its pair is all
+ *   zeros, as an unsynced index can be after a power cut, and does not count.
+ * - Its index is lost before the repair. Recovery takes the offsets that it finds. */
 #ifndef OTTLA_STORAGE_VERIFY_GAP_ENTRIES_H
 #define OTTLA_STORAGE_VERIFY_GAP_ENTRIES_H
 

@@ -1,5 +1,9 @@
 /* Checks the base offset and the leader epoch of a batch during recovery. The CRC covers neither,
- * so they are compared with the batch's neighbors, leader-epoch-checkpoint and the journal. */
+ * so they are compared with the batch's neighbors, leader-epoch-checkpoint and the journal.
+ *
+ * Above the checkpoint, an offset gap is invalid unless the next batch or segment confirms it.
+ * An epoch that neither the journal nor that file knows must be that of the previous or the next
+ * batch. */
 #ifndef OTTLA_STORAGE_VERIFY_HEADER_CHECK_H
 #define OTTLA_STORAGE_VERIFY_HEADER_CHECK_H
 

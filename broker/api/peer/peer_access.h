@@ -1,4 +1,9 @@
-/* Which connections may use the private API keys, which give a node's rights. */
+/* Which connections may use the private API keys, which give a node's rights.
+ *
+ * The inter-broker listener serves them to processes that have connected before. Except on a
+ * voter of a static quorum, it also serves them to voters, registered brokers and holders of
+ * replicas. A partition group accepts Raft and catch-up traffic only from its members, voters
+ * and registered brokers. */
 #ifndef OTTLA_BROKER_API_PEER_PEER_ACCESS_H
 #define OTTLA_BROKER_API_PEER_PEER_ACCESS_H
 

@@ -2,7 +2,17 @@
  *
  * An offset carries the epoch of the latest lost tail that was known when it was committed. Later
  * ones cut it to their end, so it is moved once. A pass over the groups stores the result and
- * removes the members; until then the group's reads get the result, and its commits fail. */
+ * removes the members; until then the group's reads get the result, and its commits fail.
+ *
+ * - An offset is cut to the lowest end of the tails that are later than both its checked epoch
+ *   and its leader epoch. So is a new commit with a leader epoch. One in an open transaction is
+ *   checked when that has committed.
+ * - A group with an older offset at or below the end loses its members too, because they may
+ *   have read further. If it has none, the offset stays unchecked until the next commit, so a
+ *   later pass may remove them once.
+ * - A leader epoch from before the tail is dropped once the offset is checked. sarama repeats
+ *   the epoch of OffsetFetch in every commit, so an epoch does not prove that a client tracks
+ *   any. */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_REWIND_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_REWIND_H
 

@@ -1,5 +1,13 @@
 /* A partition group's side of writing batches once (storage/bypass/log_place.h): which
- * entries are placed, the references that the journal gets for them, and when places end. */
+ * entries are placed, the references that the journal gets for them, and when places end.
+ *
+ * Places take at most three quarters of journal.size.bytes, and count for the memory of a
+ * recovery. From two thirds of that on, the groups that have places are checkpointed together,
+ * and near the limit the run queue waits for them.
+ *
+ * These go through the journal whole: batches beyond that limit, of compacted and internal
+ * topics, of recovering replicas, and in a segment whose file is not synced or rewritten
+ * (storage/flush/resync.h) yet. */
 #ifndef OTTLA_BROKER_REPLICA_BYPASS_PLACING_H
 #define OTTLA_BROKER_REPLICA_BYPASS_PLACING_H
 

@@ -1,5 +1,12 @@
 /* The cache queue of a shard in a data directory. It writes the cached entries of all partition
- * groups in one job at a time, bounds their memory, and starts their syncs. */
+ * groups in one job at a time, bounds their memory, and starts their syncs.
+ *
+ * A shard's unsynced entries take at most 3/4 of its log tails' memory, its part of a quarter of
+ * the journal, and 64 MiB. Those without a place must fit into half a journal file, because a
+ * start can rely on only one. Appends wait at these bounds, and from 7/8 of flush.ms on. Entries
+ * that are stuck for another second are drained.
+ *
+ * A shard overwrites two cache files in turn, and a start removes those without a needed entry. */
 #ifndef OTTLA_BROKER_REPLICA_CACHING_CACHE_QUEUE_H
 #define OTTLA_BROKER_REPLICA_CACHING_CACHE_QUEUE_H
 

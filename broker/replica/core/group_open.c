@@ -1,5 +1,10 @@
 /* Opens a replica from its checkpoint, its logs and its journal records, and adds the partitions
- * that its topic gets later. */
+ * that its topic gets later.
+ *
+ * A sole replica without a checkpoint skips the journal's entries up to the last that refers to
+ * a deleted segment, because the lost checkpoint had covered them. If it has no Raft entry left,
+ * index 1 stands for its records, so that a new replica gets a catch-up; it leads after a
+ * checkpoint. */
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,5 +1,10 @@
 /* Runs the schedule of a delay store on the partition's leader: one step, and one Raft entry, at a
- * time. Followers only apply these entries. A new leader reads the state from the schedule log. */
+ * time. Followers only apply these entries. A new leader reads the state from the schedule log.
+ *
+ * The leader advances both logs' start offsets, except during a catch-up. The intake log keeps
+ * sorted batches until their producers expire, so that a new replica learns their sequences. A
+ * page that fails its checksum stops the partition's deliveries, and the leader transfers
+ * leadership. */
 #ifndef OTTLA_BROKER_REPLICA_DELAY_DELAY_LEADER_H
 #define OTTLA_BROKER_REPLICA_DELAY_DELAY_LEADER_H
 

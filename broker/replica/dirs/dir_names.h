@@ -1,4 +1,8 @@
-/* Gives an opening log the directory at its path, unless another topic needs that. */
+/* Gives an opening log the directory at its path, unless another topic needs that.
+ *
+ * Where a data directory ignores case, two unwritten logs could both find their path free. A
+ * replica therefore creates its directories when it opens, under a lock. One that does not get
+ * them is offline like an unreadable one, and tries again. */
 #ifndef OTTLA_BROKER_REPLICA_DIRS_DIR_NAMES_H
 #define OTTLA_BROKER_REPLICA_DIRS_DIR_NAMES_H
 

@@ -3,7 +3,11 @@
  * Raft assumes that disks never go back in time. After a restore from volume snapshots they have,
  * so a follower compares its logs with a leader's before it takes or acknowledges entries. If they
  * differ, and the other voters confirm that leader, the replica moves its data aside (aside.h) and
- * starts again as a recovering replica. See docs/internals/replication.md, "Diverged replicas". */
+ * starts again as a recovering replica. See docs/internals/replication.md, "Diverged replicas".
+ *
+ * The follower sends its commit index with that entry's term, the first uncommitted batch of
+ * each term, and the last batch of each log. Meanwhile it responds to heartbeats, but serves no
+ * consumer. After a difference it ignores that leader, and denies it its vote for a while. */
 #ifndef OTTLA_BROKER_REPLICA_DIVERGENCE_DIVERGENCE_H
 #define OTTLA_BROKER_REPLICA_DIVERGENCE_DIVERGENCE_H
 

@@ -1,5 +1,7 @@
 /* Admission to a follower's backlog. The longer a partition group has waited, the more of the share
- * it may use, so the busy ones cannot starve it. */
+ * it may use, so the busy ones cannot starve it.
+ *
+ * Near the limit a follower first pauses its catch-ups, and then drops appends. */
 #include "broker/replica/memory/backlog.h"
 
 #include "base/memory.h"

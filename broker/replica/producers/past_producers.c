@@ -1,5 +1,10 @@
 /* Maintains a log's past producers. Any doubt adds ids: a surplus id only lets its producer start
- * at any sequence, as in Kafka, while a missing one would fail a correct producer. */
+ * at any sequence, as in Kafka, while a missing one would fail a correct producer.
+ *
+ * A mirrored batch adds its id in the source. A takeover, a restore, or a checkpoint that is
+ * lost or has no set adds all ids that the cluster has allocated. A recreated topic starts with
+ * those too, and shards then take new blocks of ids; metadata snapshots keep a Bloom filter of
+ * deleted names for that. */
 #include "broker/replica/producers/past_producers.h"
 
 #include "broker/controller/controller.h"

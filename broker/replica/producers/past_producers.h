@@ -2,7 +2,20 @@
  * start at sequence 0 unless it is one of them.
  *
  * The set is part of the Raft state machine. Applied batches extend it, and checkpoints and
- * PeerInstall carry it, so it outlives the batches and the producer state. */
+ * PeerInstall carry it, so it outlives the batches and the producer state.
+ *
+ * These may also start at any sequence, as in Kafka:
+ * - an expired producer with a new epoch;
+ * - an id that the cluster has not allocated. With several brokers it first waits for
+ *   REFUSED_MS, because the leader's metadata may lag;
+ * - ids that InitProducerId does not issue, and sequences from 2^30 - 1 on, which count as
+ *   before 0;
+ * - a transactional producer, because Flink 1.14 keeps its sequences under each new id. It waits
+ *   in the first REFUSED_MS of a replicated partition's leader, since its first batch may still
+ *   come back from the former one.
+ *
+ * See also first_sequences.h. A producer of another cluster counts as new although it has
+ * written, if no mirror has copied a batch of it and its id is below this cluster's next one. */
 #ifndef OTTLA_BROKER_REPLICA_PRODUCERS_PAST_PRODUCERS_H
 #define OTTLA_BROKER_REPLICA_PRODUCERS_PAST_PRODUCERS_H
 

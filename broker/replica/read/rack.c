@@ -1,5 +1,8 @@
 /* Kafka's RackAwareReplicaSelector over Raft's view of the followers. In doubt the leader
- * serves. */
+ * serves.
+ *
+ * It does not redirect a read in the first segment, because each replica applies retention by
+ * itself. */
 #include "broker/peer/peers.h"
 #include "broker/replica/core/shard_replicas.h"
 #include "broker/replica/core/partition.h"

@@ -1,7 +1,19 @@
 /* The reassignment epoch in a partition group's log, which fences leaders with stale metadata
  * (docs/internals/replication.md, "Reassignment"). A leader commits its metadata's epoch before it
  * changes a member or reports a reassignment as complete. Every later leader has applied that
- * entry, and does neither until its own metadata has the epoch. */
+ * entry, and does neither until its own metadata has the epoch.
+ *
+ * - A cancellation that changes no member still commits its epoch before it ends.
+ * - If a leader completes a reassignment whose cancellation its log lacks, the controller
+ *   ignores the report, because the id differs. The cancellation then moves the group back.
+ * - The survivor of an unclean election commits its image's epoch.
+ * - If the metadata has lost reassignments, as in a quorum recovery, the leader reports its
+ *   log's epoch in PeerMoved. The controller raises its own to that, and the group moves to the
+ *   replicas in the metadata.
+ * - A reassignment that was stored below format level 9 has no epoch. Its leader changes the
+ *   voters only after 2 s of contact with an active controller. If its metadata lags all the
+ *   same, it can complete a reassignment whose cancellation has ended. The voters are then
+ *   unassigned; they keep their data, and move the group back. */
 #ifndef OTTLA_BROKER_REPLICA_REASSIGNMENT_MOVE_EPOCH_H
 #define OTTLA_BROKER_REPLICA_REASSIGNMENT_MOVE_EPOCH_H
 

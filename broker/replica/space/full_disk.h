@@ -3,7 +3,11 @@
  * Every Raft message says whether its sender's disk is full. While the voters with space are a
  * majority, one of them leads and the others get no records. Otherwise producers are rejected and
  * all replicas get the remaining entries, so that elections and DeleteRecords still commit.
- * Internal topics and the metadata log are always replicated. */
+ * Internal topics and the metadata log are always replicated.
+ *
+ * A full follower still gets the appends that lead up to a DeleteRecords entry. It rejects a
+ * catch-up, but takes its log start offsets. On a node with several directories, one flag means
+ * that all are full, and a second one that the replica's own is. */
 #ifndef OTTLA_BROKER_REPLICA_SPACE_FULL_DISK_H
 #define OTTLA_BROKER_REPLICA_SPACE_FULL_DISK_H
 

@@ -1,5 +1,12 @@
 /* A placeholder sends PeerConfirm to its leader. A positive response shows that a quorum exists
- * without it. */
+ * without it.
+ *
+ * That quorum may include a recovering replica, so a rebuild also waits until at least half of
+ * the voters are in the ISR. During a reassignment, these are the original replicas.
+ *
+ * Without a grant, one of two voters cannot be elected, and it may itself be recovering from the
+ * offline replica. That rebuild therefore needs a directory that is no longer listed, and a
+ * PeerRead that the other voter serves. */
 #include "broker/replica/jobs/dirs/dir_failure.h"
 
 #include <assert.h>

@@ -1,4 +1,12 @@
-/* Groups are closed only from the tick, never from a callback of a link or the log writer. */
+/* Groups are closed only from the tick, never from a callback of a link or the log writer.
+ *
+ * No copy fits if the replicas have compacted the range differently, the range exceeds 128 MiB,
+ * or the segment has hard links. After a corrupt journal record a replica keeps its logs, and
+ * gives up only its Raft state.
+ *
+ * An offline replica applies no membership change, so it takes the voters from the metadata or
+ * from quorum.voters. If no leader contacts it within a second, it sends PeerConfirm, which
+ * wakes a quiesced one. */
 #include "broker/replica/jobs/repair/repair.h"
 
 #include <assert.h>
