@@ -2,7 +2,11 @@
  * Fetch at the partition's end without a visit (broker/request/watch_set.h).
  *
  * The watches stay with the fetch session, or else with the connection. One fires before its
- * partition's change is acknowledged, so a later Fetch cannot miss that change. */
+ * partition's change is acknowledged, so a later Fetch cannot miss that change.
+ *
+ * Some errors fire no watch, such as a follower's silent leader, so each partition is read again
+ * in every 500 ms in which it is fetched. A leader that may send the consumer to another rack
+ * reads every time. */
 #ifndef OTTLA_BROKER_API_RECORDS_FETCH_WATCH_H
 #define OTTLA_BROKER_API_RECORDS_FETCH_WATCH_H
 
