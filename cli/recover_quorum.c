@@ -1,5 +1,9 @@
 /* `ottla recover` with the cluster's own id: makes a stopped controller the only voter of the
- * metadata log, which is its own or a copy of another node's. Partition groups are not touched. */
+ * metadata log, which is its own or a copy of another node's. Partition groups are not touched.
+ *
+ * If the source has lost its journal, each batch that its segments have beyond the checkpoint
+ * becomes an entry again. Entries without a batch are gone, so its index may be lower than it
+ * was. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>

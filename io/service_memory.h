@@ -2,7 +2,15 @@
  *
  * A service counts its bytes in pools, each with a max. All pools share half of the budget. When
  * that is used up, their limits fall, but never below a sixteenth of their max. Beside that half,
- * one large request at a time has room of its own. Any thread may call these functions. */
+ * one large request at a time has room of its own. Any thread may call these functions.
+ *
+ * At their minimums, each port can still read two bodies, each service can send one response,
+ * and the remote store and each mirror can run one transfer. The minimums add up to about 1/5 of
+ * the budget. They and the fixed pools may exceed the half, and a response is counted only once
+ * it exists.
+ *
+ * A large request of each other service runs beside the first if it fits the common half. A
+ * service's large requests start in the order in which they asked, and the services take turns. */
 #ifndef OTTLA_IO_SERVICE_MEMORY_H
 #define OTTLA_IO_SERVICE_MEMORY_H
 

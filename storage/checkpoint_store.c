@@ -3,7 +3,10 @@
  * {"crc":CRC}, the CRC-32C of all before it. Memory has the latest line of each group.
  *
  * The first write of a process, and the first after an error, replaces both files. So nothing is
- * appended to a torn tail, or to pages whose writeback has failed. */
+ * appended to a torn tail, or to pages whose writeback has failed.
+ *
+ * So does a write that finds them 64 KiB above four times their live lines. A file without the
+ * CRC at its end is invalid. Release 0.7.0 neither writes nor reads the number. */
 #include "storage/checkpoint_store.h"
 
 #include <inttypes.h>

@@ -1,6 +1,10 @@
 /* Gaps in the sequence of producer ids. After a promotion, a restore or a takeover, running
  * producers may hold ids that this cluster has not issued. A new producer with such an id would
- * have its records dropped as duplicates, so the cluster continues far above them. */
+ * have its records dropped as duplicates, so the cluster continues far above them.
+ *
+ * A gap has 2^33 ids and a random number of up to 2^38 more. Two clusters that each issue a
+ * million ids after a gap overlap with a probability below 10^-5. Shards drop their blocks from
+ * before a gap. */
 #ifndef OTTLA_BROKER_CONTROLLER_PRODUCER_IDS_H
 #define OTTLA_BROKER_CONTROLLER_PRODUCER_IDS_H
 

@@ -1,5 +1,9 @@
 /* The effective configuration of a consumer, share or streams group: its own value (config resource
- * type 32), else that of the broker key behind it, else the default. */
+ * type 32), else that of the broker key behind it, else the default.
+ *
+ * The own values form one sorted table that the metadata image shares with the cluster images.
+ * So a change copies one chunk of the table's pointers, and a lookup on a shard is a binary
+ * search without a lock. */
 #ifndef OTTLA_BROKER_METADATA_GROUP_CONFIG_H
 #define OTTLA_BROKER_METADATA_GROUP_CONFIG_H
 

@@ -1,5 +1,12 @@
 /* The replication factor that a topic is to have. A topic that was created with fewer replicas, for
- * lack of brokers, is raised by the balancer (docs/internals/metadata.md#replication-factors). */
+ * lack of brokers, is raised by the balancer (docs/internals/metadata.md#replication-factors).
+ *
+ * An internal topic follows its key. A controller may lack the brokers' keys, so each broker
+ * registers them as features. While a broker of release 0.7.0 is registered, which does not, no
+ * topic that follows a key is raised.
+ *
+ * An operator's change of the factor ends all that, by a flag in a GroupReplicasRecord. Release
+ * 0.7.0 ignores that flag and the wanted factor, and its snapshots drop them. */
 #ifndef OTTLA_BROKER_METADATA_REPLICATION_FACTOR_H
 #define OTTLA_BROKER_METADATA_REPLICATION_FACTOR_H
 

@@ -10,7 +10,12 @@
  *
  * Records count in the node's CLIENT_RESPONSES instead, unless they are sent from a file. A block
  * counts once with its whole size, however many responses hold parts of it.
- */
+ *
+ * Requests that have begun still get their responses, so they can exceed the budget.
+ *
+ * A response holds at most 1/4 of the share of records, or 1/64 above half, but always one
+ * batch. Above 3/4, connections that hold records and read nothing are closed. With TLS, records
+ * from a file count too. The kernel's socket buffers do not. */
 #ifndef OTTLA_BROKER_NET_RESPONSE_BUDGET_H
 #define OTTLA_BROKER_NET_RESPONSE_BUDGET_H
 

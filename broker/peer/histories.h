@@ -8,7 +8,11 @@
  *
  * All functions are safe from every thread. Those that a link calls accept null, which a node in
  * single-node mode has.
- */
+ *
+ * Histories conflict if their first batches differ, if they have different batches at one
+ * offset, or if one node is the active controller and lacks the other's committed batches. A log
+ * whose first batch is unknown is foreign if it ends, by time, before the quorum's begins. The
+ * active controller therefore gives no batch a timestamp before the first batch's. */
 #ifndef OTTLA_BROKER_PEER_HISTORIES_H
 #define OTTLA_BROKER_PEER_HISTORIES_H
 

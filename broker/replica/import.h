@@ -5,7 +5,10 @@
  * transactions are not checked, but the producer state follows them. Backpressure and the rules for
  * a full disk apply as to a producer.
  *
- * The caller keeps other writers away from the partition. */
+ * The caller keeps other writers away from the partition.
+ *
+ * A batch that follows a gap goes through the journal, and those after it may be placed. A batch
+ * without records extends a log to a log start offset that lies beyond its end. */
 #ifndef OTTLA_BROKER_REPLICA_IMPORT_H
 #define OTTLA_BROKER_REPLICA_IMPORT_H
 

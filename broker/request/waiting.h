@@ -4,7 +4,10 @@
  * Any request but a Produce may wait, and so may every request that is queued behind one. These
  * move when they arrive, while the share is less than half full. Above that, connections with such
  * a request are not read further, and handlers ask before they begin a long wait.
- */
+ *
+ * Long waits are JoinGroup, SyncGroup, a long poll, and the wait for a leader or an active
+ * controller. A request that may not wait gets its response at once, and its connection pauses.
+ * A waiting Fetch holds no records. */
 #ifndef OTTLA_BROKER_REQUEST_WAITING_H
 #define OTTLA_BROKER_REQUEST_WAITING_H
 

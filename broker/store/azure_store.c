@@ -1,5 +1,9 @@
 /* Azure's addresses, Shared Key signatures and settings. No write is conditional: the repetition of
- * one whose response was lost must succeed. */
+ * one whose response was lost must succeed.
+ *
+ * An object is one Put Blob, whose limit of 5,000 MiB is above any object's size. API version
+ * 2021-12-02 cannot start a listing at a name, so a sweep and the check of the history keep the
+ * marker of an earlier page. */
 #include "broker/store/azure_store.h"
 
 #include <assert.h>

@@ -1,5 +1,8 @@
 /* Ottla finds a listener's keys in several places and spellings, and Kafka in only one. So each
- * value is looked up as the broker does it, and written to that one place. */
+ * value is looked up as the broker does it, and written to that one place.
+ *
+ * No other key of these kinds passes under a listener's name. A mechanism that cannot be
+ * translated is left out, and a listener that has none left gets PLAIN without users. */
 #include "cli/export/kafka_listener.h"
 
 #include <ctype.h>

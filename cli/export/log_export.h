@@ -1,5 +1,12 @@
 /* Makes a partition folder of Kafka from a log. Whole segment files become hard links, the batches
- * from the journal get a file of their own, and the log ends in a new, empty segment. */
+ * from the journal get a file of their own, and the log ends in a new, empty segment.
+ *
+ * - The last segment is a copy if it goes on beyond the checkpoint. The files with the journal's
+ *   batches are within segment.bytes, or a follower of Kafka could not append what it fetches.
+ * - Indexes and leader epochs are cut at the same offset, or replayed. A switched topic has no
+ *   epoch below its first.
+ * - The producer snapshot is as of the base of Ottla's active segment. From a snapshot Kafka
+ *   knows only each producer's last batch; its replay finds the others. */
 #ifndef OTTLA_CLI_EXPORT_LOG_EXPORT_H
 #define OTTLA_CLI_EXPORT_LOG_EXPORT_H
 

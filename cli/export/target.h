@@ -1,5 +1,8 @@
 /* The directories that an export fills. Kafka does not start on them before the last step, and a
- * repeated export empties only those of an unfinished one. */
+ * repeated export empties only those of an unfinished one.
+ *
+ * They have offset checkpoints at the ends of the logs, and .kafka_cleanshutdown, so that Kafka
+ * recovers no segment. */
 #ifndef OTTLA_CLI_EXPORT_TARGET_H
 #define OTTLA_CLI_EXPORT_TARGET_H
 

@@ -1,6 +1,23 @@
 /* The roster: the one ZooKeeper node through which the brokers of a stack and its tools find each
- * other. It is a JSON document that changes only by compare-and-set. docs/internals/metadata.md
- * has the format and the rules. */
+ * other. It is a JSON document that changes only by compare-and-set.
+ *
+ * The node is /ottla/cluster, with the chroot appended, percent-encoded. Its fields are:
+ * - version, which is 1; cluster_id; and created_ms, for the case that two clusters meet;
+ * - brokers, each with id, state, generated_id, relays, sets_acl, a random process token, and
+ *   endpoints, the inter-broker one first;
+ * - requests: Kafka requests of tools, with id, queued, taken, and request and response in
+ *   base64.
+ *
+ * A broker with an empty directory writes its entry as `waiting`, over any former one with its
+ * id. A running member changes that to `admitted`; the broker then writes `member`, and joins.
+ * If the roster has no member one second later, the broker writes a new cluster id and `member`
+ * in one step, and formats its directory as standalone. That wait lets running members restore
+ * a lost roster first.
+ *
+ * A member's entry stays while it is down, so no cluster is created while one may still have
+ * data. Each member keeps a copy in zookeeper.roster, with an origin of founder, joiner or
+ * single, and takes its bootstrap servers from that. One whose address has changed first asks
+ * ZooKeeper, because the others' may have too. */
 #ifndef OTTLA_CLIENT_ZOOKEEPER_ROSTER_H
 #define OTTLA_CLIENT_ZOOKEEPER_ROSTER_H
 

@@ -1,6 +1,16 @@
 /* A greedy planner with ordered goals: racks, disks, a replica in the preferred rack, bytes with
  * writes, replica counts and leaders. An optional step improves one goal and worsens no earlier
- * one, so no sequence of steps is a cycle. */
+ * one, so no sequence of steps is a cycle.
+ *
+ * Required moves come first. A running reassignment counts at its target, which changes only for
+ * a drain, a dead broker or a replication factor.
+ *
+ * The measure of bytes and writes is the sum of the brokers' squared distances from a band
+ * around the mean. The two share one measure, so that a busy partition can change places with an
+ * idle one in two steps.
+ *
+ * Planning blocks shard 0. The planner therefore counts its work, and stops at a fixed budget
+ * once it has found a move; the next step continues. */
 #include "features/balance/planner.h"
 
 #include <assert.h>

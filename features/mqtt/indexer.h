@@ -1,5 +1,8 @@
 /* Keeps the topic index of a partition's QoS 1 and 2 messages, on its leader's shard. It follows
- * the log from the first MqttRead on, and seeks add the older ranges that they need. */
+ * the log from the first MqttRead on, and seeks add the older ranges that they need.
+ *
+ * Nothing is stored. A seek indexes for up to 250 ms at a time. A deleted range that was never
+ * indexed counts as a match, and the CONNACK waits for that result. */
 #ifndef OTTLA_FEATURES_MQTT_INDEXER_H
 #define OTTLA_FEATURES_MQTT_INDEXER_H
 

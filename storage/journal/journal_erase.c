@@ -1,7 +1,7 @@
 /* A file is due when it was begun before the last interval. The journal then leaves it, asks for
  * checkpoints, and frees it. journal_preallocate.c writes the zeros.
  *
- * They start once two frames call the file free, and go from its end down to its first page,
+ * The zeros start once two frames call the file free, and go from its end down to its first page,
  * which then says "unused". A start takes every other file for one with records. Cache files are
  * removed by the same interval. */
 #include "storage/journal/journal_erase.h"

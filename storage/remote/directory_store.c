@@ -1,4 +1,9 @@
-/* The object store of a file: URL. An object is a file, which gets its name after it is synced. */
+/* The object store of a file: URL. An object is a file, which gets its name after it is synced.
+ *
+ * An unmounted directory looks empty, and the next check of the history may be a task interval
+ * away. So once a node has verified the cluster's folder, the store looks for its marker before
+ * each write, and before it reports a missing folder in or above it as empty. Only an adoption
+ * creates the folder again. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

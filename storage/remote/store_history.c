@@ -1,5 +1,8 @@
 /* Each token is an object of its own, so a late write replaces nothing, and the store needs no
- * conditional writes. */
+ * conditional writes.
+ *
+ * A store with versions keeps removed names in its index. So the check lists from shortly before
+ * its own tokens, and lists the whole folder only if it finds no token there. */
 #include "storage/remote/store_history.h"
 
 #include <assert.h>

@@ -2,7 +2,10 @@
  * whose next record exists, unless the groups' memory is full.
  *
  * The leaders are asked for the ranges of their logs. Until a range is known the offset stays, and
- * the coordinators check again when the responses have come. */
+ * the coordinators check again when the responses have come.
+ *
+ * After a client was rejected for the groups' memory, such offsets are evicted until an eighth
+ * of the share is free. */
 #ifndef OTTLA_BROKER_API_GROUPS_UNREAD_OFFSETS_H
 #define OTTLA_BROKER_API_GROUPS_UNREAD_OFFSETS_H
 

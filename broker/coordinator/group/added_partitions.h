@@ -3,7 +3,11 @@
  *
  * Each committed offset stores the topic's partition count at the group's first commit. So a
  * coordinator needs no event, and may have been down or late when the topic grew. Only a running
- * group without such an offset gets one at that time. */
+ * group without such an offset gets one at that time.
+ *
+ * Until that has committed, an OffsetFetch without a result gets COORDINATOR_LOAD_IN_PROGRESS. A
+ * coordinator that does not know the partition yet returns 0 if the group has subscribed
+ * members, or if it suspects its metadata (broker/api/groups/topic_names.h). */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_ADDED_PARTITIONS_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_ADDED_PARTITIONS_H
 

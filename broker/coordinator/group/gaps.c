@@ -1,4 +1,11 @@
-/* The table of accounts, and the rules that turn a check into gaps. */
+/* The table of accounts, and the rules that turn a check into gaps.
+ *
+ * - A consumer may have fetched records before they were deleted, so an offset below the log
+ *   start is no gap by itself while the group has members.
+ * - A lost offset leaves a gap up to the log's end, which may be empty. The group's next commit
+ *   moves its end to where the group started again.
+ * - A reset is SeekGroup, an OffsetCommit with the tag isReset, or one without a generation and
+ *   a leader epoch, from a client that has not fetched the partition. */
 #include "broker/coordinator/group/gaps.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
 /* The fence uses fields that mean nothing in the records of an empty group, so every release reads
- * them: a classic group's leader, and a consumer group's assignment time. */
+ * them: a classic group's leader, as seek-fence-ms:N, and a consumer group's assignment time. */
 #include "broker/coordinator/group/seek.h"
 
 #include <stdio.h>

@@ -3,7 +3,18 @@
  *
  * Some clients commit their old positions once more without a generation, which an empty group
  * accepts. A fence rejects that until a member has rejoined or a session timeout has passed. The
- * fence is in the same batch, so it holds across a failover. */
+ * fence is in the same batch, so it holds across a failover.
+ *
+ * A rebalance would not do: members commit on revocation, and cooperative ones keep their
+ * positions. A seek that does not fit one batch is rejected.
+ *
+ * Two more rules for a classic group are lost in a failover once its first members have
+ * rejoined:
+ * - For a session timeout, a new member that owns partitions gets REBALANCE_IN_PROGRESS.
+ *   franz-go rejoins that way after a failed commit, and drops its positions only when the join
+ *   fails.
+ * - A static member's commit from before the seek gets UNKNOWN_MEMBER_ID, not the fatal
+ *   FENCED_INSTANCE_ID. */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_SEEK_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_SEEK_H
 

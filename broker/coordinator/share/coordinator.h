@@ -2,7 +2,10 @@
  * the durable state of share partitions (KIP-932).
  *
  * A request changes the state at once, and gets its response when everything that it saw is
- * committed. Each change is a whole ShareSnapshot record, so compaction bounds the log. */
+ * committed. Each change is a whole ShareSnapshot record, so compaction bounds the log.
+ *
+ * Writes to one share partition in one turn of the loop become one record. A request has at most
+ * 100,000 partitions, and its response at most 64 MiB of state. */
 #ifndef OTTLA_BROKER_COORDINATOR_SHARE_COORDINATOR_H
 #define OTTLA_BROKER_COORDINATOR_SHARE_COORDINATOR_H
 

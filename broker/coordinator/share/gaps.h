@@ -1,4 +1,7 @@
-/* The gaps of a share partition at its coordinator, and what resets and replays do to its state. */
+/* The gaps of a share partition at its coordinator, and what resets and replays do to its state.
+ *
+ * A replay is a ReadShareGroupStateSummary with a range. It lowers the start offset, marks the
+ * records between the gaps as archived, and fences the leader. */
 #ifndef OTTLA_BROKER_COORDINATOR_SHARE_GAPS_H
 #define OTTLA_BROKER_COORDINATOR_SHARE_GAPS_H
 

@@ -10,7 +10,14 @@
  *   PrepareAbort --markers written--> CompleteCommit, CompleteAbort
  *
  * A request that meets a Prepare state waits for its end, where Kafka makes the client back off.
- */
+ * After 1 s it gets CONCURRENT_TRANSACTIONS.
+ *
+ * Each id has one timer: the timeout of its open transaction, or its expiry. After a failover
+ * the time counts from the stored start, or from now if that is in the future. An abort by the
+ * coordinator raises the epoch; at epoch 32766 the markers get 32767, and the producer a new id.
+ *
+ * As in Kafka, the log does not hold the epoch before an InitProducerId. A producer that repeats
+ * that request across a failover is fenced, and has to restart. */
 #ifndef OTTLA_BROKER_COORDINATOR_TRANSACTION_COORDINATOR_H
 #define OTTLA_BROKER_COORDINATOR_TRANSACTION_COORDINATOR_H
 

@@ -1,5 +1,13 @@
 /* Shards publish their counts in steps, so ordinary requests write nothing that shards share. The
- * largest clients of each kind are kept in a Space-Saving table (Metwally et al., 2005). */
+ * largest clients of each kind are kept in a Space-Saving table (Metwally et al., 2005).
+ *
+ * A client is small if it has made at most 1/256 of the share, or 1/16 as much as the largest
+ * one. Its request may add at most 1/16 of the share. If loaded state exceeds the share, the
+ * last quarter begins above it. For groups, half of that quarter is kept for the members of
+ * groups that have offsets, so that dead groups cannot lock a running application out.
+ *
+ * Stored state does not say who made it. So there a client's count halves every 5 minutes for
+ * producers, every hour for transactions, and every 6 hours for groups. */
 #include "broker/net/clients/client_memory.h"
 
 #include <pthread.h>

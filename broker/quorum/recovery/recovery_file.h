@@ -1,4 +1,7 @@
-/* The file quorum.recovery: the latest run of `ottla recover` that this node knows of. */
+/* The file quorum.recovery: the latest run of `ottla recover` that this node knows of.
+ *
+ * Its state is not 0 while the command writes, and the node does not start then. A node without
+ * the file gets a link only if it has a batch from after the recovery. */
 #ifndef OTTLA_BROKER_QUORUM_RECOVERY_RECOVERY_FILE_H
 #define OTTLA_BROKER_QUORUM_RECOVERY_RECOVERY_FILE_H
 

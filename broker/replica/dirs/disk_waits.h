@@ -2,7 +2,11 @@
  *
  * A shard applies every round at once. A partition group that cannot follow yet is skipped, and
  * gets the latest image of its topic when its wait ends. It is either held, while its files are
- * being replaced, or not open yet, until its directory is ready for it and the shard has time. */
+ * being replaced, or not open yet, until its directory is ready for it and the shard has time.
+ *
+ * A directory is ready when the group's entry in the directory table is durable, it is not
+ * stalled, and it is removing no replica of a topic with that name. A group is held while it is
+ * being discarded or moved aside, and from the final pass of a directory move on. */
 #ifndef OTTLA_BROKER_REPLICA_DIRS_DISK_WAITS_H
 #define OTTLA_BROKER_REPLICA_DIRS_DISK_WAITS_H
 

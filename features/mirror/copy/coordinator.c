@@ -1,6 +1,9 @@
 /* The coordinator's rounds. Draining ends when the source has stood still for QUIET_MS, the copy
  * has reached its end, and a later sync of the group offsets has met no problem and no loss that
- * the operator has not accepted. A check is such a round without the promotion. */
+ * the operator has not accepted. A check is such a round without the promotion.
+ *
+ * A client asks for a check with a random id in DescribeMirrors, and polls until a report has
+ * that id. The check of a paused mirror writes nothing. */
 #include "features/mirror/copy/coordinator.h"
 
 #include <assert.h>

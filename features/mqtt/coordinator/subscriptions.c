@@ -1,5 +1,8 @@
 /* The stored subscriptions of a session: one record with the whole list, or a record for each part
- * of it. One batch changes between the two forms. */
+ * of it. One batch changes between the two forms.
+ *
+ * From format level 11, a session with more than 32 subscriptions has parts, unless its id
+ * exceeds 1,024 bytes. A save then carries only the parts that have changed. */
 #include <stdlib.h>
 #include <string.h>
 

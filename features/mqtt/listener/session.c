@@ -1,6 +1,9 @@
 /* Saves a client's session to the coordinator. A packet that depends on a change, such as a PUBLISH
  * with a new packet id, is held until that change has committed. Changes whose loss only repeats a
- * packet are saved a little later. */
+ * packet are saved a little later.
+ *
+ * With the topic index, old positions cost little. So an idle session is saved only when
+ * retention has passed its positions, or after many records for each client of its shard. */
 #include <assert.h>
 
 #include "broker/metadata/cache/metadata_cache.h"

@@ -1,5 +1,8 @@
 /* A ShareFetch examines the next records of an ordered or filtered share partition, in time slices.
- * A shard runs one examination at a time, which bounds their memory. */
+ * A shard runs one examination at a time, which bounds their memory.
+ *
+ * A step reads up to 1 MiB, or one larger batch. A batch with more matches than a step may add
+ * is decoded again. It can yield after each comparison and each 32 KiB. */
 #include <stdlib.h>
 
 #include "base/memory.h"

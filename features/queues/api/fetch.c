@@ -5,7 +5,11 @@
  * request's limits. If they find nothing, a change or the deadline starts the next probe round.
  *
  * A probe that finds nothing arms a watch (broker/request/watch_set.h), and later rounds and
- * requests skip that partition. Before a wait, a watch round arms the others. */
+ * requests skip that partition. Before a wait, a watch round arms the others.
+ *
+ * A throttled redelivery ends the acquire rounds. One whose last delivery was not acknowledged
+ * also waits for its broker's turn, which the wall clock gives; clock skew only weakens that
+ * separation. */
 #include <assert.h>
 
 #include "base/min_max.h"

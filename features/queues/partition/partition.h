@@ -3,7 +3,10 @@
  *
  * Every change takes effect at once and raises `version`, except for acquisitions, which are not
  * stored. The host writes the changes to the share coordinator, and responds to an acknowledgement
- * when its version is durable. If the coordinator rejects a write, the host drops the machine. */
+ * when its version is durable. If the coordinator rejects a write, the host drops the machine.
+ *
+ * Control batches, aborted batches and compacted offsets are archived without a delivery or an
+ * outcome. */
 #ifndef OTTLA_FEATURES_QUEUES_PARTITION_PARTITION_H
 #define OTTLA_FEATURES_QUEUES_PARTITION_PARTITION_H
 

@@ -1,5 +1,8 @@
 /* Thinning: a response gets uncompressed copies of batches with only their acquired records. Many
- * responses take a few records of one batch, so a share partition keeps large batches unpacked. */
+ * responses take a few records of one batch, so a share partition keeps large batches unpacked.
+ *
+ * A response is thinned if less than three quarters of its batches' offsets are acquired, and
+ * the copies are smaller. */
 #ifndef OTTLA_FEATURES_QUEUES_PARTITION_THINNING_H
 #define OTTLA_FEATURES_QUEUES_PARTITION_THINNING_H
 

@@ -1,6 +1,13 @@
 /* The window of an ordered or filtered share partition: its examined records that are not durably
  * complete. It decides which offsets are free, which means that no earlier record holds them back.
- * Nothing of it is stored; a new leader examines the log again. */
+ * Nothing of it is stored; a new leader examines the log again.
+ *
+ * An entry has a seeded 64-bit hash of its key, and keys with one hash wait for each other. No
+ * limit holds the oldest open record, because everything else may be waiting for it.
+ *
+ * Filtered offsets and gaps are stored as accepted, so they join their neighbours' runs. A new
+ * leader with another filter could deliver them until that is durable, so under an order later
+ * entries wait for that write. */
 #ifndef OTTLA_FEATURES_QUEUES_PARTITION_WINDOW_H
 #define OTTLA_FEATURES_QUEUES_PARTITION_WINDOW_H
 

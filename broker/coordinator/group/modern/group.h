@@ -3,7 +3,13 @@
  * A request changes the state at once and notes the changed records. A group has at most one batch
  * in flight, with all changes since its last commit, so the log always holds a state that the group
  * once had. A response waits until the state that it shows is committed. After a failed append the
- * group rejects requests and repeats the append; nothing is undone. */
+ * group rejects requests and repeats the append; nothing is undone.
+ *
+ * Describe and list requests do not wait. Changes that exceed one batch (8 MiB) are split; after
+ * a failover between the parts, two members may be listed for a partition that the first has
+ * already released.
+ *
+ * A table of claims says who holds a partition. Share members claim nothing. */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_MODERN_GROUP_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_MODERN_GROUP_H
 

@@ -1,5 +1,7 @@
 /* The services that consumer, share and streams groups need beyond struct coordinator_host. They
- * get its `owner`, and none calls back into the machine. */
+ * get its `owner`, and none calls back into the machine.
+ *
+ * A group has at most one call to another node in flight. */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_MODERN_HOST_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_MODERN_HOST_H
 

@@ -1,5 +1,7 @@
 /* A share group's partitions at the share coordinators. The group notes each change before it asks
- * for it, so that no state exists that its record does not list. */
+ * for it, so that no state exists that its record does not list.
+ *
+ * Its group epoch is the state epoch. */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_SHARE_STATE_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_SHARE_STATE_H
 

@@ -1,4 +1,7 @@
-/* Creates the repartition and changelog topics of a streams group. */
+/* Creates the repartition and changelog topics of a streams group.
+ *
+ * It does so with the rights of the member whose heartbeat found them missing, and reports a
+ * failure in the heartbeat's status. */
 #include <assert.h>
 #include <stdio.h>
 

@@ -1,4 +1,7 @@
-/* A task is kept as a partition of a made-up topic id: its role, then its subtopology's index. */
+/* A task is kept as a partition of a made-up topic id: its role, then its subtopology's index.
+ *
+ * An active task is claimed in the whole group, and any copy of a task within its process. A
+ * standby task that is to become active runs until it can. */
 #ifndef OTTLA_BROKER_COORDINATOR_GROUP_STREAMS_TASKS_H
 #define OTTLA_BROKER_COORDINATOR_GROUP_STREAMS_TASKS_H
 

@@ -2,7 +2,11 @@
  * with segments (backup_cover.c), and stores the new manifest.
  *
  * ReadIndex precedes that write, so that a deposed leader replaces no manifest. It also ends the
- * task, so that every later leader's sweep sees the manifests. */
+ * task, so that every later leader's sweep sees the manifests.
+ *
+ * A previous manifest counts only if its backup is complete or this leader wrote it. Any other
+ * may have arrived after a sweep removed its segments. Reused segments are checked against one
+ * listing of the folder. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
