@@ -275,7 +275,10 @@ int16_t install_read(struct group *group, int32_t number, int64_t offset, size_t
     }
     int64_t held_from = log_cache_held_from(partition->log);
     if (offset >= held_from) {
-        return KAFKA_OFFSET_NOT_AVAILABLE;
+        int64_t end = partition_log_end(partition->log);
+        return offset < end    ? KAFKA_OFFSET_NOT_AVAILABLE
+               : offset == end ? KAFKA_NONE
+                               : KAFKA_OFFSET_OUT_OF_RANGE;
     }
     struct log_read read;
     enum status status =

@@ -185,12 +185,14 @@ static void batches_read(struct peer_read *read, int16_t error, struct view batc
            batch_last_offset(&header) < INT64_MAX) {
         offset = batch_last_offset(&header) + 1;
     }
-    /* Under steady writes, the last batches of a cached topic are always still in memory. */
+    /* Under steady writes, the last batches of a cached topic are always still in memory. The
+     * voter then has to show only that its log reaches the end. */
     bool caches_rest = error == KAFKA_OFFSET_NOT_AVAILABLE && !check->is_searching;
+    int64_t end_offset = check->logs[check->log].end_offset;
     if (offset == read->offset && !caches_rest) {
         reject_voter(check);
-    } else if (offset < check->logs[check->log].end_offset && !caches_rest) {
-        read_at(check, offset);
+    } else if (offset < (caches_rest ? end_offset - 1 : end_offset)) {
+        read_at(check, caches_rest ? end_offset - 1 : offset);
     } else {
         check->log++;
         advance(check);
