@@ -227,6 +227,10 @@ def test_a_transaction_may_carry_sequences_unless_its_leader_is_new():
         cluster.give_lead("__transaction_state", 0, 1)
         with cluster.connect(1) as client:
             assert first_write(client, "sole")() == NONE
+            cluster.create_on("moved", [2])
+            assert cluster.reassign("moved", [1]) == NONE
+            cluster.wait_replicas("moved", [1])
+            assert first_write(client, "moved")() == NOT_ENOUGH_REPLICAS
             cluster.create_on("new", [1, 2])
             send = first_write(client, "new")
             assert send() == NOT_ENOUGH_REPLICAS

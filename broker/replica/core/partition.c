@@ -29,6 +29,7 @@
 #include "broker/replica/tiering/tier_log.h"
 #include "broker/replica/core/topic_logs.h"
 #include "broker/replica/transactions/gate.h"
+#include "broker/replica/reassignment/group_move.h"
 #include "broker/peer/peers.h"
 #include "io/clock.h"
 #include "io/problems.h"
@@ -368,12 +369,19 @@ static bool follows_final_error(const struct append *append)
                                append->partition->number, &header);
 }
 
+/* On another node. */
+static bool may_have_former_leader(const struct group *group)
+{
+    const struct partition_group *place = group_place(group);
+    return group_is_replicated(group) || (place != NULL && place->move_epoch > 0);
+}
+
 /* Flink 1.14 keeps a producer's sequences under each new transactional id. A transaction's first
  * batch is awaited only while it may still be on its way back from a former leader. */
 static bool may_carry_sequence(const struct partition *partition,
                                const struct producer_batch *batch)
 {
-    return batch->is_transactional && (!group_is_replicated(partition->group) ||
+    return batch->is_transactional && (!may_have_former_leader(partition->group) ||
                                        clock_monotonic_ms() - partition->lead_ms > REFUSED_MS);
 }
 

@@ -11,8 +11,8 @@
  * - ids that InitProducerId does not issue, and sequences from 2^30 - 1 on, which count as
  *   before 0;
  * - a transactional producer, because Flink 1.14 keeps its sequences under each new id. It waits
- *   in the first REFUSED_MS of a replicated partition's leader, since its first batch may still
- *   come back from the former one.
+ *   in the first REFUSED_MS of the leader of a replicated or moved partition, since its first batch
+ *   may still come back from the former one.
  *
  * See also first_sequences.h. A producer of another cluster counts as new although it has
  * written, if no mirror has copied a batch of it and its id is below this cluster's next one. */
