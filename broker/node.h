@@ -66,6 +66,7 @@ struct broker {
     bool has_older_disk;    /* an earlier process of this broker ran with other data than these */
     atomic_bool
         has_unchecked_replica; /* one did not open, so the next process must know that too */
+    atomic_int unstored_checks; /* replicas whose journal does not know of the older disk yet */
 
     /* security/ */
     struct node_security *security;

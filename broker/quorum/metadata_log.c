@@ -403,6 +403,9 @@ void metadata_log_tick(struct broker *broker, uint64_t now_ms)
     if (log->group != NULL && !log->ready) {
         follow_repair(log);
     }
+    if (log->group != NULL && log->announced && broker->has_older_disk) {
+        group_loss_end_checks(log->group);
+    }
     if (log->group != NULL) {
         keep_history(log);
         recovered_quorum_tick(log);

@@ -145,9 +145,7 @@ static void update_home(struct shard *shard, struct mail *mail)
     if (!log->announced && !log->closed) {
         log->announced = true;
         leftovers_forget_groups(log->broker);
-        if (!log->broker->has_older_disk || !atomic_load(&log->broker->has_unchecked_replica)) {
-            group_loss_store_unchecked(log->group, 0);
-        }
+        group_loss_end_checks(log->group);
         log->broker->opened(log->broker);
     }
     metadata_commands_go(log);

@@ -127,6 +127,10 @@ void leftovers_forget_groups(struct broker *broker);
 int64_t group_loss_unchecked_offset(const struct group *metadata);
 void group_loss_store_unchecked(struct group *metadata, int64_t offset);
 
+/* After the first round: removes that offset, unless a replica of an older disk is not open or has
+ * not stored its check yet. */
+void group_loss_end_checks(struct group *metadata);
+
 /* ---- The journals --------------------------------------------------------------------------- */
 
 /* The node serves, so its journals may preallocate. */

@@ -632,6 +632,66 @@ def test_a_snapshot_from_before_a_reassignment_waits_for_the_new_replicas():
         assert not any(copies(cluster, node) for node in (2, 3, 4))
 
 
+def test_a_snapshot_from_before_a_reassignment_keeps_its_journal_while_it_waits():
+    with volumes.new_cluster(NO_CHECKPOINTS) as cluster:
+        cluster.create_on("t", [3])
+        assert cluster.reassign("t", [2]) == NONE
+        cluster.wait_replicas("t", [2])
+        values = write(cluster, b"checkpointed", 3)
+        cluster.restart(2)
+        synced_bytes = len(stored(cluster[2].data_dir))
+        values += write(cluster, b"in the journal", 3)
+        cluster.kill(2)
+        copy = shutil.copytree(cluster[2].data_dir, cluster[2].data_dir + ".snapshot")
+        os.truncate(segment(copy), synced_bytes)  # a volume has only what was synced
+        cluster.start(2)
+        assert cluster.reassign("t", [2, 3, 4]) == NONE
+        volumes.wait_equal(cluster, values)
+        for node in (2, 3, 4):
+            cluster.kill(node)
+        restore(cluster, 2)
+        for _ in range(2):
+            cluster.start(2)
+            until("a survivor", lambda: run(cluster, "cluster", "recover")[0]["survivor"] == 2)
+            cluster.kill(2)
+        cluster.start(2)
+        elect_uncleanly(cluster)
+        wait_values(cluster, values)
+
+
+def test_a_snapshot_stays_suspect_until_its_replicas_have_stored_that():
+    """The metadata directory must not call them checked before their own journal says so."""
+    cluster = tiering.new_cluster(4, volumes.SETTINGS, voters=1, kind=Faulty)
+    broker = cluster[2]
+    second = log_dirs.spread(broker)[1]
+    broker.preload(broker.trigger, second)
+    broker.checks_health = False
+
+    def start_serving():
+        starts = broker.log().count("ready after")
+        cluster.start(2)
+        until("its start", lambda: broker.log().count("ready after") > starts)
+
+    with cluster:
+        cluster.create_on("t", [3, 2, 4])
+        write(cluster, b"old", 3)
+        log_dirs.move(broker, "t", {0: second})
+        snapshot(cluster, 2)
+        shutil.copytree(second, second + ".snapshot")
+        start_serving()
+        write(cluster, b"new", 3)
+        cluster.stop(2)
+        restore(cluster, 2)
+        shutil.rmtree(second)
+        os.rename(second + ".snapshot", second)
+        broker.fault("DELAY 1000")
+        start_serving()
+        cluster.kill(2)
+        broker.heal()
+        start_serving()
+        assert broker.log().count("may be an older copy") == 2
+
+
 @cases.tag("slow")
 def test_a_directory_fails_while_the_other_replica_is_corrupt():
     """The directory returns with the only good copy of one batch."""

@@ -285,15 +285,28 @@ static void start_raft(struct group *group, const struct group_start *start,
     group_loss_record(group);
     write_cache_open(group, boot);
     placed_boot_settle(group, boot);
+    group_loss_store_check(group, start);
+}
+
+/* After a catch-up the journal may begin above an older checkpoint, and have no mark yet. Two
+ * controllers could not elect the leader that a repair needs, and every node has this log. */
+static bool skips_metadata(const struct group_start *start, const struct checkpoint *checkpoint)
+{
+    const struct journal_boot *boot = start->boot;
+    size_t voters = start->latest != NULL ? start->latest_count : start->member_count;
+    return start->topic == NULL && voters > 1 && !boot->damaged && boot->count > 0 &&
+           boot->records[0].index > checkpoint->index + 1;
 }
 
 /* The journal has dropped the entries below its mark, so an older checkpoint is corrupt: recovery
  * from it would cut their records off the logs. With a journal device the logs are as old, because
  * its stamps miss a copy of the data directory from just before a crash. */
-static enum status check_mark(const struct group *group, struct journal_boot *boot,
+static enum status check_mark(const struct group *group, const struct group_start *start,
                               struct checkpoint *checkpoint)
 {
-    if (boot == NULL || boot->mark <= checkpoint->index || boot->mark == BOOT_ALL_KEPT) {
+    struct journal_boot *boot = start->boot;
+    if (boot == NULL || boot->mark == BOOT_ALL_KEPT ||
+        (boot->mark <= checkpoint->index && !skips_metadata(start, checkpoint))) {
         return STATUS_OK;
     }
     bool has_device = group->dir->data->link != NULL;
@@ -320,7 +333,7 @@ static void open_stored(struct group *group, const struct group_start *start)
         found = status = kept;
     }
     if (found == STATUS_OK) {
-        found = check_mark(group, boot, &checkpoint);
+        found = check_mark(group, start, &checkpoint);
     }
     group_members_begin(group, start, &checkpoint);
     bool checkpoint_is_lost = group_loss_of_checkpoint(group, start, found, &status);

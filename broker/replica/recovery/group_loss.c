@@ -40,6 +40,7 @@ struct group_loss {
     bool is_asking;
     bool is_counted;             /* in groups_catching_up */
     bool is_marked;              /* in the journal, on the disk */
+    bool keeps_entries;          /* those of an older disk's journal, which may be the only copy */
     bool lacks_checkpoint;       /* one that can be used is written first: with the broken one the
                                   * next start would lose all that is promised from now on */
     uint64_t term;               /* not below that of the leader that was confirmed; 0: none yet */
@@ -309,14 +310,19 @@ static void hold_again(struct group *group, const struct journal_boot *boot, boo
     }
 }
 
+/* It may have acknowledged entries on another disk, so its vote proves nothing about those. */
+static bool is_on_older_disk(const struct group *group, const struct group_start *start)
+{
+    return start->existed && !start->is_moved && group->shard->broker->has_older_disk &&
+           group->topic != NULL;
+}
+
 void group_loss_begin(struct group *group, const struct group_start *start,
                       const struct checkpoint *checkpoint, const struct journal_boot *boot,
                       bool checkpoint_is_lost)
 {
     group->recovery.catch_up_to = UINT64_MAX;
-    /* It may have acknowledged entries on another disk, so its vote proves nothing about those. */
-    bool is_older = start->existed && !start->is_moved && group->shard->broker->has_older_disk &&
-                    group->topic != NULL;
+    bool is_older = is_on_older_disk(group, start);
     if (boot != NULL && boot->loss != BOOT_NOTHING_LOST) {
         hold_again(group, boot, is_older);
         return;
@@ -343,6 +349,7 @@ void group_loss_begin(struct group *group, const struct group_start *start,
         return;
     }
     hold(group);
+    group->recovery.loss->keeps_entries = boot != NULL;
     bool keeps_log = is_lost && !is_shared && group->dir->data->has_lost_journal;
     group->recovery.loss->lacks_checkpoint =
         keeps_log || (checkpoint_is_lost && !planted(PLANT_BROKEN_LEFT));
@@ -387,12 +394,41 @@ void group_loss_checkpointed(struct group *group)
 void group_loss_record(struct group *group)
 {
     if (group->recovery.loss != NULL && !group->recovery.loss->is_marked) {
-        assert(raft_role(group->raft) == RAFT_FOLLOWER && !group->recovery.is_recorded);
-        group_journal_save_loss(group, true, marked, group);
+        bool is_anew = !group->recovery.loss->keeps_entries;
+        assert(raft_role(group->raft) == RAFT_FOLLOWER);
+        assert(!is_anew || !group->recovery.is_recorded);
+        group_journal_save_loss(group, is_anew, marked, group);
     } else if (group->dir->data->boot->all_damaged && group_is_online(group) &&
                group->recovery.loss == NULL && raft_last_index(group->raft) == 0) {
         /* The corrupt frame stays, and the next start must not count it against a new replica. */
         group_journal_save_loss(group, true, NULL, NULL);
+    }
+}
+
+static void check_stored(void *context, enum status status)
+{
+    struct broker *broker = context;
+    if (status != STATUS_OK) {
+        atomic_store(&broker->has_unchecked_replica, true);
+    }
+    atomic_fetch_sub(&broker->unstored_checks, 1);
+}
+
+void group_loss_store_check(struct group *group, const struct group_start *start)
+{
+    if (is_on_older_disk(group, start) && group_is_online(group)) {
+        atomic_fetch_add(&group->shard->broker->unstored_checks, 1);
+        group_journal_save_loss(group, false, check_stored, group->shard->broker);
+    }
+}
+
+void group_loss_end_checks(struct group *metadata)
+{
+    const struct broker *broker = metadata->shard->broker;
+    if (!broker->has_older_disk ||
+        (atomic_load(&broker->unstored_checks) == 0 &&
+         !atomic_load(&broker->has_unchecked_replica))) {
+        group_loss_store_unchecked(metadata, 0);
     }
 }
 

@@ -71,6 +71,9 @@ void group_loss_begin(struct group *group, const struct group_start *start,
 /* When Raft is made and has not started: writes down what begins. */
 void group_loss_record(struct group *group);
 
+/* The last step of an opening: on an older disk, the replica stores that it is suspect. */
+void group_loss_store_check(struct group *group, const struct group_start *start);
+
 /* Whether a checkpoint may be written: not before it is on the disk that what the journal had is
  * void, as that would not follow on it. Nor before the quorum file has a second voter: a node that
  * lost that checkpoint would lead the metadata log alone. */
