@@ -209,6 +209,15 @@ static bool takes_newer_copy(const struct checkpoint_store *store, struct view f
            (!store->rewrites || file_replace(path, copy, true) == STATUS_OK);
 }
 
+/* An idle node may not write for long, and would have one file meanwhile. */
+static void restore_copy(const struct checkpoint_store *store, struct view text)
+{
+    char path[FILE_PATH_MAX];
+    file_path_join(path, store->directory, CHECKPOINT_STORE_COPY_NAME);
+    enum status status = file_replace(path, text, true);
+    (void)status; /* the next write replaces both files */
+}
+
 /* Returns the status of the file that counts, and sets `first` to that of the first file. */
 static enum status load_files(struct checkpoint_store *store, enum status *first)
 {
@@ -224,6 +233,9 @@ static enum status load_files(struct checkpoint_store *store, enum status *first
     struct view lines = buffer_view(*first != STATUS_OK || is_replaced ? &copy : &text);
     if (status == STATUS_OK && store->rewrites && !is_replaced) {
         status = rewrite(store, lines);
+    }
+    if (status == STATUS_OK && store->rewrites && is_lost(second)) {
+        restore_copy(store, lines);
     }
     if (status == STATUS_OK) {
         take_lines(store, lines);

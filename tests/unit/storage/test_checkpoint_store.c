@@ -226,6 +226,20 @@ START_TEST(any_damage_to_one_file_loses_nothing)
 }
 END_TEST
 
+START_TEST(a_start_mends_the_corrupt_file_without_a_write)
+{
+    start(0);
+    OK(play("ss1x"));
+    REQUIRE(sim_disk_flip(_i == 0 ? FIRST : COPY, 5, 1));
+    reopen();
+    checkpoint_store_recover(run.store);
+    check_groups();
+    REQUIRE(sim_disk_lose_file(_i == 0 ? COPY : FIRST));
+    reopen();
+    check_groups();
+}
+END_TEST
+
 /* The later writes append to the files, or replace them. */
 START_TEST(an_older_version_of_one_file_loses_nothing)
 {
@@ -353,6 +367,7 @@ int main(void)
     tcase_add_test(tests, a_start_on_a_full_disk_reads_the_checkpoints);
     tcase_add_test(tests, a_start_uses_no_checkpoint_before_it_is_durable);
     tcase_add_loop_test(tests, any_damage_to_one_file_loses_nothing, 0, 2);
+    tcase_add_loop_test(tests, a_start_mends_the_corrupt_file_without_a_write, 0, 2);
     tcase_add_loop_test(tests, an_older_version_of_one_file_loses_nothing, 0, 2);
     tcase_add_loop_test(tests, damage_to_both_files_is_corruption, 0, 2);
     tcase_add_test(tests, a_removed_group_has_no_corrupt_checkpoint);
