@@ -65,7 +65,7 @@ struct broker {
     uint64_t groups_before; /* partition groups below this id predate this process's registration */
     bool has_older_disk;    /* an earlier process of this broker ran with other data than these */
     atomic_bool
-        has_unchecked_replica; /* one did not open, so the next process must know that too */
+        has_unchecked_replica;  /* one did not open, so the next process must know that too */
     atomic_int unstored_checks; /* replicas whose journal does not know of the older disk yet */
 
     /* security/ */
