@@ -8,9 +8,10 @@ endforeach
 version_header = configure_file(input: 'version.h.in', output: 'version.h',
   configuration: {'version': meson.project_version()})
 
+# libevent_pthreads brings the library with all parts, which must come last so that it stays unused.
 broker_needs = [authorizer_dep, config_dep, controller_dep, coordinator_dep, storage_dep, raft_dep,
   protocol_dep, transaction_dep, share_dep, node_security_dep, pcre2, io_dep, base_dep, libevent,
-  libevent_pthreads, threads, xxhash]
+  libevent_extra, libevent_pthreads, threads, xxhash]
 broker_lib = static_library('broker',
   version_header,
   group_api_sources,
