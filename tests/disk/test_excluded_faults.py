@@ -633,6 +633,9 @@ def test_a_snapshot_from_before_a_reassignment_waits_for_the_new_replicas():
 
 
 def test_a_snapshot_from_before_a_reassignment_keeps_its_journal_while_it_waits():
+    def survivors():
+        return [row["survivor"] for row in run(cluster, "cluster", "recover")]
+
     with volumes.new_cluster(NO_CHECKPOINTS) as cluster:
         cluster.create_on("t", [3])
         assert cluster.reassign("t", [2]) == NONE
@@ -652,7 +655,7 @@ def test_a_snapshot_from_before_a_reassignment_keeps_its_journal_while_it_waits(
         restore(cluster, 2)
         for _ in range(2):
             cluster.start(2)
-            until("a survivor", lambda: run(cluster, "cluster", "recover")[0]["survivor"] == 2)
+            until("a survivor", lambda: survivors() == [2])
             cluster.kill(2)
         cluster.start(2)
         elect_uncleanly(cluster)
