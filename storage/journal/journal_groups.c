@@ -197,9 +197,18 @@ static void note_entry(struct journal_groups *groups, struct group *group,
     counts_add(&groups->spans, generation);
 }
 
-/* Entries from the index on are void. A span of none but void entries stays until the mark passes
- * the index before: its file goes with those in front of it anyway. */
-static void note_truncate(struct group *group, uint64_t index)
+static void drop_marked_spans(struct journal_groups *groups, struct group *group)
+{
+    uint32_t done = 0;
+    while (done < group->span_count && group->spans[done].last_index <= group->marked) {
+        done++;
+    }
+    drop_front_spans(groups, group, done);
+}
+
+/* Entries from the index on are void. A span of none but void entries stays until the mark reaches
+ * the index before, which it may have already: its file goes with those in front of it anyway. */
+static void note_truncate(struct journal_groups *groups, struct group *group, uint64_t index)
 {
     assert(index > 0);
     for (uint32_t i = 0; i < group->span_count; i++) {
@@ -207,6 +216,7 @@ static void note_truncate(struct group *group, uint64_t index)
             group->spans[i].last_index = index - 1;
         }
     }
+    drop_marked_spans(groups, group);
 }
 
 /* They come one behind the other, unless a crash cut them off: then others begin again, at an index
@@ -270,7 +280,7 @@ void journal_groups_note(struct journal_groups *groups, const struct journal_rec
     case JOURNAL_TRUNCATE:
         group = find_or_add(groups, record->group);
         group->copies_from = 0;
-        note_truncate(group, record->index);
+        note_truncate(groups, group, record->index);
         return;
     case JOURNAL_MARK:
         journal_groups_mark(groups, record->group, record->index, false);
@@ -326,11 +336,7 @@ void journal_groups_mark(struct journal_groups *groups, uint64_t id, uint64_t in
         return;
     }
     group->marked = index;
-    uint32_t done = 0;
-    while (done < group->span_count && group->spans[done].last_index <= index) {
-        done++;
-    }
-    drop_front_spans(groups, group, done);
+    drop_marked_spans(groups, group);
     if (record_it) {
         list_push_back_once(&groups->marks, &group->unwritten_mark);
     }

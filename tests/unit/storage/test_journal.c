@@ -188,6 +188,25 @@ START_TEST(on_a_full_disk_an_overflow_takes_the_spare_file_write_by_write)
 }
 END_TEST
 
+START_TEST(a_group_that_is_truncated_to_its_mark_holds_no_file)
+{
+    struct fixture f;
+    start(&f);
+    submit_entry(&f, 0);
+    submit_entry(&f, 0);
+    work(&f);
+    journal_mark(f.journal, 0, 1);
+    submit(&f, (struct journal_record){.kind = JOURNAL_TRUNCATE, .group = 0, .index = 2}, NULL);
+    work(&f);
+    fill(&f);
+    unsigned done = f.done;
+    journal_mark(f.journal, 1, f.next_index[1] - 1);
+    work(&f);
+    ck_assert_uint_gt(f.done, done);
+    stop(&f);
+}
+END_TEST
+
 START_TEST(a_forget_behind_a_full_ring_is_written)
 {
     struct fixture f;
@@ -632,6 +651,7 @@ int main(void)
     tcase_add_test(tests, a_start_never_waits_for_room);
     tcase_add_test(tests, an_allowed_overflow_takes_one_file);
     tcase_add_test(tests, on_a_full_disk_an_overflow_takes_the_spare_file_write_by_write);
+    tcase_add_test(tests, a_group_that_is_truncated_to_its_mark_holds_no_file);
     tcase_add_test(tests, a_forget_behind_a_full_ring_is_written);
     tcase_add_test(tests, replayed_entries_are_copied_only_when_that_halves_the_ring);
     tcase_add_loop_test(tests, overflow_files_are_removed_across_power_cuts, 0, 8);
