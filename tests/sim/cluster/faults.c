@@ -597,7 +597,10 @@ static enum status note_strays(enum status status)
 enum status __wrap_checkpoint_store_remove(struct checkpoint_store *store, const uint64_t *groups,
                                            size_t count)
 {
-    return note_strays(__real_checkpoint_store_remove(store, groups, count));
+    enum status status = __real_checkpoint_store_remove(store, groups, count);
+    /* The logs go all the same, so a start may find the checkpoint without them. */
+    node_current()->has_had_flips |= status == STATUS_NO_SPACE;
+    return note_strays(status);
 }
 
 enum status __wrap_log_dir_each_partition(struct log_dir *dir, partition_visitor *each,

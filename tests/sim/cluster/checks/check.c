@@ -281,7 +281,7 @@ static struct term_leader *find_leader(const struct group *group)
 static void note_leader(const struct sim_node *node, const struct group *group)
 {
     struct term_leader *known = find_leader(group);
-    if (known != NULL && known->node == node->id && known->life != node->life &&
+    if (known != NULL && known->life != cluster.nodes[known->node - 1].life &&
         copies_were_destroyed(group->id) && raft_election_may_have_lost(group->raft)) {
         HASH_DEL(leaders, known); /* the votes of its first election in this term are lost */
         free(known);
