@@ -468,3 +468,8 @@ int32_t hosted_epoch(const struct hosted *hosted)
 {
     return partition_epoch(hosted->partition);
 }
+
+void hosted_pass_epoch(struct hosted *hosted, int32_t epoch)
+{
+    partition_pass_epoch(hosted->partition, epoch);
+}

@@ -150,6 +150,10 @@ void *hosted_machine(const struct hosted *hosted);
 /* The coordinator epoch, which is the partition's leader epoch. */
 int32_t hosted_epoch(const struct hosted *hosted);
 
+/* Another node knows this coordinator epoch. If it is a later one, the machine is destroyed inside
+ * the call, and the next has a higher epoch. Not during an event. */
+void hosted_pass_epoch(struct hosted *hosted, int32_t epoch);
+
 /* A number that rises with each machine of the partition, also within one coordinator epoch. */
 uint64_t hosted_generation(const struct hosted *hosted);
 

@@ -120,7 +120,7 @@ void group_loss_none(struct group *group);
 /* The log is empty everywhere. This node campaigns if it is the first live member. */
 void group_campaign_first(struct group *group);
 
-/* Makes the replica a follower without a leader, in a term above its own. */
+/* Makes the replica a follower in a term above its own, and lets it campaign for the next. */
 void group_skip_to_term(struct group *group, uint64_t term);
 
 /* Starts the group's first checkpoint. False if it has one, or one is running. */
@@ -150,6 +150,9 @@ void metadata_group_note_progress(const struct group *group, bool has_advanced, 
 
 /* Withdraws the replica for good, so that its log stays as it is. */
 void group_freeze(struct group *group);
+
+/* If this leader epoch is a later one, the replica skips to it. */
+void partition_pass_epoch(struct partition *partition, int32_t epoch);
 
 /* The leader whose log this replica's has been confirmed to differ from, or -1. */
 int32_t divergence_witness(const struct group *group);

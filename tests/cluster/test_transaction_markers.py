@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A late copy of a version 1 marker does not end the producer's next transaction."""
+"""A partition rejects the markers of earlier epochs, and still gets those of open transactions."""
 
 import os
 import sys
@@ -46,6 +46,21 @@ def test_a_new_leader_rejects_a_marker_of_the_earlier_epoch():
         assert kcat(cluster.bootstrap, "-C", "-t", "t", "-e", "-q") == ["committed"]
         (result,) = response["markers"][0]["topics"][0]["partitions"]
         assert result["errorCode"] == FENCED_LEADER_EPOCH, result
+
+
+def test_a_coordinator_passes_a_later_epoch_that_a_partition_knows():
+    with Cluster(1) as cluster, cluster.connect() as client:
+        client.create_topic("t")
+        producer = TransactionalProducer(client, "p")
+        producer.send("t", 0, [b"aborted"])
+        producer.end(commit=False)
+        # As from a coordinator whose epoch an unclean election has since lost.
+        marker = last_abort(cluster, producer) | {"coordinatorEpoch": 5000}
+        response = client.call("WriteTxnMarkers", 2, markers=[marker])
+        assert response["markers"][0]["topics"][0]["partitions"][0]["errorCode"] == NONE
+        producer.send("t", 0, [b"committed"])
+        producer.end(commit=True)
+        assert kcat(cluster.bootstrap, "-C", "-t", "t", "-e", "-q") == ["committed"]
 
 
 if __name__ == "__main__":

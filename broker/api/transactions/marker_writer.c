@@ -42,12 +42,10 @@ struct marker_call {
     struct marker_job *job;
 };
 
-void marker_writer_open(struct marker_writer *writer, struct shard *shard,
-                        int32_t coordinator_epoch,
+void marker_writer_open(struct marker_writer *writer, struct hosted *hosted,
                         void (*done)(struct marker_writer *writer, struct view id))
 {
-    *writer = (struct marker_writer){
-        .shard = shard, .coordinator_epoch = coordinator_epoch, .done = done};
+    *writer = (struct marker_writer){.hosted = hosted, .done = done};
     list_init(&writer->jobs);
 }
 
@@ -107,6 +105,8 @@ remove_written(struct marker_job *job,
             if (is_written(topic->partitions[p].error_code)) {
                 partition_set_remove(&job->remaining, topic->name,
                                      topic->partitions[p].partition_index);
+            } else if (job->writer != NULL) {
+                hosted_pass_epoch(job->writer->hosted, topic->partitions[p].coordinator_epoch);
             }
         }
     }
@@ -240,13 +240,13 @@ void marker_writer_write(struct marker_writer *writer, const struct transaction_
     assert(markers->partitions->topic_count > 0);
     struct marker_job *job = memory_new_zero(1, sizeof *job);
     job->writer = writer;
-    job->shard = writer->shard;
+    job->shard = hosted_shard(writer->hosted);
     job->id = coordinator_text_copy(markers->id);
     job->max_group_id = (uint64_t)markers->max_group_id;
     job->marker.producer_id = markers->producer_id;
     job->marker.producer_epoch = markers->epoch;
     job->marker.transaction_result = markers->commit;
-    job->marker.coordinator_epoch = writer->coordinator_epoch;
+    job->marker.coordinator_epoch = hosted_epoch(writer->hosted);
     job->marker.transaction_version = (int8_t)markers->version;
     job->marker.marker_number = markers->number;
     job->marker.history =

@@ -3,24 +3,20 @@
 #ifndef OTTLA_BROKER_API_TRANSACTIONS_MARKER_WRITER_H
 #define OTTLA_BROKER_API_TRANSACTIONS_MARKER_WRITER_H
 
-#include <stdint.h>
-
 #include "base/list.h"
+#include "broker/coordinator/runtime.h"
 #include "broker/coordinator/transaction/coordinator.h"
-#include "broker/net/shard.h"
 
 /* One for each coordinator. */
 struct marker_writer {
-    struct shard *shard;
-    int32_t coordinator_epoch;
+    struct hosted *hosted;
     struct list jobs;
     /* All markers of this transactional id are written. Never runs inside marker_writer_write. */
     void (*done)(struct marker_writer *writer, struct view id);
 };
 
 /* Starts without work. */
-void marker_writer_open(struct marker_writer *writer, struct shard *shard,
-                        int32_t coordinator_epoch,
+void marker_writer_open(struct marker_writer *writer, struct hosted *hosted,
                         void (*done)(struct marker_writer *writer, struct view id));
 
 /* Starts to write the markers, which are copied. */

@@ -360,6 +360,7 @@ void group_campaign_first(struct group *group)
 void group_skip_to_term(struct group *group, uint64_t term)
 {
     group_step(group, &(struct raft_event){.kind = RAFT_EVENT_SKIP_TERM, .term = term});
+    group_step(group, &(struct raft_event){.kind = RAFT_EVENT_CAMPAIGN});
 }
 
 struct partition *group_partition_at(const struct group *group, int32_t index)

@@ -84,6 +84,13 @@ void metadata_group_note_progress(const struct group *group, bool has_advanced, 
     atomic_fetch_add(&lag->catch_ups, is_current);
 }
 
+void partition_pass_epoch(struct partition *partition, int32_t epoch)
+{
+    if (epoch > partition_epoch(partition) && (uint32_t)epoch < RAFT_MIN_TERM_MAX) {
+        group_skip_to_term(partition->group, (uint64_t)epoch);
+    }
+}
+
 bool metadata_group_reset(struct group *group)
 {
     bool is_due = repair_action_of(group) != REPAIR_WAIT && group->io_pending == 0;

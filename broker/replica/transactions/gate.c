@@ -293,8 +293,13 @@ int16_t transaction_gate_begin_marker(struct partition *partition,
     if (marker->epoch < view.epoch || is_late) {
         return KAFKA_INVALID_PRODUCER_EPOCH;
     }
-    if (marker->coordinator_epoch < view.coordinator_epoch ||
-        ends_earlier_transaction(find(partition, marker->producer_id), marker)) {
+    if (marker->coordinator_epoch < view.coordinator_epoch) {
+        marker->coordinator_epoch = view.coordinator_epoch;
+        return KAFKA_TRANSACTION_COORDINATOR_FENCED;
+    }
+    const struct gated_producer *known = find(partition, marker->producer_id);
+    if (ends_earlier_transaction(known, marker)) {
+        marker->coordinator_epoch = known->opened_after.coordinator_epoch;
         return KAFKA_TRANSACTION_COORDINATOR_FENCED;
     }
     const struct transaction_history *history = &marker->history;

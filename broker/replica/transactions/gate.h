@@ -26,7 +26,8 @@ enum append_cause transaction_gate_check(struct partition *partition,
                                          const struct batch_header *header, bool starts_at_zero);
 
 /* Checks a marker that is about to be proposed. On KAFKA_NONE the gate is closed for its producer
- * until transaction_gate_end_marker. One that replaces a lost marker gets that one's outcome. */
+ * until transaction_gate_end_marker. One that replaces a lost marker gets that one's outcome.
+ * One that is fenced gets the coordinator epoch that fences it. */
 int16_t transaction_gate_begin_marker(struct partition *partition,
                                       struct transaction_marker *marker);
 
