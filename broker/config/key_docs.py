@@ -57,6 +57,13 @@ SCOPES = {
 }
 # Only a restore may set this key.
 HIDDEN = {"ottla.restore.source"}
+# The page has only their names and defaults.
+TUNING = (
+    "ottla.background.write.bytes ottla.balance.interval.ms ottla.balance.min.bytes "
+    "ottla.elections.max ottla.fetch.tail.bytes ottla.findings.busy.bytes.per.second "
+    "ottla.findings.stuck.ms ottla.internal.topic.partition.groups ottla.log.open.files "
+    "ottla.mqtt.state.segment.bytes ottla.remote.sweep.interval.ms ottla.replica.linger.ms"
+)
 # As in Kafka, a dynamic value is accepted, but it has no effect.
 READ_AT_STARTUP = {"config.providers"}
 CHANGES = {"read-only": "restart", "read-only-here": "restart\\*"}
@@ -120,6 +127,7 @@ def print_page(keys: list[Key]) -> None:
 
     broker = {key["name"]: key for key in chosen("BROKER", "supported")}
     common = [broker.pop(name) for name in COMMON.split()]
+    tuning = [broker.pop(name) for name in TUNING.split()]
     rest = [without_repetition(key, keys) for key in broker.values()]
     sections = {
         subject: table([key for key in rest if subject_of(key) == subject]) for subject in SUBJECTS
@@ -127,6 +135,9 @@ def print_page(keys: list[Key]) -> None:
     for scope, title in SCOPES.items():
         if scope != "BROKER" and (found := chosen(scope, "supported")):
             sections[f"{title.capitalize()} keys"] = table(found)
+    sections["Tuning keys"] = name_list(
+        [key | {"name": f"{key['name']}={key['default']}"} for key in tuning]
+    )
     for status in ("rejected", "ignored"):
         for scope, title in SCOPES.items():
             if found := chosen(scope, status):
