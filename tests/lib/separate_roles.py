@@ -22,6 +22,10 @@ class SeparateRoles(Cluster):
                 settings |= {"process.roles": "controller", "listeners": listener}
                 self[node].port = int(listener.rpartition(":")[2])
 
+    @property
+    def bootstrap(self):
+        return ",".join(self[node].bootstrap for node in self.broker_ids)
+
     def running(self):
         return [node for node in super().running() if node in self.broker_ids]
 

@@ -115,6 +115,21 @@ class Group(Running):
         self.consumer.close()
 
 
+class Consumer(Running):
+    """A member of a group that commits by itself; `acked` has the values that it has read."""
+
+    def open(self):
+        settings = {"group.id": "billing", "auto.offset.reset": "earliest"}
+        self.consumer = kafka.Consumer(self.settings | settings)
+        self.consumer.subscribe([self.topic])
+
+    def step(self, _):
+        self.acked += [one.value() for one in self.consumer.consume(500, 0.1) if not one.error()]
+
+    def close(self):
+        self.consumer.close()
+
+
 class Queue(Running):
     """A share consumer that accepts each record."""
 
