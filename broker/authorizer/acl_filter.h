@@ -5,8 +5,15 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/bytes.h"
 #include "broker/metadata/record_table.h"
 #include "messages/metadata_records.h"
+
+/* The copyMark of CreateAcls, or a random number. */
+static inline int64_t acl_copy_mark(const struct access_control_entry_record *acl)
+{
+    return (int64_t)load_be64(acl->id.bytes);
+}
 
 /* A filter has the fields of an ACL. ACL_ANY and a null text match everything, and the pattern type
  * ACL_MATCH selects all ACLs that apply to the named resource. */

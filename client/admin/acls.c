@@ -79,7 +79,8 @@ bool admin_describe_acls(struct client *client, struct arena *arena, const struc
                          struct bindings *found)
 {
     assert(filter->resource_type >= BINDING_ANY && filter->pattern_type >= BINDING_ANY);
-    const struct describe_acls_request request = FIELDS_OF(filter);
+    struct describe_acls_request request = FIELDS_OF(filter);
+    request.copy_mark = filter->copy_mark;
     struct describe_acls_response response;
     if (!client_request(client, TO_ANY, API_DESCRIBE_ACLS, &request, arena, &response) ||
         !client_check(client, response.error_code, response.error_message)) {
@@ -126,8 +127,9 @@ struct list_result *admin_add_acls(struct client *client, struct arena *arena, s
     struct create_acls_request request = {0};
     EACH(acl, acls) {
         assert(acl->name != NULL && acl->principal != NULL && acl->host != NULL);
-        *ARRAY_PUSH_TO(arena, request.creations, request.creations_count) =
-            (struct create_acls_request_acl_creation)FIELDS_OF(acl);
+        struct create_acls_request_acl_creation creation = FIELDS_OF(acl);
+        creation.copy_mark = acl->copy_mark;
+        *ARRAY_PUSH_TO(arena, request.creations, request.creations_count) = creation;
     }
     struct list_result *results = admin_call_list(
         client, arena, TO_CONTROLLER, (struct channel_request){API_CREATE_ACLS, &request});

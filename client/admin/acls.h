@@ -17,6 +17,7 @@ struct binding {
     const char *host;
     int8_t operation;
     int8_t permission;
+    int64_t copy_mark; /* only sent: see the schema of CreateAcls */
 };
 
 struct bindings {

@@ -17,7 +17,8 @@ enum { MAX_TIMEOUTS = 3 };
                                           one->committed_offset,        \
                                           one->metadata,                \
                                           one->error_code,              \
-                                          one->committed_leader_epoch}; \
+                                          one->committed_leader_epoch,  \
+                                          one->is_copy};                \
         }                                                               \
     }
 
@@ -41,6 +42,7 @@ struct group_commits *admin_read_commits(struct client *client, struct arena *ar
                                          struct strings groups)
 {
     struct offset_fetch_request request = offset_fetch_request_default;
+    request.names_copies = true;
     EACH(group, groups) {
         *ADMIN_PUSH(arena, request.groups) =
             (struct offset_fetch_request_offset_fetch_request_group){view_text(*group), VIEW_NULL,

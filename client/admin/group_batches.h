@@ -10,6 +10,7 @@ struct committed_offset {
     struct view metadata;
     int16_t error;
     int32_t leader_epoch;
+    bool is_copy; /* a mirror of Ottla has committed it */
 };
 
 struct group_commits {

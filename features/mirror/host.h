@@ -68,6 +68,7 @@ struct mirror_report {
 struct mirror_memos {
     struct buffer offsets;
     struct buffer acls;
+    bool has_acls;        /* or they are still to be found by their marks */
     uint64_t source_hash; /* of the id of the cluster that both are about */
 };
 

@@ -158,6 +158,26 @@ def test_group_offsets_follow_but_never_undo_local_progress():
         assert found == [10, 9, 1], found
 
 
+def test_an_offset_follows_back_after_a_restart():
+    with Broker(SMALL) as source, Broker(SMALL) as target, Client(source.port) as client:
+        client.create_topic("t")
+        client.produce("t", 0, batch([b"v"] * 10))
+        for group in ("moved", "rewound"):
+            commit(client, group, "t", 7)
+        mirror = Mirror(target).create(source)
+        with Client(target.port) as local:
+            wait_for("the offset", lambda: committed(local, "rewound", "t") == 7)
+            wait_for("the offset", lambda: committed(local, "moved", "t") == 7)
+            commit(local, "moved", "t", 9)
+        target.stop()
+        for group in ("moved", "rewound"):
+            commit(client, group, "t", 1)
+        target.start()
+        mirror.run("promote")
+        with Client(target.port) as local:
+            assert [committed(local, group, "t") for group in ("moved", "rewound")] == [9, 1]
+
+
 @cases.tag("ci")
 def test_an_offset_follows_back_after_rounds_that_could_not_read_it():
     with Cluster(2, SMALL, voters=1) as source, Broker(SMALL) as target:

@@ -100,6 +100,24 @@ def send_later(source, count):
         producer.send(records, chance.choice((0, delayed.GZIP)))
 
 
+def test_an_acl_that_is_deleted_during_a_restart_is_deleted_here():
+    settings = SMALL | acls.AUTHORIZER
+    kept, copied, on_both, local = (
+        acls.acl(user, acls.READ, acls.TOPIC, "t") for user in ("kept", "copied", "both", "local")
+    )
+    with Broker(settings) as source, Broker(settings) as target, Client(source.port) as client:
+        ottla(source, "produce", "t", "value")
+        acls.grant(client, kept, copied, on_both)
+        with Client(target.port) as here:
+            acls.grant(here, on_both, local)
+        Mirror(target).create(source, "--acls")
+        acls.wait_acls(target, [kept, copied, on_both, local])
+        target.stop()
+        for user in ("copied", "both"):
+            assert acls.revoke(client, principalFilter=f"User:{user}") == 1
+        acls.wait_acls(target.start(), [kept, local])
+
+
 def test_a_source_that_returns_empty_deletes_no_acl():
     settings = SMALL | acls.AUTHORIZER
     rule = [acls.acl("app", acls.READ, acls.TOPIC, "t")]

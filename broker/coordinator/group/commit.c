@@ -75,6 +75,7 @@ struct committing {
     size_t topic_count;
     int64_t producer_id; /* -1: not transactional */
     int16_t producer_epoch;
+    bool is_copy;
     struct found_topic *found;
     struct offset_commit_response *response;
 };
@@ -334,6 +335,7 @@ static enum kafka_error commit_partition(const struct committing *committing,
         .topic_id = found->topic.id,
         .metadata = in->committed_metadata.data == NULL ? VIEW_EMPTY : in->committed_metadata,
         .first_partition_count = found->first_partition_count,
+        .is_copy = committing->is_copy,
     };
     assert(batch != NULL && found->error == KAFKA_NONE);
     batch->origin = found->topic.origin.data != NULL ? found->topic.origin : batch->origin;
@@ -539,6 +541,7 @@ void coordinator_handle_commit(const struct request_context *request, const void
         .topic_count = (size_t)in->topics_count,
         .producer_id = -1,
         .producer_epoch = -1,
+        .is_copy = in->is_copy,
     };
     handle(&committing);
 }

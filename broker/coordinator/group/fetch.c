@@ -33,13 +33,14 @@ SAME_PLACE(committed_offset);
 SAME_PLACE(committed_leader_epoch);
 SAME_PLACE(metadata);
 SAME_PLACE(error_code);
+SAME_PLACE(is_copy);
 
 /* One group of a fetch in work. */
 struct fetching {
     const struct request_context *request;
     struct view group_id;
     const struct stored_group *stored; /* null: nothing is committed */
-    bool require_stable;
+    const struct offset_fetch_request *message;
     bool awaits_added;
     bool *is_in_doubt; /* set if an offset may be of a deleted topic */
 };
@@ -80,7 +81,7 @@ static void fill_partition(const struct fetching *fetching, const struct coordin
         state = retention_topic_of(coordinator, fetching->stored, topic, partition);
     }
     *fetching->is_in_doubt |= state == OFFSET_TOPIC_IN_DOUBT;
-    if (fetching->require_stable &&
+    if (fetching->message->require_stable &&
         offset_store_is_open(&coordinator->store, fetching->group_id, topic, partition)) {
         fill_none(out, partition, KAFKA_UNSTABLE_OFFSET_COMMIT);
     } else if (state != OFFSET_TOPIC_EXISTS) {
@@ -96,6 +97,7 @@ static void fill_partition(const struct fetching *fetching, const struct coordin
             .committed_offset = valid.offset,
             .committed_leader_epoch = valid.leader_epoch,
             .metadata = coordinator_answer_text(fetching->request->context->arena, stored.metadata),
+            .is_copy = stored.is_copy && fetching->message->names_copies,
         };
     }
 }
@@ -179,13 +181,13 @@ static void fetch_all(const struct fetching *fetching, struct OUT_GROUP *out)
 }
 
 static struct fetching start(const struct request_context *request, struct view group_id,
-                             bool require_stable, bool *is_in_doubt)
+                             const struct offset_fetch_request *message, bool *is_in_doubt)
 {
     return (struct fetching){
         .request = request,
         .group_id = group_id,
         .stored = offset_store_group(&request->coordinator->store, group_id),
-        .require_stable = require_stable,
+        .message = message,
         .awaits_added = added_partitions_are_pending(request->coordinator, group_id),
         .is_in_doubt = is_in_doubt,
     };
@@ -203,8 +205,7 @@ static void fetch_groups(const struct request_context *request,
     for (int32_t i = 0; i < response->groups_count; i++) {
         const struct offset_fetch_request_offset_fetch_request_group *in = &message->groups[i];
         struct OUT_GROUP *out = &response->groups[i];
-        struct fetching fetching =
-            start(request, in->group_id, message->require_stable, is_in_doubt);
+        struct fetching fetching = start(request, in->group_id, message, is_in_doubt);
         const struct modern_group *modern = modern_find(request->coordinator->modern, in->group_id);
         out->group_id = in->group_id;
         if (modern != NULL) {
@@ -240,8 +241,7 @@ static void fetch_old(const struct request_context *request,
                       const struct offset_fetch_request *message,
                       struct offset_fetch_response *response, bool *is_in_doubt)
 {
-    struct fetching fetching =
-        start(request, message->group_id, message->require_stable, is_in_doubt);
+    struct fetching fetching = start(request, message->group_id, message, is_in_doubt);
     struct OUT_GROUP all = offset_fetch_response_offset_fetch_response_group_default;
     assert(message->groups_count <= 0);
     if (message->topics_count < 0) {

@@ -118,6 +118,7 @@ struct coordinator_offset offset_store_value(const struct stored_topic *topic, s
         .leader_epoch = stored->leader_epoch,
         .topic_id = topic->id,
         .metadata = VIEW_EMPTY,
+        .is_copy = stored->is_copy,
         .first_partition_count = is_counted ? topic->first_partition_count : 0};
 }
 
@@ -244,10 +245,11 @@ static void set_offset(struct offset_store *store, const struct coordinator_key 
     offset->offset = value->offset;
     offset->commit_timestamp_ms = value->commit_timestamp_ms;
     offset->leader_epoch = value->leader_epoch;
+    offset->is_copy = value->is_copy;
     offset->whole = copy_if_unusual(topic, value);
     note_partition_count(topic, value);
     assert(order > 0 && order <= store->order);
-    offset->order = order;
+    offset->order = order & INT64_MAX;
     if (store->moved != NULL && move.previous != move.offset) {
         store->moved(store->owner, &move);
     }

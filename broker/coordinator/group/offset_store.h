@@ -17,7 +17,8 @@
 struct stored_offset {
     int64_t offset;
     int64_t commit_timestamp_ms;
-    uint64_t order; /* of the record among all applied ones */
+    uint64_t order : 63; /* of the record among all applied ones */
+    bool is_copy : 1;
     int32_t partition;
     int32_t leader_epoch;
     struct coordinator_offset *whole; /* owned; null if the other fields have their defaults */

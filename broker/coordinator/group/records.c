@@ -57,6 +57,7 @@ void coordinator_write_offset_value(struct buffer *buffer, const struct coordina
         .lost_tail_epoch = offset->lost_tail_epoch,
         .tagged_expiry = offset->expire_timestamp_ms,
         .first_partition_count = offset->first_partition_count,
+        .is_copy = offset->is_copy,
     };
     bool is_old = offset->expire_timestamp_ms != -1 && offset->lost_tail_epoch == 0 &&
                   uuid_is_zero(offset->topic_id);
@@ -125,6 +126,7 @@ bool coordinator_read_offset_value(struct view value, struct coordinator_offset 
         .topic_id = read.topic_id,
         .metadata = read.metadata,
         .first_partition_count = read.first_partition_count,
+        .is_copy = read.is_copy,
     };
     return true;
 }

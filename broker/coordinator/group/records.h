@@ -24,6 +24,7 @@ struct coordinator_offset {
     struct uuid topic_id;        /* zero: none */
     struct view metadata;
     int32_t first_partition_count; /* see added_partitions.h; 0: unknown */
+    bool is_copy;                  /* a mirror has committed it */
 };
 
 enum coordinator_key_kind { COORDINATOR_KEY_OTHER, COORDINATOR_KEY_OFFSET, COORDINATOR_KEY_GROUP };

@@ -1,12 +1,14 @@
 /* Copies the ACLs of topics, groups and transactional ids. An ACL is deleted here only if an
- * earlier round saw it at the source. The others follow only in a switch, and only if the nodes are
- * super users, whom the source cannot lock out. */
+ * earlier round saw it at the source; its mark tells that to the next coordinator. The others
+ * follow only in a switch, and only if the nodes are super users, whom the source cannot lock
+ * out. */
 #include <assert.h>
 #include <stdlib.h>
 
 #include "client/admin/acls.h"
 #include "features/mirror/copy/coordinator.h"
 #include "features/mirror/copy/memo.h"
+#include "protocol/crc32c.h"
 
 enum { RESOURCE_TOPIC = 2, RESOURCE_GROUP = 3, RESOURCE_TRANSACTIONAL_ID = 5 };
 enum { ACLS_PER_REQUEST = 1000 };
@@ -21,12 +23,18 @@ static uint64_t hash_of(const struct binding *acl)
     return memo_hash(hash, view_text(acl->host));
 }
 
-/* `others` gets those of the cluster, of tokens and of users. */
-static bool list_acls(struct client *client, struct arena *arena, struct bindings *acls,
-                      struct buffer *memo, struct bindings *others)
+/* It is stored, and never 0. */
+static int64_t mark_of(const struct mirror_round *round)
+{
+    return INT64_C(1) << 32 | crc32c(round->source_id);
+}
+
+/* `others` gets those of the cluster, of tokens and of users. A `mark` of 0 matches all. */
+static bool list_acls(struct client *client, struct arena *arena, int64_t mark,
+                      struct bindings *acls, struct buffer *memo, struct bindings *others)
 {
     const struct binding any = {BINDING_ANY, NULL,        BINDING_ANY, NULL,
-                                NULL,        BINDING_ANY, BINDING_ANY};
+                                NULL,        BINDING_ANY, BINDING_ANY, mark};
     struct bindings all = {0};
     struct buffer hashes = {0};
     if (!admin_describe_acls(client, arena, &any, &all)) {
@@ -82,6 +90,15 @@ static bool add_others(struct mirror_round *round, struct bindings source, struc
            change(round->session->local, round->arena, added, admin_create_acls);
 }
 
+static bool recall_copies(struct mirror_round *round)
+{
+    struct mirror_memos *memos = &round->session->host->memos;
+    memos->has_acls =
+        memos->has_acls || list_acls(round->session->local, round->arena, mark_of(round),
+                                     &(struct bindings){0}, &memos->acls, &(struct bindings){0});
+    return memos->has_acls;
+}
+
 static bool apply(struct mirror_round *round, struct bindings source, struct buffer *at_source,
                   struct bindings source_others)
 {
@@ -93,13 +110,15 @@ static bool apply(struct mirror_round *round, struct bindings source, struct buf
     struct buffer here = {0};
     struct buffer *earlier = &session->host->memos.acls;
     struct bindings others = {0};
-    if (!list_acls(session->local, arena, &local, &here, &others) ||
+    if (!recall_copies(round) || !list_acls(session->local, arena, 0, &local, &here, &others) ||
         (round->is_thorough && !add_others(round, source_others, others))) {
         buffer_free(&here);
         return false;
     }
     EACH(acl, source) {
-        if (!memo_has(&here, hash_of(acl))) {
+        bool needs_mark = !round->is_read_only && !memo_has(earlier, hash_of(acl));
+        if (needs_mark || !memo_has(&here, hash_of(acl))) {
+            acl->copy_mark = mark_of(round);
             *ARRAY_PUSH(arena, added) = *acl;
         }
     }
@@ -139,7 +158,7 @@ void mirror_sync_acls(struct mirror_round *round)
     struct bindings others = {0};
     struct buffer at_source = {0};
     assert(session->host->mirror->copies_acls);
-    if (!list_acls(session->source, round->arena, &source, &at_source, &others) ||
+    if (!list_acls(session->source, round->arena, 0, &source, &at_source, &others) ||
         !mirror_confirm_source(round, round->witness)) {
         report_failure(round, "Cannot read the source's ACLs", client_failure(session->source));
     } else if (!apply(round, source, &at_source, others)) {
@@ -160,7 +179,7 @@ bool mirror_compare_access(struct mirror_round *round, bool *opens)
         return true;
     }
     bool is_listed =
-        list_acls(session->source, round->arena, &acls, &hashes, &(struct bindings){0});
+        list_acls(session->source, round->arena, 0, &acls, &hashes, &(struct bindings){0});
     buffer_free(&hashes);
     int code = is_listed ? KAFKA_NONE : client_failure(session->source).code;
     *opens = is_listed ? acls.count > 0 : code == KAFKA_CLUSTER_AUTHORIZATION_FAILED;

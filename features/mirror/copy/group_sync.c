@@ -35,7 +35,7 @@ bool group_sync_is_own(const struct group_sync *sync, struct topic_partition key
 }
 
 int64_t group_sync_choose(struct group_sync *sync, struct topic_partition key, int64_t at_source,
-                          int64_t here)
+                          int64_t here, bool is_copy)
 {
     struct mirror_round *round = sync->round;
     const struct mirror_topic_status *topic = mirror_followed_topic(round, key.topic);
@@ -45,7 +45,7 @@ int64_t group_sync_choose(struct group_sync *sync, struct topic_partition key, i
     }
     const struct mirror_partition_status *copy = &topic->partitions[key.partition];
     int64_t offset = at_source < copy->end_offset ? at_source : copy->end_offset;
-    bool is_own = here == at_source || group_sync_is_own(sync, key, here);
+    bool is_own = is_copy || here == at_source || group_sync_is_own(sync, key, here);
     bool is_changed = offset > here || (is_own && at_source < here);
     bool can_write = offset >= 0 && copy->source_end_offset >= 0 && !round->is_read_only;
     if (is_own) {
@@ -118,7 +118,8 @@ static bool commit_beside_members(struct group_sync *sync, struct offset_commit_
         const struct topic_partition key = {text_of(&sync->arena, topic->name),
                                             partition->partition_index};
         const struct committed_offset *here = ADMIN_FIND(*local, key);
-        if (here == NULL || here->offset < 0 || group_sync_is_own(sync, key, here->offset)) {
+        if (here == NULL || here->offset < 0 || here->is_copy ||
+            group_sync_is_own(sync, key, here->offset)) {
             losses_add(&session->report.losses,
                        "%s-%d: offset %" PRId64 " of group %s cannot be set while the group has "
                        "members here. Stop them.",
@@ -188,7 +189,8 @@ static void choose_changes(struct group_sync *sync, const struct group_commits *
         }
         const struct committed_offset *here = ADMIN_FIND(*local, one->key);
         int64_t offset =
-            group_sync_choose(sync, one->key, one->offset, here != NULL ? here->offset : -1);
+            group_sync_choose(sync, one->key, one->offset, here != NULL ? here->offset : -1,
+                              here != NULL && here->is_copy);
         if (offset >= 0) {
             struct COMMIT_TOPIC *entry =
                 REQUEST_TOPIC(&sync->arena, changes->topics, name, one->key.topic);
@@ -242,6 +244,7 @@ static void sync_groups(struct group_sync *sync, struct strings names)
         *changes = offset_commit_request_default;
         sync->group = wanted.items[i];
         changes->group_id = view_text(sync->group);
+        changes->is_copy = true;
         if (locals[i].is_read) {
             choose_changes(sync, &sources[positions.items[i]], &locals[i], changes);
         } else {

@@ -14,9 +14,10 @@ struct group_sync {
     const char *group;  /* the current one */
 };
 
-/* The offset to write for a partition of a followed topic, or -1. Both given offsets may be -1. */
+/* The offset to write for a partition of a followed topic, or -1. Both given offsets may be -1.
+ * `is_copy`: the coordinator here knows that a mirror has written its offset. */
 int64_t group_sync_choose(struct group_sync *sync, struct topic_partition key, int64_t at_source,
-                          int64_t here);
+                          int64_t here, bool is_copy);
 
 /* Remembers an offset as the mirror's own, and tests for that. */
 void group_sync_note(struct group_sync *sync, struct topic_partition key, int64_t offset);

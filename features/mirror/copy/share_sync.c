@@ -88,7 +88,7 @@ static struct client *copy_partition(struct group_sync *sync, const struct share
     struct mirror_round *round = sync->round;
     struct mirror_session *session = round->session;
     struct reset_step step = {source->key};
-    step.offset = group_sync_choose(sync, source->key, source->start, here->start);
+    step.offset = group_sync_choose(sync, source->key, source->start, here->start, false);
     bool needs_state = round->is_thorough && lacks_later_acks(sync, source, here) &&
                        (step.offset == source->start || here->start == source->start);
     if (step.offset < 0 && !needs_state) {

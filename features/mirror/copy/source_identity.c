@@ -39,6 +39,7 @@ static void bind_memos(const struct mirror_round *round, bool has_history)
     if (hash != memos->source_hash || !has_history) {
         buffer_free(&memos->acls);
         buffer_free(&memos->offsets);
+        memos->has_acls = !has_history;
     }
     memos->source_hash = hash;
 }
