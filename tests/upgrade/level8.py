@@ -198,6 +198,8 @@ class JournalDevice:
     def configure(self):
         for broker in self.cluster.nodes.values():
             broker.overrides["ottla.journal.dirs"] = str(self.root(broker))
+            # This interval also erases a quiet journal, in which write() looks for its record.
+            broker.overrides["log.retention.check.interval.ms"] = 300_000
 
     @staticmethod
     def root(broker):
