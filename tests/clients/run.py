@@ -94,7 +94,8 @@ def commands(names):
 def job(client, command, broker, scenario, tag):
     name, _, argument = scenario.partition("_of_")
     argv = [*command, broker.bootstrap, name, tag, *([argument] if argument else [])]
-    return Job("%s:%s" % (client, scenario), argv, timeout_s=120,
+    # A scenario of Kafka's tools starts a dozen JVMs, and each can take 15 s on a busy machine.
+    return Job("%s:%s" % (client, scenario), argv, timeout_s=400,
                env={"PYTHONPATH": os.path.join(HERE, "..", "lib")})
 
 

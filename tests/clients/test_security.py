@@ -20,7 +20,7 @@ import cases  # noqa: E402
 import kafka_peer  # noqa: E402
 import ottla  # noqa: E402
 import toolchains  # noqa: E402
-from client import wait_for  # noqa: E402
+from client import until, wait_for  # noqa: E402
 from identity_providers import REALM, unsigned_token  # noqa: E402
 from leash import on_leash  # noqa: E402
 from secured import MECHANISMS, PASSWORD, PROTOCOLS, RENEWAL_S, secured  # noqa: E402
@@ -185,7 +185,7 @@ def revoked_acl(client):
     acl = ("--allow-principal", "User:alice", "--topic", topic)
     secured().admin("kafka-acls", "--add", *acl)
     probe = Probe(client, "LOGIN", "PLAIN", topic=topic, seconds=TIMEOUT_S)
-    wait_for("the first records", lambda: probe.process.poll() is not None or probe.records())
+    until("the first records", lambda: probe.process.poll() is not None or probe.records())
     secured().admin("kafka-acls", "--remove", "--force", *acl)
     assert probe.fails("authoriz").records() > 0
 
