@@ -20,6 +20,21 @@ struct array {
     int32_t count;
 };
 
+static const uint8_t sizes[FIELD_STRUCT] = {
+    [FIELD_BOOL] = 1,
+    [FIELD_INT8] = 1,
+    [FIELD_INT16] = 2,
+    [FIELD_UINT16] = 2,
+    [FIELD_INT32] = 4,
+    [FIELD_UINT32] = 4,
+    [FIELD_INT64] = 8,
+    [FIELD_FLOAT64] = 8,
+    [FIELD_UUID] = UUID_BYTES,
+    [FIELD_STRING] = sizeof(struct view),
+    [FIELD_BYTES] = sizeof(struct view),
+    [FIELD_RECORDS] = sizeof(struct message_records),
+};
+
 bool walk_has(struct walked at, const struct message_field *field)
 {
     return at.version >= field->first_version && at.version <= field->last_version;
@@ -71,20 +86,6 @@ int32_t walk_count(struct walked at, const struct message_field *field)
 
 struct walked walk_element(struct walked at, const struct message_field *field, int32_t index)
 {
-    static const uint8_t sizes[FIELD_STRUCT] = {
-        [FIELD_BOOL] = 1,
-        [FIELD_INT8] = 1,
-        [FIELD_INT16] = 2,
-        [FIELD_UINT16] = 2,
-        [FIELD_INT32] = 4,
-        [FIELD_UINT32] = 4,
-        [FIELD_INT64] = 8,
-        [FIELD_FLOAT64] = 8,
-        [FIELD_UUID] = UUID_BYTES,
-        [FIELD_STRING] = sizeof(struct view),
-        [FIELD_BYTES] = sizeof(struct view),
-        [FIELD_RECORDS] = sizeof(struct message_records),
-    };
     struct array array = array_of(at, field);
     assert(index >= 0 && index < array.count);
     assert((field->kind == FIELD_STRUCT) == (field->structure != NULL));
@@ -232,6 +233,14 @@ static bool is_printed(const struct message_field *field)
            strcmp(field->name, "timeoutMs") != 0 && strcmp(field->name, "validateOnly") != 0;
 }
 
+/* A tagged number with its default value is not on the wire. Most are Ottla's own. */
+static bool is_absent(struct walked at, const struct message_field *field)
+{
+    const char *unset = (const char *)at.type->defaults + field->offset;
+    return field->tag >= 0 && field->kind <= FIELD_INT64 && (field->flags & FIELD_ARRAY) == 0 &&
+           memcmp(address_of(at, field), unset, sizes[field->kind]) == 0;
+}
+
 static void mark_truncated(struct buffer *json)
 {
     const char *mark = "\"truncated\":true";
@@ -247,7 +256,8 @@ void walk_print(struct walked at, bool with_arrays, struct buffer *json)
     for (int i = 0; i < at.type->field_count; i++) {
         const struct message_field *field = &at.type->fields[i];
         bool is_array = (field->flags & FIELD_ARRAY) != 0;
-        if (!walk_has(at, field) || !is_printed(field) || (is_array && !with_arrays)) {
+        if (!walk_has(at, field) || !is_printed(field) || is_absent(at, field) ||
+            (is_array && !with_arrays)) {
             continue;
         }
         if (json->length > PRINT_UNTIL_BYTES) {
