@@ -95,7 +95,8 @@ def job(client, command, broker, scenario, tag):
     name, _, argument = scenario.partition("_of_")
     argv = [*command, broker.bootstrap, name, tag, *([argument] if argument else [])]
     # A scenario of Kafka's tools starts a dozen JVMs, and each can take 15 s on a busy machine.
-    return Job("%s:%s" % (client, scenario), argv, timeout_s=400,
+    timeout_s = 400 if client == "kafka-tools" else 120
+    return Job("%s:%s" % (client, scenario), argv, timeout_s=timeout_s,
                env={"PYTHONPATH": os.path.join(HERE, "..", "lib")})
 
 
