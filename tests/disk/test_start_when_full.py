@@ -71,6 +71,20 @@ class DefaultJournal(Journal):
     load = {"partitions": 60, "batch_bytes": 4100, "per_request": 1}
 
 
+class DefaultJournals(Journal):
+    """The writes of three nodes share pages, so the default memory for unwritten logs may fill
+    first. These nodes have more of it until they end, and start again with the defaults."""
+
+    settings = {"ottla.memory.bytes": 2048 * MIB, "ottla.fetch.tail.bytes": 320 * MIB}
+    load = {"partitions": 60}
+
+    def fill(self, cluster, load):
+        super().fill(cluster, load)
+        for broker in cluster.nodes.values():
+            for key in self.settings:
+                del broker.overrides[key]
+
+
 class Device(Journal):
     def prepare(self, broker):
         broker.overrides["ottla.journal.dirs"] = f"{broker.own_dir}/fast"
@@ -178,6 +192,8 @@ class Descriptors(Journal):
 
 
 def starts_again(kind, how, count):
+    if kind is DefaultJournal and count > 1:
+        kind = DefaultJournals
     with kind() as filled:
         cluster = new_cluster(count, kind.settings)
         for broker in cluster.nodes.values():
