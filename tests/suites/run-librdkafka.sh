@@ -34,10 +34,12 @@ LIMIT=${TEST_TIMEOUT:-300}
 [ $# -ge 1 ] || { sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "$0"; exit 2; }
 BOOT=$1; shift
 
+# Debian 12's RapidJSON has an unused template that GCC 15 rejects without that flag.
 if [ ! -e "$DIR/complete" ]; then
   mkdir -p "$DIR"
   { cd "$DIR" && npm pack --silent "$NPM" && tar xzf ./*.tgz package/deps/librdkafka &&
-    cd "$SRC" && ./configure --enable-devel && make -j"${JOBS:-$(nproc)}" libs &&
+    cd "$SRC" && ./configure --enable-devel --CXXFLAGS=-Wno-template-body &&
+    make -j"${JOBS:-$(nproc)}" libs &&
     make -j"${JOBS:-$(nproc)}" -C tests build && touch "$DIR/complete"; } >"$DIR/build.log" 2>&1 ||
     { tail -20 "$DIR/build.log" >&2; echo "build failed; see $DIR/build.log" >&2; exit 2; }
 fi
